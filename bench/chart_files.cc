@@ -22,7 +22,7 @@ Panel latency_panel(const LoadResult& result) {
                     .scale = Axis::Scale::kLog,
                     .ticks = {{2, "50 %"}, {10, "90 %"}, {100, "99 %"}, {1'000, "99.9 %"}, {10'000, "99.99 %"}}},
               .y = {.label = "latency", .scale = Axis::Scale::kLog, .unit = Axis::Unit::kNanoseconds},
-              .series = {{.name = "latency", .points = {}}}};
+              .series = {{.name = "latency"}}};
   for (const double share : kShares) {
     if (const auto value = result.latency.percentile(share)) {
       panel.series[0].points.emplace_back(1 / (1 - share), static_cast<double>(*value));
@@ -33,10 +33,8 @@ Panel latency_panel(const LoadResult& result) {
 
 Panel throughput_panel(const LoadResult& result) {
   const double interval = std::chrono::duration<double>(kSeriesInterval).count();
-  Panel panel{.title = "throughput",
-              .x = {.label = "seconds"},
-              .y = {.label = "records/s"},
-              .series = {{.name = "records/s", .points = {}}}};
+  Panel panel{
+      .title = "throughput", .x = {.label = "seconds"}, .y = {.label = "records/s"}, .series = {{.name = "records/s"}}};
   for (std::size_t i = 0; i < result.series.size(); ++i) {
     const double end = static_cast<double>(i + 1) * interval;
     // The last interval may be cut short.
@@ -59,9 +57,9 @@ Axis axis_of(const json& from) {
 }
 
 Panel panel_of(const json& from) {
-  Panel panel{.title = from.value("title", ""), .x = axis_of(from.at("x")), .y = axis_of(from.at("y")), .series = {}};
+  Panel panel{.title = from.value("title", ""), .x = axis_of(from.at("x")), .y = axis_of(from.at("y"))};
   for (const json& series : from.at("series")) {
-    Series& to = panel.series.emplace_back(Series{.name = series.at("name").get<std::string>(), .points = {}});
+    Series& to = panel.series.emplace_back(Series{.name = series.at("name").get<std::string>()});
     for (const json& point : series.at("points")) {
       if (!point.at(1).is_null()) to.points.emplace_back(point.at(0).get<double>(), point.at(1).get<double>());
     }

@@ -163,8 +163,7 @@ Result<EngineResult> run_engine(const EnginePlan& plan) {
   for (const Case& one : cases()) {
     if (!plan.only.empty() && std::ranges::find(plan.only, one.workload) == plan.only.end()) continue;
     wanted.push_back(&one);
-    result.rows.push_back(
-        {.workload = one.workload, .system = one.system, .unit = one.unit, .rounds = {}, .skipped = {}});
+    result.rows.push_back({.workload = one.workload, .system = one.system, .unit = one.unit});
   }
   std::vector<std::unique_ptr<Scratch>> kept;
   for (std::size_t round = 0; round < plan.rounds; ++round) {

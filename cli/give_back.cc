@@ -31,8 +31,9 @@ client::Result<std::uint64_t> position_of(client::Connection& connection, const 
   if (!answer) return std::unexpected(answer.error());
   const auto groups = nlohmann::json::parse(*answer, nullptr, false);
   for (const auto& known : groups.is_array() ? groups : nlohmann::json::array()) {
-    if (known.is_object() && known.value("group", std::string()) == group)
+    if (known.is_object() && known.value("group", std::string()) == group) {
       return known.value("offset", std::uint64_t{0});
+    }
   }
   return std::unexpected(client::Error{.kind = client::ErrorKind::kServer, .text = "the group is gone"});
 }

@@ -76,7 +76,7 @@ void GetQueue::deliver(const groups::Taken& taken, std::uint32_t asked) {
     if (i < taken.payloads.size()) {
       waiter.sink->answer(waiter.slot, {.kind = Answer::Kind::kOkPayload, .payload = taken.payloads[i]});
     } else {
-      waiter.sink->answer(waiter.slot, {.kind = Answer::Kind::kEmpty, .payload = {}});
+      waiter.sink->answer(waiter.slot, {.kind = Answer::Kind::kEmpty});
     }
     if (i + 1 == answered || waiters_.front().waiter.sink != waiter.sink) waiter.sink->flush();
   }

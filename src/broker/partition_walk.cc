@@ -26,7 +26,7 @@ void PartitionWalk::ask_next() {
   std::string name = metadata::partition_name(topic_, partition);
   const ShardDirectory::Shard& owner = context_.directory->shards[context_.directory->shard_of(name)];
   owner.loop->post([broker = owner.broker, name = std::move(name), self = std::move(self)] {
-    broker->submit({.verb = protocol::Verb::kGet, .topic = name, .payload = {}}, self.sink, self.slot);
+    broker->submit({.verb = protocol::Verb::kGet, .topic = name}, self.sink, self.slot);
     broker->flush();
   });
 }

@@ -16,7 +16,6 @@ namespace {
 protocol::Record record_of(const storage::RecordView& view, bool nulls) {
   protocol::Record record{.place = protocol::RecordPlace{view.offset, view.timestamp_ms},
                           .key = view.key,
-                          .headers = {},
                           .value = view.value,
                           .null_value = nulls && view.null_value};
   for (const storage::RecordHeader& header : storage::headers_of(view)) {
@@ -79,7 +78,7 @@ Result<ReadReply> lease_reply(Offset first, std::span<const std::uint32_t> tries
       next += 1;
     }
   }
-  ReadReply reply{.head = fmt::format("{} {} {} {}\n", first, next - first, next, read.end), .body = {}, .next = next};
+  ReadReply reply{.head = fmt::format("{} {} {} {}\n", first, next - first, next, read.end), .next = next};
   if (!records.empty()) reply.body.emplace_back(std::move(records));
   return reply;
 }

@@ -62,7 +62,7 @@ void receive_handover(const CoordinatorCalls& calls, const io::Message& message,
   if (!handover) return reply(fail(handover.error()));
   auto done = calls.here([reply = std::move(reply)](GroupError error) mutable {
     if (error != GroupError::kNone) return reply(fail(ErrorCode::kConflict, "another node coordinates the group"));
-    reply(io::Message{.type = peer::GROUP_HANDOVER_REPLY, .header = {}, .body = {}});
+    reply(io::Message{.type = peer::GROUP_HANDOVER_REPLY});
   });
   const std::string group = handover->group();
   calls.on_group(group, [handover = *std::move(handover), done = std::move(done)](Coordinator& coordinator) mutable {

@@ -87,7 +87,7 @@ void GroupCursor::serve_read() {
   const Request& request = requests_.front();
   const Offset end = source_.readable_end();
   if (position_ >= end) {
-    return answer_front<CursorRead>(CursorRead{.first = position_, .next = position_, .batches = {}});
+    return answer_front<CursorRead>(CursorRead{.first = position_, .next = position_});
   }
   const std::uint64_t most = std::min<std::uint64_t>(request.max_records, end - position_);
   auto kept = kept_.take(position_, most, request.max_bytes);

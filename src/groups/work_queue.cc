@@ -15,7 +15,7 @@ WorkQueue::WorkQueue(const metadata::QueueInfo& stored, Offset offset)
 }
 
 metadata::QueueInfo WorkQueue::state() const {
-  metadata::QueueInfo state{.settings = settings_, .done = {}, .failures = {}};
+  metadata::QueueInfo state{.settings = settings_};
   for (const auto& [begin, end] : done_) state.done.push_back({.begin = begin, .end = end});
   // A record that failed before and is on lease now keeps its tries.
   auto failures = failures_;

@@ -13,7 +13,7 @@ namespace walrus::io {
 /// A message of kind `type` with `header` serialized in it followed by `body`.
 template <class Header>
 Message make_message(std::uint16_t type, const Header& header, SharedBytes body = {}) {
-  Message message{.type = type, .header = {}, .body = std::move(body)};
+  Message message{.type = type, .body = std::move(body)};
   header.SerializeToString(&message.header);
   return message;
 }

@@ -61,8 +61,9 @@ Result<std::size_t> PosixFile::read(std::uint64_t position, char* into, std::siz
 }
 
 Status PosixFile::write(std::uint64_t position, std::string_view bytes) {
-  if (const int error = write_fully(handle_.fd, position, bytes))
+  if (const int error = write_fully(handle_.fd, position, bytes)) {
     return fail(system_error(error, "write", handle_.path));
+  }
   return {};
 }
 

@@ -15,8 +15,9 @@ struct NodeAddress {
 inline NodeAddress parse_address(std::string_view address) {
   const std::size_t colon = address.rfind(':');
   NodeAddress parts{.host = address.substr(0, colon)};
-  if (parts.host.starts_with('[') && parts.host.ends_with(']'))
+  if (parts.host.starts_with('[') && parts.host.ends_with(']')) {
     parts.host = parts.host.substr(1, parts.host.size() - 2);
+  }
   const std::string_view port = colon == std::string_view::npos ? "" : address.substr(colon + 1);
   std::from_chars(port.data(), port.data() + port.size(), parts.port);
   return parts;

@@ -134,7 +134,7 @@ void PeerService::ask_leader(const io::Message& message, io::Reply reply) {
           message, std::move(reply),
           [](TopicLeader& leader, const peer::State&, StateDone done) { leader.state(std::move(done)); },
           [](std::string json) {
-            return io::Message{.type = peer::STATE_REPLY, .header = {}, .body = SharedBytes(std::move(json))};
+            return io::Message{.type = peer::STATE_REPLY, .body = SharedBytes(std::move(json))};
           });
   }
 }
@@ -155,10 +155,7 @@ void PeerService::append(NodeId from, const io::Message& message, io::Reply repl
   if (!continues && !starts) return reply(fail(ErrorCode::kUnavailable, "a batch before this one was refused"));
   auto leader = leaders_.find(TopicId(request->topic_id()), Epoch(request->epoch()));
   if (!leader) return reply(fail(leader.error()));
-  AppendConditions conditions{.records = header->last_offset_delta + 1,
-                              .expected_end = {},
-                              .token = {},
-                              .producer = storage::producer_of(*header)};
+  AppendConditions conditions{.records = header->last_offset_delta + 1, .producer = storage::producer_of(*header)};
   if (request->has_expected_end()) conditions.expected_end = Offset(request->expected_end());
   if (request->has_token()) conditions.token = request->token();
   std::string batch(message.body.view());

@@ -56,7 +56,7 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
   const bool kafka = is_kafka_producer(stamp.id);
   const auto [at, fresh] = (kafka ? kafka_ : registered_).try_emplace(stamp.id);
   Producer& producer = at->second;
-  if (fresh || producer.epoch != stamp.epoch) producer = {.epoch = stamp.epoch, .registered = registered, .ring = {}};
+  if (fresh || producer.epoch != stamp.epoch) producer = {.epoch = stamp.epoch, .registered = registered};
   producer.ring[producer.written % producer.ring.size()] = {
       .sequence = stamp.sequence, .records = records, .first = first};
   ++producer.written;
@@ -101,8 +101,7 @@ Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from) {
     Producer producer{.epoch = static_cast<std::uint16_t>(state.epoch()),
                       .registered = state.registered(),
                       .next = state.next(),
-                      .written = static_cast<std::size_t>(batches),
-                      .ring = {}};
+                      .written = static_cast<std::size_t>(batches)};
     for (int i = 0; i < batches; ++i) {
       producer.ring[static_cast<std::size_t>(i)] = {
           .sequence = state.sequences(i), .records = state.records(i), .first = Offset(state.offsets(i))};

@@ -42,7 +42,7 @@ Result<Request> parse_recover(Verb verb, std::string_view rest) {
 }
 
 Result<Request> parse_topics(Verb verb, std::string_view rest) {
-  Request request{.verb = verb, .topic = {}, .payload = {}};
+  Request request{.verb = verb};
   TopicPage page;
   while (true) {
     WALRUS_ASSIGN(const auto option, take_option(rest));

@@ -39,8 +39,8 @@ Result<Request> parse_expect(Verb verb, std::string_view rest) {
   WALRUS_ASSIGN(const Offset end, parse_offset(take_to_blank(payload)));
   if (payload.empty()) return fail(ErrorCode::kIncomplete, "EXPECT requires a payload");
   WALRUS_TRY(check_payload(payload));
-  const WriteOptions options{.records = 1, .expected_end = end, .token = {}, .producer = {}};
-  return Request{.verb = verb, .topic = topic, .payload = payload, .name = {}, .arguments = options};
+  const WriteOptions options{.records = 1, .expected_end = end};
+  return Request{.verb = verb, .topic = topic, .payload = payload, .arguments = options};
 }
 
 Result<Request> parse_mput(Verb verb, std::string_view rest) {
@@ -61,7 +61,7 @@ Result<Request> parse_mput(Verb verb, std::string_view rest) {
   }
   const std::string_view body = rest.substr(line_end + 1);
   WALRUS_TRY(check_records(body, options.records));
-  return Request{.verb = verb, .topic = topic, .payload = body, .name = {}, .arguments = options};
+  return Request{.verb = verb, .topic = topic, .payload = body, .arguments = options};
 }
 
 Result<Request> parse_fence(Verb verb, std::string_view rest) {
@@ -71,7 +71,7 @@ Result<Request> parse_fence(Verb verb, std::string_view rest) {
   if (!valid_topic_name(topic)) return fail(ErrorCode::kInvalidTopicName);
   const auto token = parse_number(rest);
   if (!token) return fail(ErrorCode::kInvalidArgument, "FENCE requires a token, a number from 0");
-  return Request{.verb = verb, .topic = topic, .payload = {}, .name = {}, .arguments = Token{*token}};
+  return Request{.verb = verb, .topic = topic, .arguments = Token{*token}};
 }
 
 /// "<name> [after=<id>:<epoch>]"
@@ -81,7 +81,7 @@ Result<Request> parse_producer(Verb verb, std::string_view rest) {
   if (!valid_topic_name(name)) {
     return fail(ErrorCode::kInvalidArgument, "the name of a producer is formed like that of a topic");
   }
-  Request request{.verb = verb, .topic = {}, .payload = {}, .name = name, .arguments = {}};
+  Request request{.verb = verb, .name = name};
   while (true) {
     WALRUS_ASSIGN(const auto option, take_option(rest));
     if (!option) return request;

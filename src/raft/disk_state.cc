@@ -53,8 +53,7 @@ Status DiskState::take(const Snapshot& snapshot) {
   snapshot_ = {.index = snapshot.index,
                .term = snapshot.term,
                .members_index = snapshot.members_index,
-               .members = snapshot.members,
-               .data = {}};
+               .members = snapshot.members};
   snapshot_bytes_ = snapshot.data.size();
   return {};
 }

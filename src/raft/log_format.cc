@@ -155,7 +155,7 @@ std::string encode_append(const FileHeader& file, std::uint64_t append, std::uin
 }
 
 Result<FileContent> read_last_file(const FileHeader& header, std::string_view file) {
-  FileContent content{.entries = {}, .appends = 0, .end = kHeaderBytes, .torn = false};
+  FileContent content{.appends = 0, .end = kHeaderBytes, .torn = false};
   Walk walk(header, file);
   while (walk.next(content)) {
   }
@@ -172,7 +172,7 @@ Result<FileContent> read_last_file(const FileHeader& header, std::string_view fi
 }
 
 Result<FileContent> read_full_file(const FileHeader& header, std::string_view file, std::uint64_t end_index) {
-  FileContent content{.entries = {}, .appends = 0, .end = kHeaderBytes, .torn = false};
+  FileContent content{.appends = 0, .end = kHeaderBytes, .torn = false};
   Walk walk(header, file);
   while (header.first_index + content.entries.size() < end_index) {
     if (!walk.next(content)) return fail(ErrorCode::kCorrupt, fmt::format("damaged record at {}", walk.position()));

@@ -66,7 +66,6 @@ Result<Snapshot> decode_snapshot(std::string_view file) {
   Snapshot snapshot{.index = load_little<std::uint64_t>(file.data() + 8),
                     .term = load_little<std::uint64_t>(file.data() + 16),
                     .members_index = load_little<std::uint64_t>(file.data() + 24),
-                    .members = {},
                     .data = std::string(file.substr(kHeaderBytes + members_size, data_size))};
   if (snapshot.index == 0 || snapshot.term == 0 || snapshot.members_index > snapshot.index) {
     return fail(ErrorCode::kCorrupt, "the index or the term at 8 is not possible");

@@ -86,7 +86,7 @@ Result<Identity> open_identity(io::Disk& disk, const std::string& directory, Nod
   if (holds_data(names)) {
     return fail(ErrorCode::kCorrupt, directory + " holds data, but its identity file is missing");
   }
-  const Identity identity{.node_id = node_id, .disk_id = fresh_disk_id, .cluster_id = {}};
+  const Identity identity{.node_id = node_id, .disk_id = fresh_disk_id};
   WALRUS_TRY(store_identity(disk, directory, identity));
   return identity;
 }

@@ -71,7 +71,7 @@ class Inspector {
   }
 
   Status inspect_log(std::uint64_t shard) {
-    LogInspection log{.shard = shard, .damage = {}};
+    LogInspection log{.shard = shard};
     const std::string directory = layout::wal_directory(directory_, shard);
     WALRUS_ASSIGN(const bool there, disk_.exists(directory));
     if (!there) return {};
@@ -120,7 +120,7 @@ class Inspector {
   }
 
   Status inspect_segment(SegmentKey key) {
-    SegmentInspection segment{.key = key, .base = {}, .end = {}, .suspect = {}, .damage = {}};
+    SegmentInspection segment{.key = key};
     const std::string path = layout::segment_log(directory_, key);
     WALRUS_ASSIGN(auto log, disk_.open(path, {.mode = io::OpenOptions::Mode::kRead}, nullptr));
     WALRUS_ASSIGN(segment.bytes, log->size());

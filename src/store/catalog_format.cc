@@ -148,8 +148,9 @@ Result<Record> decode(std::string_view bytes) {
   Fields fields(bytes.substr(1));
   auto record = take(static_cast<Kind>(kind), fields);
   if (!record) return fail(ErrorCode::kUnsupported, fmt::format("catalog: record of kind {}", kind));
-  if (!fields.exact())
+  if (!fields.exact()) {
     return fail(ErrorCode::kCorrupt, fmt::format("catalog: record of kind {} has a wrong length", kind));
+  }
   if (const auto* begin = std::get_if<SnapshotBegins>(&*record); begin != nullptr && begin->format != kFormat) {
     return fail(ErrorCode::kUnsupported, fmt::format("catalog: format {}", begin->format));
   }

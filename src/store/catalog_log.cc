@@ -45,8 +45,9 @@ void CatalogLog::load(io::Done done) {
   if (!keys) return done(fail(keys.error()));
   const bool any = !keys->empty();
   std::erase_if(*keys, [](storage::SegmentKey key) { return key.topic != kCatalogTopic; });
-  if (any && keys->empty())
+  if (any && keys->empty()) {
     return done(fail(ErrorCode::kCorrupt, directory_ + ": has segments, but no catalog: not the directory of a store"));
+  }
   for (const storage::SegmentKey key : std::views::reverse(*keys)) {
     if (segment_ != nullptr) {  // replaced by the newer one
       if (const Status removed = store_.remove(key); !removed) log::warn("catalog: {}", removed.error().message());

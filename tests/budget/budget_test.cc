@@ -13,7 +13,7 @@ using ::testing::Not;
 
 TEST(BudgetFile, WhatIsWrittenReadsTheSame) {
   const std::vector<Line> lines = {{"put", {.instructions = 1438, .allocations = 0.026, .system_calls = 0.06}},
-                                   {"lone", {.instructions = 19193, .allocations = 12.421, .system_calls = {}}}};
+                                   {"lone", {.instructions = 19193, .allocations = 12.421}}};
   const auto parsed = parse_budget(format_budget(lines));
   ASSERT_TRUE(parsed);
   ASSERT_EQ(parsed->size(), 2U);
@@ -42,10 +42,9 @@ TEST(BudgetFile, OnlyWhatLiesBeyondTheMarginIsOver) {
 TEST(BudgetFile, ALineMarksWhatIsOver) {
   const Costs allowed{.instructions = 1000, .allocations = 0.01, .system_calls = 0.06};
   bool over = false;
-  EXPECT_THAT(report_line("put", {.instructions = 1010, .allocations = 0.01, .system_calls = {}}, &allowed, over),
-              Not(HasSubstr("OVER")));
+  EXPECT_THAT(report_line("put", {.instructions = 1010, .allocations = 0.01}, &allowed, over), Not(HasSubstr("OVER")));
   EXPECT_FALSE(over);
-  EXPECT_THAT(report_line("put", {.instructions = 1010, .allocations = 1.01, .system_calls = {}}, &allowed, over),
+  EXPECT_THAT(report_line("put", {.instructions = 1010, .allocations = 1.01}, &allowed, over),
               HasSubstr("1.010 of 0.010 OVER"));
   EXPECT_TRUE(over);
 }

@@ -24,7 +24,7 @@ struct Arguments {
   std::string budget;
   bool update = false;
   std::vector<std::string> only;
-  budget::CountOptions count{.directory = ".", .callgrind_out = {}};
+  budget::CountOptions count{.directory = "."};
   bool no_instructions = false;
   // Of the processes that this program starts.
   std::string serve;

@@ -38,18 +38,15 @@ class Checker : public ::testing::Test {
   }
   std::vector<std::string> verdict_of_copies(const SegmentLayout& segment, const std::vector<ReplicaCopy>& copies) {
     TopicVerdict verdict;
-    check_copies(segment, copies, {.producers = {&producer_}, .consumers = {}, .drained = false}, verdict);
+    check_copies(segment, copies, {.producers = {&producer_}, .drained = false}, verdict);
     return verdict.violations;
   }
   ReplicaCopy copy(std::uint64_t node, std::size_t records) {
-    return {.node = node,
-            .base = 0,
-            .records = {log_.begin(), log_.begin() + static_cast<std::ptrdiff_t>(records)},
-            .trouble = {}};
+    return {.node = node, .base = 0, .records = {log_.begin(), log_.begin() + static_cast<std::ptrdiff_t>(records)}};
   }
 
-  ProducerLog producer_{.producer = 7, .topic = "t", .puts = {}};
-  ConsumerLog consumer_{.topic = "t", .gets = {}};
+  ProducerLog producer_{.producer = 7, .topic = "t"};
+  ConsumerLog consumer_{.topic = "t"};
   std::vector<RecordId> log_;
   const SegmentLayout sealed_{
       .id = 0, .base = 0, .entries = 4, .epoch = 1, .sealed = true, .leader = 1, .replicas = {1, 2, 3}};

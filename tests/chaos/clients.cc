@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 Producer::Producer(const Ports& ports, std::uint32_t number, std::string topic, ClientOptions options)
     : ports_(ports),
       options_(options),
-      log_{.producer = number, .topic = std::move(topic), .puts = {}},
+      log_{.producer = number, .topic = std::move(topic)},
       last_progress_(Clock::now().time_since_epoch().count()),
       thread_([this] { run(); }) {}
 
@@ -50,7 +50,7 @@ void Producer::run() {
 }
 
 Consumer::Consumer(const Ports& ports, std::string topic, ClientOptions options)
-    : ports_(ports), options_(options), log_{.topic = std::move(topic), .gets = {}}, thread_([this] { run(); }) {}
+    : ports_(ports), options_(options), log_{.topic = std::move(topic)}, thread_([this] { run(); }) {}
 
 void Consumer::join() {
   stop();

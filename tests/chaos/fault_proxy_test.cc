@@ -35,7 +35,7 @@ std::string hello() {
   hello.set_node_id(kCaller);
   const std::string header = hello.SerializeAsString();
   return *protocol::encode_peer_frame(
-      {.type = peer::HELLO, .kind = protocol::PeerFrameKind::kCall, .call_id = 1, .header = header, .body = {}});
+      {.type = peer::HELLO, .kind = protocol::PeerFrameKind::kCall, .call_id = 1, .header = header});
 }
 
 /// A target that listens, a proxy in front of it, and a caller that has said hello.

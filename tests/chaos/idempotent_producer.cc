@@ -26,7 +26,7 @@ class IdempotentProducer::Batch {
     const Clock::time_point now = Clock::now();
     for (; records_ < records; ++records_) {
       const RecordId id{log.producer, static_cast<std::uint32_t>(log.puts.size())};
-      if (!protocol::append_record(body_, {.place = {}, .key = {}, .headers = {}, .value = payload_of(id)})) {
+      if (!protocol::append_record(body_, {.value = payload_of(id)})) {
         throw std::logic_error("a record that cannot be written");
       }
       log.puts.push_back({.started = now, .ended = now, .outcome = Outcome::kUnknown});
@@ -59,7 +59,7 @@ IdempotentProducer::IdempotentProducer(const Ports& ports, std::uint32_t number,
                                        ClientOptions options)
     : ports_(ports),
       options_(options),
-      log_{.producer = number, .topic = std::move(topic), .puts = {}},
+      log_{.producer = number, .topic = std::move(topic)},
       last_progress_(Clock::now().time_since_epoch().count()),
       thread_([this] { run(); }) {}
 

@@ -32,7 +32,7 @@ std::string read_batch(std::string_view bytes, ReplicaCopy& copy) {
 
 ReplicaCopy read_replica(std::uint64_t node, const std::filesystem::path& folder, std::uint64_t topic_id,
                          std::uint64_t segment_id, std::uint64_t base) {
-  ReplicaCopy copy{.node = node, .base = base, .records = {}, .trouble = {}};
+  ReplicaCopy copy{.node = node, .base = base};
   const auto path = folder / "topics" / std::to_string(topic_id) / (std::to_string(segment_id) + ".log");
   const std::string file = test::read_file(path);
   std::string_view rest = file;

@@ -28,7 +28,7 @@ struct TopicLayout {
 };
 
 inline TopicLayout parse_layout(const nlohmann::json& state) {
-  TopicLayout topic{.name = state.at("topic"), .topic_id = 0, .segments = {}};
+  TopicLayout topic{.name = state.at("topic"), .topic_id = 0};
   for (const auto& segment : state.at("segments")) {
     topic.segments.push_back({.id = segment.at("segment_id"),
                               .base = segment.at("base_offset"),

@@ -39,7 +39,7 @@ TEST_F(Identity, ANodeOfAnotherClusterIsRefused) {
   Node& third = cluster_.node(3);
   third.stop();
   std::filesystem::rename(third.folder(), elsewhere_ / "kept");
-  Node foreign({.id = 3, .data_dir = elsewhere_ / "data", .join = {}, .flags = {}, .environment = {}});
+  Node foreign({.id = 3, .data_dir = elsewhere_ / "data"});
   foreign.start_and_wait();
   foreign.stop();
   std::filesystem::rename(foreign.folder(), third.folder());
@@ -102,22 +102,14 @@ TEST_F(Identity, ACopiedDirectoryIsRefusedWhileTheOriginalRuns) {
   third.start();
   cluster_.wait_until_formed();
 
-  Node copy({.id = 3,
-             .data_dir = elsewhere_ / "data",
-             .join = cluster_.node(1).raft_address(),
-             .flags = {},
-             .environment = {}});
+  Node copy({.id = 3, .data_dir = elsewhere_ / "data", .join = cluster_.node(1).raft_address()});
   copy.start();
   expect_refused(copy, "3");
   EXPECT_EQ(cluster_.node(1).metrics().at("cluster_size"), 3);
 }
 
 TEST_F(Identity, ANewNodeUnderAnIdThatIsTakenIsRefused) {
-  Node twin({.id = 2,
-             .data_dir = elsewhere_ / "data",
-             .join = cluster_.node(1).raft_address(),
-             .flags = {},
-             .environment = {}});
+  Node twin({.id = 2, .data_dir = elsewhere_ / "data", .join = cluster_.node(1).raft_address()});
   twin.start();
   expect_refused(twin, "2");
 }
@@ -125,7 +117,7 @@ TEST_F(Identity, ANewNodeUnderAnIdThatIsTakenIsRefused) {
 TEST_F(Identity, ADirectoryOfAnotherNodeIdIsRefused) {
   Node& third = cluster_.node(3);
   third.stop();
-  Node renamed({.id = 5, .data_dir = elsewhere_ / "data", .join = {}, .flags = {}, .environment = {}});
+  Node renamed({.id = 5, .data_dir = elsewhere_ / "data"});
   std::filesystem::create_directories(elsewhere_ / "data");
   std::filesystem::copy(third.folder(), renamed.folder(), std::filesystem::copy_options::recursive);
   renamed.start();
@@ -135,11 +127,7 @@ TEST_F(Identity, ADirectoryOfAnotherNodeIdIsRefused) {
 }
 
 TEST_F(Identity, AFourthNodeMayJoinAtAnyNode) {
-  Node fourth({.id = 4,
-               .data_dir = elsewhere_ / "data",
-               .join = cluster_.node(3).raft_address(),
-               .flags = {},
-               .environment = {}});
+  Node fourth({.id = 4, .data_dir = elsewhere_ / "data", .join = cluster_.node(3).raft_address()});
   fourth.start_and_wait();
   EXPECT_TRUE(eventually([&] { return fourth.metrics().at("cluster_size") == 4; }));
   EXPECT_TRUE(eventually([&] { return cluster_.node(1).metrics().at("cluster_size") == 4; }));

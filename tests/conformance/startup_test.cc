@@ -23,7 +23,7 @@ constexpr int kEnvironment = 3;
 /// A node that has not been started; the tests here choose how.
 class Startup : public ::testing::Test {
  protected:
-  Node make_node() { return Node({.id = 1, .data_dir = folder_ / "data", .join = {}, .flags = {}, .environment = {}}); }
+  Node make_node() { return Node({.id = 1, .data_dir = folder_ / "data"}); }
 
   /// Runs walrusd, which must refuse to start: ends by itself with `code`, with `words` on stderr.
   static void expect_refusal(const std::vector<std::string>& command, int code, const std::string& words,
@@ -148,7 +148,7 @@ TEST_F(Startup, ABadValueInTheEnvironmentIsRefusedByName) {
 TEST_F(Startup, APortInUseIsRefusedByNumber) {
   Node first = make_node();
   first.start_and_wait();
-  Node second({.id = 2, .data_dir = folder_ / "data", .join = {}, .flags = {}, .environment = {}});
+  Node second({.id = 2, .data_dir = folder_ / "data"});
   auto command = second.command();
   *(std::ranges::find(command, "--client-port") + 1) = std::to_string(first.client_port());
   expect_refusal(command, kEnvironment, std::to_string(first.client_port()));
@@ -201,8 +201,7 @@ TEST_F(Startup, ANodeThatIsToJoinAtAPortForClientsSaysWhatItWaitsForAndWhy) {
   Node lost({.id = 2,
              .data_dir = folder_ / "lost",
              .join = "127.0.0.1:" + std::to_string(member.client_port()),
-             .flags = {"--log-file", folder_ / "lost.log"},
-             .environment = {}});
+             .flags = {"--log-file", folder_ / "lost.log"}});
   lost.start();
   EXPECT_TRUE(eventually([&] {
     const std::string log = read_file(folder_ / "lost.log");
@@ -212,7 +211,7 @@ TEST_F(Startup, ANodeThatIsToJoinAtAPortForClientsSaysWhatItWaitsForAndWhy) {
 
 TEST_F(Startup, DataLivesBelowNodeAndId) {
   std::filesystem::create_directory(folder_ / "deep");
-  Node node({.id = 42, .data_dir = folder_ / "deep" / "data", .join = {}, .flags = {}, .environment = {}});
+  Node node({.id = 42, .data_dir = folder_ / "deep" / "data"});
   node.start_and_wait();
   EXPECT_TRUE(std::filesystem::exists(folder_ / "deep" / "data" / "node_42" / "identity"));
   EXPECT_TRUE(std::filesystem::exists(folder_ / "deep" / "data" / "node_42" / "lock"));
@@ -263,8 +262,8 @@ TEST_F(Startup, ClientsLeaveAThirdOfTheFilesThatMayBeOpenToTheNode) {
   const Node node = make_node();
   std::vector<std::string> command = {"/bin/sh", "-c", "ulimit -n " + std::to_string(kFiles) + R"(; exec "$0" "$@")"};
   std::ranges::copy(node.command(), std::back_inserter(command));
-  const Process process = Process::start(
-      {.arguments = command, .environment = {}, .output = folder_ / "output", .errors = folder_ / "errors"});
+  const Process process =
+      Process::start({.arguments = command, .output = folder_ / "output", .errors = folder_ / "errors"});
   ASSERT_TRUE(eventually([&] { return accepts_connections(node.client_port()); }));
   std::vector<Connection> clients;
   std::string reply;

@@ -79,7 +79,6 @@ TEST_F(CleanStop, DoesNotWaitForAProgramThatFollowsATopic) {
   Process tail =
       Process::start({.arguments = {walrus_cli_path(), "--addr", "127.0.0.1:" + std::to_string(node_.client_port()),
                                     "tail", "logs", "--follow"},
-                      .environment = {},
                       .output = folder_ / "output",
                       .errors = errors});
   ASSERT_TRUE(eventually([&] { return node_.metrics().at("connections") >= 2; })) << read_file(errors);

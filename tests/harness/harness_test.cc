@@ -78,8 +78,7 @@ TEST(Programs, DoNotSeeTheCallersSettings) {
 TEST(Programs, ThatDoNotEndAreAnError) { EXPECT_THROW(run({"/bin/sleep", "1000"}, {}, {}, 20ms), std::runtime_error); }
 
 TEST(Processes, TellBySignalHowTheyEnded) {
-  Process process = Process::start(
-      {.arguments = {"/bin/sleep", "1000"}, .environment = {}, .input = "/dev/null", .output = {}, .errors = {}});
+  Process process = Process::start({.arguments = {"/bin/sleep", "1000"}, .input = "/dev/null"});
   EXPECT_TRUE(process.running());
   process.signal(SIGTERM);
   EXPECT_EQ(process.wait(), (Ended{.code = -1, .signal = SIGTERM}));

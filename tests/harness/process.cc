@@ -125,7 +125,7 @@ Finished run(const std::vector<std::string>& arguments, const std::string& input
                                     .output = folder / "out",
                                     .errors = folder / "err"});
   const auto ended = process.wait(timeout);
-  Finished finished{.ended = {}, .output = read_file(folder / "out"), .errors = read_file(folder / "err")};
+  Finished finished{.output = read_file(folder / "out"), .errors = read_file(folder / "err")};
   if (!ended) throw std::runtime_error(arguments[0] + " did not end in time; it said: " + finished.errors);
   finished.ended = *ended;
   return finished;

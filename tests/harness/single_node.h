@@ -17,7 +17,7 @@ class SingleNode : public ::testing::Test {
   }
 
   const TempDir folder_;
-  Node node_{NodeOptions{.id = 1, .data_dir = folder_ / "data", .join = {}, .flags = {}, .environment = {}}};
+  Node node_{NodeOptions{.id = 1, .data_dir = folder_ / "data"}};
 };
 
 /// GETs until EMPTY; what came, in order.

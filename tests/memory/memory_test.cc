@@ -141,8 +141,9 @@ TEST_F(Memory, RepliesThatNobodyTakesHaveABoundForAllReadersTogether) {
   }
   constexpr std::size_t kBound = net::kMaxReplyBytes + net::kRepliesAtOnceBytes;
   EXPECT_LE(highest, before + resident_for(shards() * kBound)) << (highest - before) / kMiB << " MiB";
-  for (Connection& client : silent)
+  for (Connection& client : silent) {
     ASSERT_THAT(client.receive(), ::testing::StartsWith("OK 0 ")) << "asked for nothing";
+  }
 }
 
 class StalledDisk : public Memory {

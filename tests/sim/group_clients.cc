@@ -64,14 +64,9 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
     if (worker_ && !to_ack_.empty()) return ack();
     if (worker_) {
       ask({.verb = Verb::kLease,
-           .topic = {},
-           .payload = {},
            .arguments = protocol::QueueArguments{.visible_ms = kVisibleMs, .bounds = {.records = 3}}});
     } else {
-      ask({.verb = Verb::kRead,
-           .topic = {},
-           .payload = {},
-           .arguments = protocol::GroupArguments{.bounds = {.records = 5}, .advance = false}});
+      ask({.verb = Verb::kRead, .arguments = protocol::GroupArguments{.bounds = {.records = 5}, .advance = false}});
     }
   }
 
@@ -135,8 +130,9 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
       case Verb::kLease:
         return on_lease(payload);
       case Verb::kAck:
-        for (const std::uint64_t offset : std::exchange(to_ack_, {}))
+        for (const std::uint64_t offset : std::exchange(to_ack_, {})) {
           clients_.done_.emplace(offset, clients_.done_.size());
+        }
         return pause();
       default:
         return pause();
@@ -157,8 +153,6 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
     asked_ = given->next;
     clients_.asked_to_commit_ = std::max(clients_.asked_to_commit_, asked_);
     ask({.verb = Verb::kCommit,
-         .topic = {},
-         .payload = {},
          .arguments = protocol::GroupArguments{.place = {protocol::Place::Kind::kOffset, asked_}}});
   }
 
@@ -182,7 +176,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
     protocol::QueueArguments arguments;
     if (what == 8) {
       arguments.spans.push_back({working_.front(), working_.front()});
-      return ask({.verb = Verb::kNack, .topic = {}, .payload = {}, .arguments = arguments});
+      return ask({.verb = Verb::kNack, .arguments = arguments});
     }
     to_ack_ = working_;
     ack();
@@ -191,7 +185,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
   void ack() {
     protocol::QueueArguments arguments;
     for (const std::uint64_t offset : to_ack_) arguments.spans.push_back({offset, offset});
-    ask({.verb = Verb::kAck, .topic = {}, .payload = {}, .arguments = arguments});
+    ask({.verb = Verb::kAck, .arguments = arguments});
   }
 
   void pause() {

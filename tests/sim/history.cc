@@ -125,7 +125,7 @@ void History::extend(const metadata::TopicInfo& topic, Content& content, Place p
     at = {step.base, step.before};
   }
   Topic& of = topics_[topic.name];
-  if (of.id != topic.id) of = {.id = topic.id, .committed = {}, .places = {}};
+  if (of.id != topic.id) of = {.id = topic.id};
   for (const Step* step : std::views::reverse(steps)) add(topic.name, of, *step);
   content.committed = place;
 }

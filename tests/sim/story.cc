@@ -161,7 +161,7 @@ TopicId Story::fill_topic(const std::string& name, std::size_t records, NodeId e
   broker::RequestSink& node = cluster_.node(others.front())->requests();
   const auto answers = std::make_shared<Answers>();
   answers->payload = std::to_string(records);
-  node.submit({.verb = protocol::Verb::kRegister, .topic = name, .payload = {}}, answers, 0);
+  node.submit({.verb = protocol::Verb::kRegister, .topic = name}, answers, 0);
   node.flush();
   until([&] { return answers->ok == 1; }, "a topic is registered");
   for (std::size_t i = 0; i < records; ++i) {

@@ -44,7 +44,7 @@ class Workload::Client : public std::enable_shared_from_this<Client> {
   }
   /// Its views live until the answer, or until the client gives up.
   virtual protocol::Request next_request() {
-    if (!producer_) return {.verb = protocol::Verb::kGet, .topic = topic_.name, .payload = {}};
+    if (!producer_) return {.verb = protocol::Verb::kGet, .topic = topic_.name};
     make_payload();
     return {.verb = protocol::Verb::kPut, .topic = topic_.name, .payload = payload_};
   }
@@ -153,15 +153,14 @@ class Workload::IdempotentClient : public Client {
 
  protected:
   protocol::Request next_request() override {
-    if (!stamp_) return {.verb = protocol::Verb::kProducer, .topic = {}, .payload = {}, .name = name_, .arguments = {}};
+    if (!stamp_) return {.verb = protocol::Verb::kProducer, .name = name_};
     if (begin_record()) {
       body_.clear();
-      const Status appended =
-          protocol::append_record(body_, {.place = {}, .key = {}, .headers = {}, .value = payload()});
+      const Status appended = protocol::append_record(body_, {.value = payload()});
       WALRUS_ASSERT(appended);
     }
-    const protocol::WriteOptions options{.records = 1, .expected_end = {}, .token = {}, .producer = stamp_};
-    return {.verb = protocol::Verb::kMput, .topic = topic().name, .payload = body_, .name = {}, .arguments = options};
+    const protocol::WriteOptions options{.records = 1, .producer = stamp_};
+    return {.verb = protocol::Verb::kMput, .topic = topic().name, .payload = body_, .arguments = options};
   }
   void on_silence() override {}
 
@@ -253,7 +252,7 @@ class Workload::KafkaClient : public IdempotentClient {
 
 Workload::Workload(SimCluster& cluster, WorkloadOptions options) : cluster_(cluster), options_(options) {
   for (std::size_t i = 0; i < options_.topics; ++i) {
-    topics_.push_back({.name = fmt::format("topic-{}", i), .sent = {}, .taken = {}, .progress = {}});
+    topics_.push_back({.name = fmt::format("topic-{}", i)});
   }
 }
 
@@ -268,7 +267,7 @@ bool Workload::register_topic(const std::string& name) {
   for (int attempt = 0; attempt < 10; ++attempt) {
     auto registration = std::make_shared<Registration>();
     SimNode* node = cluster_.node(cluster_.up().front());
-    node->requests().submit({.verb = protocol::Verb::kRegister, .topic = name, .payload = {}}, registration, 0);
+    node->requests().submit({.verb = protocol::Verb::kRegister, .topic = name}, registration, 0);
     node->requests().flush();
     if (cluster_.world().run_until([&] { return registration->ok; }, 3s)) return true;
   }
@@ -373,8 +372,9 @@ std::string Workload::check_topic(const Topic& topic) {
       known.insert(record.payload);
       const auto place = places.find(record.payload);
       if (place == places.end()) {
-        if (record.fate == Fate::kAcknowledged)
+        if (record.fate == Fate::kAcknowledged) {
           return fmt::format("I1: {} was acknowledged and is lost", record.payload);
+        }
         continue;
       }
       if (record.offset && place->second != *record.offset) {

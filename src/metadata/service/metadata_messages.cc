@@ -158,8 +158,7 @@ raft::Metrics MetadataCore::status() const {
                        .voted_for = std::nullopt,
                        .last_log_index = member_->last_index(),
                        .log_length = member_->log_length(),
-                       .cluster_size = member_->members().size(),
-                       .peers = {}};
+                       .cluster_size = member_->members().size()};
   if (const auto leader = member_->leader()) status.leader_id = node_of(*leader);
   if (vote.voted_for != RaftId()) status.voted_for = node_of(vote.voted_for);
   if (!member_->leads()) return status;

@@ -80,7 +80,7 @@ void MetadataCore::notify_removed_members() {
     const NodeInfo* info = state_.view()->find_node(node);
     const bool came_back = is_member(node) || (info != nullptr && info->state != NodeState::kRemoved);
     const bool over = came_back || loop_.now() >= left + kFarewell;
-    if (!over && member_->leads()) transport_.send(node, {.type = peer::REMOVED, .header = {}, .body = {}});
+    if (!over && member_->leads()) transport_.send(node, {.type = peer::REMOVED});
     if (!came_back && over && addresses_.erase(node) > 0) transport_.forget(node);
     at = over ? departed_.erase(at) : std::next(at);
   }

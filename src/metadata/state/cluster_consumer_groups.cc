@@ -113,7 +113,7 @@ Status ClusterState::put_consumer_group(const std::string& name, ConsumerGroupPt
 }
 
 void ClusterState::forget_consumer_positions(TopicId log) {
-  const std::vector<ConsumerPositions::Change> forget{{.position = {.log = log, .offset = {}}, .forget = true}};
+  const std::vector<ConsumerPositions::Change> forget{{.position = {.log = log}, .forget = true}};
   for (std::size_t i = 0; i < View::kBuckets; ++i) {
     std::vector<std::string> concerned;
     for (const auto& [name, group] : draft_.buckets_[i]->consumer_groups) {
@@ -170,8 +170,7 @@ Status ClusterState::restore_consumer_groups(const Snapshot& from) {
                                                                .members = read.members(),
                                                                .protocol_type = read.protocol_type(),
                                                                .revision = read.revision(),
-                                                               .changed = read.changed(),
-                                                               .positions = {}});
+                                                               .changed = read.changed()});
     group->positions.apply(positions);
     if (find_consumer_group(draft_, read.name()) != nullptr) {
       return fail(ErrorCode::kCorrupt, fmt::format("snapshot: consumer group {} is there twice", read.name()));

@@ -69,8 +69,9 @@ Result<PromiseTable> PromiseTable::decode(std::string_view bytes) {
   }
   const auto count = load_little<std::uint64_t>(at + 24);
   const std::uint64_t there = covered.size() - kHeaderBytes;
-  if (there % kEntryBytes != 0 || count != there / kEntryBytes)
+  if (there % kEntryBytes != 0 || count != there / kEntryBytes) {
     return fail(ErrorCode::kCorrupt, "promises: wrong size");
+  }
   PromiseTable table;
   if ((load_little<std::uint64_t>(at + 8) & kFlagLost) != 0) {
     table.lost_through_ = TopicId(load_little<std::uint64_t>(at + 16));

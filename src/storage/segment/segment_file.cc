@@ -29,7 +29,7 @@ Result<SegmentFile::Found> SegmentFile::open() {
   auto log = context_->disk.open(log_path_, {.mode = io::OpenOptions::Mode::kRead}, nullptr);
   if (!log) {
     if (log.error().code != ErrorCode::kNotFound) return fail(log.error());
-    return Found{.end = written_, .times = {}, .damage = {}};
+    return Found{.end = written_};
   }
   WALRUS_ASSIGN(const std::uint64_t size, (*log)->size());
   WALRUS_ASSIGN(Found found, examine(**log, size));
@@ -43,15 +43,14 @@ Result<SegmentFile::Found> SegmentFile::open() {
 }
 
 Result<SegmentFile::Found> SegmentFile::examine(io::File& log, std::uint64_t size) {
-  if (size == 0) return Found{.end = written_, .times = {}, .damage = {}};
+  if (size == 0) return Found{.end = written_};
   WALRUS_ASSIGN(const std::int64_t first_ms, check_base(log));
   WALRUS_ASSIGN(const auto footer, read_footer(size));
   if (footer) {
     return Found{.end = {footer->end, size},
                  .hash = footer->hash,
                  .times = TimeRange{first_ms, footer->max_timestamp_ms},
-                 .sealed = true,
-                 .damage = {}};
+                 .sealed = true};
   }
 
   std::uint64_t index_bytes = 0;
@@ -72,7 +71,7 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& log, std::uint64_t siz
                                            [this](const BatchHeader& batch, std::uint64_t position) {
                                              index_.note(batch, position);
                                            }));
-  Found found{.end = scan.end, .hash = index_.hash(), .times = {}, .damage = {}};
+  Found found{.end = scan.end, .hash = index_.hash()};
   if (scan.end.position > 0) found.times = TimeRange{first_ms, index_.max_timestamp_ms()};
   if (!scan.damage.empty()) {
     found.damage =
@@ -335,8 +334,9 @@ Status SegmentFile::move_to_quarantine() {
   WALRUS_TRY(context_->disk.rename(log_path_, name));
   log::warn("{} was moved to {}", log_path_, name);
   context_->files.needs_sync(layout::topic_directory(context_->directory, key_.topic));
-  if (const Status synced = context_->disk.sync_directory(directory); !synced)
+  if (const Status synced = context_->disk.sync_directory(directory); !synced) {
     log::warn("{}", synced.error().message());
+  }
   return {};
 }
 

@@ -42,8 +42,9 @@ void SegmentRead::read_piece(std::size_t size) {
 
 /// The file was cut while this read was under way, or another program has changed it.
 void SegmentRead::on_short_file() {
-  if (segment_->written_.position >= end_)
+  if (segment_->written_.position >= end_) {
     return finish(damaged("the file has become shorter: another program has changed it"));
+  }
   batches_.clear();
   collected_ = 0;
   start();

@@ -61,7 +61,7 @@ Result<Offset> first_offset(io::File& file) {
 
 Result<ScanEnd> scan_batches(io::File& file, SegmentPlace from, std::uint64_t size, const BatchVisitor& visit) {
   Piece piece(file, size);
-  ScanEnd result{.end = from, .damage = {}};
+  ScanEnd result{.end = from};
   while (result.end.position < size) {
     const auto batch = checked_batch(piece, result.end.position);
     if (!batch) {

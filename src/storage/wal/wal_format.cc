@@ -147,8 +147,9 @@ std::string encode_checkpoint(const Checkpoint& checkpoint) {
 Result<Checkpoint> decode_checkpoint(std::string_view bytes) {
   if (bytes.size() != kCheckpointBytes) return fail(ErrorCode::kCorrupt, "log checkpoint: wrong size");
   const char* at = bytes.data();
-  if (load_little<std::uint32_t>(at) != kCheckpointMagic)
+  if (load_little<std::uint32_t>(at) != kCheckpointMagic) {
     return fail(ErrorCode::kCorrupt, "log checkpoint: wrong magic");
+  }
   if (load_little<std::uint32_t>(at + 32) != crc32c(bytes.substr(0, 32))) {
     return fail(ErrorCode::kCorrupt, "log checkpoint: CRC mismatch");
   }

@@ -220,7 +220,7 @@ class Planner {
   }
 
   void report(std::uint64_t first, std::uint64_t last) {
-    Damage damage{.path = {}, .position = 0, .first_group = first, .last_group = last};
+    Damage damage{.position = 0, .first_group = first, .last_group = last};
     if (!plan_.replay.empty()) {
       const GroupPlace& before = plan_.replay.back();
       damage.path = survey_.files[before.file_index].path;
@@ -270,8 +270,9 @@ Status replay(io::Disk& disk, const Survey& survey, const Plan& plan, const Entr
 Status expect_empty(io::Disk& disk, const std::string& directory, const Checkpoint& checkpoint) {
   WALRUS_ASSIGN(const auto slots, open_slots(disk, directory, checkpoint));
   for (const OpenSlot& slot : slots) {
-    if (slot.first_file != 0)
+    if (slot.first_file != 0) {
       return fail(ErrorCode::kConflict, slot.file.path + ": holds entries that recovery has not replayed");
+    }
   }
   return {};
 }

@@ -16,7 +16,7 @@ struct Decoded {
 
 Decoded decode(std::string_view bytes, std::size_t piece, bool binary) {
   walrus::cli::TextDecoder decoder(binary);
-  Decoded result{.understood = true, .text = {}};
+  Decoded result{.understood = true};
   for (; result.understood && !bytes.empty(); bytes.remove_prefix(std::min(piece, bytes.size()))) {
     result.understood = decoder.feed(bytes.substr(0, piece), result.text);
   }

@@ -72,7 +72,7 @@ TEST(Chart, ARunIsShownAsThroughputAndLatency) {
   result.seconds = 0.3;
   result.series = {10, 20, 30};
   for (int i = 1; i <= 1'000; ++i) result.latency.record(static_cast<std::uint64_t>(i) * 1'000);
-  const LoadTitle title{.workload = "put", .peer = "walrus", .address = "", .record_bytes = 100, .plan = {}};
+  const LoadTitle title{.workload = "put", .peer = "walrus", .address = "", .record_bytes = 100};
   const std::string text = load_chart(title, result);
   EXPECT_THAT(text, HasSubstr("throughput"));
   EXPECT_THAT(text, HasSubstr("99.9 %"));

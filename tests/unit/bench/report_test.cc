@@ -13,9 +13,7 @@ using ::testing::AllOf;
 using ::testing::HasSubstr;
 using ::testing::Not;
 
-LoadTitle title() {
-  return {.workload = "put", .peer = "walrus", .address = "127.0.0.1:9091", .record_bytes = 100, .plan = {}};
-}
+LoadTitle title() { return {.workload = "put", .peer = "walrus", .address = "127.0.0.1:9091", .record_bytes = 100}; }
 
 LoadResult result_of(int records) {
   LoadResult result;

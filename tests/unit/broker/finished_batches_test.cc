@@ -187,7 +187,7 @@ TEST_F(FinishedBatches, AreDeadLettersWithAllPartsOfTheirRecords) {
   const std::string long_name(70'000, 'n');
   storage::BatchBuilder builder;
   const std::vector<storage::RecordHeader> headers{{.key = long_name, .value = "v"},
-                                                   {.key = "null", .value = {}, .null_value = true}};
+                                                   {.key = "null", .null_value = true}};
   builder.add("key", std::nullopt, headers, 1);
   Result<Offset> first = fail(ErrorCode::kNotFound);
   node(1).broker.write(
@@ -196,8 +196,8 @@ TEST_F(FinishedBatches, AreDeadLettersWithAllPartsOfTheirRecords) {
   settle();
   ASSERT_TRUE(first);
   const auto ask = [&](protocol::Verb verb, const protocol::QueueArguments& arguments) {
-    node(1).broker.submit({.verb = verb, .topic = "logs", .payload = {}, .name = "workers", .arguments = arguments},
-                          client_, next_slot_);
+    node(1).broker.submit({.verb = verb, .topic = "logs", .name = "workers", .arguments = arguments}, client_,
+                          next_slot_);
     node(1).broker.flush();
     settle();
     return reply(next_slot_++);

@@ -60,7 +60,7 @@ class KafkaBatchesTest : public BrokerTest {
     std::string body;
     const bool marker = chance(6) == 0;
     for (std::uint64_t i = 0; i < (marker ? 1 : records); ++i) {
-      Seen record{.offset = end_++, .key = std::to_string(chance(10)), .value = {}, .headers = chance(3)};
+      Seen record{.offset = end_++, .key = std::to_string(chance(10)), .headers = chance(3)};
       if (chance(4) != 0) record.value = std::string(chance(30), 'v') + std::to_string(record.offset);
       const std::string value = record.value.value_or("");
       protocol::Record form{.key = record.key, .value = value, .null_value = !record.value};
@@ -70,8 +70,8 @@ class KafkaBatchesTest : public BrokerTest {
     }
     if (marker) markers_.insert(end_ - 1);
     const protocol::WriteOptions options{.records = static_cast<std::uint32_t>(marker ? 1 : records)};
-    node(1).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = body, .name = {}, .arguments = options},
-                          client_, next_slot_);
+    node(1).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = body, .arguments = options}, client_,
+                          next_slot_);
     node(1).broker.flush();
     ASSERT_TRUE(now(next_slot_++).starts_with("OK "));
   }
@@ -98,17 +98,17 @@ class KafkaBatchesTest : public BrokerTest {
     ASSERT_GT(topic->segments.size(), 1u);
     for (std::size_t at = 1; at <= 3; ++at) {
       for (std::uint64_t id = 0; id < topic->segments.size(); ++id) {
-        if (auto* found = segment(at, *topic, id))
+        if (auto* found = segment(at, *topic, id)) {
           found->change([this](const SharedBytes& old) { return changed(old); });
+        }
       }
     }
   }
 
   std::string ask(Verb verb, std::string_view group, protocol::Arguments arguments) {
     const std::size_t at = any_node();
-    node(at).broker.submit(
-        {.verb = verb, .topic = "logs", .payload = {}, .name = group, .arguments = std::move(arguments)}, client_,
-        next_slot_);
+    node(at).broker.submit({.verb = verb, .topic = "logs", .name = group, .arguments = std::move(arguments)}, client_,
+                           next_slot_);
     node(at).broker.flush();
     return now(next_slot_++);
   }
@@ -238,7 +238,7 @@ TEST(ReadReplyOfARecord, LeavesOutHeadersThatDoNotFitItsForm) {
   storage::BatchBuilder builder;
   builder.add("k", "v", headers, 1);
   const leader::TailRead read{.batches = {SharedBytes(builder.finish(Offset(0)))}, .end = Offset(1)};
-  const auto reply = read_reply({.from = Offset(0), .bounds = {}}, read);
+  const auto reply = read_reply({.from = Offset(0)}, read);
   ASSERT_TRUE(reply) << reply.error().message();
   const auto records = records_in(*reply);
   ASSERT_EQ(records.size(), 1u);

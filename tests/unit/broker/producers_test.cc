@@ -23,8 +23,7 @@ class ProducersTest : public BrokerTest {
   /// The answer to PRODUCER, as a stamp with the first sequence.
   ProducerStamp hello(std::size_t at, std::string_view name) {
     const std::uint64_t slot = next_slot_++;
-    node(at).broker.submit({.verb = Verb::kProducer, .topic = {}, .payload = {}, .name = name, .arguments = {}},
-                           client_, slot);
+    node(at).broker.submit({.verb = Verb::kProducer, .name = name}, client_, slot);
     settle();
     const std::string answer = client_->answers.at(slot);
     const auto request = protocol::parse_request("MPUT logs 1 producer=" + answer.substr(3) + ":0\n" + body(1));
@@ -34,15 +33,15 @@ class ProducersTest : public BrokerTest {
   static std::string body(std::uint32_t records) {
     std::string bytes;
     for (std::uint32_t i = 0; i < records; ++i) {
-      EXPECT_TRUE(protocol::append_record(bytes, {.place = {}, .key = {}, .headers = {}, .value = "x"}));
+      EXPECT_TRUE(protocol::append_record(bytes, {.value = "x"}));
     }
     return bytes;
   }
   std::uint64_t send(std::size_t at, const ProducerStamp& stamp, std::uint32_t records = 1) {
     const std::string bytes = body(records);
-    const protocol::WriteOptions options{.records = records, .expected_end = {}, .token = {}, .producer = stamp};
-    node(at).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = bytes, .name = {}, .arguments = options},
-                           client_, next_slot_);
+    const protocol::WriteOptions options{.records = records, .producer = stamp};
+    node(at).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = bytes, .arguments = options}, client_,
+                           next_slot_);
     node(at).broker.flush();
     return next_slot_++;
   }
@@ -275,18 +274,16 @@ class Fences : public ProducersTest {
  protected:
   std::string fence(std::size_t at, std::uint64_t token) {
     const std::uint64_t slot = next_slot_++;
-    node(at).broker.submit(
-        {.verb = Verb::kFence, .topic = "logs", .payload = {}, .name = {}, .arguments = protocol::Token{token}},
-        client_, slot);
+    node(at).broker.submit({.verb = Verb::kFence, .topic = "logs", .arguments = protocol::Token{token}}, client_, slot);
     node(at).broker.flush();
     wait();
     return client_->answers.contains(slot) ? client_->answers.at(slot) : "no answer";
   }
   std::string write_with_token(std::size_t at, std::uint64_t token) {
     const std::string bytes = body(1);
-    const protocol::WriteOptions options{.records = 1, .expected_end = {}, .token = token, .producer = {}};
-    node(at).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = bytes, .name = {}, .arguments = options},
-                           client_, next_slot_);
+    const protocol::WriteOptions options{.records = 1, .token = token};
+    node(at).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = bytes, .arguments = options}, client_,
+                           next_slot_);
     node(at).broker.flush();
     wait();
     return client_->answers.at(next_slot_++);
@@ -307,9 +304,9 @@ TEST_F(Fences, DoNotRefuseARepeatedWrite) {
   const ProducerStamp stamp = hello(1, "billing");
   const auto write_it = [&] {
     const std::string bytes = body(1);
-    const protocol::WriteOptions options{.records = 1, .expected_end = {}, .token = 5, .producer = stamp};
-    node(1).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = bytes, .name = {}, .arguments = options},
-                          client_, next_slot_);
+    const protocol::WriteOptions options{.records = 1, .token = 5, .producer = stamp};
+    node(1).broker.submit({.verb = Verb::kMput, .topic = "logs", .payload = bytes, .arguments = options}, client_,
+                          next_slot_);
     node(1).broker.flush();
     wait();
     return client_->answers.at(next_slot_++);
@@ -336,9 +333,7 @@ TEST_F(Fences, AreKnownToALeaderWhoseViewIsLate) {
   const std::size_t other = leader() == 1 ? 2 : 1;
   node(leader()).metadata.hold_back(true);
   const std::uint64_t slot = next_slot_++;
-  node(other).broker.submit(
-      {.verb = Verb::kFence, .topic = "logs", .payload = {}, .name = {}, .arguments = protocol::Token{7}}, client_,
-      slot);
+  node(other).broker.submit({.verb = Verb::kFence, .topic = "logs", .arguments = protocol::Token{7}}, client_, slot);
   node(other).broker.flush();
   settle();
   EXPECT_FALSE(client_->answers.contains(slot)) << "the leader may still take lower tokens";
@@ -363,8 +358,7 @@ TEST_F(Fences, HaveAnUnknownOutcomeOnceTheTokenIsRaised) {
 }
 
 TEST_F(Fences, FailForTopicsThatDoNotExist) {
-  node(1).broker.submit(
-      {.verb = Verb::kFence, .topic = "none", .payload = {}, .name = {}, .arguments = protocol::Token{7}}, client_, 0);
+  node(1).broker.submit({.verb = Verb::kFence, .topic = "none", .arguments = protocol::Token{7}}, client_, 0);
   node(1).broker.flush();
   settle();
   EXPECT_EQ(replies(), (Replies{"ERR topic not found"}));

@@ -28,8 +28,8 @@ class QueueTest : public BrokerTest {
   explicit QueueTest(std::uint64_t segment_entries = 10) : BrokerTest(3, segment_entries) {}
 
   std::uint64_t ask(std::size_t at, Verb verb, QueueArguments what) {
-    node(at).broker.submit({.verb = verb, .topic = "jobs", .payload = {}, .name = "w", .arguments = std::move(what)},
-                           client_, next_slot_);
+    node(at).broker.submit({.verb = verb, .topic = "jobs", .name = "w", .arguments = std::move(what)}, client_,
+                           next_slot_);
     node(at).broker.flush();
     return next_slot_++;
   }
@@ -62,7 +62,6 @@ class QueueTest : public BrokerTest {
   void seek_to_the_start(std::size_t at) {
     node(at).broker.submit({.verb = Verb::kSeek,
                             .topic = "jobs",
-                            .payload = {},
                             .name = "w",
                             .arguments = protocol::GroupArguments{.place = {protocol::Place::Kind::kEarliest}}},
                            client_, next_slot_);
@@ -174,7 +173,6 @@ TEST_F(QueueTest, AReaderThatWaitsWhenItsGroupBecomesAQueueGetsNoLease) {
   const auto leader = static_cast<std::size_t>(cluster_.view()->find_topic("jobs")->last().leader.value());
   node(leader).broker.submit({.verb = Verb::kRead,
                               .topic = "jobs",
-                              .payload = {},
                               .name = "w",
                               .arguments = protocol::GroupArguments{.bounds = {.records = 1}, .wait_ms = 30'000}},
                              client_, next_slot_);
@@ -319,14 +317,11 @@ TEST_F(QueueTest, ABatchIsReadOnceHoweverManyWorkersShareIt) {
   std::string body;
   for (int i = 0; i < 10'000; ++i) {
     const std::string value = std::to_string(i);
-    ASSERT_TRUE(protocol::append_record(body, {.place = {}, .key = {}, .headers = {}, .value = value}));
+    ASSERT_TRUE(protocol::append_record(body, {.value = value}));
   }
-  node(1).broker.submit({.verb = Verb::kMput,
-                         .topic = "jobs",
-                         .payload = body,
-                         .name = {},
-                         .arguments = protocol::WriteOptions{.records = 10'000}},
-                        client_, next_slot_);
+  node(1).broker.submit(
+      {.verb = Verb::kMput, .topic = "jobs", .payload = body, .arguments = protocol::WriteOptions{.records = 10'000}},
+      client_, next_slot_);
   node(1).broker.flush();
   ASSERT_EQ(now(next_slot_++), "OK 0");
   world_.run_for(1s);
@@ -369,7 +364,7 @@ TEST_F(QueueTest, IsNoPlainGroupAnyMore) {
   create("jobs");
   put_numbers(0, 1);
   lease(1);
-  node(1).broker.submit({.verb = Verb::kRead, .topic = "jobs", .payload = {}, .name = "w"}, client_, next_slot_);
+  node(1).broker.submit({.verb = Verb::kRead, .topic = "jobs", .name = "w"}, client_, next_slot_);
   node(1).broker.flush();
   EXPECT_EQ(now(next_slot_++), "ERR invalid argument: the group is a work queue: LEASE gives its records");
 }

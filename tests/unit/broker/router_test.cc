@@ -77,8 +77,7 @@ TEST_F(RouterTest, CarriesRequestsToTheShardOfTheirTopicAndAnswersBack) {
 TEST_F(RouterTest, GetsTheRecordsOfAllPartitionsAndIsEmptyWhenAllAre) {
   protocol::TopicOptions options;
   options.partitions = 5;
-  router_->submit({.verb = Verb::kRegister, .topic = "logs", .payload = {}, .arguments = options}, client_,
-                  next_slot_++);
+  router_->submit({.verb = Verb::kRegister, .topic = "logs", .arguments = options}, client_, next_slot_++);
   settle();
   for (const char* partition : {"logs", "logs#1", "logs#2", "logs#3", "logs#4"}) {
     for (int i = 0; i < 3; ++i) submit(Verb::kPut, partition, partition + std::to_string(i));

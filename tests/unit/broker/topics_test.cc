@@ -203,7 +203,6 @@ TEST_F(TopicsTest, WhatIsUnderWayWhenItsTopicIsDeletedIsAnsweredHoweverItEnds) {
     const auto submit_for_group = [&](Verb verb) {
       node(other).broker.submit({.verb = verb,
                                  .topic = "logs",
-                                 .payload = {},
                                  .name = "g",
                                  .arguments = protocol::GroupArguments{.place = {protocol::Place::Kind::kOffset, 1}}},
                                 client_, next_slot_++);
@@ -213,7 +212,6 @@ TEST_F(TopicsTest, WhatIsUnderWayWhenItsTopicIsDeletedIsAnsweredHoweverItEnds) {
     node(other).broker.submit(
         {.verb = Verb::kFetch,
          .topic = "logs",
-         .payload = {},
          .arguments = protocol::FetchArguments{.from = {protocol::Place::Kind::kOffset, 1}, .wait_ms = 60'000}},
         client_, next_slot_++);
     get(other, "logs");

@@ -21,8 +21,8 @@ class Writes : public BrokerTest {
 
   void append(std::size_t at, std::string_view payload) { submit(at, Verb::kAppend, "logs", payload); }
   void write(std::size_t at, Verb verb, std::string_view payload, protocol::WriteOptions options) {
-    node(at).broker.submit({.verb = verb, .topic = "logs", .payload = payload, .name = {}, .arguments = options},
-                           client_, next_slot_++);
+    node(at).broker.submit({.verb = verb, .topic = "logs", .payload = payload, .arguments = options}, client_,
+                           next_slot_++);
     node(at).broker.flush();
   }
   void expect(std::size_t at, std::uint64_t end, std::string_view payload) {
@@ -33,9 +33,7 @@ class Writes : public BrokerTest {
     for (const protocol::Record& record : records) ASSERT_TRUE(protocol::append_record(body, record));
     write(at, Verb::kMput, body, {.records = static_cast<std::uint32_t>(records.size()), .expected_end = end});
   }
-  static protocol::Record record(std::string_view value) {
-    return {.place = {}, .key = {}, .headers = {}, .value = value};
-  }
+  static protocol::Record record(std::string_view value) { return {.value = value}; }
   /// All batches of the topic's first segment.
   std::vector<std::string> batches() {
     std::vector<std::string> found;
@@ -112,8 +110,8 @@ TEST_F(Writes, ThousandsOfRefusalsInOneGoAreAnswered) {
 TEST_F(Writes, ManyRecordsAreOneBatchWithKeysHeadersAndTime) {
   put(1, "logs", "before");
   mput(1, {record("plain"),
-           {.place = {}, .key = "k", .headers = {{.name = "h", .value = "1"}}, .value = "keyed"},
-           {.place = {}, .key = "", .headers = {}, .value = ""}});
+           {.key = "k", .headers = {{.name = "h", .value = "1"}}, .value = "keyed"},
+           {.key = "", .value = ""}});
   put(1, "logs", "later");
   settle();
   EXPECT_EQ(replies(), (Replies{"OK", "OK 1", "OK"}));

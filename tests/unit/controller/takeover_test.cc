@@ -140,7 +140,6 @@ TEST_F(TakeoverTest, ALeaderThatWasReplacedRefusesNoCommitOfWhatItDoesNotKnow) {
   client_ = std::make_shared<Client>();
   node(1).broker.submit({.verb = protocol::Verb::kCommit,
                          .topic = "logs",
-                         .payload = {},
                          .name = "audit",
                          .arguments = protocol::GroupArguments{.place = {protocol::Place::Kind::kOffset, 3}}},
                         client_, 0);

@@ -34,7 +34,7 @@ struct Node {
       const auto handover = io::parse_header<peer::GroupHandover>(message, peer::GROUP_HANDOVER);
       coordinator->take_over(*handover, [reply = std::move(reply)](GroupError error) mutable {
         if (error != GroupError::kNone) return reply(fail(ErrorCode::kConflict));
-        reply(io::Message{.type = peer::GROUP_HANDOVER_REPLY, .header = {}, .body = {}});
+        reply(io::Message{.type = peer::GROUP_HANDOVER_REPLY});
       });
     });
   }
@@ -105,10 +105,8 @@ class CoordinatorTest : public testing::Test {
   JoinAnswer join(const std::string& member = "") {
     return await<JoinAnswer>([&](auto done) {
       coordinator().join(kGroup,
-                         {.member = {.id = member, .instance = {}},
+                         {.member = {.id = member},
                           .fresh_id = "m" + std::to_string(++ids_),
-                          .client_id = {},
-                          .client_host = {},
                           .session_timeout = 10s,
                           .rebalance_timeout = 10s,
                           .protocol_type = "consumer",
@@ -122,7 +120,7 @@ class CoordinatorTest : public testing::Test {
     EXPECT_EQ(joined.error, GroupError::kNone);
     const SyncAnswer synced = await<SyncAnswer>([&](auto done) {
       coordinator().sync(kGroup,
-                         {.member = {.id = joined.member, .instance = {}},
+                         {.member = {.id = joined.member},
                           .generation = joined.generation,
                           .assignments = {{.member = joined.member, .bytes = "all"}}},
                          std::move(done));
@@ -135,12 +133,11 @@ class CoordinatorTest : public testing::Test {
     change.add_positions()->set_log(logs_.value());
     change.mutable_positions(0)->set_offset(offset);
     return await<GroupError>(
-        [&](auto done) { at.commit(kGroup, {.id = member, .instance = {}}, generation, change, std::move(done)); });
+        [&](auto done) { at.commit(kGroup, {.id = member}, generation, change, std::move(done)); });
   }
   GroupError heartbeat(const JoinAnswer& member) {
-    return await<GroupError>([&](auto done) {
-      coordinator().heartbeat(kGroup, {.id = member.member, .instance = {}}, member.generation, std::move(done));
-    });
+    return await<GroupError>(
+        [&](auto done) { coordinator().heartbeat(kGroup, {.id = member.member}, member.generation, std::move(done)); });
   }
   /// -1: none.
   std::int64_t committed() {
@@ -228,7 +225,7 @@ TEST_F(CoordinatorTest, AGroupIsDeletedWhenItIsEmpty) {
   const JoinAnswer member = join_and_sync();
   EXPECT_EQ(remove(), GroupError::kNonEmptyGroup);
   (void)await<std::vector<GroupError>>(
-      [&](auto done) { coordinator().leave(kGroup, {{.id = member.member, .instance = {}}}, std::move(done)); });
+      [&](auto done) { coordinator().leave(kGroup, {{.id = member.member}}, std::move(done)); });
   EXPECT_EQ(remove(), GroupError::kNone);
   EXPECT_EQ(metadata::find_consumer_group(*state_.view(), kGroup), nullptr);
 }
@@ -258,10 +255,8 @@ TEST_F(CoordinatorTest, CommittedOffsetsNeverGoBack) {
       EXPECT_GT(member->generation, generation) << "seed " << seed_;
       generation = member->generation;
       (void)await<SyncAnswer>([&](auto done) {
-        coordinator().sync(
-            kGroup,
-            {.member = {.id = member->member, .instance = {}}, .generation = member->generation, .assignments = {}},
-            std::move(done));
+        coordinator().sync(kGroup, {.member = {.id = member->member}, .generation = member->generation},
+                           std::move(done));
       });
     }
     const GroupError error = commit(coordinator(), member->member, member->generation, ++next);

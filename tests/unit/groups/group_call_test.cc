@@ -16,8 +16,7 @@ SharedBytes large_batch() {
 }
 
 TEST(GroupCall, AFewRecordsOutOfALargeBatchTravelAlone) {
-  const GroupAnswer answer{
-      .first = Offset(107), .next = Offset(109), .end = Offset(1100), .batches = {large_batch()}, .json = {}};
+  const GroupAnswer answer{.first = Offset(107), .next = Offset(109), .end = Offset(1100), .batches = {large_batch()}};
   const io::Message reply = group_reply(answer);
   EXPECT_LT(reply.body.size(), 3000u);
   const auto received = group_answer_from(reply);
@@ -45,8 +44,8 @@ TEST(GroupCall, OneRecordOutOfManyBatchesTravelsAlone) {
     for (int i = 0; i < 100; ++i) builder.add(std::string(100, 'x'), 1);
     batches.emplace_back(builder.finish(Offset(base)));
   }
-  const io::Message reply = group_reply(
-      {.first = Offset(1234), .next = Offset(1235), .end = Offset(2000), .batches = std::move(batches), .json = {}});
+  const io::Message reply =
+      group_reply({.first = Offset(1234), .next = Offset(1235), .end = Offset(2000), .batches = std::move(batches)});
   EXPECT_LT(reply.body.size(), 1024u);
   const auto received = group_answer_from(reply);
   ASSERT_TRUE(received);
@@ -60,8 +59,7 @@ TEST(GroupCall, OneRecordOutOfManyBatchesTravelsAlone) {
 
 TEST(GroupCall, ABatchThatIsWantedWholeTravelsAsItIs) {
   const SharedBytes batch = large_batch();
-  const GroupAnswer answer{
-      .first = Offset(100), .next = Offset(1100), .end = Offset(1100), .batches = {batch}, .json = {}};
+  const GroupAnswer answer{.first = Offset(100), .next = Offset(1100), .end = Offset(1100), .batches = {batch}};
   EXPECT_EQ(group_reply(answer).body.data(), batch.data());
 }
 

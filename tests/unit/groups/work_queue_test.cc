@@ -11,7 +11,7 @@ namespace walrus::groups {
 namespace {
 
 WorkQueue queue(metadata::QueueSettings settings = {}) {
-  return WorkQueue({.settings = std::move(settings), .done = {}, .failures = {}}, Offset(0));
+  return WorkQueue({.settings = std::move(settings)}, Offset(0));
 }
 
 /// Gives up to `max` at `now`, for 100 ms; the offsets given.
@@ -93,7 +93,7 @@ TEST(WorkQueue, OneInFlightIsStrictlyInOrder) {
 
 // The new owner after a roll knows that record 2 has failed, and nothing of records 0 and 1: they come first.
 TEST(WorkQueue, OneInFlightKeepsTheOrderThoughALaterRecordIsDue) {
-  metadata::QueueInfo stored{.settings = {.in_flight = 1}, .done = {}, .failures = {}};
+  metadata::QueueInfo stored{.settings = {.in_flight = 1}};
   stored.failures.push_back({.offset = Offset(2), .tries = 1, .due_ms = 0});
   WorkQueue jobs(stored, Offset(0));
   for (std::uint64_t i = 0; i < 4; ++i) {

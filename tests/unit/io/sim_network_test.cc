@@ -15,7 +15,7 @@ constexpr NodeId kA{1};
 constexpr NodeId kB{2};
 constexpr NodeId kC{3};
 
-Message text(std::string header) { return {.type = 1, .header = std::move(header), .body = {}}; }
+Message text(std::string header) { return {.type = 1, .header = std::move(header)}; }
 
 /// A node that records what it gets and answers each call with the same text and a "!".
 struct Node {
@@ -334,7 +334,7 @@ TEST_F(SimNetworkTest, TooMuchUnderWayIsRefused) {
   const SharedBytes body(std::string(limits::kMaxPeerQueuedBytes / 4, 'x'));
   std::vector<ErrorCode> errors;
   for (int i = 0; i < 6; ++i) {
-    a_.transport->call(kB, {.type = 1, .header = {}, .body = body}, 1s,
+    a_.transport->call(kB, {.type = 1, .body = body}, 1s,
                        [&](const Result<Message>& result) { errors.push_back(result.error().code); });
   }
   ASSERT_TRUE(world_.run_until([&] { return errors.size() == 6; }, 2s));

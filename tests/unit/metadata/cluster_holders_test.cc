@@ -105,8 +105,7 @@ TEST_F(ClusterHolders, AReplacedDiskHasNothingToDiscard) {
 TEST_F(ClusterHolders, ANodeStaysWhileTheOtherVotersThatAreUpAreNoMajority) {
   raft::Members members;
   for (std::uint64_t node = 1; node <= 3; ++node) {
-    members.push_back(
-        {.raft_id = RaftId(100 + node), .node_id = NodeId(node), .address = {}, .role = raft::MemberRole::kVoter});
+    members.push_back({.raft_id = RaftId(100 + node), .node_id = NodeId(node), .role = raft::MemberRole::kVoter});
   }
   state_.set_members(members);
   set_state(1, NodeState::kDown);

@@ -39,11 +39,7 @@ TEST(ServiceThreads, ClientsOfSeveralLoopsProposeAndSeeTheirOwnWork) {
                                         .cluster_id = std::nullopt,
                                         .directory = directory + "/raft",
                                         .peer_address = "127.0.0.1:1",
-                                        .client_address = "127.0.0.1:2",
-                                        .join = {},
-                                        .on_cluster_id = {},
-                                        .on_refused = {},
-                                        .on_failed = {}});
+                                        .client_address = "127.0.0.1:2"});
   ASSERT_TRUE(service) << service.error().message();
 
   constexpr int kShards = 3;

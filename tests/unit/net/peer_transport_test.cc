@@ -25,8 +25,7 @@ PeerNodeOptions quick_pings() {
 
 std::string hello_bytes(const PeerIdentity& self, std::uint64_t expected) {
   const std::string header = make_hello(self, NodeId(expected), 0).SerializeAsString();
-  return protocol::encode_peer_frame({.type = peer::HELLO, .kind = {}, .call_id = 0, .header = header, .body = {}})
-      .value();
+  return protocol::encode_peer_frame({.type = peer::HELLO, .kind = {}, .call_id = 0, .header = header}).value();
 }
 
 TEST(PeerTransport, ACallReachesTheOtherNodeAndItsReplyComesBack) {
@@ -225,7 +224,7 @@ TEST(PeerTransport, RecordsThatWereTakenAreSentHoweverMuchIsOnTheWay) {
   one.meet(2, two.port());
   two.run([](PeerNode& self) { self.hold_replies = true; });
   std::vector<std::future<Result<io::Message>>> calls(30);
-  for (auto& call : calls) call = one.start_call(2, {.type = peer::TAKE, .header = "x", .body = {}});
+  for (auto& call : calls) call = one.start_call(2, {.type = peer::TAKE, .header = "x"});
   ASSERT_TRUE(eventually([&] { return two.run([](PeerNode& self) { return self.held().size(); }) == 30; }));
   two.run([](PeerNode& self) {
     for (io::Reply& reply : self.held()) reply(text_message("x", std::string(90'000, 'x')));
@@ -238,7 +237,7 @@ TEST(PeerTransport, RepliesAreOnTheWayUntilTheOtherMachineHasThem) {
   PeerNode two(identity(2));
   one.meet(2, two.port());
   two.run([](PeerNode& self) { self.hold_replies = true; });
-  auto call = one.start_call(2, {.type = peer::TAKE, .header = "x", .body = {}});
+  auto call = one.start_call(2, {.type = peer::TAKE, .header = "x"});
   ASSERT_TRUE(eventually([&] { return two.run([](PeerNode& self) { return self.held().size(); }) == 1; }));
   one.freeze();
   two.run([](PeerNode& self) {
@@ -288,8 +287,7 @@ TEST(PeerTransport, RecordsAreNotTakenWhileTooMuchIsOnTheWay) {
   std::vector<Result<io::Message>> results;  // of `one`'s thread
   one.run([&](PeerNode& self) {              // all in one piece, so that no reply leaves between them
     for (std::size_t i = 0; i < kCalls; ++i) {
-      self.transport().call(NodeId(2), {.type = peer::TAKE, .header = std::string(1000, 'x'), .body = {}},
-                            std::chrono::seconds(10),
+      self.transport().call(NodeId(2), {.type = peer::TAKE, .header = std::string(1000, 'x')}, std::chrono::seconds(10),
                             [&](Result<io::Message> result) { results.push_back(std::move(result)); });
     }
   });
@@ -451,7 +449,7 @@ TEST(PeerHello, ASecondProcessWithACopiedDirectoryIsRefusedAndTheFirstGoesOn) {
 TEST(PeerHello, AGuestMayJoinAndNothingElse) {
   PeerNode member(identity(1));
   PeerNode guest(identity(2, Uuid()));
-  io::Message join{.type = peer::JOIN, .header = "join", .body = {}};
+  io::Message join{.type = peer::JOIN, .header = "join"};
   const auto reply = guest.call_address(member.port(), join);
   ASSERT_TRUE(reply) << reply.error().message();
   EXPECT_EQ(reply->header, "join");
@@ -469,7 +467,7 @@ TEST(PeerHello, AGuestWithANodeIdThatIsTakenHearsSo) {
   same_id.disk_id = Uuid(8, 8);
   same_id.boot_id = Uuid(9, 9);
   PeerNode guest(same_id);
-  const auto reply = guest.call_address(member.port(), {.type = peer::JOIN, .header = "join", .body = {}});
+  const auto reply = guest.call_address(member.port(), {.type = peer::JOIN, .header = "join"});
   EXPECT_EQ(reply.error().code, ErrorCode::kIdentityRefused);
   EXPECT_NE(reply.error().detail.find("node id 1 is in use"), std::string::npos);
   ASSERT_TRUE(eventually([&] { return !guest.refusals().empty(); }));

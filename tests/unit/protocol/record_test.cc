@@ -10,10 +10,10 @@ namespace walrus::protocol {
 namespace {
 
 std::vector<Record> samples() {
-  return {{.place = {}, .key = {}, .headers = {}, .value = "hi"},
-          {.place = RecordPlace{Offset(7), 1'700'000'000'000}, .key = "k", .headers = {}, .value = "v"},
+  return {{.value = "hi"},
+          {.place = RecordPlace{Offset(7), 1'700'000'000'000}, .key = "k", .value = "v"},
           {.place = RecordPlace{Offset(8), -1}, .key = "", .headers = {{"a", "1"}, {"b", ""}}, .value = ""},
-          {.place = RecordPlace{Offset(9), 0}, .key = "k", .headers = {}, .value = "", .null_value = true}};
+          {.place = RecordPlace{Offset(9), 0}, .key = "k", .value = "", .null_value = true}};
 }
 
 TEST(RecordForm, IsTheOneOfTheGoldenBytes) {
@@ -69,8 +69,7 @@ TEST(RecordForm, WithoutAnyHeaderHasNoListOfThem) {
 TEST(RecordForm, RefusesANameThatItsLengthCannotTell) {
   const std::string name(65'536, 'n');
   std::string bytes = "before";
-  EXPECT_EQ(append_record(bytes, {.place = {}, .key = {}, .headers = {{name, ""}}, .value = ""}).error().code,
-            ErrorCode::kTooLarge);
+  EXPECT_EQ(append_record(bytes, {.headers = {{name, ""}}, .value = ""}).error().code, ErrorCode::kTooLarge);
   EXPECT_EQ(bytes, "before");
 }
 

@@ -218,8 +218,9 @@ TEST(Reply, IsOneOfFourForms) {
   EXPECT_EQ(parse_reply("OK  a ")->payload, " a ");
   EXPECT_EQ(parse_reply("ERR topic not found")->kind, Reply::Kind::kError);
   EXPECT_EQ(parse_reply("ERR topic not found")->payload, "topic not found");
-  for (const auto text : {"", "OKAY", "ok", "EMPTY ", "ERR", "HTTP/1.1 200 OK"})
+  for (const auto text : {"", "OKAY", "ok", "EMPTY ", "ERR", "HTTP/1.1 200 OK"}) {
     EXPECT_FALSE(parse_reply(text)) << text;
+  }
 }
 
 }  // namespace

@@ -16,8 +16,9 @@ using namespace std::string_view_literals;
 /// `count` records with the value "v".
 std::string records(int count) {
   std::string body;
-  for (int i = 0; i < count; ++i)
-    EXPECT_TRUE(append_record(body, {.place = {}, .key = {}, .headers = {}, .value = "v"}));
+  for (int i = 0; i < count; ++i) {
+    EXPECT_TRUE(append_record(body, {.value = "v"}));
+  }
   return body;
 }
 
@@ -125,15 +126,14 @@ INSTANTIATE_TEST_SUITE_P(
 
 TEST(Mput, TakesNoRecordThatStandsSomewhereAlready) {
   std::string body;
-  ASSERT_TRUE(append_record(
-      body, {.place = RecordPlace{.offset = Offset(1), .timestamp_ms = 2}, .key = {}, .headers = {}, .value = "v"}));
+  ASSERT_TRUE(append_record(body, {.place = RecordPlace{.offset = Offset(1), .timestamp_ms = 2}, .value = "v"}));
   EXPECT_EQ(refusal("MPUT logs 1\n" + body), "invalid argument: a record that is written has no offset yet");
 }
 
 TEST(Mput, TakesNoRecordBeyondTheLimit) {
   const std::string value(limits::kMaxRecordBytes, 'x');
   std::string body;
-  ASSERT_TRUE(append_record(body, {.place = {}, .key = {}, .headers = {}, .value = value}));
+  ASSERT_TRUE(append_record(body, {.value = value}));
   EXPECT_EQ(refusal("MPUT logs 1\n" + body), "record too large: a record has at most 16777216 bytes");
 }
 

@@ -47,13 +47,8 @@ TEST(EndDecisionTest, TheEndIsTheLargestOfEnoughAnswers) {
       {"data may be lost, all of it", {kOne}, {}, true, {{kOne, suspect(0)}}, 5, 0},
   };
   for (const EndCase& test : cases) {
-    const RecoveryOptions options{.key = {},
-                                  .base = Offset(5),
-                                  .seal_epoch = {},
-                                  .replicas = test.replicas,
-                                  .self = kOne,
-                                  .gone = test.gone,
-                                  .lose_data = test.lose_data};
+    const RecoveryOptions options{
+        .base = Offset(5), .replicas = test.replicas, .self = kOne, .gone = test.gone, .lose_data = test.lose_data};
     const auto decided = decide_end(options, test.answers);
     EXPECT_EQ(decided.has_value(), test.end.has_value()) << test.name;
     if (decided && test.end) EXPECT_EQ(decided->end, Offset(*test.end)) << test.name;
@@ -62,8 +57,7 @@ TEST(EndDecisionTest, TheEndIsTheLargestOfEnoughAnswers) {
 }
 
 TEST(EndDecisionTest, MissingRecordsAreCopiedFromAReplicaThatHasAll) {
-  const RecoveryOptions options{
-      .key = {}, .base = Offset(5), .seal_epoch = {}, .replicas = {kOne, kTwo, kThree}, .self = kOne, .gone = {}};
+  const RecoveryOptions options{.base = Offset(5), .replicas = {kOne, kTwo, kThree}, .self = kOne};
   const auto decided = decide_end(options, {{kOne, sound(6)}, {kTwo, sound(7)}, {kThree, sound(9)}});
   ASSERT_TRUE(decided);
   EXPECT_EQ(decided->source, kThree);

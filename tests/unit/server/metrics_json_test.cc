@@ -17,11 +17,10 @@ NodeMetrics leader() {
                   .commit_index = 3,
                   .last_applied = 3,
                   .leader_id = NodeId(1),
-                  .voted_for = {},
                   .last_log_index = 5,
                   .log_length = 4,
                   .cluster_size = 2,
-                  .peers = {{.node_id = NodeId(2), .match_index = 3, .next_index = {}}}};
+                  .peers = {{.node_id = NodeId(2), .match_index = 3}}};
   metrics.members = {{.id = NodeId(1), .address = "host1:6000", .voter = true},
                      {.id = NodeId(2), .address = "host2:6000", .voter = false}};
   return metrics;

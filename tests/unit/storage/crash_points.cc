@@ -50,8 +50,9 @@ std::string check_segment(io::SimWorld& world, ShardStore& store, SegmentKey key
   Segment& segment = **opened;
   if (!segment.status()) return "status: " + segment.status().error().message();
   const std::uint64_t there = segment.end() - segment.base();
-  if (keeps && there < expected.acknowledged)
+  if (keeps && there < expected.acknowledged) {
     return fmt::format("{} acknowledged, {} there", expected.acknowledged, there);
+  }
   if (there > expected.appended.size()) return "more than was appended";
   if (segment.promised() < expected.promised) return "a promise is forgotten";
   if (segment.promised() > expected.promised_most) return "a promise that nobody has made";
@@ -185,8 +186,7 @@ class Enumeration {
     EXPECT_TRUE(store_.store->remove(key));
     store_.finish_writes();
     // From here on the old content must not come back, not even after the end of a refill.
-    expected =
-        Expected{.base = expected.base + expected.appended.size(), .appended = {}, .promised = {}, .promised_most = {}};
+    expected = Expected{.base = expected.base + expected.appended.size()};
   }
 
   void on_change(const io::SimDisk::Event& event) {
@@ -205,8 +205,9 @@ class Enumeration {
     const auto image = disk.image_after_power_cut(world, model, seed);
     if (may_nest && options_.nested_every != 0 && result_.images % options_.nested_every == 0) {
       image->set_hook([&](const io::SimDisk::Event& inner) {
-        if (inner.operation == io::SimDisk::Operation::kRead || inner.operation == io::SimDisk::Operation::kOpen)
+        if (inner.operation == io::SimDisk::Operation::kRead || inner.operation == io::SimDisk::Operation::kOpen) {
           return;
+        }
         for (const io::CrashModel inner_model : io::kAllCrashModels) cut(*image, inner_model, inner, false);
       });
       (void)recover(*image, kNode);

@@ -31,7 +31,7 @@ class Inspect : public ::testing::Test {
   }
   Inspection look(bool verify) {
     const std::uint64_t changes = store_.disk->changes();
-    auto inspection = inspect(*store_.disk, kNode, {.verify = verify, .progress = {}});
+    auto inspection = inspect(*store_.disk, kNode, {.verify = verify});
     EXPECT_TRUE(inspection) << inspection.error().message();
     EXPECT_EQ(store_.disk->changes(), changes) << "looking changes nothing";
     return inspection ? *inspection : Inspection{};

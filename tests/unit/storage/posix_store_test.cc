@@ -118,8 +118,9 @@ class PosixStore : public ::testing::TestWithParam<io::PosixDisk::Options> {
 
 TEST_P(PosixStore, SurvivesACrashOfTheProgramAndACleanStop) {
   Strings written;
-  for (int i = 0; i < 150; ++i)
+  for (int i = 0; i < 150; ++i) {
     written.push_back(std::string(1000, static_cast<char>('a' + i % 26)) + std::to_string(i));
+  }
   {
     RealStore store(node(), GetParam());
     store.append_durably(written);

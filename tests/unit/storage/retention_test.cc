@@ -201,8 +201,9 @@ TEST(Space, ManySegmentsKeepMoreOfTheLogAndSyncLess) {
     store.engine.segment_worth_sync_bytes = many ? 16 * limits::kKiB : 1;
     ASSERT_TRUE(store.open());
     store.disk->set_hook([&](const io::SimDisk::Event& event) {
-      if (event.operation == io::SimDisk::Operation::kSync && event.path.find("topics/") != std::string::npos)
+      if (event.operation == io::SimDisk::Operation::kSync && event.path.find("topics/") != std::string::npos) {
         ++syncs[many];
+      }
     });
     for (std::uint64_t i = 0; i < 2000; ++i) {
       Segment& segment = store.segment({TopicId(1 + i % 40), SegmentId(0)});

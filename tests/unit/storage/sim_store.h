@@ -32,8 +32,9 @@ inline std::string filler(std::size_t i) { return std::string(2000, static_cast<
 /// One batch of one record per value.
 inline std::string make_batch(Offset base, const std::vector<std::string>& values) {
   BatchBuilder builder;
-  for (const std::string& value : values)
+  for (const std::string& value : values) {
     builder.add(value, 1'700'000'000'000 + static_cast<std::int64_t>(base.value()));
+  }
   return builder.finish(base);
 }
 

@@ -63,11 +63,13 @@ class TopicCheck {
     const std::uint64_t offset = found_.start + i;
     const Words words = words_of(found_.values[i]);
     const auto batches = expected_.batches.find(words.writer);
-    if (batches == expected_.batches.end() || !batches->second.contains(words.batch))
+    if (batches == expected_.batches.end() || !batches->second.contains(words.batch)) {
       return fmt::format("{} was never appended: {:.40}", offset, found_.values[i]);
+    }
     const ExpectedBatch& batch = batches->second.at(words.batch);
-    if (words.number >= batch.values.size() || batch.values[words.number] != found_.values[i])
+    if (words.number >= batch.values.size() || batch.values[words.number] != found_.values[i]) {
       return fmt::format("{} has not the bytes that were appended: {:.40}", offset, found_.values[i]);
+    }
     if (words.number > offset) return fmt::format("{} has the record {} of a batch", offset, words.number);
     Seen& seen = seen_[words.writer];
     const std::uint64_t base = offset - words.number;
@@ -77,10 +79,12 @@ class TopicCheck {
     }
     // A trim may have removed the beginning of the first batch, but of no other.
     if (words.number > 0 && offset > found_.start) return fmt::format("{}: a batch without its beginning", offset);
-    if (seen.batch && words.batch != *seen.batch + 1)
+    if (seen.batch && words.batch != *seen.batch + 1) {
       return fmt::format("{}: batch {} of {} after batch {}", offset, words.batch, words.writer, *seen.batch);
-    if (!seen.batch && words.batch > 0 && found_.start == 0)
+    }
+    if (!seen.batch && words.batch > 0 && found_.start == 0) {
       return fmt::format("{}: batch {} of {} without those before it", offset, words.batch, words.writer);
+    }
     if (!seen.batch) seen.first = words.batch;
     seen.batch = words.batch;
     seen.bases.push_back(base);
@@ -94,8 +98,9 @@ class TopicCheck {
     if (!there) {
       if (expected_.weak && !batch.synced) return {};
       const bool gone = batch.offset && *batch.offset + size <= found_.start;
-      if (batch.offset && !gone)
+      if (batch.offset && !gone) {
         return fmt::format("{} to {} were acknowledged and are not there", *batch.offset, *batch.offset + size);
+      }
       if (gone && end() < *batch.offset + size) return "ends before what was acknowledged";
       return {};
     }
@@ -146,13 +151,15 @@ std::expected<FoundTopic, std::string> find_topic(store::Topic topic, const Expe
     if (!records) return std::unexpected("read: " + records.error().message());
     if (records->empty()) break;
     for (const store::RecordView& record : *records) {
-      if (record.offset != found.start + found.values.size())
+      if (record.offset != found.start + found.values.size()) {
         return std::unexpected(fmt::format("{} after {}", record.offset, found.start + found.values.size()));
+      }
       found.values.emplace_back(record.value);
     }
   }
-  if (found.values.size() != stats->records)
+  if (found.values.size() != stats->records) {
     return std::unexpected(fmt::format("{} records, {} readable", stats->records, found.values.size()));
+  }
   for (const auto& [name, cursor] : expected.cursors) {
     auto opened = topic.cursor(name);
     if (!opened) return std::unexpected("cursor: " + opened.error().message());
@@ -226,8 +233,9 @@ std::string compare(const FoundStore& found, const ExpectedStore& expected) {
       continue;
     }
     if (!topic.may_be) return "topic " + name + " was removed and is there";
-    if (std::string wrong = TopicCheck(there->second, topic).run(); !wrong.empty())
+    if (std::string wrong = TopicCheck(there->second, topic).run(); !wrong.empty()) {
       return "topic " + name + ": " + wrong;
+    }
   }
   return {};
 }
