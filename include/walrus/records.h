@@ -8,6 +8,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "walrus/result.h"
 
@@ -19,6 +21,9 @@ class ReadAhead;
 }  // namespace walrus::embed
 
 namespace walrus::store {
+
+/// Names and values, in their order. A name may come twice.
+using Headers = std::vector<std::pair<std::string_view, std::string_view>>;
 
 /// Views live as long as the Records they come from.
 struct RecordView {
@@ -64,6 +69,8 @@ class Records {
 
   Iterator begin() const;
   std::default_sentinel_t end() const { return {}; }
+  /// Of one of these records, as its iterator gave it.
+  Headers headers(const RecordView& record) const;
 
   bool empty() const { return size() == 0; }
   std::uint64_t size() const;  ///< records
@@ -78,17 +85,19 @@ class Records {
 /// One record with its own copy of the bytes.
 class OwnedRecord {
  public:
-  explicit OwnedRecord(const RecordView& view);
+  explicit OwnedRecord(const RecordView& view, const Headers& headers = {});
   std::uint64_t offset() const { return offset_; }
   std::int64_t timestamp_ms() const { return timestamp_ms_; }
   const std::optional<std::string>& key() const { return key_; }
   const std::string& value() const { return value_; }
+  const std::vector<std::pair<std::string, std::string>>& headers() const { return headers_; }
 
  private:
   std::uint64_t offset_;
   std::int64_t timestamp_ms_;
   std::optional<std::string> key_;
   std::string value_;
+  std::vector<std::pair<std::string, std::string>> headers_;
 };
 
 /// Goes through a topic front to back. While the caller works on one chunk the next is being read. Not for several

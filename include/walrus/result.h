@@ -2,6 +2,11 @@
 // of memory (std::bad_alloc). Stands on the standard library alone.
 #pragma once
 
+#if __cplusplus <= 202002L
+#error "Walrus needs C++23: compile with -std=c++23, by g++ 12, clang 19 or later"
+#include <stop here: more errors would only follow from that one>
+#endif
+
 #include <cstdint>
 #include <expected>
 #include <string>

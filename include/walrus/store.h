@@ -16,10 +16,13 @@
 // Threads: every method may be called from any thread at any time, but for the destructors. Calls block; appends that
 // arrive while the disk is writing share the next write, so many threads are as cheap as one. Threads of the store: one
 // for each shard (and a few more where io_uring is refused). Any number of stores may be open in a process; they share
-// nothing but the allocator and the log lines on stderr.
+// nothing but the allocator and the log (set_log()).
 //
 // fork(): a store is the process's that opened it. In a child each call fails at once with kClosed and says so;
 // topics() is empty and Cursor::position() 0. Handles may be destroyed there. The parent goes on.
+//
+// exit(): a static Store is closed by its destructor, as any other. One that is never destroyed ends as in a crash, and
+// does not hold the exit up. Calls of an object that was moved from answer kClosed.
 //
 // How it fails: see ErrorCode. A failed disk costs the records that were in flight, whose outcome is unknown; topics go
 // on in a new segment. A full disk costs nothing: appends say so and work again once there is space. A directory is
@@ -49,7 +52,7 @@ struct Opener;
 
 namespace walrus::store {
 
-/// Most that append() and append_batch() take in one call: keys, values and about 20 bytes for each record.
+/// Most that append() and append_batch() take in one call: keys, values, headers and about 20 bytes for each record.
 inline constexpr std::size_t kMaxBatchBytes = std::size_t{16} << 20;
 inline constexpr std::size_t kMaxNameBytes = 249;  ///< of topics and cursors
 
@@ -59,6 +62,7 @@ struct Record {
   std::optional<std::string_view> key = std::nullopt;
   /// Milliseconds since the Unix epoch; now, unless given. Retention goes by the time of the append, not by this.
   std::optional<std::int64_t> timestamp_ms = std::nullopt;
+  Headers headers = {};
 };
 
 /// Counts of what can be read. `start` is the first offset that is there, `end` the one after the last.
@@ -73,6 +77,7 @@ struct TopicStats {
 /// Runs once: on a thread of the store, where it must be quick and must not block on the store, or, when the answer is
 /// an error that is known at once (the store is closed, the topic removed, the batch empty or too large, earlier
 /// records were lost), on the caller's before append_async() returns. So hold no lock in that call that it takes, too.
+/// A call that would wait for the store on its own thread ends the program, with a sentence that says so.
 using AppendDone = std::move_only_function<void(Result<std::uint64_t>)>;
 
 /// A named position in a topic that survives the program. Copies, and cursors of the same name, share one position:
@@ -114,8 +119,11 @@ class Topic {
   /// All or none, also over a crash; the offset of the first. At least one record.
   Result<std::uint64_t> append_batch(std::span<const Record> records);
   /// As append_batch(), but returns as soon as the records are copied; `done` runs when append_batch() would return.
-  /// May wait for room in the staging memory, as append() does.
+  /// May wait for room in the staging memory, as append() does; in a `done` it fails with kUnavailable instead.
   void append_async(std::span<const Record> records, AppendDone done);
+  /// The same, and never waits: kUnavailable while the staging memory is full. After an error nothing is appended, and
+  /// `done` does not run.
+  Status try_append(std::span<const Record> records, AppendDone done);
 
   /// Whole records from `offset` on, up to about `max_bytes` but at least one when there is one; empty at the end.
   /// kOutOfRange before the start or behind the end.
@@ -178,5 +186,12 @@ class Store {
   explicit Store(std::shared_ptr<embed::Engine> engine);
   std::shared_ptr<embed::Engine> engine_;
 };
+
+enum class LogLevel : std::uint8_t { kInfo, kWarning, kError };
+
+/// From now on the log lines of all stores and clients of the process go to `take`, and not to stderr; an empty one
+/// sends them there again. It runs on any thread, on several at a time, and must neither throw nor call a store. It is
+/// never destroyed.
+void set_log(std::function<void(LogLevel level, std::string_view line)> take);
 
 }  // namespace walrus::store

@@ -110,7 +110,7 @@ inline char* store_varint(char* to, std::int64_t value) {
 }
 /// Takes a varint off the front of `from`; false (and `from` unspecified) when it is cut off, or too long or too large
 /// for 64 bits.
-inline bool take_varint(std::string_view& from, std::int64_t& value) {
+inline bool take_long_varint(std::string_view& from, std::int64_t& value) {
   std::uint64_t raw = 0;
   for (unsigned shift = 0; shift < 64 && !from.empty(); shift += 7) {
     const auto byte = static_cast<unsigned char>(from.front());
@@ -123,6 +123,13 @@ inline bool take_varint(std::string_view& from, std::int64_t& value) {
     }
   }
   return false;
+}
+/// The same, without a call for varints of one byte: most of those in a record are.
+inline bool take_varint(std::string_view& from, std::int64_t& value) {
+  if (from.empty() || (from.front() & 0x80) != 0) return take_long_varint(from, value);
+  value = unzigzag(static_cast<unsigned char>(from.front()));
+  from.remove_prefix(1);
+  return true;
 }
 
 }  // namespace walrus

@@ -36,7 +36,8 @@ inline constexpr auto kPartialFrameTimeout = 30s;            ///< without a byte
 inline constexpr auto kStalledReplyTimeout = 60s;            ///< without a byte taken of the replies: closed
 inline constexpr auto kLingerTimeout =
     2s;  ///< how long a client may take to read the last reply before the connection is closed
-inline constexpr auto kDrainTimeout = 5s;  ///< how long a clean stop waits for requests in flight
+inline constexpr auto kGoodbyeTime = 100ms;  ///< how long a clean stop refuses further requests of busy clients
+inline constexpr auto kDrainTimeout = 5s;    ///< how long a clean stop waits for requests in flight
 inline constexpr auto kHeldRequestTimeout =
     4500ms;  ///< how long a request waits for a reachable leader, so that its error comes within 5 s
 
@@ -142,6 +143,23 @@ inline constexpr std::uint64_t kProducerWindowRecords =
     65'536;  ///< a new leader reads this far back in sealed segments to know the producers
 inline constexpr std::size_t kProducerWindowSegments = 64;  ///< the same in segments
 
+// Logins and rights.
+inline constexpr std::uint32_t kMinScramIterations = 4'096;   ///< of a password's hash, as in Kafka
+inline constexpr std::uint32_t kMaxScramIterations = 16'384;  ///< likewise
+inline constexpr std::uint32_t kScramIterations = 8'192;      ///< default of `walrus-cli user`
+inline constexpr std::size_t kSaltBytes = 16;
+inline constexpr std::size_t kMaxSaltBytes = 256;  ///< of other programs
+inline constexpr std::size_t kMaxPasswordBytes = 1 * kKiB;
+inline constexpr std::size_t kMaxUsers = 10'000;
+inline constexpr std::size_t kMaxRights = 20'000;
+inline constexpr std::size_t kMaxStrangerFrameBytes =
+    8 * kKiB;                                          ///< longest request of a client that must log in, and has not
+inline constexpr auto kLoginTimeout = 10s;             ///< from the connection on, for TLS and login together
+inline constexpr std::size_t kMaxPasswordChecks = 64;  ///< that wait for the thread which does them
+inline constexpr auto kFirstLoginDelay = 100ms;        ///< after a wrong password; doubles with each one
+inline constexpr auto kMaxLoginDelay = 5s;
+inline constexpr std::size_t kMaxSuspects = 10'000;  ///< users and addresses whose wrong passwords a shard remembers
+
 // Between nodes.
 inline constexpr std::size_t kMaxPeerMessageBytes = 80 * kMiB;
 inline constexpr std::size_t kMaxPeerQueuedBytes = 32 * kMiB;  ///< per connection; at this bound sending fails at once
@@ -164,6 +182,17 @@ inline constexpr auto kFollowerPatience =
     2s;  ///< how old the records may be that a follower lacks, before the next segment goes on without it
 inline constexpr auto kRegrowDelay =
     10s;  ///< a segment with too few replicas is rolled at this age, if there are nodes for more
+inline constexpr auto kReturnDelay = 1s;       ///< the same right after a node has come or gone
+inline constexpr auto kHandOverPatience = 5s;  ///< how long a node that stops waits for other nodes to lead its topics
+/// With less on its disk a node leads no topics, while another can.
+inline constexpr std::size_t kLeastFreeBytes = 16 * kMiB;
+inline constexpr std::size_t kNodeReserveBytes = 8 * kMiB;   ///< of its volume, which a node never fills with records
+inline constexpr std::size_t kStoreReserveBytes = 1 * kMiB;  ///< the same of an embedded store
+inline constexpr auto kSlowAfter = 1s;      ///< a disk or processor that is slow for so long puts its node in trouble
+inline constexpr auto kTroublePause = 10s;  ///< a node stays in trouble for this long after the last sign of it
+inline constexpr auto kLongestTroublePause = 10min;  ///< the same for a node that is too slow again and again
+inline constexpr std::uint64_t kBalanceBytesPerSecond = 8 * kMiB;  ///< that a shard takes from fuller nodes
+inline constexpr std::uint64_t kBalanceSlackBytes = 16 * kMiB;  ///< a node that lacks less of its share takes nothing
 inline constexpr auto kCursorFlushInterval = 100ms;
 inline constexpr auto kCallTimeout = 5s;
 

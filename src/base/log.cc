@@ -22,6 +22,10 @@ File& log_file() {
   static File file;
   return file;
 }
+File& audit_file() {
+  static File file;
+  return file;
+}
 
 std::shared_ptr<spdlog::logger> make_logger(spdlog::sink_ptr sink) {
   auto logger = std::make_shared<spdlog::logger>("walrus", std::move(sink));
@@ -34,8 +38,34 @@ std::shared_ptr<spdlog::logger> make_logger(spdlog::sink_ptr sink) {
 std::atomic<Level> current_level{Level::kInfo};
 
 std::shared_ptr<spdlog::logger>& logger() {
-  static auto instance = make_logger(std::make_shared<spdlog::sinks::stderr_color_sink_mt>());
+  // Never destroyed: a store that is closed at exit() may still write to it.
+  static auto* const instance = new auto(make_logger(std::make_shared<spdlog::sinks::stderr_color_sink_mt>()));
+  return *instance;
+}
+
+/// Null: the lines go to logger(). Earlier ones are kept, since other threads may be calling them.
+struct Redirection {
+  Sink sink;
+  const Redirection* earlier = nullptr;
+};
+std::atomic<const Redirection*> redirection = nullptr;
+
+/// Null while the log has its lines, too.
+std::shared_ptr<spdlog::logger>& audit_logger() {
+  static std::shared_ptr<spdlog::logger> instance;
   return instance;
+}
+
+Status open_again(File& file) {
+  if (file.path.empty()) return {};
+  try {
+    auto fresh = std::make_shared<spdlog::sinks::basic_file_sink_mt>(file.path);
+    fresh->set_pattern(kPattern);
+    file.sink->set_sinks({std::move(fresh)});
+  } catch (const spdlog::spdlog_ex& error) {
+    return fail(ErrorCode::kIo, fmt::format("log file {}: {}", file.path, error.what()));
+  }
+  return {};
 }
 
 spdlog::level::level_enum to_spdlog(Level level) {
@@ -73,26 +103,42 @@ Status configure(Level level, const std::string& file) {
   current_level = level;
   if (file.empty()) return {};
   log_file().path = file;
-  WALRUS_TRY(reopen());
+  WALRUS_TRY(open_again(log_file()));
   logger() = make_logger(log_file().sink);
   return {};
 }
 
-Status reopen() {
-  if (log_file().path.empty()) return {};
-  try {
-    auto fresh = std::make_shared<spdlog::sinks::basic_file_sink_mt>(log_file().path);
-    fresh->set_pattern(kPattern);
-    log_file().sink->set_sinks({std::move(fresh)});
-  } catch (const spdlog::spdlog_ex& error) {
-    return fail(ErrorCode::kIo, fmt::format("log file {}: {}", log_file().path, error.what()));
-  }
+Status configure_audit(const std::string& file) {
+  audit_file().path = file;
+  WALRUS_TRY(open_again(audit_file()));
+  audit_logger() = make_logger(audit_file().sink);
   return {};
+}
+
+void audit(std::string_view message) {
+  if (audit_logger()) {
+    audit_logger()->log(spdlog::level::info, message);
+  } else {
+    info("audit: {}", message);
+  }
+}
+
+Status reopen() {
+  const Status log = open_again(log_file());
+  WALRUS_TRY(open_again(audit_file()));
+  return log;
 }
 
 bool enabled(Level level) { return level >= current_level.load(std::memory_order_relaxed); }
 
-void write(Level level, std::string_view message) { logger()->log(to_spdlog(level), message); }
+void set_level(Level level) { current_level = level; }
+
+void redirect(Sink sink) { redirection = new Redirection{std::move(sink), redirection}; }
+
+void write(Level level, std::string_view message) {
+  if (const Redirection* to = redirection; to != nullptr && to->sink) return to->sink(level, message);
+  logger()->log(to_spdlog(level), message);
+}
 
 void flush() { logger()->flush(); }
 

@@ -4,6 +4,7 @@
 
 #include <fmt/core.h>
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -18,8 +19,17 @@ Result<Level> parse_level(std::string_view text);
 
 /// Sends all that follows to `file` (appended; created) or, when empty, to stderr. Call once, at start.
 Status configure(Level level, const std::string& file);
-/// Opens the file again, by its name: somebody has moved it away. Any thread.
+void set_level(Level level);
+/// From now on `sink` gets the lines, on the thread that writes each; an empty one gives them back to the log.
+using Sink = std::function<void(Level level, std::string_view message)>;
+void redirect(Sink sink);
+/// Opens the files again, by their names: somebody has moved them away. Any thread.
 Status reopen();
+
+/// From now on audit() writes to `file`, and not to the log. Call once, at start.
+Status configure_audit(const std::string& file);
+/// A line of the audit log. Without a file of its own it is one of the level info.
+void audit(std::string_view message);
 
 bool enabled(Level level);
 void write(Level level, std::string_view message);

@@ -171,6 +171,7 @@ Status PosixDisk::sync_directory(const std::string& path) {
 Result<std::uint64_t> PosixDisk::free_bytes(const std::string& path) {
   struct statvfs status{};
   if (statvfs(path.c_str(), &status) != 0) return fail(system_error(errno, "statvfs", path));
+  if (status.f_blocks == 0) return fail(ErrorCode::kUnsupported, path + ": the file system does not tell its size");
   return std::uint64_t{status.f_bavail} * status.f_frsize;
 }
 

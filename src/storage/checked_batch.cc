@@ -171,8 +171,17 @@ Status check_header(const BatchHeader& header) {
   return {};
 }
 
+/// A frame begins with four bytes that name it, then its flags.
+bool has_dependent_lz4_blocks(std::string_view frame) {
+  constexpr char kIndependentBlocks = 0x20;
+  return frame.size() > 4 && (frame[4] & kIndependentBlocks) == 0;
+}
+
 Result<RecordBytes> open_records(const BatchHeader& header, std::string_view records) {
   if (header.codec() == Codec::kNone) return RecordBytes(records);
+  if (header.codec() == Codec::kLz4 && has_dependent_lz4_blocks(records)) {
+    return forbidden("the blocks of an lz4 frame must be independent: Java consumers read no others");
+  }
   WALRUS_ASSIGN(auto inflater, Inflater::open(header.codec(), records));
   return RecordBytes(std::move(inflater));
 }

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "base/limits.h"
 #include "base/sync_policy.h"
@@ -17,6 +18,8 @@ enum class LoopWrites : std::uint8_t {
   kLone,   ///< writes of one record, when no other entry waits
   kSmall,  ///< all small writes: for callers that are threads and wait themselves
 };
+
+class Volume;
 
 struct EngineOptions {
   SyncPolicy sync;                                       ///< also of every segment without a policy of its own
@@ -39,6 +42,8 @@ struct EngineOptions {
   /// About how many segment files may be open at a time. A segment keeps its file open from a write to the next sync;
   /// near this bound syncs come sooner.
   std::size_t most_segment_files = SIZE_MAX;
+  /// The same for all shards of a directory (volume.h). Null: they write until the file system refuses.
+  std::shared_ptr<Volume> volume;
 
   /// A planted bug for the tests that must find it: a batch counts as durable when its write is issued.
   bool test_only_ack_before_sync = false;

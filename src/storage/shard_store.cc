@@ -10,6 +10,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/topic_names.h"
 #include "storage/layout.h"
 #include "storage/segment/local_segment.h"
 #include "storage/segment/segment_flusher.h"
@@ -89,8 +90,9 @@ class LocalShardStore final : public ShardStore, private WalListener {
   Result<std::vector<SegmentKey>> list(TopicId topic) override {
     std::set<SegmentKey> keys;
     const auto first = segments_.lower_bound({topic, SegmentId(0)});
-    for (auto known = first; known != segments_.end() && known->first.topic == topic; ++known)
+    for (auto known = first; known != segments_.end() && known->first.topic == topic; ++known) {
       keys.insert(known->first);
+    }
     const auto names = context_->disk.list(layout::topic_directory(context_->directory, topic));
     if (!names && names.error().code != ErrorCode::kNotFound) return fail(names.error());
     for (const std::string& name : names ? *names : std::vector<std::string>{}) {
@@ -184,7 +186,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
     const Status logged =
         log_.append({segment, wal::EntryKind::kRemove, key, Offset(), promised.value(), SharedBytes()});
     if (logged) return;
-    log::warn("topic {} segment {}: the log does not take the removal: {}", key.topic, key.segment,
+    log::warn("topic {} segment {}: the log does not take the removal: {}", TopicNames::of(key.topic), key.segment,
               logged.error().message());
     if (segment) flusher_.release_log_of(segment);
   }

@@ -86,7 +86,7 @@ Result<std::optional<store::OwnedRecord>> CursorState::next(Engine& engine, Step
   WALRUS_TRY(fill(engine, kReadAheadBytes));
   if (at_ == std::default_sentinel) return std::nullopt;
   if (step == Step::kTake) WALRUS_TRY(move_to(engine, Offset(at_->offset + 1)));
-  store::OwnedRecord record(*at_);
+  store::OwnedRecord record(*at_, ahead_.headers(*at_));
   if (step == Step::kTake) ++at_;
   return record;
 }

@@ -149,6 +149,7 @@ Result<std::shared_ptr<const ReadBatches>> Engine::read(Topic& topic, Offset fro
   if (!call) return fail(ErrorCode::kShuttingDown);
   Answer<std::shared_ptr<const ReadBatches>> answer;
   read(topic, from, max_bytes, answer.callback());
+  topic.shard.refuse_own_threads();
   return answer.wait();
 }
 

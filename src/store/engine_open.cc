@@ -10,6 +10,7 @@
 #include "base/log.h"
 #include "io/posix_disk.h"
 #include "storage/layout.h"
+#include "storage/volume.h"
 #include "store/cursor_state.h"
 #include "store/engine.h"
 #include "store/engine_call.h"
@@ -23,6 +24,8 @@ storage::EngineOptions engine_options(const store::Options& options, const Store
   engine.loop_writes = storage::LoopWrites::kSmall;
   engine.fenced = false;
   engine.most_segment_files = storage::share_of_open_files(*environment.disk, options.shards);
+  engine.volume = std::make_shared<storage::Volume>(*environment.disk, options.directory + "/" + options.name_space,
+                                                    limits::kStoreReserveBytes);
   return engine;
 }
 
@@ -100,7 +103,8 @@ Status Engine::lock_directory() {
   lock_ = *std::move(lock);
   WALRUS_ASSIGN(const auto file, disk_->open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
   WALRUS_TRY(file->truncate(0));
-  return file->write(0, std::to_string(::getpid()));
+  const Status written = file->write(0, std::to_string(::getpid()));
+  return !written && written.error().code == ErrorCode::kDiskFull ? Status() : written;
 }
 
 Status Engine::open_shards() {
@@ -231,6 +235,7 @@ Status Engine::write_catalog(std::vector<catalog::Record> records) {
 }
 
 Status Engine::close() {
+  if (!shards_.empty() && (calls_ & kClosed) == 0) shards_.front()->refuse_own_threads();
   const std::lock_guard closing(closing_mutex_);
   if ((calls_.fetch_or(kClosed, std::memory_order_acq_rel) & kClosed) != 0) return {};
   for (const auto& shard : shards_) shard->stop_appends();

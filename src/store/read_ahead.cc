@@ -19,6 +19,7 @@ store::Result<store::Records> ReadAhead::next() {
   if (process_.left()) return std::unexpected(to_public(Error{ErrorCode::kShuttingDown, process_.why()}));
   const Engine::Call call(*engine_);  // keeps the loop running, which answers
   if (!call) return std::unexpected(to_public(Error{ErrorCode::kShuttingDown, {}}));
+  topic_->shard.refuse_own_threads();
   const bool requested_ahead = next_chunk_.has_value();
   if (!requested_ahead) request_next();
   Result<Chunk> chunk = std::exchange(next_chunk_, std::nullopt)->wait();

@@ -1,5 +1,8 @@
 #include "walrus/records.h"
 
+#include <algorithm>
+#include <functional>
+
 #include "base/bytes.h"
 #include "storage/record_batch.h"
 #include "store/read_ahead.h"
@@ -85,13 +88,35 @@ Records::Iterator& Records::Iterator::operator++() {
   return *this;
 }
 
+/// They follow the value in its batch.
+Headers Records::headers(const RecordView& record) const {
+  if (!batches_) return {};
+  const auto base_of = [](const SharedBytes& batch) { return load_big<std::uint64_t>(batch.view().data()); };
+  const auto after = std::ranges::upper_bound(batches_->batches, record.offset, {}, base_of);
+  if (after == batches_->batches.begin()) return {};
+  const std::string_view batch = std::prev(after)->view();
+  if (std::less()(record.value.end(), batch.begin()) || std::less()(batch.end(), record.value.end())) return {};
+  std::string_view rest(record.value.end(), batch.end());
+  std::int64_t count = 0;
+  if (!take_varint(rest, count)) return {};
+  Headers headers;
+  for (std::optional<std::string_view> name, value; count > 0 && take_bytes(rest, name) && take_bytes(rest, value);
+       --count) {
+    headers.emplace_back(name.value_or(""), value.value_or(""));
+  }
+  return headers;
+}
+
 std::uint64_t Records::size() const { return batches_ ? batches_->end - batches_->from : 0; }
 std::uint64_t Records::first_offset() const { return batches_ ? batches_->from.value() : 0; }
 std::uint64_t Records::end_offset() const { return batches_ ? batches_->end.value() : 0; }
 std::size_t Records::bytes() const { return batches_ ? batches_->bytes : 0; }
 
-OwnedRecord::OwnedRecord(const RecordView& view)
-    : offset_(view.offset), timestamp_ms_(view.timestamp_ms), value_(view.value) {
+OwnedRecord::OwnedRecord(const RecordView& view, const Headers& headers)
+    : offset_(view.offset),
+      timestamp_ms_(view.timestamp_ms),
+      value_(view.value),
+      headers_(headers.begin(), headers.end()) {
   if (view.key) key_.emplace(*view.key);
 }
 
@@ -100,6 +125,9 @@ Reader::Reader(Reader&&) noexcept = default;
 Reader& Reader::operator=(Reader&&) noexcept = default;
 Reader::~Reader() = default;
 
-Result<Records> Reader::next() { return ahead_->next(); }
+Result<Records> Reader::next() {
+  if (!ahead_) return std::unexpected(Error{ErrorCode::kClosed, "this object was moved from"});
+  return ahead_->next();
+}
 
 }  // namespace walrus::store

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "base/assert.h"
 #include "base/limits.h"
 #include "store/catalog_log.h"
 
@@ -30,8 +31,18 @@ Status Shard::open(io::Disk& disk, std::function<void(std::vector<catalog::Recor
   return {};
 }
 
+thread_local const Shard* Shard::of_this_thread = nullptr;
+
 void Shard::start() {
-  thread_ = std::thread([this] { loop_.run(); });
+  thread_ = std::thread([this] {
+    of_this_thread = this;
+    loop_.run();
+  });
+}
+
+void Shard::refuse_own_threads() const {
+  WALRUS_ASSERT(!on_own_threads(),
+                "a `done` must not wait for its own store: use try_append() there, or another thread");
 }
 
 void Shard::stop() {
@@ -47,7 +58,8 @@ void Shard::destroy_store() {
 
 Result<Offset> Shard::append(const std::shared_ptr<TopicLog>& topic, std::span<const NewRecord> records) {
   const bool wait = topic->waits();
-  auto added = staging_.add(topic, topic->staging, records, wait);
+  if (wait) refuse_own_threads();
+  auto added = staging_.add(topic, topic->staging, records, wait, when_full());
   if (!added) return fail(added.error());
   wake(added->wake);
   if (!wait) return added->offset;
@@ -60,10 +72,17 @@ void Shard::append(const std::shared_ptr<TopicLog>& topic, std::span<const NewRe
   // Under a weaker policy the append is over once the log has taken the records, and there is no hurry.
   const bool urgent = topic->waits();
   auto shared = std::make_shared<OffsetDone>(std::move(done));
-  auto added = staging_.add(topic, topic->staging, records, urgent,
+  auto added = staging_.add(topic, topic->staging, records, urgent, when_full(),
                             [shared](Result<Offset> result) { (*shared)(std::move(result)); });
   if (!added) return (*shared)(fail(added.error()));
   wake(added->wake);
+}
+
+Status Shard::try_append(const std::shared_ptr<TopicLog>& topic, std::span<const NewRecord> records, OffsetDone done) {
+  WALRUS_ASSIGN(const Staging::Added added, staging_.add(topic, topic->staging, records, topic->waits(),
+                                                         Staging::WhenFull::kRefuse, std::move(done)));
+  wake(added.wake);
+  return {};
 }
 
 void Shard::wake(Staging::WakeLoop when) {

@@ -41,9 +41,14 @@ class Shard {
   /// Blocks until the records are durable, or staged under a weaker policy.
   Result<Offset> append(const std::shared_ptr<TopicLog>& topic, std::span<const NewRecord> records);
   void append(const std::shared_ptr<TopicLog>& topic, std::span<const NewRecord> records, OffsetDone done);
+  /// Never waits. `done` does not run after an error.
+  Status try_append(const std::shared_ptr<TopicLog>& topic, std::span<const NewRecord> records, OffsetDone done);
+  /// Before a wait for this shard: ends the program on a thread of the same store, where that may never end.
+  void refuse_own_threads() const;
   /// Runs `call(callback)` on the loop and waits for its answer.
   template <class T, class Call>
   Result<T> ask(Call call) {
+    refuse_own_threads();
     Answer<T> answer;
     loop_.post([call = std::move(call), callback = answer.callback()]() mutable { call(std::move(callback)); });
     return answer.wait();
@@ -73,6 +78,14 @@ class Shard {
   void destroy_store();
 
  private:
+  static thread_local const Shard* of_this_thread;
+
+  bool on_own_threads() const {
+    return of_this_thread != nullptr && of_this_thread->options_.directory == options_.directory;
+  }
+  Staging::WhenFull when_full() const {
+    return on_own_threads() ? Staging::WhenFull::kRefuse : Staging::WhenFull::kWait;
+  }
   void wake(Staging::WakeLoop when);
   void take_when_writable();
   void take_soon();

@@ -1,5 +1,7 @@
 #include "store/staging.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <thread>
 #include <utility>
@@ -11,6 +13,7 @@ namespace walrus::embed {
 namespace {
 
 constexpr std::size_t kRecordFraming = 32;  // at most: length, attributes, deltas and the lengths of key and value
+constexpr std::size_t kHeaderFraming = 10;
 // Kept by the pool.
 constexpr std::size_t kMostIdleRounds = 4;
 constexpr std::size_t kMostIdleBatches = 256;
@@ -32,6 +35,9 @@ std::size_t size_of(std::span<const NewRecord> records) {
   std::size_t bytes = 0;
   for (const NewRecord& record : records) {
     bytes += kRecordFraming + record.value.size() + (record.key ? record.key->size() : 0);
+    for (const storage::RecordHeader& header : record.headers) {
+      bytes += kHeaderFraming + header.key.size() + header.value.size();
+    }
   }
   return bytes;
 }
@@ -72,11 +78,18 @@ void RoundPool::give_back(std::unique_ptr<Round> round) {
 }
 
 Result<Staging::Added> Staging::add(const std::shared_ptr<TopicLog>& topic, TopicStaging& staging,
-                                    std::span<const NewRecord> records, bool urgent, OffsetDone done) {
+                                    std::span<const NewRecord> records, bool urgent, WhenFull when_full,
+                                    OffsetDone done) {
   const std::size_t bytes = size_of(records);
-  if (bytes > limits::kMaxStagedBatchBytes) return fail(ErrorCode::kTooLarge);
+  if (bytes > limits::kMaxStagedBatchBytes) {
+    return fail(ErrorCode::kTooLarge,
+                fmt::format("{} bytes; one append takes at most {}", bytes, limits::kMaxStagedBatchBytes));
+  }
   std::unique_lock lock = spin_lock(mutex_);
   while (bytes_ >= capacity_ && !closed_ && !staging.closed) {
+    if (when_full == WhenFull::kRefuse) {
+      return fail(ErrorCode::kOverloaded, fmt::format("too much waits for the disk: staging_bytes is {}", capacity_));
+    }
     ++waiting_for_room_;
     room_.wait(lock);
     --waiting_for_room_;
@@ -90,7 +103,9 @@ Result<Staging::Added> Staging::add(const std::shared_ptr<TopicLog>& topic, Topi
   const storage::BatchBuilder::Mark before = batch.builder.mark();
   try {
     if (batch.builder.empty()) batch.builder.expect(staging.usual_bytes);
-    for (const NewRecord& record : records) batch.builder.add(record.key, record.value, {}, record.timestamp_ms);
+    for (const NewRecord& record : records) {
+      batch.builder.add(record.key, record.value, record.headers, record.timestamp_ms);
+    }
     if (done) batch.callbacks.push_back({offset, std::move(done)});
   } catch (...) {  // out of memory: all records are added, or none
     batch.builder.back_to(before);

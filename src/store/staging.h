@@ -6,7 +6,7 @@
 // during a write becomes the next one: group commit without timers and with one lock per append. Once every batch of a
 // round has been dealt with, its event `done` wakes all waiting threads with one system call.
 //
-// Bound: while the log has yet to take `capacity` bytes, add() waits.
+// Bound: while the log has yet to take `capacity` bytes, add() waits, or fails with kOverloaded.
 //
 // Failure: offsets are dense, so a batch that cannot be appended takes along all later ones of its topic. fail_topic()
 // says so, and where offsets go on. A thread that waits for one of them gets the error. When none waits (weaker fsync
@@ -41,6 +41,7 @@ struct NewRecord {
   std::string_view value;
   std::optional<std::string_view> key;
   std::int64_t timestamp_ms = 0;
+  std::vector<storage::RecordHeader> headers = {};
 };
 
 struct Round;
@@ -117,6 +118,7 @@ class Staging {
   explicit Staging(std::size_t capacity) : capacity_(capacity) {}
 
   enum class WakeLoop : std::uint8_t { kNo, kSoon, kNow };
+  enum class WhenFull : std::uint8_t { kWait, kRefuse };
   struct Added {
     Offset offset;
     RoundPtr round;
@@ -125,7 +127,7 @@ class Staging {
   };
   /// `urgent`: the caller waits for the log. Otherwise the loop may gather records for a while. At least one record.
   Result<Added> add(const std::shared_ptr<TopicLog>& topic, TopicStaging& staging, std::span<const NewRecord> records,
-                    bool urgent, OffsetDone done = {});
+                    bool urgent, WhenFull when_full, OffsetDone done = {});
 
   /// Everything added since the last call; null when that is nothing. Loop thread.
   RoundPtr take();

@@ -10,6 +10,7 @@
 
 #include "base/home_process.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "store/cursor_state.h"
 #include "store/engine.h"
 #include "store/public_error.h"
@@ -38,7 +39,9 @@ Status check_name(std::string_view name) {
 }
 
 embed::NewRecord copy_of(const Record& record, std::int64_t now) {
-  return {record.value, record.key, record.timestamp_ms.value_or(now)};
+  embed::NewRecord copy{record.value, record.key, record.timestamp_ms.value_or(now)};
+  for (const auto& [name, value] : record.headers) copy.headers.push_back({name, value});
+  return copy;
 }
 
 Result<std::uint64_t> offset_of(walrus::Result<Offset> offset) {
@@ -68,8 +71,9 @@ struct EngineDeleter {
   }
 };
 
-/// An error when the parent of this process has opened the store, before a fork().
-std::optional<Error> forked_since_open(const std::shared_ptr<embed::Engine>& engine) {
+/// An error when the handle was moved from, or the parent of this process has opened the store, before a fork().
+std::optional<Error> why_unusable(const std::shared_ptr<embed::Engine>& engine) {
+  if (!engine) return Error{ErrorCode::kClosed, "this object was moved from"};
   if (HomeProcess::forks() == 0) return std::nullopt;
   const auto* deleter = std::get_deleter<EngineDeleter>(engine);
   if (deleter == nullptr || !deleter->process.left()) return std::nullopt;
@@ -85,24 +89,24 @@ Cursor::Cursor(std::shared_ptr<embed::Engine> engine, std::shared_ptr<embed::Top
     : engine_(std::move(engine)), topic_(std::move(topic)), state_(std::move(state)) {}
 
 Result<std::optional<OwnedRecord>> Cursor::next() {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(state_->next(*engine_, embed::CursorState::Step::kTake));
 }
 Result<std::optional<OwnedRecord>> Cursor::peek() {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(state_->next(*engine_, embed::CursorState::Step::kPeek));
 }
 Result<Records> Cursor::next_batch(std::size_t max_bytes) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(state_->next_batch(*engine_, max_bytes));
 }
-std::uint64_t Cursor::position() const { return forked_since_open(engine_) ? 0 : state_->position().value(); }
+std::uint64_t Cursor::position() const { return why_unusable(engine_) ? 0 : state_->position().value(); }
 Status Cursor::seek(std::uint64_t offset) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(state_->seek(*engine_, Offset(offset)));
 }
 Status Cursor::commit() {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(state_->commit(*engine_));
 }
 
@@ -111,43 +115,56 @@ Status Cursor::commit() {
 Topic::Topic(std::shared_ptr<embed::Engine> engine, std::shared_ptr<embed::Topic> topic)
     : engine_(std::move(engine)), topic_(std::move(topic)) {}
 
-const std::string& Topic::name() const { return topic_->name; }
+const std::string& Topic::name() const {
+  static const std::string none;
+  return topic_ ? topic_->name : none;
+}
 
 Result<std::uint64_t> Topic::append(std::string_view value) { return append(Record{.value = value}); }
 
 Result<std::uint64_t> Topic::append(const Record& record) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   const embed::NewRecord copy = copy_of(record, now_ms());
   return offset_of(topic_->shard.append(topic_->log, std::span(&copy, 1)));
 }
 
 Result<std::uint64_t> Topic::append_batch(std::span<const Record> records) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   if (records.empty()) return refuse(ErrorCode::kInvalidArgument, "a batch without records");
   return offset_of(topic_->shard.append(topic_->log, copies_of(records)));
 }
 
 void Topic::append_async(std::span<const Record> records, AppendDone done) {
-  if (auto forked = forked_since_open(engine_)) return done(std::unexpected(*std::move(forked)));
+  if (auto why = why_unusable(engine_)) return done(std::unexpected(*std::move(why)));
   if (records.empty()) return done(refuse(ErrorCode::kInvalidArgument, "a batch without records"));
   topic_->shard.append(
       topic_->log, copies_of(records),
       [done = std::move(done)](walrus::Result<Offset> offset) mutable { done(offset_of(std::move(offset))); });
 }
 
+Status Topic::try_append(std::span<const Record> records, AppendDone done) {
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
+  if (records.empty()) return refuse(ErrorCode::kInvalidArgument, "a batch without records");
+  return to_public(topic_->shard.try_append(topic_->log, copies_of(records),
+                                            [done = std::move(done)](walrus::Result<Offset> offset) mutable {
+                                              if (done) done(offset_of(std::move(offset)));
+                                            }));
+}
+
 Result<Records> Topic::read(std::uint64_t offset, std::size_t max_bytes) const {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   auto batches = engine_->read(*topic_, Offset(offset), max_bytes);
   if (!batches) return std::unexpected(to_public(std::move(batches).error()));
   return Records(*std::move(batches));
 }
 
 Reader Topic::reader(std::uint64_t offset, std::size_t chunk_bytes) const {
+  if (!engine_) return Reader(nullptr);
   return Reader(std::make_unique<embed::ReadAhead>(engine_, topic_, Offset(offset), chunk_bytes));
 }
 
 Result<Cursor> Topic::cursor(std::string_view name, const CursorOptions& options) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   if (const Status checked = check_name(name); !checked) return std::unexpected(checked.error());
   if (options.persist_every == 0) return refuse(ErrorCode::kInvalidArgument, "persist_every is 0");
   const std::lock_guard lock(topic_->mutex);
@@ -165,7 +182,7 @@ Result<Cursor> Topic::cursor(std::string_view name, const CursorOptions& options
 }
 
 Status Topic::remove_cursor(std::string_view name) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   const std::lock_guard lock(topic_->mutex);
   if (const auto numbers = engine_->numbers(*topic_); !numbers) return std::unexpected(to_public(numbers.error()));
   const auto known = topic_->cursors.find(name);
@@ -176,7 +193,7 @@ Status Topic::remove_cursor(std::string_view name) {
 }
 
 Result<TopicStats> Topic::stats() const {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   const auto numbers = engine_->numbers(*topic_);
   if (!numbers) return std::unexpected(to_public(numbers.error()));
   return TopicStats{.start = numbers->start.value(),
@@ -187,16 +204,16 @@ Result<TopicStats> Topic::stats() const {
 }
 
 Status Topic::seal() {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(engine_->seal(*topic_));
 }
 Status Topic::trim(std::uint64_t offset) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(engine_->trim(*topic_, Offset(offset)));
 }
 
 Status Topic::set_retention(const Retention& retention) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   if (retention.time.count() < 0) return refuse(ErrorCode::kInvalidArgument, "the retention time is negative");
   const embed::catalog::Retention wanted{static_cast<std::uint64_t>(retention.time.count()), retention.bytes,
                                          retention.records};
@@ -204,7 +221,7 @@ Status Topic::set_retention(const Retention& retention) {
 }
 
 Result<Retention> Topic::retention() const {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   const auto known = engine_->retention(*topic_);
   if (!known) return std::unexpected(to_public(known.error()));
   return Retention{.time = std::chrono::milliseconds(known->time_ms), .bytes = known->bytes, .records = known->records};
@@ -230,7 +247,7 @@ Result<Store> Store::open(const Options& options) {
 }
 
 Result<Topic> Store::topic(std::string_view name, const TopicOptions& options) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   if (const Status checked = check_name(name); !checked) return std::unexpected(checked.error());
   std::optional<SyncPolicy> sync;
   if (options.fsync) sync = embed::sync_policy(*options.fsync, engine_->fsync_interval());
@@ -240,28 +257,39 @@ Result<Topic> Store::topic(std::string_view name, const TopicOptions& options) {
 }
 
 Result<Topic> Store::find_topic(std::string_view name) const {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   auto topic = engine_->find_topic(name);
   if (!topic) return std::unexpected(to_public(std::move(topic).error()));
   return Topic(engine_, *std::move(topic));
 }
 
 std::vector<std::string> Store::topics() const {
-  return forked_since_open(engine_) ? std::vector<std::string>() : engine_->topic_names();
+  return why_unusable(engine_) ? std::vector<std::string>() : engine_->topic_names();
 }
 Status Store::remove_topic(std::string_view name) {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(engine_->remove_topic(name));
 }
 Status Store::sync() {
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(engine_->sync());
 }
-const std::vector<std::string>& Store::damage() const { return engine_->damage(); }
+const std::vector<std::string>& Store::damage() const {
+  static const std::vector<std::string> none;
+  return engine_ ? engine_->damage() : none;
+}
 Status Store::close() {
   if (!engine_) return {};
-  if (auto forked = forked_since_open(engine_)) return std::unexpected(*std::move(forked));
+  if (auto why = why_unusable(engine_)) return std::unexpected(*std::move(why));
   return to_public(engine_->close());
+}
+
+void set_log(std::function<void(LogLevel level, std::string_view line)> take) {
+  if (!take) return log::redirect(nullptr);
+  log::redirect([take = std::move(take)](log::Level level, std::string_view line) {
+    if (level < log::Level::kWarn) return take(LogLevel::kInfo, line);
+    take(level == log::Level::kWarn ? LogLevel::kWarning : LogLevel::kError, line);
+  });
 }
 
 }  // namespace walrus::store

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "base/log.h"
+#include "base/topic_names.h"
 #include "storage/layout.h"
 
 namespace walrus::storage {
@@ -13,6 +14,42 @@ namespace {
 
 // Batches of a segment are gathered into larger writes. This bounds the memory for all segments.
 constexpr std::size_t kMostGathered = 64 * limits::kMiB;
+/// A start replaces some small files, and may need one more file for the Raft log.
+constexpr std::uint64_t kStartBytes = 2 * limits::kMiB;
+/// Of each file of a log that is shrunk: room for the entries by which topics are trimmed and deleted.
+constexpr std::uint64_t kLeastLogBytes = 256 * limits::kKiB;
+
+/// Gives back the space of a log that holds no group which counts: zeros written ahead, and spare files. A damaged log
+/// stays as it is.
+Status shrink_log(io::Disk& disk, const std::string& wal_directory) {
+  WALRUS_ASSIGN(const wal::Survey survey, wal::survey(disk, wal_directory));
+  if (!survey.damage.empty() || !wal::plan(survey).damage.empty()) return {};
+  std::vector<std::uint64_t> ends(survey.files.size(), kLeastLogBytes);
+  for (const wal::GroupPlace& group : survey.groups) {
+    ends[group.file_index] = std::max<std::uint64_t>(ends[group.file_index], group.position + group.header.size());
+  }
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    if (survey.files[i].size <= ends[i]) continue;
+    WALRUS_ASSIGN(const auto file,
+                  disk.open(survey.files[i].path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
+    WALRUS_TRY(file->truncate(ends[i]));
+    WALRUS_TRY(file->sync());
+  }
+  return {};
+}
+
+/// The shards that have a log.
+Result<std::vector<std::uint64_t>> list_logs(io::Disk& disk, const std::string& directory) {
+  std::vector<std::uint64_t> shards;
+  WALRUS_ASSIGN(const auto names, disk.list(directory));
+  for (const std::string& name : names) {
+    const auto shard = layout::parse_shard(name);
+    if (!shard) continue;
+    WALRUS_ASSIGN(const bool has_log, disk.exists(layout::wal_directory(directory, *shard)));
+    if (has_log) shards.push_back(*shard);
+  }
+  return shards;
+}
 
 }  // namespace
 
@@ -129,8 +166,8 @@ Status LogRecovery::limit_memory() {
 Status LogRecovery::finish_segments(bool lost_groups, bool unsynced) {
   for (auto& [key, segment] : segments_) {
     if (segment.orphaned()) {
-      log::info("recovery: topic {} segment {} was removed; its entries in the log are dropped", key.topic,
-                key.segment);
+      log::info("recovery: topic {} segment {} was removed; its entries in the log are dropped",
+                TopicNames::of(key.topic), key.segment);
       continue;
     }
     WALRUS_TRY(segment.finish(lost_groups || refused_.contains(key), unsynced, report_));
@@ -184,13 +221,20 @@ Result<RecoveryReport> recover(io::Disk& disk, const std::string& directory) {
   if (!there) return report;
   NodePromises promises(disk, directory, report);
   WALRUS_TRY(promises.load());
-  WALRUS_ASSIGN(const auto names, disk.list(directory));
-  for (const std::string& name : names) {
-    const auto shard = layout::parse_shard(name);
-    if (!shard) continue;
-    WALRUS_ASSIGN(const bool has_log, disk.exists(layout::wal_directory(directory, *shard)));
-    if (has_log) WALRUS_TRY(LogRecovery(disk, directory, *shard, promises, report).run());
+  WALRUS_ASSIGN(const auto shards, list_logs(disk, directory));
+  const auto shrink_logs = [&]() -> Status {
+    for (const std::uint64_t shard : shards) WALRUS_TRY(shrink_log(disk, layout::wal_directory(directory, shard)));
+    return {};
+  };
+  for (const std::uint64_t shard : shards) {
+    Status replayed = LogRecovery(disk, directory, shard, promises, report).run();
+    if (!replayed && replayed.error().code == ErrorCode::kDiskFull) {
+      WALRUS_TRY(shrink_logs());
+      replayed = LogRecovery(disk, directory, shard, promises, report).run();
+    }
+    WALRUS_TRY(replayed);
   }
+  if (disk.free_bytes(directory).value_or(kStartBytes) < kStartBytes) WALRUS_TRY(shrink_logs());
   WALRUS_TRY(promises.save());
   for (const std::string& damage : report.damage) log::error("recovery: {}", damage);
   return report;

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "base/topic_names.h"
 #include "storage/segment/content_hash.h"
 #include "storage/segment/segment_flusher.h"
 #include "storage/segment/time_search.h"
@@ -42,7 +43,7 @@ Status LocalSegment::open() {
   }
   if (!why.empty()) {
     status_ = fail(ErrorCode::kCorrupt, why);
-    log::error("topic {} segment {}: {}", key_.topic, key_.segment, why);
+    log::error("topic {} segment {}: {}", TopicNames::of(key_.topic), key_.segment, why);
   }
   return {};
 }
@@ -56,7 +57,7 @@ Status LocalSegment::append(SharedBytes batch) {
     return fail(ErrorCode::kGap,
                 fmt::format("the batch begins with offset {}, the segment ends at {}", header.base_offset, end()));
   }
-  if (!vital_) WALRUS_TRY(flusher_.admit());
+  if (!vital_) WALRUS_TRY(flusher_.admit(header.size, end_.place.position == 0));
   WALRUS_TRY(log_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.place.position, batch, sync_,
                           header.records, vital_}));
   logged_ = true;
@@ -133,8 +134,8 @@ bool LocalSegment::on_durable(const WalEntry& entry) {
 void LocalSegment::poison(Error error) {
   if (!status_) return;
   status_ = fail(ErrorCode::kPoisoned, error.message());
-  log::error("topic {} segment {}: no more appends after offset {}: {}", key_.topic, key_.segment, durable_.offset,
-             error.message());
+  log::error("topic {} segment {}: no more appends after offset {}: {}", TopicNames::of(key_.topic), key_.segment,
+             durable_.offset, error.message());
 }
 
 void LocalSegment::close(Error reason) {
@@ -169,8 +170,9 @@ void LocalSegment::seal() {
 
 void LocalSegment::write_some(std::move_only_function<void(Result<std::uint64_t>)> done) {
   if (cut_due()) {
-    if (const Status cut = file_->cut(cuts_.take_for_file()); !cut)
+    if (const Status cut = file_->cut(cuts_.take_for_file()); !cut) {
       return done(fail(ErrorCode::kIo, cut.error().message()));
+    }
   }
   if (cutting()) return done(std::uint64_t{0});
   Batches batches = tail_.next_to_write(durable_.position);

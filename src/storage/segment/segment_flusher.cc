@@ -8,9 +8,15 @@
 #include "base/log.h"
 
 namespace walrus::storage {
+namespace {
+
+/// A segment takes whole blocks for its two files and their directory.
+constexpr std::uint64_t kSegmentBlocksBytes = 3 * limits::kDirectAlignment;
+
+}  // namespace
 
 SegmentFlusher::SegmentFlusher(std::shared_ptr<SegmentContext> context, WalWriter& log)
-    : context_(std::move(context)), log_files_(context_, log) {}
+    : context_(std::move(context)), log_(log), space_(context_->options.volume), log_files_(context_, log) {}
 
 void SegmentFlusher::on_durable(const SegmentPtr& segment, std::uint64_t file, std::uint64_t bytes) {
   FlushState& state = segment->flush_state();
@@ -154,6 +160,7 @@ void SegmentFlusher::no_longer_unwritten(LocalSegment& segment, std::uint64_t by
   const bool was_behind = behind();
   unwritten -= bytes;
   unwritten_bytes_ -= bytes;
+  if (unwritten_bytes_ == 0) space_.settle(owed_bytes());
   if (was_behind && !behind() && caught_up_) caught_up_();
 }
 
@@ -226,8 +233,15 @@ void SegmentFlusher::release_log_of(const SegmentPtr& segment) {
   log_files_.release();
 }
 
-Status SegmentFlusher::admit() {
+std::uint64_t SegmentFlusher::owed_bytes() const {
+  return 2 * log_.undecided_bytes() + unwritten_bytes_ +
+         (unwritten_bytes_ > 0 ? waiting_.size() * kSegmentBlocksBytes : 0);
+}
+
+Status SegmentFlusher::admit(std::uint64_t bytes, bool first) {
   if (no_space_) try_again();
+  const std::uint64_t needed = 2 * bytes + (first ? kSegmentBlocksBytes : 0);  // in the log, and in the segment's file
+  if (!space_.take(needed)) WALRUS_TRY(space_.renew(owed_bytes(), needed));
   if (unwritten_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
   if (no_space_) return walrus::fail(*no_space_);
   return walrus::fail(ErrorCode::kOverloaded, "too much data waits to be written to segment files");

@@ -23,6 +23,7 @@
 
 #include "storage/segment/local_segment.h"
 #include "storage/segment/needed_log_files.h"
+#include "storage/volume.h"
 
 namespace walrus::storage {
 
@@ -51,8 +52,9 @@ class SegmentFlusher {
   void forget(const SegmentPtr& segment);
   void release_log_of(const SegmentPtr& segment);
 
-  /// Refuses an append, with kOverloaded or kDiskFull, while too much data waits for segment files.
-  Status admit();
+  /// Refuses an append, with kOverloaded or kDiskFull, while too much data waits for segment files, and when the
+  /// volume has no space for these `bytes`. `first`: of a segment that has no files yet.
+  Status admit(std::uint64_t bytes, bool first);
   /// True while so much data waits for segment files that callers should wait as well. False when the disk is full, so
   /// that callers hear of it from admit().
   bool behind() const { return !no_space_ && unwritten_bytes_ > context_->options.max_unwritten_stalled_bytes / 2; }
@@ -78,9 +80,13 @@ class SegmentFlusher {
   void drop_synced_marks(LocalSegment& segment);
   void write_oldest();
   void try_again();
+  /// Space that the records which were taken will still need.
+  std::uint64_t owed_bytes() const;
   void answer_flush_all();
 
   const std::shared_ptr<SegmentContext> context_;
+  const WalWriter& log_;
+  SpaceClaim space_;
   NeededLogFiles log_files_;
   std::deque<SegmentPtr> to_write_;
   std::deque<SegmentPtr> to_sync_;

@@ -5,6 +5,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "storage/layout.h"
+#include "storage/volume.h"
 
 namespace walrus::storage {
 namespace {
@@ -25,6 +26,7 @@ WalFiles::WalFiles(io::Disk& disk, io::Loop& loop, std::string directory, const 
       file_bytes_(options.wal_file_bytes),
       spare_files_(options.wal_spare_files),
       direct_sync_(options.sync.always()),
+      volume_(options.volume),
       ready_(std::move(ready)) {
   WALRUS_ASSERT(file_bytes_ > 0 && file_bytes_ % limits::kDirectAlignment == 0);
 }
@@ -231,7 +233,12 @@ WalFiles::SlotPtr WalFiles::make_slot() {
 
 void WalFiles::extend(const SlotPtr& slot) {
   const std::uint64_t target = slot == current_ ? current_target() : spare_target();
-  const std::uint64_t bytes = std::min<std::uint64_t>(round_up(target - slot->prewritten), sizeof zeros);
+  std::uint64_t bytes = std::min<std::uint64_t>(round_up(target - slot->prewritten), sizeof zeros);
+  // On a volume that is nearly full the log grows only by what a group waits for, or to see whether it can again.
+  if (volume_ && volume_->available() < bytes) {
+    bytes = std::min<std::uint64_t>(bytes, wanted_ == 0 && blocked_ ? limits::kDirectAlignment : wanted_);
+    if (bytes == 0) return;
+  }
   extending_ = true;
   slot->file->async_write(
       slot->prewritten, std::string_view(zeros, bytes),

@@ -108,6 +108,7 @@ class WalFiles {
   const std::uint64_t file_bytes_;
   const std::size_t spare_files_;
   const bool direct_sync_;
+  const std::shared_ptr<Volume> volume_;  // may be null
   io::Task ready_;
 
   SlotPtr current_;

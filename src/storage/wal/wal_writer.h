@@ -76,6 +76,8 @@ class WalWriter {
 
   /// A write could start at once; or the disk hangs, and waiting for it makes no sense.
   bool writable() const;
+  /// At least the bytes of entries that are queued or being written.
+  std::uint64_t undecided_bytes() const { return pending_.bytes() + window_.bytes(); }
   void when_writable(io::Task task);
 
   /// From the next write on.

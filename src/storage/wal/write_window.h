@@ -29,6 +29,12 @@ class WriteWindow {
   /// Groups whose write is not done.
   std::size_t writes() const { return writes_; }
 
+  std::uint64_t bytes() const {
+    std::uint64_t sum = 0;
+    for (const WalGroupPtr& group : groups_) sum += group->header.size();
+    return sum;
+  }
+
   /// A write of so many pending bytes may start now.
   bool may_start(std::uint64_t pending_bytes) const;
   /// More could be written at once than the pending bytes, which make as many full writes as they can.

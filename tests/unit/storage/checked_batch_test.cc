@@ -99,6 +99,15 @@ TEST(CheckedBatch, WhatClientsOfKafkaSendIsAccepted) {
   }
 }
 
+TEST(CheckedBatch, Lz4BlocksThatDependOnEachOtherAreRefused) {
+  BatchBuilder builder;
+  builder.add("k", std::string(200'000, 'x'), {}, kNow);  // several blocks
+  const std::string plain = builder.finish(Offset(0));
+  const std::string_view records = std::string_view(plain).substr(kBatchHeaderBytes);
+  EXPECT_TRUE(CheckedBatch::check(with_records(plain, Codec::kLz4, lz4(records, LZ4F_blockIndependent)), {}));
+  EXPECT_EQ(refusal(with_records(plain, Codec::kLz4, lz4(records, LZ4F_blockLinked))), ErrorCode::kInvalidArgument);
+}
+
 TEST(CheckedBatch, AWrongGreatestTimestampIsPutRight) {
   for (const Codec codec : kCodecs) {
     const std::string right = compressed_batch(small_batch(), codec);

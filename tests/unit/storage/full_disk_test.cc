@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "storage/layout.h"
+#include "storage/volume.h"
 #include "tests/unit/storage/sim_store.h"
 
 namespace walrus::storage {
@@ -286,6 +287,44 @@ TEST(FullDisk, CallersThatWaitToWriteAreToldOfAFullDiskAndResume) {
   EXPECT_GT(refused, 0u);
   EXPECT_EQ(segment.end(), last);
   EXPECT_TRUE(store.wait_durable(segment));
+}
+
+TEST(FullDisk, AVolumeThatRecordsHaveFilledOpensAfterACrash) {
+  for (std::uint64_t seed = 1; seed <= 8; ++seed) {
+    SCOPED_TRACE(seed);
+    SimStore store(seed, EngineOptions{.wal_file_bytes = limits::kMiB, .segment_write_bytes = 4 * limits::kMiB});
+    store.disk->set_capacity(3 * limits::kMiB + seed * 300 * limits::kKiB);
+    store.engine.volume = std::make_shared<Volume>(*store.disk, kNode, 64 * limits::kKiB);
+    ASSERT_TRUE(store.open());
+    const std::string record(seed * 9'000, 'x');
+    std::size_t accepted = 0;
+    for (int refusals = 0; refusals < 20; store.world.run_for(seed % 2 == 0 ? 2ms : 0ms)) {
+      if (append(store.segment(), {record})) {
+        ++accepted;
+      } else {
+        ++refusals;
+      }
+    }
+    EXPECT_GT(accepted * record.size(), limits::kMiB / 2);
+    ASSERT_TRUE(store.wait_durable(store.segment())) << "nothing was taken that has to wait for space";
+    store.crash(io::CrashModel::kLoseUnsynced);
+    ASSERT_TRUE(store.open());
+    EXPECT_EQ(store.values(store.segment()).size(), accepted);
+  }
+}
+
+TEST(FullDisk, AVolumeThatOthersHaveFilledOpensWithTheSpaceOfTheLog) {
+  SimStore store(3, EngineOptions{});
+  constexpr std::uint64_t kSize = 64 * limits::kMiB;
+  store.disk->set_capacity(kSize);
+  store.engine.volume = std::make_shared<Volume>(*store.disk, kNode, limits::kStoreReserveBytes);
+  ASSERT_TRUE(store.open());
+  ASSERT_TRUE(append(store.segment(), {"only in the log"}));
+  ASSERT_TRUE(store.wait_durable(store.segment()));
+  store.crash(io::CrashModel::kLoseUnsynced);
+  store.disk->set_capacity(kSize - *store.disk->free_bytes(kNode));
+  ASSERT_TRUE(store.open());
+  EXPECT_EQ(store.values(store.segment()), Strings{"only in the log"});
 }
 
 }  // namespace

@@ -9,7 +9,7 @@ walrus_test(store_test SOURCES catalog_test.cc in_flight_barrier_test.cc store_t
   full_disk_test.cc segment_removal_test.cc
   LIBS walrus_store_test_support)
 target_compile_definitions(store_test PRIVATE WALRUS_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/golden")
-walrus_test(store_fork_test SOURCES fork_test.cc LIBS walrus_store_test_support)
+walrus_test(store_fork_test SOURCES fork_test.cc program_test.cc LIBS walrus_store_test_support)
 walrus_test(store_memory_test SOURCES memory_test.cc LIBS walrus_store_test_support)
 walrus_test(store_clock_test SOURCES clock_test.cc LIBS walrus_store_test_support)
 walrus_test(store_threads_test SOURCES threads_test.cc LIBS walrus_store_test_support LABELS threads)

@@ -1,0 +1,82 @@
+#include "storage/offline_reader.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "storage/inspect.h"
+#include "storage/layout.h"
+#include "storage/segment/segment_scan.h"
+#include "storage/wal/wal_reader.h"
+
+namespace walrus::storage {
+
+Result<OfflineReader> OfflineReader::open(io::Disk& disk, const std::string& directory) {
+  OfflineReader reader(disk, directory);
+  WALRUS_ASSIGN(const Inspection found, inspect(disk, directory, {}));
+  for (const SegmentInspection& segment : found.segments) {
+    // A power cut may leave holes in a file. Then all that the log has of the segment is taken from there.
+    reader.segments_[segment.key] = {.file_bytes = segment.bytes,
+                                     .file_end = segment.damage.empty() ? segment.end : Offset()};
+  }
+  for (const LogInspection& log : found.logs) {
+    reader.damage_.insert(reader.damage_.end(), log.damage.begin(), log.damage.end());
+    WALRUS_TRY(reader.read_log(log.shard));
+  }
+  return reader;
+}
+
+Status OfflineReader::read_log(std::uint64_t shard) {
+  WALRUS_ASSIGN(const wal::Survey survey, wal::survey(disk_, layout::wal_directory(directory_, shard)));
+  return wal::replay(disk_, survey, wal::plan(survey), [this](const wal::EntryView& entry) -> Status {
+    if (entry.header.kind == wal::EntryKind::kPromise) return {};
+    Parts& parts = segments_[entry.header.key];
+    const std::uint64_t position = entry.header.kind == wal::EntryKind::kRemove ? 0 : entry.header.position;
+    if (entry.header.kind == wal::EntryKind::kBatch) {
+      WALRUS_ASSIGN(const BatchHeader header, parse_batch_header(entry.batch));
+      if (header.base_offset < parts.file_end) return {};
+      parts.logged[position] = SharedBytes::copy_of(entry.batch);
+    } else {
+      parts.logged.erase(parts.logged.lower_bound(position), parts.logged.end());
+      parts.file_end = Offset();
+    }
+    parts.file_bytes = std::min(parts.file_bytes, position);
+    return {};
+  });
+}
+
+std::vector<SegmentKey> OfflineReader::segments() const {
+  const auto keys = std::views::keys(segments_);
+  return {keys.begin(), keys.end()};
+}
+
+Status OfflineReader::read(SegmentKey key, const Visit& visit) {
+  const Parts& parts = segments_.at(key);
+  if (parts.file_bytes > 0) WALRUS_TRY(read_file(key, parts.file_bytes, visit));
+  for (const auto& [position, batch] : parts.logged) WALRUS_TRY(visit(batch));
+  return {};
+}
+
+Status OfflineReader::read_file(SegmentKey key, std::uint64_t size, const Visit& visit) {
+  const std::string path = layout::segment_log(directory_, key);
+  WALRUS_ASSIGN(const auto file, disk_.open(path, {}, nullptr));
+  WALRUS_ASSIGN(const Offset base, first_offset(*file));
+  Status visited;
+  const auto on_batch = [&](const BatchHeader& header, std::uint64_t position) {
+    if (!visited) return;
+    std::string batch(header.size, '\0');
+    const auto got = file->read(position, batch.data(), batch.size());
+    visited = got ? visit(SharedBytes(std::move(batch))) : fail(got.error());
+  };
+  for (std::optional<SegmentPlace> from = SegmentPlace{base, 0}; from && visited;) {
+    WALRUS_ASSIGN(const ScanEnd scan, scan_batches(*file, *from, size, on_batch));
+    if (scan.damage.empty()) break;
+    damage_.push_back(
+        fmt::format("{} at {}, from offset {}: {}", path, scan.end.position, scan.end.offset, scan.damage));
+    WALRUS_ASSIGN(from, find_next_batch(*file, scan.end, size));
+  }
+  return visited;
+}
+
+}  // namespace walrus::storage

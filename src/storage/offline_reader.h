@@ -1,0 +1,49 @@
+// Reads the batches of a directory as the next start would have them, and changes nothing: those of the segment files,
+// and those that only the write-ahead logs have yet. The latter are held in memory, as the node held them.
+//
+// Damage does not end a read: it goes on with the next whole batch. REQUIRES: no process has the directory open.
+// Blocking; any one thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "io/file.h"
+#include "storage/segment.h"
+
+namespace walrus::storage {
+
+class OfflineReader {
+ public:
+  /// `disk` outlives the reader.
+  static Result<OfflineReader> open(io::Disk& disk, const std::string& directory);
+
+  /// By topic and segment.
+  std::vector<SegmentKey> segments() const;
+  /// Visits the segment's batches in order, their CRCs checked. An error of `visit` ends it.
+  using Visit = std::function<Status(const SharedBytes& batch)>;
+  Status read(SegmentKey key, const Visit& visit);
+  /// What was found damaged so far; a sentence for each.
+  const std::vector<std::string>& damage() const { return damage_; }
+
+ private:
+  struct Parts {
+    std::uint64_t file_bytes = 0;                 ///< that count
+    Offset file_end;                              ///< batches from here on come from the log
+    std::map<std::uint64_t, SharedBytes> logged;  ///< by their position in the file
+  };
+
+  OfflineReader(io::Disk& disk, std::string directory) : disk_(disk), directory_(std::move(directory)) {}
+  Status read_log(std::uint64_t shard);
+  Status read_file(SegmentKey key, std::uint64_t size, const Visit& visit);
+
+  io::Disk& disk_;
+  std::string directory_;
+  std::map<SegmentKey, Parts> segments_;
+  std::vector<std::string> damage_;
+};
+
+}  // namespace walrus::storage

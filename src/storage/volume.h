@@ -1,0 +1,63 @@
+// Keeps the shards of one node or store from filling their volume to the last byte (docs/adr/0023).
+//
+// A record is acknowledged once the write-ahead log has it, and needs as much space again for its segment file. A start
+// writes all such records out before it does anything else. So a shard claims that space before it takes a record, and
+// a reserve stays free for the metadata.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "io/file.h"
+
+namespace walrus::storage {
+
+/// Any thread.
+class Volume {
+ public:
+  /// `disk` outlives the calls.
+  Volume(io::Disk& disk, std::string directory, std::uint64_t reserve)
+      : disk_(disk), directory_(std::move(directory)), reserve_(reserve) {}
+
+  /// Free bytes that no shard has claimed. Asks the file system; one that cannot say has space without end.
+  std::uint64_t unclaimed() const;
+  /// The same without the reserve.
+  std::uint64_t available() const;
+
+ private:
+  friend class SpaceClaim;
+
+  io::Disk& disk_;
+  const std::string directory_;
+  const std::uint64_t reserve_;
+  std::atomic<std::uint64_t> claimed_ = 0;
+};
+
+/// The part of one shard. It claims some megabytes at a time, so that few appends ask the file system. Loop thread
+/// only.
+class SpaceClaim {
+ public:
+  /// Without a volume every claim succeeds.
+  explicit SpaceClaim(std::shared_ptr<Volume> volume) : volume_(std::move(volume)) {}
+
+  /// Takes `bytes` of what was claimed before; false when that is used up.
+  bool take(std::uint64_t bytes) {
+    if (bytes > left_) return false;
+    left_ -= bytes;
+    return true;
+  }
+  /// Claims what the shard `owes` for earlier records, `bytes`, and some more. kDiskFull when `bytes` do not fit.
+  Status renew(std::uint64_t owes, std::uint64_t bytes);
+  /// Gives back all but what the shard `owes`.
+  void settle(std::uint64_t owes);
+
+ private:
+  const std::shared_ptr<Volume> volume_;
+  std::uint64_t claimed_ = 0;
+  std::uint64_t left_ = 0;
+};
+
+}  // namespace walrus::storage
