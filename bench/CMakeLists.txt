@@ -1,7 +1,7 @@
-walrus_room(bench PUBLIC walrus_client walrus_protocol PRIVATE walrus_base walrus_store Threads::Threads CLI11::CLI11
+walrus_room(bench PUBLIC walrus_client walrus_protocol PRIVATE walrus_base walrus_security walrus_store Threads::Threads CLI11::CLI11
   nlohmann_json::nlohmann_json PkgConfig::URING)
 get_target_property(sources walrus_bench SOURCES)
-list(FILTER sources EXCLUDE REGEX "/micro/")  # programs of their own
+list(FILTER sources EXCLUDE REGEX "/(micro|kafka)/")  # programs of their own
 set_target_properties(walrus_bench PROPERTIES SOURCES "${sources}")
 target_include_directories(walrus_bench PUBLIC ${PROJECT_SOURCE_DIR})
 # A peer of the engine benchmark only; without it those rows are skipped, and say so.
@@ -16,3 +16,4 @@ add_executable(walrus-bench main.cc)
 target_link_libraries(walrus-bench PRIVATE walrus_bench)
 install(TARGETS walrus-bench RUNTIME)
 add_subdirectory(micro)
+add_subdirectory(kafka)

@@ -47,6 +47,7 @@ struct Arguments {
   std::optional<double> warmup;
   double get_share = 0.5;
   std::size_t file_mib = 64;
+  std::string tls_ca;
   bool json = false;
   bool csv = false;
 };
@@ -59,6 +60,7 @@ void add_load_options(CLI::App& command, Arguments& arguments) {
   LoadCommand& load = arguments.load;
   command.add_option("--addr", load.address, "HOST:PORT; several with commas: connections are spread over them")
       ->capture_default_str();
+  command.add_option("--tls-ca", arguments.tls_ca, "connect with TLS; the CA of the servers' certificates");
   command.add_option("--connections,-c", load.plan.connections)->check(CLI::Range(1, 60'000))->capture_default_str();
   command.add_option("--depth,-d", load.plan.depth, "requests in flight on each connection")
       ->check(CLI::Range(std::size_t{1}, limits::kMaxPipelinedRequests))
@@ -330,6 +332,14 @@ std::string finish(const CLI::App& app, const Arguments& arguments, Command& com
   auto endpoints = client::parse_endpoints(load.address);
   if (!endpoints) return "--addr: " + endpoints.error().text;
   load.plan.endpoints = std::move(*endpoints);
+  if (!arguments.tls_ca.empty()) {
+    for (const char* without : {"fetch", "backlog", "produce", "rolls"}) {
+      if (app.got_subcommand(without)) return std::string(without) + " has no --tls-ca: put and get have";
+    }
+    auto tls = security::TlsContext::for_client({.ca = arguments.tls_ca});
+    if (!tls) return tls.error().detail;
+    load.plan.tls = *std::move(tls);
+  }
   if (app.got_subcommand("fetch") || app.got_subcommand("backlog")) {
     if (load.peer == "nats") return "--peer nats: only put and many-topics";
     command = finished_fetch(app, arguments, std::move(load));

@@ -1,18 +1,11 @@
 #include "bench/lane.h"
 
-#include <sys/socket.h>
-
-#include <cerrno>
 #include <chrono>
-#include <system_error>
-#include <unistd.h>
 
 namespace walrus::bench {
 namespace {
 
 constexpr std::size_t kReceiveBytes = 64 * 1024;
-
-std::string reason_of(int error) { return std::generic_category().message(error); }
 
 }  // namespace
 
@@ -20,8 +13,6 @@ Nanoseconds monotonic_now() {
   return std::chrono::duration_cast<std::chrono::nanoseconds>(std::chrono::steady_clock::now().time_since_epoch())
       .count();
 }
-
-Lane::~Lane() { ::close(socket_); }
 
 void Lane::break_off(std::string reason) {
   if (break_reason_.empty()) break_reason_ = std::move(reason);
@@ -36,14 +27,10 @@ void Lane::queue(const Codec& codec, const PendingRequest& request) {
 
 void Lane::send() {
   while (sent_ < out_.size()) {
-    const ssize_t taken = ::send(socket_, out_.data() + sent_, out_.size() - sent_, MSG_NOSIGNAL);
-    if (taken >= 0) {
-      sent_ += static_cast<std::size_t>(taken);
-    } else if (errno == EAGAIN) {
-      return;
-    } else if (errno != EINTR) {
-      return break_off(reason_of(errno));
-    }
+    const client::Stream::Moved taken = stream_->send(std::string_view(out_).substr(sent_));
+    if (taken.end == client::Stream::End::kBroken) return break_off(stream_->why());
+    if (taken.end == client::Stream::End::kNotNow) return;
+    sent_ += taken.bytes;
   }
   out_.clear();
   sent_ = 0;
@@ -53,13 +40,12 @@ void Lane::receive() {
   in_.erase(0, taken_);
   taken_ = 0;
   const std::size_t before = in_.size();
-  ssize_t got = 0;
+  client::Stream::Moved got;
   in_.resize_and_overwrite(before + kReceiveBytes, [&](char* data, std::size_t) {
-    got = ::recv(socket_, data + before, kReceiveBytes, 0);
-    return before + static_cast<std::size_t>(got > 0 ? got : 0);
+    got = stream_->receive({data + before, kReceiveBytes});
+    return before + got.bytes;
   });
-  if (got == 0) break_off("closed by the server");
-  if (got < 0 && errno != EAGAIN && errno != EINTR) break_off(reason_of(errno));
+  if (got.end == client::Stream::End::kBroken) break_off(stream_->why());
 }
 
 bool Lane::take_answer(const Codec& codec, Answer& answer, PendingRequest& request) {

@@ -5,10 +5,13 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "bench/codec.h"
+#include "client/stream.h"
 
 namespace walrus::bench {
 
@@ -25,12 +28,9 @@ struct PendingRequest {
 class Lane {
  public:
   /// `number` is different for each lane of a run.
-  Lane(int socket, std::size_t number) : socket_(socket), number_(number) {}
-  ~Lane();
-  Lane(const Lane&) = delete;
-  Lane& operator=(const Lane&) = delete;
+  Lane(std::unique_ptr<client::Stream> stream, std::size_t number) : stream_(std::move(stream)), number_(number) {}
 
-  int socket() const { return socket_; }
+  int socket() const { return stream_->descriptor(); }
   std::size_t in_flight() const { return pending_.size(); }
   bool broken() const { return !break_reason_.empty(); }
   const std::string& break_reason() const { return break_reason_; }
@@ -41,15 +41,16 @@ class Lane {
   void greet(const Codec& codec) { out_ += codec.greeting(number_); }
   void queue(const Codec& codec, const PendingRequest& request);
   void send();
-  /// Reads once. Then call take_answer() until it returns false.
+  /// Reads once. Then call take_answer() until it returns false, and again while there is more.
   void receive();
+  bool holds_input() const { return !broken() && stream_->holds_input(); }
   /// The next answer and its request. An invalid reply breaks the lane.
   bool take_answer(const Codec& codec, Answer& answer, PendingRequest& request);
 
  private:
   void break_off(std::string reason);
 
-  int socket_;
+  std::unique_ptr<client::Stream> stream_;
   const std::size_t number_;
   std::string out_;
   std::size_t sent_ = 0;

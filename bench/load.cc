@@ -36,12 +36,12 @@ client::Result<std::vector<std::vector<std::unique_ptr<Lane>>>> connect_lanes(co
   std::vector<std::vector<std::unique_ptr<Lane>>> by_worker(plan.threads);
   for (std::size_t i = 0; i < plan.connections; ++i) {
     const client::Endpoint& endpoint = plan.endpoints[i % plan.endpoints.size()];
-    auto socket = client::connect_tcp(endpoint, kConnectTimeout);
-    if (!socket) {
-      socket.error().text = "cannot connect to " + endpoint.text() + ": " + socket.error().text;
-      return std::unexpected(std::move(socket.error()));
+    auto stream = client::Stream::connect(endpoint, plan.tls.get(), kConnectTimeout);
+    if (!stream) {
+      stream.error().text = "cannot connect to " + endpoint.text() + ": " + stream.error().text;
+      return std::unexpected(std::move(stream.error()));
     }
-    by_worker[i % plan.threads].push_back(std::make_unique<Lane>(*socket, i));
+    by_worker[i % plan.threads].push_back(std::make_unique<Lane>(std::move(*stream), i));
     by_worker[i % plan.threads].back()->greet(codec);
   }
   return by_worker;

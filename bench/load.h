@@ -21,6 +21,7 @@
 
 #include "bench/codec.h"
 #include "bench/histogram.h"
+#include "security/tls_context.h"
 #include "walrus/client/endpoint.h"
 
 namespace walrus::bench {
@@ -41,6 +42,7 @@ struct LoadPlan {
   const std::atomic<bool>* stop = nullptr;  ///< another thread sets it to end the run
   std::chrono::nanoseconds warmup{0};
   std::chrono::nanoseconds duration{std::chrono::seconds(5)};
+  std::shared_ptr<const security::TlsContext> tls = {};  ///< null: connections without TLS
 };
 
 struct LoadResult {

@@ -19,6 +19,7 @@ std::optional<int> prepare_with(const std::string& what, const LoadCommand& comm
                                 RequestKind kind, std::uint64_t requests) {
   LoadPlan plan;
   plan.endpoints = command.plan.endpoints;
+  plan.tls = command.plan.tls;
   plan.connections = kind == RequestKind::kRegister ? 1 : 16;
   plan.depth = 64;
   plan.topics = command.plan.topics;

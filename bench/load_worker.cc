@@ -131,22 +131,25 @@ void LoadWorker::wait(Nanoseconds now) {
   const timespec timeout{.tv_sec = 0, .tv_nsec = time};
   std::array<epoll_event, 256> events;
   const int ready = ::epoll_pwait2(epoll_, events.data(), static_cast<int>(events.size()), &timeout, nullptr);
-  for (int i = 0; i < ready; ++i)
+  for (int i = 0; i < ready; ++i) {
     serve(events[static_cast<std::size_t>(i)].data.u64, events[static_cast<std::size_t>(i)].events);
+  }
 }
 
 void LoadWorker::serve(std::size_t index, std::uint32_t events) {
   Lane& lane = *lanes_[index];
   if ((events & ~static_cast<std::uint32_t>(EPOLLOUT)) != 0) {
-    lane.receive();
-    const Nanoseconds now = monotonic_now();
-    Answer answer;
-    PendingRequest request;
-    while (lane.take_answer(codec_, answer, request)) {
-      --in_flight_;
-      count(answer, request, now);
-      if (!open_loop() && !lane.broken() && may_issue(now)) issue(index, now);
-    }
+    do {
+      lane.receive();
+      const Nanoseconds now = monotonic_now();
+      Answer answer;
+      PendingRequest request;
+      while (lane.take_answer(codec_, answer, request)) {
+        --in_flight_;
+        count(answer, request, now);
+        if (!open_loop() && !lane.broken() && may_issue(now)) issue(index, now);
+      }
+    } while (lane.holds_input());
   }
   send(index);
 }

@@ -4,14 +4,12 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cmath>
 #include <cstdint>
-#include <cstdlib>
 #include <span>
 
 #include "base/limits.h"
-#include "cli/address_variable.h"
 #include "cli/completion.h"
+#include "cli/connection_flags.h"
 #include "cli/console.h"
 #include "cli/place.h"
 #include "cli/typed_words.h"
@@ -43,9 +41,7 @@ void unmark_values(CLI::App& app) {
 
 /// The values as CLI11 stores them, before apply() interprets them.
 struct Arguments {
-  std::string addresses = "127.0.0.1:9091";
-  double timeout_seconds = 15;
-  std::size_t max_frame_bytes = limits::kMaxFrameBytes;
+  ConnectionFlags connection;
   std::vector<std::string> words;
   std::string place;
   bool no_register = false;
@@ -115,6 +111,10 @@ void add_one_off_commands(CLI::App& app, CommandLine& line, Arguments& arguments
             line);
   add_topic(*add(Command::kState, "state", "print a topic's segments, counts and cursor as JSON"), line);
   add(Command::kMetrics, "metrics", "print the Raft state of the node as JSON");
+  auto* status = add(Command::kStatus, "status", "say whether all is well with the cluster; exit with 1 if not");
+  status->add_flag("--json", line.status.json, "as one line of JSON");
+  status->add_option("--wait", line.status.wait_seconds, "seconds to wait until all is well")
+      ->check(CLI::Range(0, 86400));
 }
 
 void add_stream_commands(CLI::App& app, CommandLine& line, Arguments& arguments) {
@@ -186,7 +186,7 @@ void add_groups(CLI::App& app, CommandLine& line, Arguments& arguments) {
   add(Action::kDelete, "delete", "delete a group with its position");
 }
 
-void add_inspect(CLI::App& app, CommandLine& line) {
+void add_offline_commands(CLI::App& app, CommandLine& line) {
   auto* inspect =
       app.add_subcommand("inspect", "show the contents of a data directory, offline and without changing it");
   inspect->callback([&line] { line.command = Command::kInspect; });
@@ -194,6 +194,12 @@ void add_inspect(CLI::App& app, CommandLine& line) {
   inspect->add_flag("--verify", line.inspect.verify, "read everything and check every CRC");
   inspect->add_flag("--batches", line.inspect.batches, "list the batches of every segment");
   inspect->add_flag("--json", line.inspect.json, "as one JSON object");
+
+  auto* exporting = app.add_subcommand("export", "write the records of a data directory as lines of JSON, offline");
+  exporting->callback([&line] { line.command = Command::kExport; });
+  exporting->add_option("directory", line.exporting.directory, "a --data-dir of walrusd, or a node_<id> in it")
+      ->required();
+  exporting->add_option("--topic", line.exporting.topic, "only this topic")->check(refuse_nothing);
 }
 
 void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
@@ -258,43 +264,68 @@ void add_node(CLI::App& app, CommandLine& line) {
   remove->add_flag("--lose-data", line.node.lose_data, "even if no other node has what it holds");
 }
 
-/// Returns the option for addresses.
-CLI::Option* add_options(CLI::App& app, Arguments& arguments) {
-  auto* addresses =
-      app.add_option("--addr", arguments.addresses, "HOST:PORT of a node; several with commas: tried in this order")
-          ->envname(kAddressVariable)
-          ->capture_default_str();
-  app.add_option("--timeout", arguments.timeout_seconds, "seconds to wait for an answer")
-      ->check(CLI::Range(0.001, 86'400.0))
-      ->capture_default_str();
-  app.add_option("--max-frame-bytes", arguments.max_frame_bytes,
-                 "longest request; the server is asked for more than 65536")
-      ->check(CLI::Range(std::size_t{64}, limits::kMaxSkippedFrameBytes))
-      ->capture_default_str();
-  app.set_version_flag("--version", "walrus-cli " WALRUS_VERSION);
-  return addresses;
+void add_users(CLI::App& app, CommandLine& line) {
+  auto* user = app.add_subcommand("user", "who may log in: list, add, password, rate, delete");
+  user->require_subcommand(1);
+  user->ignore_case();
+  using Action = UserCommandOptions::Action;
+  const auto add = [&](Action action, const char* name, const char* description) {
+    auto* sub = user->add_subcommand(name, description);
+    sub->callback([&line, action] {
+      line.command = Command::kUser;
+      line.users.action = action;
+    });
+    if (action != Action::kList) {
+      sub->add_option("user", line.users.user, "the user's name")->required()->check(refuse_nothing);
+    }
+    return sub;
+  };
+  add(Action::kList, "list", "print every user")->add_flag("--json", line.users.json, "as one line of JSON");
+  auto* added = add(Action::kAdd, "add", "add a user; asks for the password, or reads it from stdin");
+  added->add_flag("--admin", line.users.administrator, "with the right to do everything");
+  added->add_option("--rate", line.users.rate, "bytes per second that each node moves for the user at most");
+  add(Action::kPassword, "password", "change a user's password; asks for it, or reads it from stdin");
+  add(Action::kRate, "rate", "change how much each node moves for the user")
+      ->add_option("bytes", line.users.rate, "per second; 0: no limit")
+      ->required();
+  add(Action::kDelete, "delete", "delete a user with all rights");
+}
+
+void add_acls(CLI::App& app, CommandLine& line) {
+  auto* acl = app.add_subcommand("acl", "the rights of users: list, add, remove");
+  acl->require_subcommand(1);
+  acl->ignore_case();
+  using Action = AclCommandOptions::Action;
+  const auto add = [&](Action action, const char* name, const char* description) {
+    auto* sub = acl->add_subcommand(name, description);
+    sub->callback([&line, action] {
+      line.command = Command::kAcl;
+      line.acls.action = action;
+    });
+    if (action == Action::kList) return sub;
+    sub->add_option("user", line.acls.user, "the user; ANONYMOUS: who has not logged in; *: everybody")
+        ->required()
+        ->check(refuse_nothing);
+    auto* operations = sub->add_option("operations", line.acls.operations,
+                                       "with commas: read, write, create, delete, alter, describe, all");
+    auto* resource =
+        sub->add_option("resource", line.acls.resource,
+                        "topic NAME, topics BEGINNING, group NAME, groups BEGINNING, or cluster; the name * "
+                        "means all");
+    resource->expected(1, 2);
+    if (action == Action::kAdd) operations->required(), resource->required();
+    sub->add_flag("--deny", line.acls.deny, "a right that takes others away");
+    sub->add_option("--host", line.acls.host, "holds for clients from this address alone");
+    return sub;
+  };
+  add(Action::kList, "list", "print every right")->add_flag("--json", line.acls.json, "as one line of JSON");
+  add(Action::kAdd, "add", "give a user rights");
+  add(Action::kRemove, "remove", "take rights away; all that the user has, if none is named");
 }
 
 Progress::Style style_of(const Arguments& arguments) {
   if (arguments.quiet) return Progress::Style::kQuiet;
   return arguments.json ? Progress::Style::kJson : Progress::Style::kPlain;
-}
-
-client::Result<void> apply_addresses(const Arguments& arguments, const CLI::Option& option, CommandLine& line) {
-  auto endpoints = client::parse_endpoints(arguments.addresses);
-  if (!endpoints) {
-    const char* variable = std::getenv(kAddressVariable);
-    const bool from_variable = variable != nullptr && arguments.addresses == variable;
-    return client::invalid_request(
-        fmt::format("{}: {}", from_variable ? kAddressVariable : "--addr", endpoints.error().text));
-  }
-  line.connection.endpoints = std::move(*endpoints);
-  const auto misspelt = option.count() == 0 ? misspelt_address_variable() : std::nullopt;
-  if (misspelt && line.command != Command::kInspect) {
-    print_error(fmt::format("{} is not read, the variable is {}; going on with {}", *misspelt, kAddressVariable,
-                            arguments.addresses));
-  }
-  return {};
 }
 
 /// Refuses names that the server would read as other words of a request, and parses the place.
@@ -314,15 +345,11 @@ client::Result<void> apply_names(const Arguments& arguments, CommandLine& line) 
   return {};
 }
 
-client::Result<void> apply(Arguments& arguments, const CLI::Option& addresses, CommandLine& line) {
-  if (auto applied = apply_addresses(arguments, addresses, line); !applied) return applied;
+client::Result<void> apply(Arguments& arguments, const CLI::App& app, CommandLine& line) {
+  if (line.command != Command::kInspect && line.command != Command::kExport) {
+    if (auto applied = apply_connection_flags(app, arguments.connection, line.connection); !applied) return applied;
+  }
   if (auto applied = apply_names(arguments, line); !applied) return applied;
-  line.connection.reply_timeout =
-      std::chrono::milliseconds(static_cast<std::int64_t>(std::ceil(arguments.timeout_seconds * 1'000)));
-  // For nodes that do not answer at all. Any node may need a second.
-  line.connection.connect_timeout =
-      std::clamp(line.connection.reply_timeout, std::chrono::milliseconds(1'000), line.connection.connect_timeout);
-  line.connection.max_frame_bytes = arguments.max_frame_bytes;
   const bool from_stdin = arguments.words == std::vector<std::string>{"-"};
   for (std::vector<std::string>* list : {&arguments.words, &line.topics.options}) {
     std::ranges::transform(*list, list->begin(), as_typed);
@@ -332,6 +359,7 @@ client::Result<void> apply(Arguments& arguments, const CLI::Option& addresses, C
   line.produce.register_topic = !arguments.no_register;
   line.produce.binary = line.write.binary = arguments.binary;
   line.produce.style = line.consume.style = style_of(arguments);
+  if (app.count("--timeout") > 0) line.produce.outage_patience = line.connection.reply_timeout;
   if (line.command == Command::kConsume) line.reading.summary = style_of(arguments);
   if (arguments.max > 0) line.consume.max = line.reading.max = arguments.max;
   line.produce.nulls = line.consume.nulls = line.reading.nulls = arguments.nulls;
@@ -351,15 +379,18 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   app.require_subcommand(0, 1);
   app.fallthrough();
   app.ignore_case();
-  const CLI::Option* const addresses = add_options(app, arguments);
+  add_connection_flags(app, arguments.connection);
+  app.set_version_flag("--version", "walrus-cli " WALRUS_VERSION);
   add_write_commands(app, line, arguments);
   add_one_off_commands(app, line, arguments);
   add_stream_commands(app, line, arguments);
-  add_inspect(app, line);
+  add_offline_commands(app, line);
   add_topics(app, line, arguments);
   add_groups(app, line, arguments);
   add_tail(app, line, arguments);
   add_node(app, line);
+  add_users(app, line);
+  add_acls(app, line);
   std::string completion;
   app.add_subcommand("completion", "print the completion script for bash or zsh, or the manual page")
       ->add_option("for", completion, "bash, zsh or man")
@@ -383,7 +414,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
                                                    : bash_completion(app);
     return value_of(write_stdout(text) ? ExitStatus::kOk : ExitStatus::kRefused);
   }
-  if (const auto applied = apply(arguments, *addresses, line); !applied) {
+  if (const auto applied = apply(arguments, app, line); !applied) {
     print_error(applied.error().text);
     return value_of(ExitStatus::kUsage);
   }

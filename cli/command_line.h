@@ -7,12 +7,15 @@
 #include <variant>
 
 #include "cli/consume.h"
+#include "cli/export.h"
 #include "cli/group_command.h"
 #include "cli/inspect.h"
 #include "cli/node_command.h"
 #include "cli/produce.h"
 #include "cli/reading.h"
+#include "cli/status.h"
 #include "cli/topic_command.h"
+#include "cli/user_command.h"
 #include "cli/write_command.h"
 #include "walrus/client/connection.h"
 
@@ -26,12 +29,16 @@ enum class Command : std::uint8_t {
   kGet,
   kState,
   kMetrics,
+  kStatus,
   kProduce,
   kConsume,
   kInspect,
+  kExport,
   kTopic,
   kNode,
   kGroup,
+  kUser,
+  kAcl,
   kTail
 };
 
@@ -44,9 +51,13 @@ struct CommandLine {
   ProduceOptions produce{};
   ConsumeOptions consume{};
   InspectOptions inspect{};
+  ExportOptions exporting{};
   TopicCommandOptions topics{};
   NodeOptions node{};
+  StatusOptions status{};
   GroupCommandOptions groups{};
+  UserCommandOptions users{};
+  AclCommandOptions acls{};
   ReadingOptions reading{};  ///< tail; consume with a group
 };
 

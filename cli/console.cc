@@ -43,10 +43,7 @@ std::string advice_for(const client::Error& error, RequestKind kind, std::string
   }
   if (client::is_transient(error.text)) {
     if (topic.empty()) return "The cluster is not ready for this yet. Try again in a moment.";
-    return fmt::format(
-        "The cluster is not ready for this yet. Try again in a moment. If it stays so: walrus-cli topic describe {}, "
-        "walrus-cli node list; where disks are gone for good, walrus-cli topic recover.",
-        topic);
+    return "The cluster is not ready for this yet. Try again in a moment. If it stays so: walrus-cli status";
   }
   if (kind == RequestKind::kWrite && error.text.starts_with("outcome unknown")) {
     return fmt::format("Look before you repeat it: walrus-cli state {}", topic);
@@ -86,6 +83,8 @@ std::string explain(const client::Error& error, RequestKind kind, std::string_vi
       return text + "\n" + unknown_outcome(kind, topic);
     case client::ErrorKind::kProtocol:
       return text + " Is this the client port of a Walrus node?";
+    case client::ErrorKind::kDenied:
+      return text + " Nothing was carried out.";
     case client::ErrorKind::kInvalidRequest:
     case client::ErrorKind::kServer:
     case client::ErrorKind::kOverloaded:
@@ -107,6 +106,7 @@ ExitStatus exit_status_of(const client::Error& error) {
     case client::ErrorKind::kOutcomeUnknown:
       return ExitStatus::kOutcomeUnknown;
     case client::ErrorKind::kServer:
+    case client::ErrorKind::kDenied:
     case client::ErrorKind::kOverloaded:
     case client::ErrorKind::kClosed:
     case client::ErrorKind::kFenced:

@@ -4,10 +4,14 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <map>
+#include <optional>
+#include <vector>
 
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
+#include "walrus/client/partitions.h"
 
 namespace walrus::cli {
 namespace {
@@ -16,10 +20,12 @@ using OrderedJson = nlohmann::ordered_json;
 
 ExitStatus describe(const std::string& json, const GroupCommandOptions& options) {
   const OrderedJson groups = OrderedJson::parse(json, nullptr, false);
+  std::string lines;
   for (const OrderedJson& group : groups.is_array() ? groups : OrderedJson::array()) {
     if (!group.is_object() || group.value("group", std::string()) != options.group) continue;
-    return print_text(options.json ? group.dump() + "\n" : group_table(json, options.group));
+    lines += group.dump() + "\n";
   }
+  if (!lines.empty()) return print_text(options.json ? lines : group_table(json, options.group));
   print_error(fmt::format("no group {} reads {}; all of them: walrus-cli group list {}", options.group, options.topic,
                           options.topic));
   return ExitStatus::kRefused;
@@ -30,6 +36,32 @@ ExitStatus show(const std::string& json, const GroupCommandOptions& options) {
   return print_text(options.json ? json + "\n" : group_table(json));
 }
 
+/// Moves the group in every partition; a time means another offset in each.
+ExitStatus seek(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
+  std::vector<TableRow> rows{{"PARTITION", "OFFSET"}};
+  for (std::uint32_t partition = 0; partition < partitions; ++partition) {
+    const std::string topic = client::partition_name(options.topic, partition);
+    const auto answer = ask(connection, fmt::format("SEEK {} {} {}", topic, options.group, options.place));
+    if (!answer) return report(answer.error(), RequestKind::kOther, topic);
+    if (partitions == 1) return print_text(*answer + "\n");
+    rows.push_back({fmt::format("{}", partition), *answer});
+  }
+  return print_text(table_text(rows));
+}
+
+/// The group may have read only some of the partitions.
+ExitStatus forget(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
+  std::optional<client::Error> refusal;
+  bool deleted = false;
+  for (std::uint32_t partition = 0; partition < partitions; ++partition) {
+    const auto answer =
+        ask(connection, fmt::format("FORGET {} {}", client::partition_name(options.topic, partition), options.group));
+    deleted = deleted || answer;
+    if (!answer && !refusal) refusal = answer.error();
+  }
+  return deleted ? print_text("OK\n") : report(*refusal, RequestKind::kOther, options.topic);
+}
+
 }  // namespace
 
 std::string group_table(const std::string& json, const std::string& only) {
@@ -37,13 +69,16 @@ std::string group_table(const std::string& json, const std::string& only) {
   if (!groups.is_array()) return json + "\n";
   const bool any_of_kafka =
       std::ranges::any_of(groups, [](const OrderedJson& group) { return group.is_object() && group.contains("kind"); });
+  const bool partitioned = !groups.empty() && groups.front().is_object() && groups.front().contains("partition");
   std::vector<TableRow> rows{{"GROUP", "OFFSET", "COMMITTED", "END", "LAG"}};
   if (any_of_kafka) rows[0].insert(rows[0].begin() + 1, {"KIND", "MEMBERS"});
+  if (partitioned) rows[0].insert(rows[0].begin() + 1, "PARTITION");
   for (const OrderedJson& group : groups) {
     if (!group.is_object()) return json + "\n";
     const std::string name = group.value("group", std::string());
     if (!only.empty() && name != only) continue;
     TableRow row{name};
+    if (partitioned) row.push_back(group.value("partition", OrderedJson(0)).dump());
     if (any_of_kafka) {
       row.push_back(group.value("kind", std::string("text")));
       row.push_back(group.contains("members") ? group["members"].dump() : "-");
@@ -57,16 +92,29 @@ std::string group_table(const std::string& json, const std::string& only) {
 }
 
 ExitStatus run_group(client::Connection& connection, const GroupCommandOptions& options) {
-  using Action = GroupCommandOptions::Action;
-  const std::string names = options.topic + " " + options.group;
-  std::string request = "CURSORS " + options.topic;
-  if (options.action == Action::kSeek) request = fmt::format("SEEK {} {}", names, options.place);
-  if (options.action == Action::kDelete) request = "FORGET " + names;
-  const auto answer = ask(connection, request);
-  if (!answer) return report(answer.error(), RequestKind::kOther, options.topic);
-  const bool shows = options.action == Action::kList || options.action == Action::kDescribe;
-  if (shows) return show(*answer, options);
-  return print_text(answer->empty() ? "OK\n" : *answer + "\n");
+  const auto partitions = count_partitions(connection, options.topic);
+  if (!partitions) return report(partitions.error(), RequestKind::kOther, options.topic);
+  switch (options.action) {
+    case GroupCommandOptions::Action::kSeek:
+      return seek(connection, options, *partitions);
+    case GroupCommandOptions::Action::kDelete:
+      return forget(connection, options, *partitions);
+    default:
+      break;
+  }
+  std::multimap<std::string, OrderedJson> by_name;
+  for (std::uint32_t partition = 0; partition < *partitions; ++partition) {
+    const auto answer = ask(connection, "CURSORS " + client::partition_name(options.topic, partition));
+    if (!answer) return report(answer.error(), RequestKind::kOther, options.topic);
+    if (*partitions == 1) return show(*answer, options);
+    for (OrderedJson& group : OrderedJson::parse(*answer, nullptr, false)) {
+      group["partition"] = partition;
+      by_name.emplace(group.value("group", std::string()), std::move(group));
+    }
+  }
+  OrderedJson groups = OrderedJson::array();
+  for (auto& [name, group] : by_name) groups.push_back(std::move(group));
+  return show(groups.dump(), options);
 }
 
 }  // namespace walrus::cli

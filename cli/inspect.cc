@@ -11,37 +11,13 @@
 #include "cli/console.h"
 #include "cli/inspect_metadata.h"
 #include "cli/inspect_report.h"
+#include "cli/node_directory.h"
 #include "cli/one_off.h"
 #include "cli/progress.h"
 #include "io/posix_disk.h"
 
 namespace walrus::cli {
 namespace {
-
-/// `directory` itself, if it is a node's, or the node directories in it.
-Result<std::vector<std::string>> node_directories(io::Disk& disk, std::string directory) {
-  while (directory.size() > 1 && directory.ends_with('/')) directory.pop_back();
-  WALRUS_ASSIGN(const std::vector<std::string> names, disk.list(directory));
-  std::vector<std::string> found;
-  for (const std::string& name : names) {
-    const bool is_node = name.starts_with("node_") && name.find_first_not_of("0123456789", 5) == std::string::npos;
-    if (is_node) found.push_back(directory + "/" + name);
-    if (name == "topics" || name == "identity" || name.starts_with("shard_")) return std::vector{directory};
-  }
-  if (found.empty()) {
-    return fail(ErrorCode::kNotFound, directory + " is not a data directory of walrusd: it has no node_<id>");
-  }
-  return found;
-}
-
-/// True when a walrusd has the directory open. The lock is not kept: looking must not keep a node from starting.
-bool is_running(io::Disk& disk, const std::string& directory) {
-  const std::string path = directory + "/lock";
-  const auto exists = disk.exists(path);
-  if (!exists || !*exists) return false;
-  const auto lock = disk.lock(path);
-  return !lock && lock.error().code == ErrorCode::kLocked;
-}
 
 void show_progress(std::uint64_t bytes_read) {
   print_stderr("\r\x1b[K{} read", as_bytes(static_cast<double>(bytes_read)));

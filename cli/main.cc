@@ -4,12 +4,15 @@
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/shell.h"
+#include "cli/status.h"
 
 namespace {
 
 using namespace walrus;
 
 cli::ExitStatus run(const cli::CommandLine& line) {
+  if (line.command == cli::Command::kInspect) return cli::run_inspect(line.inspect);  // it asks no server
+  if (line.command == cli::Command::kExport) return cli::run_export(line.exporting);
   client::Connection connection(line.connection);
   switch (line.command) {
     case cli::Command::kShell:
@@ -26,6 +29,8 @@ cli::ExitStatus run(const cli::CommandLine& line) {
       return cli::run_state(connection, line.topic);
     case cli::Command::kMetrics:
       return cli::run_metrics(connection);
+    case cli::Command::kStatus:
+      return cli::run_status(line.connection, line.status);
     case cli::Command::kProduce:
       return cli::run_produce(line.connection, line.produce);
     case cli::Command::kConsume:
@@ -36,9 +41,14 @@ cli::ExitStatus run(const cli::CommandLine& line) {
     case cli::Command::kGroup:
       return cli::run_group(connection, line.groups);
     case cli::Command::kInspect:
-      return cli::run_inspect(line.inspect);
+    case cli::Command::kExport:
+      break;
     case cli::Command::kTopic:
       return cli::run_topic(connection, line.topics);
+    case cli::Command::kUser:
+      return cli::run_user(connection, line.users);
+    case cli::Command::kAcl:
+      return cli::run_acl(connection, line.acls);
     case cli::Command::kNode:
       return cli::run_node(connection, line.node);
   }

@@ -7,8 +7,10 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <poll.h>
@@ -31,6 +33,8 @@ namespace {
 
 constexpr std::size_t kMaxBufferedBytes = 4 * 1024 * 1024;
 constexpr auto kRetryPause = std::chrono::milliseconds(200);
+constexpr auto kAnswerPoll = std::chrono::microseconds(250);
+constexpr auto kLongestAnswerPoll = std::chrono::milliseconds(20);
 
 /// Counts the outcomes of records. The producer's callbacks run on its own thread, hence the mutex.
 class Tally {
@@ -52,6 +56,12 @@ class Tally {
 
   /// Readable once something has failed.
   int failed_descriptor() const { return failed_; }
+
+  /// Of records that were sent and not answered yet; each counts one more.
+  std::size_t bytes_under_way() const { return under_way_; }
+  void sent(std::size_t bytes) { under_way_ += bytes + 1; }
+  /// After stored() or failed().
+  void answered(std::size_t bytes) { under_way_ -= bytes + 1; }
 
   void stored(std::size_t bytes) {
     const std::scoped_lock lock(mutex_);
@@ -98,17 +108,20 @@ class Tally {
   }
 
   const int failed_;
+  std::atomic<std::size_t> under_way_ = 0;
   mutable std::mutex mutex_;
   Counts counts_;
 };
 
-client::ProducerOptions producer_options(const client::Options& connection) {
+/// The producer must never block: an interrupt would not be heard. Room for a record comes on top of what may wait.
+client::ProducerOptions producer_options(const client::Options& connection, const ProduceOptions& options) {
   return {.endpoints = connection.endpoints,
-          .max_buffered_bytes = kMaxBufferedBytes,
-          .delivery_timeout = connection.reply_timeout,
+          .max_buffered_bytes = 2 * kMaxBufferedBytes + 2 * connection.max_frame_bytes,
+          .delivery_timeout = options.outage_patience,
           .connect_timeout = connection.connect_timeout,
           .reply_timeout = connection.reply_timeout,
-          .max_frame_bytes = with_room_for_words(connection).max_frame_bytes};
+          .max_frame_bytes = with_room_for_words(connection).max_frame_bytes,
+          .security = connection.security};
 }
 
 class LineProducer {
@@ -120,7 +133,8 @@ class LineProducer {
         max_line_bytes_(max_line_bytes),
         input_(STDIN_FILENO, max_line_bytes, options.binary),
         progress_(options.style),
-        producer_(producer_options(connection)) {
+        last_patience_(connection.reply_timeout),
+        producer_(std::make_unique<client::Producer>(producer_options(connection, options))) {
     struct stat status{};
     if (::fstat(STDIN_FILENO, &status) == 0 && S_ISREG(status.st_mode)) {
       input_bytes_ = static_cast<std::uint64_t>(status.st_size);
@@ -135,15 +149,28 @@ class LineProducer {
       progress_.update(counts.acknowledged, counts.bytes, input_bytes_);
       wait_for_input();
     }
-    (void)producer_.flush();  // failures are in the tally
+    await_answers(0);
+    producer_.reset();  // fails what is left
     progress_.clear();
     return finish(tally_.counts());
   }
 
  private:
+  /// Until at most `left` bytes are without an answer, or the patience after an interrupt is over.
+  void await_answers(std::size_t left) {
+    std::optional<std::chrono::steady_clock::time_point> deadline;
+    for (std::chrono::microseconds pause = kAnswerPoll; tally_.bytes_under_way() > left;) {
+      if (stop_.requested() && !deadline) deadline = std::chrono::steady_clock::now() + last_patience_;
+      if (deadline && (left > 0 || std::chrono::steady_clock::now() > *deadline)) return;
+      std::this_thread::sleep_for(pause);
+      if (pause < kLongestAnswerPoll) pause += pause / 8;
+    }
+  }
+
   void send_lines() {
     while (!stop_.requested()) {
-      const auto line = input_.next();
+      await_answers(kMaxBufferedBytes);
+      const auto line = stop_.requested() ? std::nullopt : input_.next();
       if (!line) break;
       if (line->empty() && !options_.nulls) {
         ++empty_lines_;
@@ -168,15 +195,17 @@ class LineProducer {
     }
     record.null_value = options_.nulls && record.value.empty();
     const std::uint64_t number = input_.line_number();
-    producer_.send(partitioner_.next(record.key, line.size()), record,
-                   [this, number, bytes = line.size()](const auto& offset) {
-                     if (offset) {
-                       tally_.stored(bytes);
-                     } else {
-                       tally_.failed(number, {.kind = offset.error().kind,
-                                              .text = fmt::format("{} (line {})", offset.error().text, number)});
-                     }
-                   });
+    tally_.sent(line.size());
+    producer_->send(partitioner_.next(record.key, line.size()), record,
+                    [this, number, bytes = line.size()](const auto& offset) {
+                      if (offset) {
+                        tally_.stored(bytes);
+                      } else {
+                        tally_.failed(number, {.kind = offset.error().kind,
+                                               .text = fmt::format("{} (line {})", offset.error().text, number)});
+                      }
+                      tally_.answered(bytes);
+                    });
   }
 
   /// Waits for input, a failure or a signal.
@@ -202,8 +231,9 @@ class LineProducer {
   Progress progress_;
   std::uint64_t input_bytes_ = 0;  // 0: not known
   std::uint64_t empty_lines_ = 0;
+  const std::chrono::milliseconds last_patience_;
   Tally tally_;
-  client::Producer producer_;  // last: its thread ends first
+  std::unique_ptr<client::Producer> producer_;  // last: its thread ends first
 };
 
 ExitStatus LineProducer::finish(Tally::Counts counts) {

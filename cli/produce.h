@@ -6,11 +6,13 @@
 // The partitions of a topic get them as from Kafka's Java client: those with the same key in order in one, those
 // without a key in batches.
 //
-// Failures that pass by themselves (a failover, a broken connection) are retried until the connection's reply_timeout
-// is over; no line is stored twice. produce stops at the first record that still fails. It prints how many records are
+// Failures that pass by themselves (an outage, a broken connection) are retried until outage_patience is over; no line
+// is stored twice, and no more lines are read meanwhile. produce stops at the first record that still fails, or when it
+// is interrupted; then it waits for answers for the connection's reply_timeout at most. It prints how many records are
 // acknowledged, how many have an unknown outcome, and the first line without an acknowledgement. Main thread.
 #pragma once
 
+#include <chrono>
 #include <string>
 
 #include "cli/exit_status.h"
@@ -26,6 +28,7 @@ struct ProduceOptions {
   std::string key_separator{};  ///< empty: no keys
   bool nulls = false;           ///< empty values are stored as null
   Progress::Style style = Progress::Style::kPlain;
+  std::chrono::milliseconds outage_patience = std::chrono::hours(1);
 };
 
 ExitStatus run_produce(const client::Options& connection, const ProduceOptions& options);

@@ -106,8 +106,9 @@ class Shell {
   void learn_groups() {
     groups_.clear();
     const auto list = json_of(connection_.call("CURSORS " + groups_topic_));
-    for (const auto& group : list.is_array() ? list : Json::array())
+    for (const auto& group : list.is_array() ? list : Json::array()) {
       groups_.insert(group.value("group", std::string()));
+    }
   }
 
   static Json json_of(const client::Result<client::Reply>& reply) {
@@ -143,7 +144,7 @@ void run_on_terminal(Shell& shell) {
       write_stdout("\n");
       return;
     }
-    if (parse_shell_line(*line).kind != ShellLine::Kind::kEmpty) editor.remember(*line);
+    if (parse_shell_line(*line).kind != ShellLine::Kind::kEmpty && !has_secret(*line)) editor.remember(*line);
     if (!shell.run_line(*line)) return;
   }
 }

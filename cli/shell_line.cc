@@ -11,14 +11,18 @@ namespace walrus::cli {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\r\n";
-constexpr std::array<std::string_view, 31> kVerbs = {
-    "REGISTER", "PUT",    "GET",   "STATE", "METRICS", "APPEND",   "EXPECT", "FETCH",   "READ",  "COMMIT",   "SEEK",
-    "CURSORS",  "FORGET", "QUEUE", "LEASE", "ACK",     "NACK",     "EXTEND", "TOPICS",  "NODES", "DESCRIBE", "ALTER",
-    "TRIM",     "DELETE", "DRAIN", "MPUT",  "FENCE",   "PRODUCER", "HELLO",  "RECOVER", "REMOVE"};
+constexpr std::array<std::string_view, 38> kVerbs = {
+    "REGISTER", "PUT",     "GET",    "STATE",   "METRICS", "APPEND", "EXPECT", "FETCH",    "READ",   "COMMIT",
+    "SEEK",     "CURSORS", "FORGET", "QUEUE",   "LEASE",   "ACK",    "NACK",   "EXTEND",   "TOPICS", "NODES",
+    "DESCRIBE", "ALTER",   "TRIM",   "DELETE",  "DRAIN",   "MPUT",   "FENCE",  "PRODUCER", "HELLO",  "RECOVER",
+    "REMOVE",   "AUTH",    "USERS",  "SETUSER", "DELUSER", "RIGHTS", "GRANT",  "REVOKE"};
+/// Their lines have passwords.
+constexpr std::array<std::string_view, 2> kSecretVerbs = {"AUTH", "SETUSER"};
 constexpr std::array<std::string_view, 9> kGroupVerbs = {"READ",  "COMMIT", "SEEK", "FORGET", "QUEUE",
                                                          "LEASE", "ACK",    "NACK", "EXTEND"};
-constexpr std::array<std::string_view, 7> kVerbsWithoutTopic = {"METRICS",  "NODES", "TOPICS", "DRAIN",
-                                                                "PRODUCER", "HELLO", "REMOVE"};
+constexpr std::array<std::string_view, 14> kVerbsWithoutTopic = {"METRICS", "NODES",  "TOPICS", "DRAIN", "PRODUCER",
+                                                                 "HELLO",   "REMOVE", "AUTH",   "USERS", "SETUSER",
+                                                                 "DELUSER", "RIGHTS", "GRANT",  "REVOKE"};
 
 template <std::size_t size>
 bool is_one_of(std::string_view verb, const std::array<std::string_view, size>& verbs) {
@@ -122,6 +126,11 @@ ShellLine parse_shell_line(std::string_view line) {
     if (verb == "HELP" || verb == "?") return {.kind = ShellLine::Kind::kHelp};
   }
   const bool known = is_one_of(verb, kVerbs);
+  if (is_one_of(verb, kSecretVerbs)) {
+    return {.kind = ShellLine::Kind::kRequest,
+            .mistake = verb == "AUTH" ? "to log in, start walrus-cli with --user: it asks for the password"
+                                      : "use walrus-cli user, which asks for the password"};
+  }
   ShellLine result{.kind = ShellLine::Kind::kRequest, .request = known ? verb : std::string(word)};
   if (rest.empty()) return result;
   if (verb != "PUT" && verb != "APPEND" && verb != "EXPECT") {
@@ -135,6 +144,11 @@ ShellLine parse_shell_line(std::string_view line) {
   if (verb == "EXPECT" && !rest.empty()) result.request.append(" ").append(take_word(rest));
   if (!rest.empty()) result.request.append(" ").append(without_quotes(rest));
   return result;
+}
+
+bool has_secret(std::string_view line) {
+  std::string_view rest = trimmed(line);
+  return is_one_of(upper(take_word(rest)), kSecretVerbs);
 }
 
 std::string topic_of_groups(std::string_view before_cursor) {

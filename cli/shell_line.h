@@ -25,6 +25,8 @@ struct ShellLine {
 };
 
 ShellLine parse_shell_line(std::string_view line);
+/// The line must not go into the history.
+bool has_secret(std::string_view line);
 
 /// What the tab key does: `insert` is added at the cursor; when that is empty, `choices` are shown.
 struct Completion {

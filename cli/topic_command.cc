@@ -44,6 +44,9 @@ ExitStatus list(client::Connection& connection, bool as_json) {
     for (const Json& topic : topics) {
       rows.push_back(row_of(topic, {"topic", "segments", "replicas", "leader_node", "start_offset", "sealed_end_offset",
                                     "sealed_bytes"}));
+      if (const Json up = topic.value("copies_up", Json()); !up.is_null() && up < topic.value("replicas", Json())) {
+        rows.back()[2] = cell(up) + " of " + rows.back()[2];
+      }
       all.push_back(topic);
     }
     more = !topics.empty() && page.value("more", false);

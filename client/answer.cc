@@ -1,11 +1,14 @@
 #include "answer.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <charconv>
 #include <memory>
 #include <vector>
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "protocol/record.h"
 #include "protocol/text.h"
 
@@ -20,6 +23,24 @@ Error unexpected_answer(const Reply& reply) {
 
 std::unexpected<Error> invalid_request(std::string text) {
   return std::unexpected(Error{.kind = ErrorKind::kInvalidRequest, .text = std::move(text)});
+}
+
+Result<void> check_options(const std::vector<Endpoint>& endpoints, std::size_t max_frame_bytes) {
+  if (endpoints.empty()) return invalid_request("no address of a node is given");
+  if (max_frame_bytes > 0 && max_frame_bytes <= limits::kMaxNegotiatedFrameBytes) return {};
+  return invalid_request(
+      fmt::format("max_frame_bytes is {}: servers take 1 to {}", max_frame_bytes, limits::kMaxNegotiatedFrameBytes));
+}
+
+Result<void> add_endpoints(std::string_view addresses, std::vector<Endpoint>& endpoints) {
+  const auto named = parse_endpoints(addresses);
+  if (!named) return std::unexpected(named.error());
+  endpoints.insert(endpoints.begin(), named->begin(), named->end());
+  return {};
+}
+
+std::unexpected<Error> moved_from() {
+  return std::unexpected(Error{.kind = ErrorKind::kClosed, .text = "this object was moved from"});
 }
 
 Result<void> check_name(std::string_view what, std::string_view name) {

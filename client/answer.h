@@ -6,13 +6,28 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
+#include "walrus/client/endpoint.h"
 #include "walrus/client/records.h"
 #include "walrus/client/result.h"
 
 namespace walrus::client {
 
 std::unexpected<Error> invalid_request(std::string text);
+/// kInvalidRequest when no connection could work with these.
+Result<void> check_options(const std::vector<Endpoint>& endpoints, std::size_t max_frame_bytes);
+/// Puts what `addresses` names in front of `endpoints`.
+Result<void> add_endpoints(std::string_view addresses, std::vector<Endpoint>& endpoints);
+/// For calls of an object that was moved from.
+std::unexpected<Error> moved_from();
+/// The same result; an error names the topic.
+template <class T>
+Result<T> about(std::string_view topic, Result<T> result) {
+  if (!result) result.error().topic = topic;
+  return result;
+}
+
 /// kInvalidRequest when no server would take it.
 Result<void> check_topic(std::string_view topic);
 Result<void> check_group(std::string_view group);

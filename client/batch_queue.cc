@@ -24,6 +24,7 @@ std::uint64_t BatchQueue::add(std::string_view record, Producer::Done done, std:
   if (!room) {
     waiting_.push_back(std::make_shared<WriteBatch>());
     waiting_.back()->opened = WriteBatch::Clock::now();
+    waiting_.back()->topic = topic_;
     waiting_.back()->mark = mark;
   }
   waiting_.back()->records += record;
@@ -35,7 +36,7 @@ WriteBatchPtr BatchQueue::next(WriteBatch::Clock::time_point now, bool new_ones)
   if (repeating_) return nullptr;
   if (next_sent_ == sent_.size()) {
     if (!new_ones || sent_.size() == kMaxBatchesInFlight || waiting_.empty()) return nullptr;
-    if (waiting_.size() == 1 && waiting_.front()->records.size() < batch_bytes_ &&
+    if (waiting_.size() == 1 && waiting_.front()->lingers && waiting_.front()->records.size() < batch_bytes_ &&
         waiting_.front()->opened + linger_ > now) {
       return nullptr;
     }

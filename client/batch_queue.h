@@ -27,11 +27,13 @@ namespace walrus::client {
 struct WriteBatch {
   using Clock = std::chrono::steady_clock;
 
-  std::string records;  ///< in their binary form (protocol/record.h)
+  std::string_view topic;  ///< for errors
+  std::string records;     ///< in their binary form (protocol/record.h)
   std::vector<Producer::Done> done;
   Clock::time_point opened;
   std::uint64_t mark = 0;      ///< the producer's flush count when it was opened
   std::int32_t sequence = -1;  ///< of the first record, once it was sent
+  bool lingers = true;         ///< false once flush() waits for it
   bool maybe_stored = false;   ///< one of its sendings had an unknown outcome
 
   std::int32_t count() const { return static_cast<std::int32_t>(done.size()); }
@@ -43,10 +45,16 @@ class BatchQueue {
  public:
   static constexpr std::size_t kMaxBatchesInFlight = 5;
 
-  BatchQueue(std::size_t batch_bytes, std::chrono::microseconds linger) : batch_bytes_(batch_bytes), linger_(linger) {}
+  BatchQueue(std::size_t batch_bytes, std::chrono::microseconds linger, std::string_view topic = {})
+      : topic_(topic), batch_bytes_(batch_bytes), linger_(linger) {}
 
   /// Adds a record to the open batch, or to a new one with `mark`. Returns the mark of that batch.
   std::uint64_t add(std::string_view record, Producer::Done done, std::uint64_t mark = 0);
+
+  /// The open batch waits for no more records.
+  void end_linger() {
+    if (!waiting_.empty()) waiting_.back()->lingers = false;
+  }
 
   /// The next batch to send, with its number; null when there is none now. Without `new_ones` only batches that were
   /// sent before.
@@ -91,6 +99,7 @@ class BatchQueue {
   Batches::const_iterator after_gap() const;
   bool overdue(const WriteBatch& batch, WriteBatch::Clock::time_point expired) const;
 
+  const std::string topic_;
   const std::size_t batch_bytes_;
   const std::chrono::microseconds linger_;
   std::deque<WriteBatchPtr> waiting_;  // never sent; the last one is open

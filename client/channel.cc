@@ -35,8 +35,11 @@ std::chrono::milliseconds patience_within(std::chrono::milliseconds total) {
 
 thread_local const Channel* Channel::running = nullptr;
 
-Channel::Channel(Options options)
-    : may_leave_(options.endpoints.size() > 1),
+bool Channel::on_thread_of(const void* owner) { return running != nullptr && running->owner_ == owner; }
+
+Channel::Channel(Options options, const void* owner)
+    : owner_(owner),
+      may_leave_(options.endpoints.size() > 1),
       connection_(std::move(options)),
       woken_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
       timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK)) {
@@ -47,7 +50,9 @@ Channel::Channel(Options options)
 Channel::~Channel() {
   stop();
   join();
-  fail_all();
+  do {
+    fail_all();
+  } while (!posted_.empty());
   ::close(woken_);
   ::close(timer_);
 }
@@ -98,6 +103,22 @@ void Channel::post_at(Call::Clock::time_point when, std::move_only_function<void
   }
   later_.push_back({when, ++later_count_, std::move(work)});
   std::ranges::push_heap(later_, std::greater<>{});
+}
+
+void Channel::post_after_calls(std::move_only_function<void()> work) {
+  post([this, work = std::move(work)]() mutable {
+    std::deque<Call>& calls = waiting_.empty() ? in_flight_ : waiting_;
+    if (calls.empty() || calls.back().told) return work();
+    Call& last = calls.back();
+    if (!last.afterwards) {
+      last.afterwards = std::make_shared<std::vector<std::move_only_function<void()>>>();
+      last.done = [done = std::move(last.done), afterwards = last.afterwards](const Result<Reply>& reply) mutable {
+        done(reply);
+        for (auto& next : *afterwards) next();
+      };
+    }
+    last.afterwards->push_back(std::move(work));
+  });
 }
 
 void Channel::run() {
@@ -252,6 +273,10 @@ void Channel::on_break(const Error& error) {
       own.kind = ErrorKind::kNotSent;
     }
     if (call.told) continue;
+    if (error.kind == ErrorKind::kDenied || error.kind == ErrorKind::kInvalidRequest) {
+      call.done(std::unexpected(error));
+      continue;
+    }
     if (own.kind == ErrorKind::kProtocol || (own.kind == ErrorKind::kOutcomeUnknown && !call.repeatable)) {
       call.done(std::unexpected(own));
     } else {

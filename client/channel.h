@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <memory>
 #include <mutex>
 #include <string>
 #include <thread>
@@ -41,6 +42,7 @@ struct Call {
   RetryDelay pause{std::chrono::milliseconds(20), std::chrono::milliseconds(500)};  ///< before the next attempt
   bool maybe_done = false;  ///< an earlier attempt may have been carried out
   bool told = false;        ///< `done` has run, since the deadline passed in flight; the answer is ignored
+  std::shared_ptr<std::vector<std::move_only_function<void()>>> afterwards{};  ///< `done` runs these, too
 };
 
 /// How long a server may be silent when a request has the time `total`: about half of it, so that another server can
@@ -52,7 +54,8 @@ class Channel {
   static constexpr std::size_t kMaxInFlight = 1024;
   static constexpr std::size_t kMaxUnsentBytes = 4 << 20;
 
-  explicit Channel(Options options);
+  /// `owner`: the client or producer.
+  Channel(Options options, const void* owner);
   ~Channel();
   /// Tells its thread to end. If calls of several channels submit to each other, stop and join all of them before
   /// destroying any.
@@ -66,7 +69,11 @@ class Channel {
   void post(std::move_only_function<void()> work);
   /// Runs `work` there, not before `when`.
   void post_at(Call::Clock::time_point when, std::move_only_function<void()> work);
+  /// Runs `work` there once the call that was submitted last has its answer.
+  void post_after_calls(std::move_only_function<void()> work);
   bool on_thread() const { return running == this; }
+  static bool on_any_thread() { return running != nullptr; }
+  static bool on_thread_of(const void* owner);
 
  private:
   static thread_local const Channel* running;  // the channel whose thread this is
@@ -97,6 +104,7 @@ class Channel {
   void arm();
   void wake() const;
 
+  const void* const owner_;
   const bool may_leave_;  // there are other addresses
   Connection connection_;
   int woken_ = -1;  // eventfd

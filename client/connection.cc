@@ -1,7 +1,12 @@
 #include "walrus/client/connection.h"
 
+#include <fmt/core.h>
+
+#include <utility>
+
 #include "answer.h"
 #include "base/assert.h"
+#include "base/error.h"
 #include "wire.h"
 
 namespace walrus::client {
@@ -9,6 +14,23 @@ namespace {
 
 bool broke(const Result<Reply>& reply) {
   return !reply && (reply.error().kind == ErrorKind::kNotSent || reply.error().kind == ErrorKind::kOutcomeUnknown);
+}
+
+/// The node is in no cluster, or stops: it has carried out nothing.
+bool is_no_member(const Reply& reply) {
+  return reply.kind == Reply::Kind::kError && (reply.payload.starts_with(error_text(ErrorCode::kRaftNotInitialized)) ||
+                                               reply.payload.starts_with(error_text(ErrorCode::kShuttingDown)));
+}
+
+/// One request and its answer, from the first of `nodes` addresses whose node can serve. `enqueue` queues the request.
+template <class Enqueue>
+Result<Reply> ask_members(Connection& connection, std::size_t nodes, Enqueue enqueue) {
+  for (;; --nodes) {
+    if (auto queued = enqueue(); !queued) return std::unexpected(std::move(queued.error()));
+    auto reply = connection.wait_reply();
+    if (nodes <= 1 || !reply || !is_no_member(*reply)) return reply;
+    connection.leave();
+  }
 }
 
 /// Repeats a request that may be carried out twice. If the second try fails before it is sent, the outcome is unknown
@@ -26,14 +48,19 @@ Result<Reply> call_repeatable(Connection& connection, const std::string& request
 
 Connection::Connection(Options options) : wire_(std::make_unique<Wire>(std::move(options))) {}
 Connection::~Connection() = default;
-Connection::Connection(Connection&&) noexcept = default;
-Connection& Connection::operator=(Connection&&) noexcept = default;
+/// What is left has no address, and says so to each call.
+Connection::Connection(Connection&& other) noexcept
+    : wire_(std::exchange(other.wire_, std::make_unique<Wire>(Options{}))) {}
+Connection& Connection::operator=(Connection&& other) noexcept {
+  Connection taken(std::move(other));
+  wire_.swap(taken.wire_);
+  return *this;
+}
 
 Result<Reply> Connection::call(std::string_view request, std::chrono::milliseconds wait) {
   if (auto here = wire_->here(); !here) return std::unexpected(std::move(here.error()));
   WALRUS_ASSERT(in_flight() == 0, "a single call must not overtake pipelined requests");
-  if (auto queued = enqueue(request, wait); !queued) return std::unexpected(std::move(queued.error()));
-  return wait_reply();
+  return ask_members(*this, wire_->options().endpoints.size(), [&] { return enqueue(request, wait); });
 }
 
 Result<void> Connection::register_topic(std::string_view topic) {
@@ -44,15 +71,13 @@ Result<void> Connection::register_topic(std::string_view topic) {
 Result<void> Connection::put(std::string_view topic, std::string_view payload) {
   if (auto here = wire_->here(); !here) return here;
   WALRUS_ASSERT(in_flight() == 0, "a single call must not overtake pipelined requests");
-  if (auto queued = enqueue_put(topic, payload); !queued) return queued;
-  return plain_ok(wait_reply());
+  return plain_ok(ask_members(*this, wire_->options().endpoints.size(), [&] { return enqueue_put(topic, payload); }));
 }
 
 Result<std::optional<std::string>> Connection::get(std::string_view topic) {
   if (auto here = wire_->here(); !here) return std::unexpected(std::move(here.error()));
   WALRUS_ASSERT(in_flight() == 0, "a single call must not overtake pipelined requests");
-  if (auto queued = enqueue_get(topic); !queued) return std::unexpected(std::move(queued.error()));
-  return record_of(wait_reply());
+  return record_of(ask_members(*this, wire_->options().endpoints.size(), [&] { return enqueue_get(topic); }));
 }
 
 Result<std::string> Connection::state(std::string_view topic) {
@@ -96,8 +121,10 @@ Result<void> Connection::enqueue_get(std::string_view topic) {
 Result<void> Connection::enqueue(std::string_view request, std::chrono::milliseconds wait) {
   if (auto here = wire_->here(); !here) return here;
   if (request.empty()) return invalid_request("an empty request");
-  if (request.size() > wire_->options().max_frame_bytes)
-    return invalid_request("the request is longer than a frame may be");
+  if (request.size() > wire_->options().max_frame_bytes) {
+    return invalid_request(fmt::format("the request is longer than a frame may be: {} bytes, and max_frame_bytes is {}",
+                                       request.size(), wire_->options().max_frame_bytes));
+  }
   wire_->enqueue(request, {}, wait);
   return {};
 }
@@ -132,6 +159,6 @@ Result<void> Connection::connect() {
 }
 void Connection::close() { wire_->close(); }
 void Connection::leave() { wire_->leave(); }
-std::string Connection::address() const { return wire_->address(); }
+std::string Connection::address() const { return wire_->options().endpoints.empty() ? "" : wire_->address(); }
 
 }  // namespace walrus::client

@@ -60,17 +60,15 @@ std::string reason_against_host(std::string_view host) {
   return {};
 }
 
-/// Removes the scheme of a URL and a slash at its end.
-std::expected<std::string_view, std::string> without_scheme(std::string_view text) {
+/// Removes the scheme of a URL and a slash at its end. The scheme may ask for TLS.
+std::expected<std::string_view, std::string> without_scheme(std::string_view text, bool& tls) {
   if (text.ends_with('/') && !text.ends_with("//")) text.remove_suffix(1);
   const auto end = text.find("://");
   if (end == std::string_view::npos) return text;
   std::string scheme(text.substr(0, end));
   for (char& c : scheme) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  if (scheme == "https" || scheme == "tls" || scheme == "ssl") {
-    return std::unexpected("a node's client port speaks no TLS; write HOST:PORT");
-  }
-  if (scheme != "tcp" && scheme != "http" && scheme != "walrus") {
+  tls = scheme == "https" || scheme == "tls" || scheme == "ssl";
+  if (!tls && scheme != "tcp" && scheme != "http" && scheme != "walrus") {
     return std::unexpected("this is no address of a Walrus node; write HOST:PORT");
   }
   return text.substr(end + 3);
@@ -78,7 +76,8 @@ std::expected<std::string_view, std::string> without_scheme(std::string_view tex
 
 Result<Endpoint> parse_endpoint(std::string_view typed) {
   const auto refuse = [&](const std::string& reason) { return invalid("'" + std::string(typed) + "': " + reason); };
-  const auto address = without_scheme(bare(typed));
+  bool tls = false;
+  const auto address = without_scheme(bare(typed), tls);
   if (!address) return refuse(address.error());
   const std::string_view text = *address;
   if (text.empty()) return refuse("an address is HOST:PORT");
@@ -99,7 +98,7 @@ Result<Endpoint> parse_endpoint(std::string_view typed) {
   }
   if (port.find_first_of("/?#") != std::string_view::npos) return refuse("nothing stands behind the port of a node");
   if (!valid_port(port)) return refuse("a port is a number from 1 to 65535");
-  return Endpoint{std::string(host), std::string(port)};
+  return Endpoint{.host = std::string(host), .port = std::string(port), .tls = tls};
 }
 
 /// 0, or the errno of the failed attempt. REQUIRES: `socket` is non-blocking.

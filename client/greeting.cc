@@ -1,20 +1,17 @@
 #include "greeting.h"
 
 #include <fmt/core.h>
-#include <sys/socket.h>
 
-#include <algorithm>
 #include <array>
-#include <cerrno>
 #include <charconv>
 #include <cstdint>
 #include <optional>
 #include <poll.h>
 #include <string>
-#include <system_error>
 
 #include "base/limits.h"
 #include "protocol/frame.h"
+#include "security/scram.h"
 
 namespace walrus::client {
 namespace {
@@ -43,36 +40,35 @@ Result<void> judge(std::string_view answer, std::size_t max_frame_bytes) {
   return refuse(fmt::format("the server takes requests of at most {} bytes, not of {}", *allowed, max_frame_bytes));
 }
 
+std::unexpected<Error> broke_off(const Stream& stream) {
+  return std::unexpected(
+      Error{.kind = stream.denied() ? ErrorKind::kDenied : ErrorKind::kCannotConnect, .text = stream.why()});
+}
+
 /// Receives more bytes of the answer.
-Result<void> receive(int socket, std::string& to, std::chrono::steady_clock::time_point deadline) {
+Result<void> receive(Stream& stream, std::string& to, Deadline deadline) {
   for (;;) {
-    std::array<char, kMaxAnswerBytes> bytes;  // NOLINT(cppcoreguidelines-pro-type-member-init): recv() fills it
-    const ssize_t got = ::recv(socket, bytes.data(), bytes.size(), 0);
-    if (got == 0) return refuse("closed by the server");
-    if (got > 0) {
-      to.append(bytes.data(), static_cast<std::size_t>(got));
+    std::array<char, kMaxAnswerBytes> bytes;  // NOLINT(cppcoreguidelines-pro-type-member-init): receive() fills it
+    const Stream::Moved got = stream.receive(bytes);
+    if (got.end == Stream::End::kBroken) return broke_off(stream);
+    if (got.bytes > 0) {
+      to.append(bytes.data(), got.bytes);
       return {};
     }
-    if (errno == EINTR) continue;
-    if (errno != EAGAIN) return refuse(std::generic_category().message(errno));
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - std::chrono::steady_clock::now());
-    if (left.count() <= 0) return refuse("no answer to HELLO in time");
-    pollfd waiting{socket, POLLIN, 0};
-    ::poll(&waiting, 1, static_cast<int>(std::min<std::int64_t>(left.count(), 1'000'000'000)));
+    if (!wait_for(stream.descriptor(), POLLIN, deadline)) return refuse("no answer in time");
   }
 }
 
 /// Sends the request, when nothing else is under way, and waits for the answer.
-Result<std::string> ask(int socket, std::string_view text, std::chrono::steady_clock::time_point deadline) {
+Result<std::string> ask(Stream& stream, std::string_view text, Deadline deadline) {
   std::string request;
   protocol::append_frame(request, text);
   // The first bytes on a connection always fit into the socket's buffer.
-  const ssize_t sent = ::send(socket, request.data(), request.size(), MSG_NOSIGNAL);
-  if (sent != static_cast<ssize_t>(request.size())) return refuse(std::generic_category().message(errno));
+  if (stream.send(request).bytes != request.size()) return broke_off(stream);
   std::string bytes;
   protocol::FrameDecoder decoder(kMaxAnswerBytes);
   for (;;) {
-    if (auto received = receive(socket, bytes, deadline); !received) return std::unexpected(received.error());
+    if (auto received = receive(stream, bytes, deadline); !received) return std::unexpected(received.error());
     std::string_view rest = bytes;
     const auto step = decoder.next(rest);
     if (step.event == protocol::FrameDecoder::Event::kFrame && rest.empty()) return std::string(step.text);
@@ -83,14 +79,44 @@ Result<std::string> ask(int socket, std::string_view text, std::chrono::steady_c
   }
 }
 
+/// What follows "OK " in an answer to AUTH.
+Result<std::string> accepted(const Result<std::string>& answer) {
+  if (!answer) return std::unexpected(answer.error());
+  if (answer->starts_with("OK ")) return answer->substr(3);
+  const std::string_view text = answer->starts_with("ERR ") ? std::string_view(*answer).substr(4) : *answer;
+  if (is_transient(text)) return refuse(std::string(text));
+  const bool older = text == "unknown command";
+  return std::unexpected(
+      Error{.kind = ErrorKind::kDenied, .text = older ? "this server has no users" : std::string(text)});
+}
+
+Result<void> log_in(Stream& stream, const Security& security, Deadline deadline) {
+  const auto hash = security::scram_hash(security.mechanism);
+  if (!hash) {
+    return std::unexpected(Error{.kind = ErrorKind::kInvalidRequest, .text = "no mechanism " + security.mechanism});
+  }
+  security::ScramClient scram(*hash, security.user, security.password);
+  const auto first = accepted(ask(stream, fmt::format("AUTH {} {}", security.mechanism, scram.first()), deadline));
+  if (!first) return std::unexpected(first.error());
+  const auto reply = scram.reply(*first);
+  if (!reply) return std::unexpected(Error{.kind = ErrorKind::kDenied, .text = reply.error().message()});
+  const auto last = accepted(ask(stream, "AUTH " + *reply, deadline));
+  if (!last) return std::unexpected(last.error());
+  const Status known = scram.check(*last);
+  return known ? Result<void>{} : std::unexpected(Error{.kind = ErrorKind::kDenied, .text = known.error().message()});
+}
+
 }  // namespace
 
-Result<void> greet(int socket, const Options& options) {
-  const auto deadline = std::chrono::steady_clock::now() + options.connect_timeout;
-  const auto answer = ask(socket, fmt::format("HELLO max_frame={}", options.max_frame_bytes), deadline);
+Result<void> greet(Stream& stream, const Options& options) {
+  const Deadline deadline = std::chrono::steady_clock::now() + options.connect_timeout;
+  if (!options.security.user.empty()) {
+    if (auto logged_in = log_in(stream, options.security, deadline); !logged_in) return logged_in;
+  }
+  const auto answer = ask(stream, fmt::format("HELLO max_frame={}", options.max_frame_bytes), deadline);
   if (!answer) return std::unexpected(answer.error());
   if (auto judged = judge(*answer, options.max_frame_bytes); !judged || !options.nulls) return judged;
-  const auto nulls = ask(socket, "HELLO nulls=1", deadline);  // by itself, since an older server refuses it
+  const auto nulls = ask(stream, "HELLO nulls=1", deadline);  // by itself, since an older server refuses it
   return nulls ? Result<void>{} : std::unexpected(nulls.error());
 }
 

@@ -1,6 +1,7 @@
 #include "walrus/client/producer.h"
 
 #include <algorithm>
+#include <atomic>
 #include <condition_variable>
 #include <map>
 #include <mutex>
@@ -10,6 +11,7 @@
 #include "base/assert.h"
 #include "base/home_process.h"
 #include "base/limits.h"
+#include "base/log.h"
 #include "batch_queue.h"
 #include "byte_gate.h"
 #include "channel.h"
@@ -33,7 +35,8 @@ Options connection_options(const ProducerOptions& options) {
   return Options{.endpoints = options.endpoints,
                  .connect_timeout = options.connect_timeout,
                  .reply_timeout = std::min(options.reply_timeout, patience_within(options.delivery_timeout)),
-                 .max_frame_bytes = std::max(options.max_frame_bytes, limits::kMaxFrameBytes + 1)};
+                 .max_frame_bytes = std::max(options.max_frame_bytes, limits::kMaxFrameBytes + 1),
+                 .security = options.security};
 }
 
 /// The error for the records of a batch that is given up. A batch with a number may be under way.
@@ -50,22 +53,27 @@ Error fate_of(const WriteBatch& batch, Error why) {
 // the channel's thread, outside of it.
 class Producer::Impl {
  public:
-  explicit Impl(ProducerOptions options)
+  /// Unless it is `usable` each record fails with that error.
+  Impl(ProducerOptions options, Result<void> usable)
       : options_(std::move(options)),
         gate_(options_.max_buffered_bytes),
         name_(options_.name.empty() ? random_producer_name() : options_.name),
-        channel_(connection_options(options_)) {}
+        channel_(connection_options(options_), this) {
+    if (usable) usable = check_options(options_.endpoints, options_.max_frame_bytes);
+    if (!usable) ended_ = usable.error();
+  }
   ~Impl();
 
   void send(std::string_view topic, const ProducerRecord& record, Done done);
-  Result<void> flush();
+  Result<void> flush(std::optional<std::chrono::milliseconds> timeout);
   Result<void> open();
   bool on_thread() const { return channel_.on_thread(); }
   const HomeProcess& home() const { return home_; }
 
  private:
   struct Topic {
-    Topic(std::size_t batch_bytes, std::chrono::microseconds linger) : queue(batch_bytes, linger) {}
+    Topic(std::size_t batch_bytes, std::chrono::microseconds linger, std::string_view name)
+        : queue(batch_bytes, linger, name) {}
     BatchQueue queue;
     Clock::time_point pumped_at{};  // when the topic's timer goes off
     bool hopeless = false;          // its unanswered batches cannot be resolved under this epoch
@@ -85,7 +93,7 @@ class Producer::Impl {
   void renew_when_quiet();
   void end(const Error& error);
   void fail_all(const Error& error);
-  void complete(WriteBatch& batch, const Result<std::uint64_t>& first);
+  void complete(WriteBatch& batch, Result<std::uint64_t> first);
 
   Error left_home() const { return {.kind = ErrorKind::kClosed, .text = home_.why()}; }
 
@@ -100,7 +108,9 @@ class Producer::Impl {
   std::optional<Error> first_failure_;
   std::optional<Error> ended_;  // why no more records are accepted
   bool pump_posted_ = false;
+  std::atomic<bool> closing_ = false;
   // Of the channel's thread:
+  std::uint64_t dropped_ = 0;  // records that failed while closing_
   const std::string name_;
   std::optional<ProducerIdentity> identity_;
   ProducerIdentity identity_before_;  // the last one, while identity_ is empty; empty at first
@@ -111,6 +121,7 @@ class Producer::Impl {
 
 /// Fails the records that the channel's end has left. A `done` that sends another record gets kClosed.
 Producer::Impl::~Impl() {
+  closing_ = true;
   channel_.stop();
   channel_.join();
   {
@@ -118,6 +129,8 @@ Producer::Impl::~Impl() {
     if (!ended_) ended_ = Error{.kind = ErrorKind::kClosed, .text = kClosedText};
   }
   fail_all({.kind = ErrorKind::kNotSent, .text = kClosedText});
+  if (dropped_ > 0)
+    log::warn("a producer has ended without flush(): {} records are dropped, or their outcome is unknown", dropped_);
 }
 
 void Producer::Impl::send(std::string_view topic, const ProducerRecord& record, Done done) {
@@ -131,7 +144,10 @@ void Producer::Impl::send(std::string_view topic, const ProducerRecord& record, 
   if (taken && !on_thread()) {
     gate_.enter(encoded->size());
   } else if (taken && !gate_.try_enter(encoded->size())) {
-    taken = std::unexpected(Error{.kind = ErrorKind::kOverloaded, .text = "too many records wait in this producer"});
+    taken =
+        std::unexpected(Error{.kind = ErrorKind::kOverloaded,
+                              .text = fmt::format("too many records wait in this producer: max_buffered_bytes is {}",
+                                                  options_.max_buffered_bytes)});
   }
   bool post = false;
   {
@@ -140,11 +156,12 @@ void Producer::Impl::send(std::string_view topic, const ProducerRecord& record, 
       gate_.leave(encoded->size());
       taken = std::unexpected(*ended_);
     }
+    if (!taken) taken.error().topic = topic;
     if (!taken && !first_failure_) first_failure_ = taken.error();
     if (taken) {
       auto found = topics_.find(topic);
       if (found == topics_.end()) {
-        found = topics_.try_emplace(std::string(topic), batch_limit(topic), options_.linger).first;
+        found = topics_.try_emplace(std::string(topic), batch_limit(topic), options_.linger, topic).first;
       }
       ++unfinished_[found->second.queue.add(*encoded, std::exchange(done, nullptr), mark_)];
       post = !std::exchange(pump_posted_, true);
@@ -160,11 +177,21 @@ Result<void> Producer::Impl::open() {
   return ended_ ? Result<void>(std::unexpected(*ended_)) : Result<void>{};
 }
 
-Result<void> Producer::Impl::flush() {
+Result<void> Producer::Impl::flush(std::optional<std::chrono::milliseconds> timeout) {
   if (home_.left()) return std::unexpected(left_home());
+  detail::refuse_to_wait_for(this);
   std::unique_lock lock(mutex_);
   const std::uint64_t before = mark_++;
-  finished_.wait(lock, [&] { return unfinished_.empty() || unfinished_.begin()->first > before; });
+  const auto finished = [&] { return unfinished_.empty() || unfinished_.begin()->first > before; };
+  if (!finished()) {
+    for (auto& [name, topic] : topics_) topic.queue.end_linger();
+    if (!std::exchange(pump_posted_, true)) channel_.post([this] { pump(); });
+  }
+  if (timeout && !finished_.wait_for(lock, *timeout, finished)) {
+    return std::unexpected(Error{.kind = ErrorKind::kOutcomeUnknown,
+                                 .text = fmt::format("records are still under way after {} ms", timeout->count())});
+  }
+  finished_.wait(lock, finished);
   if (const auto failure = std::exchange(first_failure_, std::nullopt)) return std::unexpected(*failure);
   return {};
 }
@@ -229,7 +256,7 @@ void Producer::Impl::pump_topic(Topics::value_type& topic) {
         return channel_.post_at(*due, [this, &topic] { pump_topic(topic); });
       }
     }
-    channel_.submit({.request = write_request(topic.first, *identity_, *batch),
+    channel_.submit({.request = write_request(topic.first, *identity_, *batch, options_.token),
                      .retry = false,
                      .done = [this, &topic, batch](const auto& reply) { on_answer(topic, batch, reply); }});
   }
@@ -353,7 +380,9 @@ void Producer::Impl::fail_all(const Error& error) {
   }
 }
 
-void Producer::Impl::complete(WriteBatch& batch, const Result<std::uint64_t>& first) {
+void Producer::Impl::complete(WriteBatch& batch, Result<std::uint64_t> first) {
+  if (!first) first.error().topic = batch.topic;
+  if (!first && closing_) dropped_ += batch.done.size();
   std::uint64_t offset = first.value_or(0);
   for (Done& done : batch.done) {
     if (done) done(first ? Result<std::uint64_t>(offset) : first);
@@ -369,7 +398,11 @@ void Producer::Impl::complete(WriteBatch& batch, const Result<std::uint64_t>& fi
   finished_.notify_all();
 }
 
-Producer::Producer(ProducerOptions options) : impl_(std::make_unique<Impl>(std::move(options))) {}
+Producer::Producer(ProducerOptions options) : impl_(std::make_unique<Impl>(std::move(options), Result<void>())) {}
+Producer::Producer(std::string_view addresses, ProducerOptions options) {
+  Result<void> usable = add_endpoints(addresses, options.endpoints);
+  impl_ = std::make_unique<Impl>(std::move(options), std::move(usable));
+}
 Producer::~Producer() {
   if (impl_ && impl_->home().left()) leave_as_it_is(std::shared_ptr<Impl>(impl_.release(), [](Impl*) {}));
 }
@@ -381,15 +414,18 @@ Producer& Producer::operator=(Producer&& other) noexcept {
 }
 
 void Producer::send(std::string_view topic, const ProducerRecord& record, Done done) {
-  impl_->send(topic, record, std::move(done));
+  if (impl_) return impl_->send(topic, record, std::move(done));
+  if (done) done(moved_from());
 }
 
 Pending<Result<std::uint64_t>> Producer::write(std::string_view topic, const ProducerRecord& record) {
   const Pending<Result<std::uint64_t>>::Source source;
+  source.answered_by(impl_.get());
   send(topic, record, [source](const Result<std::uint64_t>& offset) { source.complete(offset); });
   return source.pending();
 }
 
-Result<void> Producer::flush() { return impl_->flush(); }
+Result<void> Producer::flush() { return impl_ ? impl_->flush(std::nullopt) : moved_from(); }
+Result<void> Producer::flush(std::chrono::milliseconds timeout) { return impl_ ? impl_->flush(timeout) : moved_from(); }
 
 }  // namespace walrus::client

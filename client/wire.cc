@@ -1,15 +1,12 @@
 #include "wire.h"
 
 #include <fmt/core.h>
-#include <sys/socket.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <poll.h>
-#include <system_error>
-#include <unistd.h>
 #include <vector>
 
+#include "answer.h"
 #include "base/assert.h"
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -21,8 +18,6 @@ namespace {
 
 constexpr std::size_t kReceiveBytes = 256 * limits::kKiB;
 constexpr std::size_t kMaxReplyBytes = 64 * limits::kMiB;  // STATE of a topic with very many segments is long
-
-std::string reason_of(int error) { return std::generic_category().message(error); }
 
 Reply::Kind kind_of(protocol::Reply::Kind kind) {
   switch (kind) {
@@ -40,9 +35,7 @@ Reply::Kind kind_of(protocol::Reply::Kind kind) {
 
 }  // namespace
 
-Connection::Wire::Wire(Options options) : options_(std::move(options)), decoder_(kMaxReplyBytes) {
-  WALRUS_ASSERT(!options_.endpoints.empty());
-}
+Connection::Wire::Wire(Options options) : options_(std::move(options)), decoder_(kMaxReplyBytes) {}
 
 Connection::Wire::~Wire() { close(); }
 
@@ -52,8 +45,7 @@ Result<void> Connection::Wire::here() const {
 }
 
 void Connection::Wire::close() {
-  if (socket_ >= 0) ::close(socket_);
-  socket_ = -1;
+  stream_.reset();
   out_.clear();
   in_.clear();
   out_sent_ = out_complete_ = in_taken_ = 0;
@@ -64,7 +56,7 @@ void Connection::Wire::close() {
 }
 
 void Connection::Wire::leave() {
-  if (options_.endpoints.size() == 1) return;
+  if (options_.endpoints.size() <= 1) return;
   close();
   endpoint_ = (endpoint_ + 1) % options_.endpoints.size();
 }
@@ -79,44 +71,48 @@ void Connection::Wire::enqueue(std::string_view head, std::string_view tail, std
   ++queued_;
 }
 
-bool Connection::Wire::peer_has_gone() const {
-  char byte = 0;
-  const ssize_t got = ::recv(socket_, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-  // Bytes that belong to no request are as bad as the end of the stream.
-  return got >= 0 || (errno != EAGAIN && errno != EINTR);
+Result<std::unique_ptr<Stream>> Connection::Wire::open(const Endpoint& endpoint) {
+  const Security& security = options_.security;
+  const bool with_tls = security.tls || endpoint.tls;
+  if (with_tls && !tls_) {
+    auto context =
+        security::TlsContext::for_client({.certificate = security.certificate, .key = security.key, .ca = security.ca});
+    if (!context) return invalid_request(context.error().detail);
+    tls_ = *std::move(context);
+  }
+  auto stream = Stream::connect(endpoint, with_tls ? tls_.get() : nullptr, options_.connect_timeout);
+  const bool greets = with_tls || !security.user.empty() || options_.endpoints.size() > 1 ||
+                      options_.max_frame_bytes > limits::kMaxFrameBytes || options_.nulls;
+  if (!stream || !greets) return stream;
+  if (auto greeted = greet(**stream, options_); !greeted) return std::unexpected(std::move(greeted.error()));
+  return stream;
 }
 
 Result<void> Connection::Wire::ensure_connected() {
-  if (socket_ >= 0 && sent_ == answered_ && out_sent_ == 0 && !broken_ && peer_has_gone()) {
-    ::close(socket_);
-    socket_ = -1;
+  if (stream_ && sent_ == answered_ && out_sent_ == 0 && !broken_ && stream_->has_gone()) stream_.reset();
+  if (stream_ || broken_) return {};
+  if (auto usable = check_options(options_.endpoints, options_.max_frame_bytes); !usable) {
+    close();
+    return usable;
   }
-  if (socket_ >= 0 || broken_) return {};
   std::string reasons;
+  ErrorKind kind = ErrorKind::kCannotConnect;
   for (std::size_t attempt = 0; attempt < options_.endpoints.size(); ++attempt) {
     const std::size_t candidate = (endpoint_ + attempt) % options_.endpoints.size();
-    auto connected = connect_tcp(options_.endpoints[candidate], options_.connect_timeout);
-    const bool greets =
-        options_.endpoints.size() > 1 || options_.max_frame_bytes > limits::kMaxFrameBytes || options_.nulls;
-    if (connected && greets) {
-      if (const auto greeted = greet(*connected, options_); !greeted) {
-        ::close(*connected);
-        connected = std::unexpected(greeted.error());
-      }
-    }
-    if (connected) {
-      socket_ = *connected;
+    auto opened = open(options_.endpoints[candidate]);
+    if (opened) {
+      stream_ = std::move(*opened);
       last_progress_ = std::chrono::steady_clock::now();
       endpoint_ = candidate;
       return {};
     }
     if (!reasons.empty()) reasons += "; ";
-    reasons += options_.endpoints[candidate].text() + ": " + connected.error().text;
+    reasons += options_.endpoints[candidate].text() + ": " + opened.error().text;
+    if (opened.error().kind != ErrorKind::kCannotConnect) kind = opened.error().kind;
   }
   const Unanswered unanswered{.unknown = 0, .not_sent = in_flight()};
   close();
-  return std::unexpected(
-      Error{.kind = ErrorKind::kCannotConnect, .text = "cannot connect to " + reasons, .unanswered = unanswered});
+  return std::unexpected(Error{.kind = kind, .text = "cannot connect to " + reasons, .unanswered = unanswered});
 }
 
 void Connection::Wire::break_off(ErrorKind kind, std::string reason) {
@@ -125,21 +121,15 @@ void Connection::Wire::break_off(ErrorKind kind, std::string reason) {
 
 void Connection::Wire::send_some() {
   while (out_sent_ < out_.size()) {
-    const ssize_t taken = ::send(socket_, out_.data() + out_sent_, out_.size() - out_sent_, MSG_NOSIGNAL);
-    if (taken < 0 && errno == EINTR) continue;
-    if (taken < 0 && errno != EAGAIN) break_off(ErrorKind::kOutcomeUnknown, reason_of(errno));
-    if (taken < 0) break;
-    out_sent_ += static_cast<std::size_t>(taken);
+    const Stream::Moved taken = stream_->send(std::string_view(out_).substr(out_sent_));
+    if (taken.end == Stream::End::kBroken) break_off(ErrorKind::kOutcomeUnknown, stream_->why());
+    if (taken.end != Stream::End::kMore) break;
+    out_sent_ += taken.bytes;
     // While an answer is due, sending more requests proves nothing about the server.
     if (sent_ == answered_) last_progress_ = std::chrono::steady_clock::now();
   }
   // Frames that left whole may have been received; a frame that was cut off cannot be carried out.
-  while (out_sent_ - out_complete_ >= protocol::kFrameHeaderBytes) {
-    const std::size_t frame = protocol::kFrameHeaderBytes + load_little<std::uint32_t>(out_.data() + out_complete_);
-    if (out_sent_ - out_complete_ < frame) break;
-    out_complete_ += frame;
-    ++sent_;
-  }
+  count_sent(out_sent_);
   if (out_complete_ == out_.size() || out_complete_ > kReceiveBytes) {
     out_.erase(0, out_complete_);
     out_sent_ -= out_complete_;
@@ -147,21 +137,27 @@ void Connection::Wire::send_some() {
   }
 }
 
+void Connection::Wire::count_sent(std::size_t end) {
+  while (end - out_complete_ >= protocol::kFrameHeaderBytes) {
+    const std::size_t frame = protocol::kFrameHeaderBytes + load_little<std::uint32_t>(out_.data() + out_complete_);
+    if (end - out_complete_ < frame) break;
+    out_complete_ += frame;
+    ++sent_;
+  }
+}
+
 bool Connection::Wire::receive_some() {
   in_.erase(0, in_taken_);
   in_taken_ = 0;
   const std::size_t before = in_.size();
-  ssize_t got = 0;
+  Stream::Moved got;
   in_.resize_and_overwrite(before + kReceiveBytes, [&](char* data, std::size_t) {
-    do {
-      got = ::recv(socket_, data + before, kReceiveBytes, 0);
-    } while (got < 0 && errno == EINTR);
-    return before + static_cast<std::size_t>(std::max<ssize_t>(got, 0));
+    got = stream_->receive({data + before, kReceiveBytes});
+    return before + got.bytes;
   });
-  if (got > 0) last_progress_ = std::chrono::steady_clock::now();
-  if (got == 0) break_off(ErrorKind::kOutcomeUnknown, "closed by the server");
-  if (got < 0 && errno != EAGAIN) break_off(ErrorKind::kOutcomeUnknown, reason_of(errno));
-  return got > 0;
+  if (got.bytes > 0) last_progress_ = std::chrono::steady_clock::now();
+  if (got.end == Stream::End::kBroken) break_off(ErrorKind::kOutcomeUnknown, stream_->why());
+  return got.bytes > 0;
 }
 
 std::optional<Reply> Connection::Wire::take_received() {
@@ -179,7 +175,7 @@ std::optional<Reply> Connection::Wire::take_received() {
 }
 
 Result<std::optional<Reply>> Connection::Wire::take() {
-  if (socket_ < 0) return std::nullopt;
+  if (!stream_) return std::nullopt;
   if (auto reply = take_received()) return reply;
   if (!broken_ && unsent_bytes() > 0) send_some();
   if (!broken_ || broken_->kind != ErrorKind::kProtocol) {
@@ -192,16 +188,14 @@ Result<std::optional<Reply>> Connection::Wire::take() {
 }
 
 Error Connection::Wire::end_of_connection() {
+  count_sent(out_sent_ + stream_->committed_bytes());
   Error error = std::move(*broken_);
   error.unanswered = {.unknown = static_cast<std::size_t>(sent_ - answered_),
                       .not_sent = static_cast<std::size_t>(queued_ - sent_)};
   if (error.kind == ErrorKind::kOutcomeUnknown && error.unanswered.unknown == 0) error.kind = ErrorKind::kNotSent;
   error.text = "connection to " + address() + " broke: " + error.text;
-  if (silent_) {
-    // Otherwise the system would still deliver these requests after another node was asked.
-    const linger at_once{.l_onoff = 1, .l_linger = 0};
-    (void)::setsockopt(socket_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
-  }
+  // Otherwise the system would still deliver these requests after another node was asked.
+  if (silent_) stream_->forget_unsent();
   if (silent_ || answered_ == 0) endpoint_ = (endpoint_ + 1) % options_.endpoints.size();
   close();
   return error;
@@ -213,7 +207,7 @@ void Connection::Wire::wait(std::span<const int> also) {
   std::vector<pollfd> waiting;
   for (const int descriptor : also) waiting.push_back({descriptor, POLLIN, 0});
   const auto events = static_cast<short>(POLLIN | (unsent_bytes() > 0 ? POLLOUT : 0));
-  if (socket_ >= 0 && owed) waiting.push_back({socket_, events, 0});
+  if (stream_ && owed) waiting.push_back({stream_->descriptor(), events, 0});
   int timeout = -1;
   const auto patience = options_.reply_timeout + wait_;
   if (owed) {
@@ -221,6 +215,7 @@ void Connection::Wire::wait(std::span<const int> also) {
     const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
     timeout = static_cast<int>(std::clamp<std::int64_t>(left_ms, 0, 1'000'000'000));
   }
+  if (stream_ && stream_->holds_input()) return;
   if (::poll(waiting.data(), waiting.size(), timeout) != 0 || !owed) return;
   const auto seconds = std::chrono::duration<double>(patience).count();
   break_off(ErrorKind::kOutcomeUnknown, fmt::format("no answer within {:g} s", seconds));

@@ -8,6 +8,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,6 +16,7 @@
 
 #include "base/home_process.h"
 #include "protocol/frame.h"
+#include "stream.h"
 #include "walrus/client/connection.h"
 
 namespace walrus::client {
@@ -51,12 +53,15 @@ class Connection::Wire {
   std::optional<Reply> take_received();
   void break_off(ErrorKind kind, std::string reason);
   Error end_of_connection();
-  bool peer_has_gone() const;
+  Result<std::unique_ptr<Stream>> open(const Endpoint& endpoint);
+  /// Counts the frames of out_ as sent that lie before `end`.
+  void count_sent(std::size_t end);
 
   const HomeProcess home_;
   Options options_;
-  std::size_t endpoint_ = 0;  // in use, or the first to be tried
-  int socket_ = -1;
+  std::size_t endpoint_ = 0;                         // in use, or the first to be tried
+  std::shared_ptr<const security::TlsContext> tls_;  // made for the first connection that needs it
+  std::unique_ptr<Stream> stream_;                   // null without a connection
 
   std::string out_;               // whole frames
   std::size_t out_sent_ = 0;      // bytes of out_ that the system took

@@ -13,7 +13,7 @@
 namespace walrus::client {
 namespace {
 
-/// Bytes for the longest header of an MPUT: verb, count, producer and sequence.
+/// Bytes for the longest header of an MPUT: verb, count, producer, sequence and token.
 constexpr std::size_t kWordBytes = 128;
 
 bool says(const Error& error, ErrorCode code) { return error.text.starts_with(error_text(code)); }
@@ -56,8 +56,11 @@ Result<std::string> encode_record(std::string_view topic, const ProducerRecord& 
   return encoded;
 }
 
-std::string write_request(std::string_view topic, const ProducerIdentity& producer, const WriteBatch& batch) {
-  return fmt::format("MPUT {} {} producer={}:{}\n", topic, batch.count(), producer, batch.sequence) + batch.records;
+std::string write_request(std::string_view topic, const ProducerIdentity& producer, const WriteBatch& batch,
+                          std::optional<std::uint64_t> token) {
+  return fmt::format("MPUT {} {} producer={}:{}{}\n", topic, batch.count(), producer, batch.sequence,
+                     token ? fmt::format(" token={}", *token) : "") +
+         batch.records;
 }
 
 Refusal refusal_of(const Error& error) {
@@ -66,7 +69,7 @@ Refusal refusal_of(const Error& error) {
   if (says(error, ErrorCode::kOutOfSequence)) return Refusal::kOutOfOrder;
   if (says(error, ErrorCode::kUnknownProducer)) return Refusal::kForgotten;
   if (says(error, ErrorCode::kDuplicate)) return Refusal::kStoredBefore;
-  if (says(error, ErrorCode::kProducerFenced)) return Refusal::kFenced;
+  if (says(error, ErrorCode::kProducerFenced) || says(error, ErrorCode::kTokenFenced)) return Refusal::kFenced;
   return Refusal::kForGood;
 }
 

@@ -26,7 +26,8 @@ std::string random_producer_name();
 Result<std::string> encode_record(std::string_view topic, const ProducerRecord& record, std::size_t max_frame_bytes);
 /// How many bytes of a frame are left for records.
 std::size_t max_batch_bytes(std::string_view topic, std::size_t max_frame_bytes);
-std::string write_request(std::string_view topic, const ProducerIdentity& producer, const WriteBatch& batch);
+std::string write_request(std::string_view topic, const ProducerIdentity& producer, const WriteBatch& batch,
+                          std::optional<std::uint64_t> token);
 
 /// What to do with a batch whose answer is not an offset.
 enum class Refusal : std::uint8_t {
@@ -35,7 +36,7 @@ enum class Refusal : std::uint8_t {
   kForgotten,     ///< the topic does not know the producer any more: begin again with a new epoch
   kStoredBefore,  ///< it is durable, at an unknown offset
   kForGood,       ///< it was not stored and never will be
-  kFenced,        ///< a newer producer has taken the name
+  kFenced,        ///< a newer producer has taken the name, or has a higher token
   kProtocol,      ///< not a Walrus server
 };
 Refusal refusal_of(const Error& error);

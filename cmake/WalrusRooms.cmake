@@ -6,8 +6,11 @@ target_include_directories(walrus_options INTERFACE ${PROJECT_SOURCE_DIR}/src)
 target_compile_features(walrus_options INTERFACE cxx_std_23)
 target_compile_definitions(walrus_options INTERFACE WALRUS_VERSION="${PROJECT_VERSION}"
   BOOST_ASIO_NO_DEPRECATED BOOST_ASIO_SEPARATE_COMPILATION)
-target_compile_options(walrus_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wnon-virtual-dtor -Woverloaded-virtual
-  -Wimplicit-fallthrough -Wzero-as-null-pointer-constant -fno-omit-frame-pointer $<$<BOOL:${WALRUS_WERROR}>:-Werror>)
+target_compile_options(walrus_options INTERFACE -Wall -Wextra -Wno-missing-field-initializers -Wnon-virtual-dtor
+  -Woverloaded-virtual -Wimplicit-fallthrough -Wzero-as-null-pointer-constant -fno-omit-frame-pointer
+  $<$<BOOL:${WALRUS_WERROR}>:-Werror>)
+# The libraries link into shared objects. Programs get the flag, too, since they share precompiled headers with them.
+target_compile_options(walrus_options INTERFACE -fPIC)
 if(NOT CMAKE_UNITY_BUILD)  # a name of one file in another one means nothing there
   target_compile_options(walrus_options INTERFACE -Wshadow)
 endif()
@@ -32,7 +35,7 @@ function(walrus_room name)
   list(REMOVE_ITEM sources ${ARG_WITHOUT})
   add_library(walrus_${name} STATIC ${sources})
   target_link_libraries(walrus_${name} PUBLIC walrus_options ${ARG_PUBLIC} PRIVATE ${ARG_PRIVATE})
-  walrus_use_precompiled(walrus_${name} walrus_precompiled)
+  walrus_use_precompiled(walrus_${name})
 endfunction()
 
 # Protobuf messages of a room, as walrus_<name>_proto; generated headers are included as "<file>.pb.h".

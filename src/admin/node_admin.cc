@@ -24,8 +24,8 @@ struct Share {
 
 std::map<NodeId, Share> shares(const metadata::View& view) {
   std::map<NodeId, Share> result;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view.bucket(i).topics) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       for (const metadata::SegmentInfo& segment : topic->segments) {
         if (!segment.sealed()) ++result[segment.leader].leads;
         for (const NodeId replica : segment.replicas) {
@@ -81,6 +81,7 @@ std::string nodes_json(const metadata::View& view) {
                     {"peer_address", node.peer_address},
                     {"client_address", node.client_address},
                     {"state", state_name(node.state)},
+                    {"trouble", metadata::reason_of(node.trouble)},
                     {"draining", node.draining},
                     {"voter", node.voter},
                     {"metadata_level", node.level},
@@ -91,10 +92,6 @@ std::string nodes_json(const metadata::View& view) {
                     {"disk_id", node.disk_id.hex()}});
   }
   return list.dump();
-}
-
-bool NodeAdmin::is_ours(protocol::Verb verb) {
-  return verb == protocol::Verb::kNodes || verb == protocol::Verb::kDrain || verb == protocol::Verb::kRemove;
 }
 
 void NodeAdmin::carry_out(const protocol::Request& request, Done done) {

@@ -21,7 +21,10 @@ class NodeAdmin {
   /// `metadata` outlives the object.
   explicit NodeAdmin(metadata::MetadataClient& metadata) : metadata_(metadata) {}
 
-  static bool is_ours(protocol::Verb verb);
+  static bool is_ours(protocol::Verb verb) {
+    using enum protocol::Verb;
+    return verb == kNodes || verb == kDrain || verb == kRemove;
+  }
   void carry_out(const protocol::Request& request, Done done);
 
  private:

@@ -48,17 +48,13 @@ NewTopic new_topic(const protocol::Request& request) {
           .settings = settings_from(options)};
 }
 
-bool TopicAdmin::is_ours(Verb verb) {
-  return verb == Verb::kTopics || verb == Verb::kDescribe || verb == Verb::kAlter || verb == Verb::kTrim ||
-         verb == Verb::kDelete || verb == Verb::kRecover;
-}
-
-void TopicAdmin::carry_out(const protocol::Request& request, Done done) {
+void TopicAdmin::carry_out(const protocol::Request& request, Done done, Visible visible) {
   if (metadata_.view()->version() == 0) return done(fail(ErrorCode::kRaftNotInitialized));
   Asked asked{.verb = request.verb,
               .topic = std::string(request.topic),
               .after = std::string(request.name),
-              .arguments = request.arguments};
+              .arguments = request.arguments,
+              .visible = std::move(visible)};
   if (asked.verb == Verb::kAlter && request.get<protocol::TopicOptions>().partitions) {
     return add_partitions(std::move(asked), std::move(done));
   }
@@ -91,7 +87,7 @@ void TopicAdmin::add_partitions(Asked asked, Done done) {
 void TopicAdmin::on_current(Asked asked, Done done) {
   const metadata::ViewPtr view = metadata_.view();
   if (asked.verb == Verb::kTopics) {
-    return done(topics_json(*view, asked.after, std::get<protocol::TopicPage>(asked.arguments).max));
+    return done(topics_json(*view, asked.after, std::get<protocol::TopicPage>(asked.arguments).max, asked.visible));
   }
   const metadata::TopicPtr topic = view->find_topic(asked.topic);
   if (!topic) return done(fail(ErrorCode::kTopicNotFound));

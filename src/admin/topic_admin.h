@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include "admin/topics.h"
 #include "metadata/metadata_client.h"
@@ -21,8 +22,14 @@ class TopicAdmin {
   /// `metadata` outlives the object.
   explicit TopicAdmin(metadata::MetadataClient& metadata) : metadata_(metadata) {}
 
-  static bool is_ours(protocol::Verb verb);
-  void carry_out(const protocol::Request& request, Done done);
+  static bool is_ours(protocol::Verb verb) {
+    using enum protocol::Verb;
+    return verb == kTopics || verb == kDescribe || verb == kAlter || verb == kTrim || verb == kDelete ||
+           verb == kRecover;
+  }
+  /// TOPICS lists the topics that are `visible`.
+  using Visible = std::function<bool(std::string_view topic)>;
+  void carry_out(const protocol::Request& request, Done done, Visible visible = nullptr);
 
  private:
   /// A copy of the request, whose views are valid only during the call.
@@ -31,6 +38,7 @@ class TopicAdmin {
     std::string topic;
     std::string after;  // of TOPICS
     protocol::Arguments arguments;
+    Visible visible;
   };
   /// ALTER with `partitions=`: these come first, then the other options.
   void add_partitions(Asked asked, Done done);
@@ -47,8 +55,10 @@ NewTopic new_topic(const protocol::Request& request);
 /// The options as fields of CreateTopic and SetTopicOptions.
 metadata::TopicSettings settings_from(const protocol::TopicOptions& options);
 
-/// The JSON of TOPICS: at most `max` topics with names after `after`, in the order of their names.
-std::string topics_json(const metadata::View& view, std::string_view after, std::uint32_t max);
+/// The JSON of TOPICS: at most `max` topics with names after `after`, in the order of their names. The total is null
+/// when not all are visible.
+std::string topics_json(const metadata::View& view, std::string_view after, std::uint32_t max,
+                        const TopicAdmin::Visible& visible = nullptr);
 
 /// The JSON of DESCRIBE.
 std::string topic_json(const metadata::View& view, const metadata::TopicInfo& topic);

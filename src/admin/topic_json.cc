@@ -4,6 +4,7 @@
 #include <map>
 
 #include "admin/topic_admin.h"
+#include "metadata/state/health.h"
 
 namespace walrus::admin {
 
@@ -72,13 +73,14 @@ void add_partitions_to(Json& json, const metadata::View& view, const metadata::T
 
 }  // namespace
 
-std::string topics_json(const metadata::View& view, std::string_view after, std::uint32_t max) {
+std::string topics_json(const metadata::View& view, std::string_view after, std::uint32_t max,
+                        const TopicAdmin::Visible& visible) {
   std::map<std::string_view, const metadata::TopicInfo*> page;  // the first `max`, and one more if there are more
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    const auto& topics = view.bucket(i).topics;
-    for (auto it = topics.upper_bound(after); it != topics.end(); ++it) {
+  for (const auto& bucket : view.buckets()) {
+    for (auto it = bucket.topics.upper_bound(after); it != bucket.topics.end(); ++it) {
       if (!it->second->is_head()) continue;
       if (page.size() > max && it->first > page.rbegin()->first) break;
+      if (visible && !visible(it->first)) continue;
       page.emplace(it->first, it->second.get());
       if (page.size() > max + 1) page.erase(std::prev(page.end()));
     }
@@ -93,10 +95,12 @@ std::string topics_json(const metadata::View& view, std::string_view after, std:
                     {"leader_node", topic->last().leader.value()},
                     {"start_offset", topic->start().value()},
                     {"sealed_end_offset", topic->last().base.value()},
-                    {"sealed_bytes", sealed_bytes(*topic)}});
+                    {"sealed_bytes", sealed_bytes(*topic)},
+                    {"copies_up", metadata::copies_up(view, *topic)}});
     if (topic->partitions > 1) list.back()["partitions"] = topic->partitions;
   }
-  return Json{{"topics", std::move(list)}, {"more", more}, {"total", view.topic_count()}}.dump();
+  const Json total = visible ? Json(nullptr) : Json(view.topic_count());
+  return Json{{"topics", std::move(list)}, {"more", more}, {"total", total}}.dump();
 }
 
 std::string topic_json(const metadata::View& view, const metadata::TopicInfo& topic) {

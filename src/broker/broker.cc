@@ -12,6 +12,7 @@
 #include "broker/view_change.h"
 #include "leader/message_address.h"
 #include "leader/replica_identity.h"
+#include "metadata/state/placement.h"
 #include "metadata/state/topic_settings.h"
 #include "producers/producer_handshake.h"
 
@@ -21,6 +22,8 @@ namespace {
 // Few leaders are woken at a time: to open their segments may block the loop for reads from the disk.
 constexpr std::size_t kWokenAtATime = 16;
 constexpr std::chrono::milliseconds kWakePause{200};
+constexpr std::chrono::milliseconds kHandOverPause{20};
+constexpr std::uint64_t kMovedAtATime = 100;
 }  // namespace
 
 Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataClient& metadata, io::Transport& transport,
@@ -75,9 +78,23 @@ void Broker::start() {
   arm_monitor();
 }
 
+/// Topics follow a change of the nodes soon, and leave a node that is in trouble without delay.
+io::Duration Broker::monitor_interval() const {
+  if (!settling()) return options_.monitor_interval;
+  const metadata::NodeInfo* self = metadata_.view()->find_node(options_.self);
+  const bool in_trouble = self != nullptr && self->trouble != metadata::Trouble::kNone;
+  return std::min<io::Duration>(options_.monitor_interval, in_trouble ? kHandOverPause : kWakePause);
+}
+
+void Broker::check_leaders() {
+  const io::Duration regrow_delay = settling() ? limits::kReturnDelay : limits::kRegrowDelay;
+  leaders_.for_each([regrow_delay](leader::TopicLeader& leader) { leader.check(regrow_delay); });
+}
+
 void Broker::arm_monitor() {
-  monitor_ = loop_.after(options_.monitor_interval, [this] {
-    leaders_.for_each([](leader::TopicLeader& leader) { leader.check(); });
+  monitor_ = loop_.after(monitor_interval(), [this] {
+    check_leaders();
+    balance_leaders();
     if (std::exchange(some_deleted_, false)) drop_deleted();
     arm_monitor();
   });
@@ -98,7 +115,9 @@ void Broker::wake_leaders() {
   }
   const bool whole_round = next_to_wake_ == metadata::View::kBuckets;
   if (whole_round) next_to_wake_ = 0;
-  waking_ = loop_.after(whole_round ? options_.monitor_interval : kWakePause, [this] { wake_leaders(); });
+  const io::Duration interval = monitor_interval();
+  waking_ =
+      loop_.after(whole_round ? interval : std::min<io::Duration>(interval, kWakePause), [this] { wake_leaders(); });
 }
 
 QueueContext Broker::queue_context() {
@@ -160,7 +179,7 @@ void Broker::register_topic(const protocol::Request& request, Waiter waiter) {
   const auto options = request.get<protocol::TopicOptions>();
   io::Done done = [waiter = std::move(waiter)](const Status& created) {
     if (!created) return answer_error({waiter}, created.error());
-    answer_all({waiter}, {.kind = Answer::Kind::kOk, .payload = {}});
+    answer_all({waiter}, {.kind = Answer::Kind::kOk});
   };
   if (options.partitions.value_or(1) <= 1) return create_topic(request.topic, options, std::move(done));
   const admin::TopicDefaults defaults{.replicas = options_.replication_factor, .fsync = options_.fsync};
@@ -242,9 +261,11 @@ void Broker::on_resolved(const std::string& name, const Status& barrier) {
 
 void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
   const ViewChange change(*before, *now);
+  if (before->version() == 0) leaders_.begin_at(now->version());
   // A leader may have been opened from a later view already.
   if (change.topics()) leaders_.follow(*metadata_.view());
   if (change.deletions()) forget_deleted(*now);
+  if (change.nodes() && !stopping_) look_at_placement();
   if (!change.topics_or_nodes()) return;
   std::erase_if(active_, [](const Topic* entry) { return entry->queues.empty() && !entry->dirty; });
   std::vector<Topic*> waiting;  // a copy: answers may bring new requests
@@ -253,6 +274,32 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   for (Topic* entry : waiting) entry->queues.on_change();
   log_tails_.on_change(change);
   if (change.topics()) replicas_.prepare_all();
+}
+
+/// Topics may be better placed now, and again when their segments are old enough for that.
+void Broker::look_at_placement() {
+  settling_until_ = loop_.now() + limits::kRegrowDelay;
+  check_leaders();
+  arm_monitor();
+  wake_leaders();
+}
+
+/// Gives some topics away if this node leads more than its share: after a restart of others, or when a node has joined.
+void Broker::balance_leaders() {
+  const metadata::ViewPtr view = metadata_.view();
+  if (view->level() < metadata::kBalanceLevel) return;
+  const std::uint64_t shards = directory_.shards.size();
+  std::uint64_t left = std::min((metadata::leads_too_many(*view, options_.self) + shards - 1) / shards, kMovedAtATime);
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
+      if (left == 0) return;
+      const metadata::SegmentInfo& last = topic->last();
+      if (last.leader != options_.self || last.state != metadata::SegmentState::kOpen) continue;
+      if (directory_.shard_of(name) != options_.shard) continue;
+      --left;
+      if (const auto leader = leaders_.find(*topic)) (*leader)->move_elsewhere();
+    }
+  }
 }
 
 /// Answers requests for topics that were deleted, once a barrier has confirmed that.
@@ -283,9 +330,10 @@ void Broker::handle(NodeId from, io::Message message, io::Reply reply) {
   const metadata::TopicPtr topic = metadata_.view()->find_topic(address->topic);
   const std::uint32_t shard = topic ? directory_.shard_of(topic->name) : options_.shard;
   if (!topic) {
-    if (address->version <= metadata_.view()->version())
+    if (address->version <= metadata_.view()->version()) {
       return reply(
           fail(ErrorCode::kNotLeader, fmt::format("node {} knows no topic with id {}", options_.self, address->topic)));
+    }
     // Its creation has not reached this loop yet.
     auto look_again = [this, from, message, reply = std::move(reply)](const Status& caught_up) mutable {
       if (!caught_up) return reply(fail(ErrorCode::kNotLeader, "this node's metadata lags behind the request's"));

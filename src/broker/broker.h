@@ -37,7 +37,7 @@ struct ShardDirectory {
   std::vector<Shard> shards;
 
   std::uint32_t shard_of(std::string_view topic) const {
-    return static_cast<std::uint32_t>(metadata::topic_hash(topic) % shards.size());
+    return shards.size() == 1 ? 0 : static_cast<std::uint32_t>(metadata::topic_hash(topic) % shards.size());
   }
 };
 
@@ -105,7 +105,13 @@ class Broker {
   void on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& now);
   void forget_deleted(const metadata::View& now);
   void drop_deleted();
+  /// A node has come or gone lately.
+  bool settling() const { return loop_.now() < settling_until_; }
+  io::Duration monitor_interval() const;
+  void check_leaders();
   void arm_monitor();
+  void look_at_placement();
+  void balance_leaders();
   void wake_leaders();
   void await_idle(io::TimePoint deadline, io::Done done);
 
@@ -134,6 +140,7 @@ class Broker {
   metadata::MetadataClient::Subscription subscription_;
   io::Timer monitor_;
   io::Timer waking_;
+  io::TimePoint settling_until_{};
   std::size_t next_to_wake_ = 0;  // bucket of the view
   io::Timer idle_poll_;
   bool pump_posted_ = false;

@@ -87,7 +87,7 @@ void FetchQueue::read(Fetch fetch, const metadata::TopicInfo& topic) {
 }
 
 void FetchQueue::on_read(Fetch fetch, Result<leader::TailRead> read) {
-  if (read) {
+  if (read && !fetch.readers.span.bounds.compressed) {
     auto batches = storage::plain(std::move(read->batches), context_.reader.inflated());
     batches ? void(read->batches = std::move(*batches)) : void(read = fail(batches.error()));
   }
@@ -112,7 +112,7 @@ void FetchQueue::wait_or_answer(Fetch fetch, Offset end) {
   }
   const bool waits = !patient.empty();
   readers.erase(patient.begin(), patient.end());
-  if (!readers.empty()) answer(std::move(fetch), {.batches = {}, .end = end});
+  if (!readers.empty()) answer(std::move(fetch), {.end = end});
   if (!waits) return;
   arm_expiry();
   watch_tail();

@@ -77,7 +77,7 @@ GroupQueue::Pending GroupQueue::pending_for(const protocol::Request& request, Wa
   return {.verb = request.verb,
           .place = arguments.place,
           .bounds = bounds,
-          .call = {.verb = rule_of(request.verb).call,
+          .call = {.verb = queue.off ? groups::GroupCall::Verb::kEndQueue : rule_of(request.verb).call,
                    .group = std::string(request.name),
                    .offset = Offset(arguments.place.value),
                    .records = bounds.records,
@@ -236,7 +236,7 @@ void GroupQueue::answer(const Pending& request, groups::GroupAnswer answer) {
   const ReplyForm form = rule_of(request.verb).reply;
   switch (form) {
     case ReplyForm::kOk:
-      return answer_all(request.waiters, {.kind = Answer::Kind::kOk, .payload = {}});
+      return answer_all(request.waiters, {.kind = Answer::Kind::kOk});
     case ReplyForm::kOffset:
       return answer_all(request.waiters,
                         {.kind = Answer::Kind::kOkPayload, .payload = std::to_string(answer.first.value())});

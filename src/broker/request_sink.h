@@ -29,6 +29,8 @@ class AnswerSink : public groups::Asker {
   virtual void answer(std::uint64_t slot, const Answer& answer) = 0;
   /// The request may wait for long; until it is answered it needs hardly any memory.
   virtual void park(std::uint64_t) {}
+  /// Whether the client may know that there is such a topic. On its own loop only.
+  virtual bool may_see(std::string_view) { return true; }
   /// Ends a group of answer() calls: the sink may write to its socket now. Called at least once after each group.
   virtual void flush() = 0;
 };

@@ -1,6 +1,9 @@
 #include "broker/router.h"
 
+#include <concepts>
 #include <utility>
+
+#include "metadata/state/access.h"
 
 namespace walrus::broker {
 
@@ -66,18 +69,20 @@ class HomewardSink : public AnswerSink {
 }  // namespace
 
 Router::Router(std::uint32_t shard, const ShardDirectory& directory, MetricsSource metrics, admin::NodeAdmin* nodes,
-               admin::TopicAdmin* topics)
+               admin::TopicAdmin* topics, admin::UserAdmin* users)
     : shard_(shard),
       directory_(directory),
       metrics_(std::move(metrics)),
       nodes_(nodes),
       topics_(topics),
+      users_(users),
       crossings_(directory.shards.size()) {}
 
 void Router::submit(const protocol::Request& request, const std::shared_ptr<AnswerSink>& sink, std::uint64_t slot) {
   if (request.verb == protocol::Verb::kMetrics) return answer_metrics(sink, slot);
   if (admin::NodeAdmin::is_ours(request.verb)) return administer(nodes_, request, sink, slot);
   if (admin::TopicAdmin::is_ours(request.verb)) return administer(topics_, request, sink, slot);
+  if (admin::UserAdmin::is_ours(request.verb)) return administer(users_, request, sink, slot);
   const bool any_shard = request.verb == protocol::Verb::kProducer;
   const std::uint32_t owner = any_shard ? shard_ : directory_.shard_of(request.topic);
   if (owner == shard_) {
@@ -102,11 +107,18 @@ void Router::administer(Admin* admin, const protocol::Request& request, const st
                         std::uint64_t slot) {
   const Waiter waiter{sink, slot};
   if (admin == nullptr) return answer_error({waiter}, {ErrorCode::kUnsupported, {}});
-  admin->carry_out(request, [waiter](const Result<std::string>& answer) {
+  auto done = [waiter](const Result<std::string>& answer) {
     if (!answer) return answer_error({waiter}, answer.error());
     const auto kind = answer->empty() ? Answer::Kind::kOk : Answer::Kind::kOkPayload;
     answer_all({waiter}, {.kind = kind, .payload = *answer});
-  });
+  };
+  if constexpr (std::same_as<Admin, admin::TopicAdmin>) {
+    const bool sees_all = request.verb != protocol::Verb::kTopics || sink->may_see(metadata::kAny);
+    if (!sees_all) {
+      return admin->carry_out(request, done, [sink](std::string_view topic) { return sink->may_see(topic); });
+    }
+  }
+  admin->carry_out(request, done);
 }
 
 void Router::answer_metrics(const std::shared_ptr<AnswerSink>& sink, std::uint64_t slot) {

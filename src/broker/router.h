@@ -11,6 +11,7 @@
 
 #include "admin/node_admin.h"
 #include "admin/topic_admin.h"
+#include "admin/user_admin.h"
 #include "broker/broker.h"
 #include "broker/request_sink.h"
 
@@ -22,7 +23,7 @@ using MetricsSource = std::function<void(std::move_only_function<void(Result<std
 class Router : public RequestSink {
  public:
   Router(std::uint32_t shard, const ShardDirectory& directory, MetricsSource metrics, admin::NodeAdmin* nodes = nullptr,
-         admin::TopicAdmin* topics = nullptr);
+         admin::TopicAdmin* topics = nullptr, admin::UserAdmin* users = nullptr);
 
   void submit(const protocol::Request& request, const std::shared_ptr<AnswerSink>& sink, std::uint64_t slot) override;
   void flush() override;
@@ -54,6 +55,7 @@ class Router : public RequestSink {
   MetricsSource metrics_;
   admin::NodeAdmin* nodes_;          // null: its requests are refused
   admin::TopicAdmin* topics_;        // likewise
+  admin::UserAdmin* users_;          // likewise
   std::vector<Crossing> crossings_;  // by shard
 };
 

@@ -20,6 +20,7 @@ class ViewChange {
 
   /// A topic or a producer.
   bool topics() const { return topics_; }
+  bool nodes() const { return nodes_; }
   bool deletions() const { return deletions_; }
   bool topics_or_nodes() const { return topics_ || nodes_; }
   /// Whether a topic of this bucket (View::bucket_of) may have another leader, or one that can be reached now.

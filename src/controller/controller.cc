@@ -1,12 +1,19 @@
 #include "controller/controller.h"
 
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ranges>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/log.h"
 #include "controller/deletion/expired_groups.h"
 #include "controller/deletion/retention.h"
 #include "controller/planner.h"
+#include "controller/repair/held_bytes.h"
 #include "controller/repair/repair_plan.h"
 #include "io/message.h"
 #include "peer.pb.h"
@@ -17,8 +24,27 @@ namespace {
 constexpr std::size_t kSealsPerTick = 500;
 constexpr std::size_t kDropsPerTick = 100;
 constexpr std::size_t kTrimsAtATime = 500;
+constexpr auto kElectionTime = std::chrono::milliseconds(500);
 constexpr auto kRetentionInterval = std::chrono::seconds(1);
 constexpr auto kFutureLogInterval = std::chrono::hours(1);
+
+/// A newer program may name another one.
+metadata::Trouble known_trouble(std::uint32_t number) {
+  return static_cast<metadata::Trouble>(std::min(number, static_cast<std::uint32_t>(metadata::kLastTrouble)));
+}
+
+std::string describe(const metadata::View& view, const metadata::SetNodeState& change) {
+  const NodeId id(change.node_id());
+  if (change.state() == static_cast<std::uint32_t>(metadata::NodeState::kDown)) {
+    return fmt::format("node {} is silent: it gets no new segments", id);
+  }
+  const std::string_view reason = metadata::reason_of(known_trouble(change.trouble()));
+  if (!reason.empty()) return fmt::format("node {} leads no topics for now, where another node can: {}", id, reason);
+  const metadata::NodeInfo* before = view.find_node(id);
+  const bool was_up = before != nullptr && before->state == metadata::NodeState::kUp;
+  return fmt::format("node {} {}", id, was_up ? "leads topics again" : "is heard of again");
+}
+
 }  // namespace
 
 Controller::Controller(io::Loop& loop, io::Transport& transport, metadata::MetadataClient& metadata, NodeId self,
@@ -31,9 +57,18 @@ Controller::Controller(io::Loop& loop, io::Transport& transport, metadata::Metad
       repair_grace_(repair_grace),
       liveness_(limits::kSuspectAfter),
       departed_(repair_grace),
-      time_(loop) {}
+      time_(loop),
+      self_check_(loop) {}
 
-void Controller::start() { tick(); }
+void Controller::start() {
+  liveness_.reset(loop_.now());
+  tick();
+}
+
+void Controller::announce_stop() {
+  self_check_.announce_stop();
+  tick();
+}
 
 void Controller::stop() {
   timer_.cancel();
@@ -42,49 +77,84 @@ void Controller::stop() {
 
 bool Controller::handle(NodeId from, const io::Message& message) {
   if (message.type != peer::HEARTBEAT) return false;
-  liveness_.heard(from, loop_.now());
+  const auto heartbeat = io::parse_header<peer::Heartbeat>(message, peer::HEARTBEAT);
+  if (!heartbeat || heartbeat->version() == 0) return true;
+  heard_at_ = loop_.now();
+  std::vector<NodeId> unheard;
+  for (const std::uint64_t node : heartbeat->unheard() | std::views::take(limits::kMaxNodes))
+    unheard.emplace_back(node);
+  liveness_.heard(from, loop_.now(), known_trouble(heartbeat->trouble()), std::move(unheard));
   return true;
 }
 
 void Controller::tick() {
   timer_ = loop_.after(limits::kHeartbeatInterval, [this] { tick(); });
-  time_.observe(metadata_.view()->version());
+  const metadata::ViewPtr view = metadata_.view();
+  const io::TimePoint now = loop_.now();
+  time_.observe(view->version());
   const std::optional<NodeId> leader = find_leader_();
   const bool leads = leader == self_;
-  const bool stood_still = 2 * (loop_.now() - std::exchange(last_tick_, loop_.now())) > limits::kSuspectAfter;
-  if (leads && (!leading_ || stood_still)) begin_to_lead();
+  const bool elected = leads && !leading_;
+  // Silence means nothing to a node that stood still or was cut off itself. At a lower level heartbeats go to the Raft
+  // leader alone, so a new one has heard none.
+  const bool stood_still = 2 * (now - std::exchange(last_tick_, now)) > limits::kSuspectAfter;
+  const bool was_alone = leader && now - std::exchange(led_at_, now) > limits::kSuspectAfter;
+  if (stood_still || was_alone || (elected && view->level() < metadata::kTroubleLevel)) liveness_.reset(now);
+  if (stood_still || elected) departed_ = DepartedNodes(repair_grace_);
   leading_ = leads;
-  if (leads) {
-    plan();
-  } else if (leader) {
-    send_heartbeat(*leader);
+  const metadata::Trouble trouble = self_check_.look(view->version());
+  liveness_.heard(self_, now, trouble);
+  send_heartbeats(*view, leader, trouble);
+  if (leads) plan();
+  follow_own_trouble(*view);
+}
+
+void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Trouble trouble) {
+  // A node without a Raft leader is of no use, and falls silent: after the time of an election, or at once when it
+  // hears no other node either.
+  const bool electing =
+      loop_.now() - led_at_ <= kElectionTime && loop_.now() - heard_at_ <= 2 * limits::kHeartbeatInterval;
+  if (!leader && !electing) return;
+  const bool to_all = view.level() >= metadata::kTroubleLevel;
+  peer::Heartbeat heartbeat;
+  heartbeat.set_node_id(self_.value());
+  heartbeat.set_version(view.version());
+  heartbeat.set_trouble(static_cast<std::uint32_t>(trouble));
+  for (const auto& [id, node] : view.nodes()) {
+    if (to_all && view.is_up(id) && liveness_.lost(id, loop_.now())) heartbeat.add_unheard(id.value());
+  }
+  for (const auto& [id, node] : view.nodes()) {
+    const bool listens = id == leader || (to_all && node.state != metadata::NodeState::kRemoved);
+    if (listens && id != self_) transport_.send(id, io::make_message(peer::HEARTBEAT, heartbeat));
   }
 }
 
-void Controller::begin_to_lead() {
-  liveness_.reset(loop_.now());
-  departed_ = DepartedNodes(repair_grace_);
-}
-
-void Controller::send_heartbeat(NodeId leader) {
-  peer::Heartbeat heartbeat;
-  heartbeat.set_node_id(self_.value());
-  heartbeat.set_version(metadata_.view()->version());
-  transport_.send(leader, io::make_message(peer::HEARTBEAT, heartbeat));
+/// Logs what the cluster has decided about this node. A node that is slow or full would hold up Raft, too.
+void Controller::follow_own_trouble(const metadata::View& view) {
+  const metadata::NodeInfo* self = view.find_node(self_);
+  if (self == nullptr || !view.is_up(self_) || self->trouble == metadata::Trouble::kStopping) return;
+  if (self->trouble != std::exchange(logged_trouble_, self->trouble)) {
+    if (self->serves()) return log::info("this node leads topics again");
+    log::warn("other nodes lead the topics of this one, where they can: {}", metadata::reason_of(self->trouble));
+  }
+  if (self->serves() || !leading_ || !step_down_ || loop_.now() < next_step_down_) return;
+  next_step_down_ = loop_.now() + limits::kTroublePause;
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.voter && node.serves()) return step_down_(id);
+  }
 }
 
 void Controller::plan() {
   if (proposals_in_flight_ > 0) return;  // plans again when the view shows their outcome
   const metadata::ViewPtr view = metadata_.view();
   for (metadata::Command& command : plan_node_states(*view, liveness_, self_, loop_.now())) {
-    const bool down = command.set_node_state().state() == static_cast<std::uint32_t>(metadata::NodeState::kDown);
-    log::info("node {} is {}", command.set_node_state().node_id(),
-              down ? "silent: it gets no new segments" : "heard of again");
+    log::info("{}", describe(*view, command.set_node_state()));
     propose(std::move(command));
   }
   for (metadata::Command& command : plan_seals(*view, kSealsPerTick)) {
-    log::info("topic {} segment {}: its leader is lost, node {} finds the end", command.begin_seal().topic_id(),
-              command.begin_seal().segment_id(), command.begin_seal().recoverer());
+    log::info("topic {} segment {}: its leader is lost, node {} finds the end",
+              view->find_topic(TopicId(command.begin_seal().topic_id()))->name, command.begin_seal().segment_id(),
+              command.begin_seal().recoverer());
     propose(std::move(command));
   }
   plan_drops(*view);
@@ -94,24 +164,27 @@ void Controller::plan() {
 
 void Controller::plan_drops(const metadata::View& view) {
   if (departed_.observe(view, loop_.now())) walk_.wake();
-  walk_.step(view, limits::kRepairSegmentsPerTick,
-             [&](const metadata::TopicPtr& topic, const metadata::SegmentInfo& segment) {
-               const std::optional<NodeId> surplus = plan_repair(view, *topic, segment, departed_).surplus;
-               if (surplus && proposals_in_flight_ < kDropsPerTick) {
-                 log::debug("topic {} segment {}: node {} is a surplus holder and is dropped", topic->name, segment.id,
-                            *surplus);
-                 propose(drop_holder(view, *topic, segment, *surplus));
-               }
-               return surplus.has_value();
-             });
+  std::optional<HeldBytes> held;
+  const auto visit = [&](const metadata::TopicPtr& topic, const metadata::SegmentInfo& segment) {
+    std::optional<NodeId> surplus = plan_repair(view, *topic, segment, departed_).surplus;
+    if (!surplus || proposals_in_flight_ >= kDropsPerTick) return surplus.has_value();
+    if (!departed_.has_departed(*surplus)) {
+      if (!held) held.emplace(view);
+      surplus = held->relieve_fullest(segment).value_or(*surplus);
+    }
+    log::debug("topic {} segment {}: node {} is a surplus holder and is dropped", topic->name, segment.id, *surplus);
+    propose(drop_holder(view, *topic, segment, *surplus));
+    return true;
+  };
+  walk_.step(view, limits::kRepairSegmentsPerTick, visit);
 }
 
 void Controller::retain(const metadata::View& view) {
   if (loop_.now() < next_retention_) return;
   next_retention_ = loop_.now() + kRetentionInterval;
   for (metadata::Command& command : plan_trims(view, time_.passed(), kTrimsAtATime)) {
-    log::debug("topic {}: trimming the records before {}", command.trim_topic().topic_id(),
-               command.trim_topic().before());
+    log::debug("topic {}: trimming the records before {}",
+               view.find_topic(TopicId(command.trim_topic().topic_id()))->name, command.trim_topic().before());
     propose(std::move(command));
   }
   for (metadata::Command& command : plan_expired_groups(view, time_.passed(), kTrimsAtATime)) {

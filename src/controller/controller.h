@@ -1,12 +1,12 @@
 // Makes the cluster follow its metadata, and the metadata follow the cluster. Every node runs one; the Raft leader's
 // acts.
 //
-// Each limits::kHeartbeatInterval a node sends a heartbeat to the Raft leader. There, the planner compares the
-// heartbeats with the node table and proposes changes: a node that was silent for limits::kSuspectAfter is marked down
-// (it gets no new segments), one that is heard of again is marked up. A new Raft leader waits for one such period
-// before it marks nodes down. Once a second it trims the records that retention (retention.h) does not keep, by its own
-// count of passed time. It drops surplus holders of sealed segments; the missing copies are made by repair.h, on every
-// node.
+// Each limits::kHeartbeatInterval a node sends a heartbeat to all others, with its trouble (self_check.h) and the nodes
+// that it does not hear. At the Raft leader, the planner compares the heartbeats with the node table and proposes
+// changes: a node that was silent for limits::kSuspectAfter is marked down (it gets no new segments), one that is heard
+// of again is marked up. A node that does not know the metadata yet counts as silent. Once a second the Raft leader
+// trims the records that retention (retention.h) does not keep, by its own count of passed time. It drops surplus
+// holders of sealed segments; the missing copies are made by repair.h, on every node.
 //
 // Failure: a heartbeat or proposal that is lost is sent anew with the next tick. Node loop only.
 #pragma once
@@ -21,6 +21,7 @@
 #include "controller/departed_nodes.h"
 #include "controller/liveness.h"
 #include "controller/repair/segment_walk.h"
+#include "controller/self_check.h"
 #include "io/callback_guard.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
@@ -41,16 +42,23 @@ class Controller {
 
   /// Before start(): the file in which the count of passed time survives restarts (time_keeper.h). Blocking.
   void keep_time_in(io::Disk& disk, std::string path) { time_.keep_in(disk, std::move(path)); }
+  /// Before start(). `step_down` hands the leadership of Raft to a node, when this one is in trouble.
+  void watch(DiskSigns disk, std::function<void(NodeId to)> step_down) {
+    self_check_.watch(std::move(disk));
+    step_down_ = std::move(step_down);
+  }
   void start();
+  /// This node is about to stop: other nodes are to lead its topics.
+  void announce_stop();
   void stop();
 
   /// Takes HEARTBEAT messages; false for any other type.
   bool handle(NodeId from, const io::Message& message);
 
  private:
+  void follow_own_trouble(const metadata::View& view);
   void tick();
-  void send_heartbeat(NodeId leader);
-  void begin_to_lead();
+  void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Trouble trouble);
   void plan();
   void plan_drops(const metadata::View& view);
   void retain(const metadata::View& view);
@@ -71,6 +79,12 @@ class Controller {
   bool leading_ = false;
   io::TimePoint last_tick_;
   TimeKeeper time_;
+  SelfCheck self_check_;
+  std::function<void(NodeId)> step_down_;
+  io::TimePoint next_step_down_{};
+  io::TimePoint led_at_{};    // when a Raft leader was last known
+  io::TimePoint heard_at_{};  // the last heartbeat of any other node
+  metadata::Trouble logged_trouble_{};
   io::TimePoint next_retention_{};
   io::TimePoint next_future_log_{};
   std::size_t proposals_in_flight_ = 0;

@@ -1,10 +1,13 @@
-// Remembers when each node was last heard of. Pure: time comes in as an argument. One thread.
+// Remembers when each node was last heard of, and its trouble. Pure: time comes in as an argument. One thread.
 #pragma once
 
+#include <optional>
 #include <unordered_map>
+#include <vector>
 
 #include "base/ids.h"
 #include "io/loop.h"
+#include "metadata/state/trouble.h"
 
 namespace walrus::controller {
 
@@ -18,23 +21,38 @@ class Liveness {
     since_ = now;
     heard_.clear();
   }
-  void heard(NodeId node, io::TimePoint now) { heard_[node] = now; }
+  /// `unheard`: the nodes whose heartbeats do not reach `node`.
+  void heard(NodeId node, io::TimePoint now, metadata::Trouble trouble = {}, std::vector<NodeId> unheard = {});
 
   /// Heard of since reset(), and not too long ago.
   bool alive(NodeId node, io::TimePoint now) const {
     const auto it = heard_.find(node);
-    return it != heard_.end() && now - it->second <= suspect_after_;
+    return it != heard_.end() && now - it->second.at <= suspect_after_;
   }
   /// Not heard of for too long, counted from reset() for a node never heard of.
   bool lost(NodeId node, io::TimePoint now) const {
     const auto it = heard_.find(node);
-    return now - (it != heard_.end() ? it->second : since_) > suspect_after_;
+    return now - (it != heard_.end() ? it->second.at : since_) > suspect_after_;
   }
+  /// What the node said last, or that it is cut off; nothing if it was never heard of. Slowness counts only while a
+  /// minority says so: when most nodes are slow, the others would be with all the load.
+  std::optional<metadata::Trouble> trouble(NodeId node, io::TimePoint now) const;
 
  private:
+  struct Heard {
+    io::TimePoint at;
+    io::TimePoint steady_since;  // without a gap between its heartbeats
+    metadata::Trouble trouble = {};
+    std::vector<NodeId> unheard;
+  };
+
+  /// The nodes with which this one has a broken link, while both are heard here.
+  std::vector<NodeId> cut_from(NodeId node, io::TimePoint now) const;
+  bool is_steady(const Heard& heard, io::TimePoint now) const;
+
   io::Duration suspect_after_;
   io::TimePoint since_;
-  std::unordered_map<NodeId, io::TimePoint> heard_;
+  std::unordered_map<NodeId, Heard> heard_;
 };
 
 }  // namespace walrus::controller

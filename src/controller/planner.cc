@@ -7,12 +7,13 @@ namespace walrus::controller {
 
 namespace {
 
-metadata::Command set_state(const metadata::NodeInfo& node, metadata::NodeState state) {
+metadata::Command set_state(const metadata::NodeInfo& node, metadata::NodeState state, metadata::Trouble trouble = {}) {
   metadata::Command command;
   metadata::SetNodeState& change = *command.mutable_set_node_state();
   change.set_node_id(node.id.value());
   change.set_disk_id(metadata::uuid_bytes(node.disk_id));
   change.set_state(static_cast<std::uint32_t>(state));
+  change.set_trouble(static_cast<std::uint32_t>(trouble));
   return command;
 }
 
@@ -33,8 +34,8 @@ bool is_stuck(const metadata::View& view, const metadata::SegmentInfo& segment) 
 
 std::vector<metadata::Command> plan_seals(const metadata::View& view, std::size_t most) {
   std::vector<metadata::Command> commands;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view.bucket(i).topics) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       if (commands.size() >= most) return commands;
       if (topic->last().replicas.size() < 2 || !is_stuck(view, topic->last())) continue;
       if (const auto recoverer = metadata::choose_recoverer(view, topic->last())) {
@@ -49,11 +50,14 @@ std::vector<metadata::Command> plan_node_states(const metadata::View& view, cons
                                                 io::TimePoint now) {
   std::vector<metadata::Command> commands;
   for (const auto& [id, node] : view.nodes()) {
+    const bool up = node.state == metadata::NodeState::kUp;
     const bool alive = id == self || liveness.alive(id, now);
-    if (node.state == metadata::NodeState::kUp && id != self && liveness.lost(id, now)) {
+    const bool knows_trouble = view.level() >= metadata::kTroubleLevel;
+    const metadata::Trouble trouble = knows_trouble ? liveness.trouble(id, now).value_or(node.trouble) : node.trouble;
+    if (up && id != self && liveness.lost(id, now)) {
       commands.push_back(set_state(node, metadata::NodeState::kDown));
-    } else if (node.state == metadata::NodeState::kDown && alive) {
-      commands.push_back(set_state(node, metadata::NodeState::kUp));
+    } else if (alive && (up ? trouble != node.trouble : node.state == metadata::NodeState::kDown)) {
+      commands.push_back(set_state(node, metadata::NodeState::kUp, trouble));
     }
   }
   return commands;

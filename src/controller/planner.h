@@ -10,8 +10,8 @@
 
 namespace walrus::controller {
 
-/// Commands that mark nodes up or down in the node table. `self`, the Raft leader that plans, counts as alive.
-/// Removed nodes are not changed.
+/// Commands that mark nodes up, with their trouble, or down in the node table. `self`, the Raft leader that plans,
+/// counts as alive. Removed nodes are not changed.
 std::vector<metadata::Command> plan_node_states(const metadata::View& view, const Liveness& liveness, NodeId self,
                                                 io::TimePoint now);
 

@@ -58,6 +58,7 @@ void Takeover::start() {
 void Takeover::stop() {
   subscription_.reset();
   turns_.clear();
+  on_incomplete_ = nullptr;
 }
 
 void Takeover::follow(const metadata::View* before, const metadata::View& now) {
@@ -127,6 +128,10 @@ replication::RecoveryOptions Takeover::recovery_options(const metadata::TopicInf
   std::vector<NodeId> gone;
   std::ranges::copy_if(last.replicas, std::back_inserter(gone),
                        [&](NodeId replica) { return metadata::disk_is_gone(*view, last, replica); });
+  std::vector<NodeId> awaited;
+  std::ranges::copy_if(last.replicas, std::back_inserter(awaited), [&](NodeId replica) {
+    return replica != last.leader && metadata::can_work_on(*view, last, replica) && view->find_node(replica)->serves();
+  });
   return {.key = {topic.id, last.id},
           .base = last.base,
           .seal_epoch = last.seal_epoch,
@@ -134,7 +139,8 @@ replication::RecoveryOptions Takeover::recovery_options(const metadata::TopicInf
           .self = self_,
           .gone = std::move(gone),
           .lose_data = last.lose_data,
-          .version = view->version()};
+          .version = view->version(),
+          .awaited = std::move(awaited)};
 }
 
 /// The command is a compare-and-set: it may be proposed again when its outcome is unknown.
@@ -182,11 +188,15 @@ void Takeover::cut_sealed_replicas(const metadata::TopicInfo* before, const meta
 }
 
 void Takeover::cut_at_end(const metadata::TopicInfo& topic, const metadata::SegmentInfo& segment) {
-  replicas_.seal_at({topic.id, segment.id}, segment.base, segment.end, topic.after(segment).epoch,
-                    [name = topic.name, id = segment.id](const Result<bool>& whole) {
-                      if (!whole) return log::error("topic {} segment {}: {}", name, id, whole.error().message());
-                      if (!*whole) log::error("topic {} segment {}: this replica lacks records", name, id);
-                    });
+  const storage::SegmentKey key{topic.id, segment.id};
+  replicas_.seal_at(key, segment.base, segment.end, topic.after(segment).epoch,
+                    guard_.wrap([this, name = topic.name, key](const Result<bool>& whole) {
+                      if (!whole)
+                        return log::error("topic {} segment {}: {}", name, key.segment, whole.error().message());
+                      if (*whole) return;
+                      log::error("topic {} segment {}: this replica lacks records", name, key.segment);
+                      if (on_incomplete_) on_incomplete_(key);
+                    }));
 }
 
 }  // namespace walrus::controller

@@ -16,7 +16,9 @@
 #include <functional>
 #include <map>
 #include <string_view>
+#include <utility>
 
+#include "io/callback_guard.h"
 #include "io/flow.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
@@ -34,6 +36,8 @@ class Takeover {
            bool weaker_fsync = false);
   ~Takeover() { stop(); }
 
+  /// `found` gets the sealed segments that the metadata lists this node for, and whose copy here lacks records.
+  void on_incomplete(std::function<void(storage::SegmentKey)> found) { on_incomplete_ = std::move(found); }
   void start();
   void stop();
 
@@ -65,6 +69,8 @@ class Takeover {
   std::map<TopicId, Turn> turns_;           // topics whose last segment this node must seal
   std::map<TopicId, unsigned> hand_overs_;  // by this node, of the topic's last segment
   metadata::MetadataClient::Subscription subscription_;
+  std::function<void(storage::SegmentKey)> on_incomplete_;
+  io::CallbackGuard guard_;
 };
 
 }  // namespace walrus::controller

@@ -298,8 +298,8 @@ void Coordinator::sweep() {
   }
   for (const std::string& name : idle) lose(name);
   const metadata::ViewPtr view = metadata_.view();
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, group] : view->bucket(i).consumer_groups) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, group] : bucket.consumer_groups) {
       const bool forgotten = group->members > 0 && owns_(name) && !groups_.contains(name);
       if (forgotten && why_not_here(name) == GroupError::kNone) with_opened(name, [](Group*, GroupError) {});
     }

@@ -47,6 +47,7 @@ CursorFlusher::Batch CursorFlusher::take_batch(metadata::CommitCursors& commit) 
     if (group->record().ended() || !group->record().changed()) continue;
     metadata::CommitCursors::Position& position = *commit.add_positions();
     group->write(position);
+    if (metadata_.view()->level() < metadata::kReadingGroupsLevel) position.clear_reads();
     bytes += position.ByteSizeLong();
     batch.push_back(std::move(group));
   }

@@ -12,8 +12,16 @@ namespace walrus::groups {
 
 using Verb = GroupCall::Verb;
 
+namespace {
+
+std::unexpected<Error> refuse_lease() {
+  return fail(ErrorCode::kRefused, "the group is read with READ; QUEUE makes it a work queue");
+}
+
+}  // namespace
+
 Group::Group(std::shared_ptr<const GroupContext> context, std::string name, const metadata::GroupInfo& stored)
-    : context_(std::move(context)), name_(std::move(name)), record_(context_->loop, stored) {}
+    : context_(std::move(context)), name_(std::move(name)), record_(context_->loop, stored), reads_(stored.reads) {}
 
 Group::~Group() = default;
 
@@ -51,6 +59,7 @@ Status Group::usable() const {
 void Group::carry_out(const GroupCall& call, GroupDone done) {
   if (call.verb == Verb::kForget) return forget(std::move(done));
   if (Status status = usable(); !status) return done(fail(status.error()));
+  if (!work_ && (call.verb == Verb::kRead || call.verb == Verb::kCommit)) reads_ = true;
   switch (call.verb) {
     case Verb::kRead:
       return serve({.call = call, .until = context_->loop.now() + call.wait, .done = std::move(done)});
@@ -60,7 +69,10 @@ void Group::carry_out(const GroupCall& call, GroupDone done) {
       return seek(call.offset, std::move(done));
     case Verb::kQueue:
       return as_work_queue().configure(call.queue, std::move(done));
+    case Verb::kEndQueue:
+      return end_work_queue(std::move(done));
     case Verb::kLease:
+      if (reads_) return done(refuse_lease());
       return as_work_queue().lease(call, std::move(done));
     case Verb::kAck:
       if (!work_) return done(fail(ErrorCode::kRefused, "the group is no work queue"));
@@ -77,11 +89,26 @@ void Group::carry_out(const GroupCall& call, GroupDone done) {
 }
 
 WorkGroup& Group::as_work_queue() {
-  if (!work_) {
-    work_ = std::make_unique<WorkGroup>(*this, cursor_->position());
-    on_moved();
-  }
+  if (work_) return *work_;
+  work_ = former_work_ ? std::move(former_work_) : std::make_unique<WorkGroup>(*this, cursor_->position());
+  work_->restart(cursor_->position());
+  reads_ = false;
+  on_moved();
   return *work_;
+}
+
+/// The group goes on at its oldest record that is not done.
+void Group::end_work_queue(GroupDone done) {
+  if (work_) {
+    record_.begin_generation();
+    cursor_->move_to(work_->offset());
+    work_->retire();
+    former_work_ = std::move(work_);
+    parked_.fail_all(refuse_lease().error());
+  }
+  reads_ = true;
+  record_.mark_changed();
+  answer_when_written(std::move(done));
 }
 
 // Reading.
@@ -96,6 +123,10 @@ void Group::serve(PendingRead read) {
     return wake_later();
   }
   if (work_) return work_->serve(std::move(read));
+  if (read.call.verb == Verb::kLease) {
+    read.done(refuse_lease());
+    return wake_later();
+  }
   if (position() >= end_of_topic()) return park(std::move(read));
   read_records(std::move(read));
 }
@@ -214,6 +245,7 @@ void Group::write(metadata::CommitCursors::Position& to) {
   to.set_epoch(context_->epoch.value());
   to.set_group(name_);
   to.set_offset(position().value());
+  to.set_reads(reads_);
   if (work_) work_->write(to);
   record_.write(to);
 }

@@ -93,6 +93,7 @@ class Group : public std::enable_shared_from_this<Group> {
   Offset end_of_topic() const { return context_->records.readable_end(); }
   bool has_more() const;
   WorkGroup& as_work_queue();
+  void end_work_queue(GroupDone done);
   void serve(PendingRead read);
   void read_records(PendingRead read);
   void answer_empty(GroupDone done) const;
@@ -104,8 +105,10 @@ class Group : public std::enable_shared_from_this<Group> {
   const std::string name_;
   GroupRecord record_;
   std::shared_ptr<GroupCursor> cursor_;
-  std::unique_ptr<WorkGroup> work_;  // null: not a work queue
+  std::unique_ptr<WorkGroup> work_;         // null: not a work queue
+  std::unique_ptr<WorkGroup> former_work_;  // after QUEUE off: its reads may still be under way
   ParkedReads parked_;
+  bool reads_;           // as in metadata::GroupInfo
   bool waking_ = false;  // wake() is posted
   bool frozen_ = false;
 };

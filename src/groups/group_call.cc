@@ -51,7 +51,7 @@ bool within_bounds(const GroupCall& call) {
 }  // namespace
 
 Result<GroupCall> read_call(const peer::Group& from) {
-  if (from.verb() < 1 || from.verb() > static_cast<std::uint32_t>(GroupCall::Verb::kExtend)) {
+  if (from.verb() < 1 || from.verb() > static_cast<std::uint32_t>(GroupCall::Verb::kEndQueue)) {
     return fail(ErrorCode::kUnsupported,
                 fmt::format("request {} about a group is not known to this version of walrusd", from.verb()));
   }
@@ -71,8 +71,9 @@ Result<GroupCall> read_call(const peer::Group& from) {
   if (from.has_max_tries()) call.queue.max_tries = from.max_tries();
   if (from.has_in_flight()) call.queue.in_flight = from.in_flight();
   if (from.has_dead_topic()) call.queue.dead_topic = from.dead_topic();
-  if (!within_bounds(call))
+  if (!within_bounds(call)) {
     return fail(ErrorCode::kCorrupt, "a request about a group exceeds the bounds of the protocol");
+  }
   return call;
 }
 
@@ -113,7 +114,6 @@ Result<GroupAnswer> group_answer_from(const io::Message& message) {
   GroupAnswer answer{.first = Offset(header.first()),
                      .next = Offset(header.next()),
                      .end = Offset(header.end()),
-                     .batches = {},
                      .json = std::move(*header.mutable_json()),
                      .tries = {header.tries().begin(), header.tries().end()}};
   if (!message.body.empty()) {

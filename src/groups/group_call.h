@@ -35,6 +35,7 @@ struct GroupCall {
     kAck = 8,
     kNack = 9,
     kExtend = 10,
+    kEndQueue = 11,
   };
   Verb verb = Verb::kList;
   std::string group;

@@ -10,8 +10,8 @@
 namespace walrus::groups {
 
 void add_kafka_groups(const metadata::View& view, TopicId topic, Offset end, nlohmann::ordered_json& rows) {
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, group] : view.bucket(i).consumer_groups) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, group] : bucket.consumer_groups) {
       const metadata::ConsumerPosition* position = group->positions.find(topic);
       if (position == nullptr) continue;
       rows.push_back({{"group", name},

@@ -42,6 +42,11 @@ class WorkGroup {
   void trim(Offset start) { queue_.trim(start); }
   /// SEEK: every record from `offset` on is given again.
   void restart(Offset offset) { queue_.reset(offset); }
+  /// The group is no work queue any more: forgets leases, failures and settings.
+  void retire() {
+    restart(offset());
+    queue_.set_settings({});
+  }
 
   void write(metadata::CommitCursors::Position& to) const;
 

@@ -13,6 +13,8 @@ namespace walrus::io {
 
 class Seldom {
  public:
+  static constexpr std::chrono::minutes kInterval{10};
+
   /// True when the line is to be written now.
   bool due(const std::string& line, TimePoint now) {
     std::erase_if(written_, [now](const auto& earlier) { return now - earlier.second >= kInterval; });
@@ -21,7 +23,6 @@ class Seldom {
   }
 
  private:
-  static constexpr std::chrono::minutes kInterval{10};
   static constexpr std::size_t kMost = 256;
   std::map<std::string, TimePoint> written_;
 };

@@ -54,6 +54,8 @@ class Transport {
   /// Tells where a node listens; replaces an older address. An unknown node's messages fail with kUnavailable.
   virtual void set_address(NodeId node, const std::string& host_port) = 0;
   virtual void forget(NodeId node) = 0;
+  /// Ends our connection to a node as if it had broken: calls under way fail now. The next one connects again.
+  virtual void hang_up(NodeId /*node*/, const std::string& /*why*/) {}
 
   /// One way; lost without a word when the node cannot be reached. Raft lives with that.
   virtual void send(NodeId to, Message message) = 0;

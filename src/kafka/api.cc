@@ -2,12 +2,15 @@
 
 #include <array>
 
+#include "kafka/handlers/acls.h"
 #include "kafka/handlers/api_versions.h"
 #include "kafka/handlers/configs.h"
 #include "kafka/handlers/fetch.h"
 #include "kafka/handlers/groups.h"
+#include "kafka/handlers/logins.h"
 #include "kafka/handlers/metadata.h"
 #include "kafka/handlers/produce.h"
+#include "kafka/handlers/scram_users.h"
 #include "kafka/handlers/topics.h"
 
 namespace walrus::kafka {
@@ -29,18 +32,25 @@ constexpr std::array kApis = {
     Api{14, "SyncGroup", 0, 3, 4, handle<answer_sync_group>},
     Api{15, "DescribeGroups", 0, 4, 5, handle<answer_describe_groups>},
     Api{16, "ListGroups", 0, 2, 3, handle<answer_list_groups>},
+    Api{17, "SaslHandshake", 0, 1, 2, handle<answer_sasl_handshake>},
     Api{18, "ApiVersions", 0, 3, 3, handle<answer_api_versions>},
     Api{19, "CreateTopics", 0, 4, 5, handle<answer_create_topics>},
     Api{20, "DeleteTopics", 0, 3, 4, handle<answer_delete_topics>},
     Api{21, "DeleteRecords", 0, 1, 2, handle<answer_delete_records>},
     Api{22, "InitProducerId", 0, 1, 2, handle<answer_init_producer_id>},
     Api{23, "OffsetForLeaderEpoch", 2, 3, 4, handle<answer_offset_for_leader_epoch>},
+    Api{29, "DescribeAcls", 0, 1, 2, handle<answer_describe_acls>},
+    Api{30, "CreateAcls", 0, 1, 2, handle<answer_create_acls>},
+    Api{31, "DeleteAcls", 0, 1, 2, handle<answer_delete_acls>},
     Api{32, "DescribeConfigs", 0, 2, 4, handle<answer_describe_configs>},
     Api{33, "AlterConfigs", 0, 1, 2, handle<answer_alter_configs>},
+    Api{36, "SaslAuthenticate", 0, 1, 2, handle<answer_sasl_authenticate>},
     Api{37, "CreatePartitions", 0, 1, 2, handle<answer_create_partitions>},
     Api{42, "DeleteGroups", 0, 1, 2, handle<answer_delete_groups>},
     Api{44, "IncrementalAlterConfigs", 0, 0, 1, handle<answer_incremental_alter_configs>},
     Api{47, "OffsetDelete", 0, 0, 1, handle<answer_offset_delete>},
+    Api{50, "DescribeUserScramCredentials", 0, 0, 0, handle<answer_describe_scram_users>},
+    Api{51, "AlterUserScramCredentials", 0, 0, 0, handle<answer_alter_scram_users>},
 };
 
 }  // namespace

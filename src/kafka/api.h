@@ -12,6 +12,7 @@
 #include <string_view>
 #include <utility>
 
+#include "access/gate.h"
 #include "admin/topics.h"
 #include "base/limits.h"
 #include "io/loop.h"
@@ -20,6 +21,9 @@
 #include "kafka/responder.h"
 #include "metadata/metadata_client.h"
 
+namespace walrus::access {
+class Login;
+}  // namespace walrus::access
 namespace walrus::broker {
 class BatchWriter;
 class LogReader;
@@ -60,6 +64,14 @@ struct Caller {
   std::size_t max_reply_bytes = limits::kMaxReadBytes;
   /// Gone when the connection is closed.
   std::weak_ptr<const void> connection;
+  const access::Gate* gate = nullptr;  ///< null: everybody may do everything
+  std::shared_ptr<access::Caller> user = {};
+  std::shared_ptr<access::Login> login = {};
+
+  bool may(metadata::Operation operation, metadata::Resource resource,
+           std::string_view name = metadata::kClusterName) const {
+    return gate == nullptr || gate->may(*user, operation, resource, name);
+  }
 };
 
 struct Api {

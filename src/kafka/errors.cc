@@ -31,6 +31,10 @@ KafkaError write_error(ErrorCode code) {
       return KafkaError::kOutOfOrderSequenceNumber;
     case ErrorCode::kDuplicate:
       return KafkaError::kDuplicateSequenceNumber;
+    case ErrorCode::kLoginFailed:
+      return KafkaError::kSaslAuthenticationFailed;
+    case ErrorCode::kNotAllowed:
+      return KafkaError::kClusterAuthorizationFailed;
 
     case ErrorCode::kOutcomeUnknown:
       return KafkaError::kRequestTimedOut;

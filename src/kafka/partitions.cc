@@ -1,9 +1,6 @@
 #include "kafka/partitions.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
-#include <utility>
 
 #include "base/limits.h"
 
@@ -21,15 +18,21 @@ bool valid_topic(std::string_view name) {
          std::ranges::all_of(name, valid_character);
 }
 
-std::string log_name(std::string_view topic, std::int32_t partition) {
-  return partition == 0 ? std::string(topic) : fmt::format("{}#{}", topic, partition);
-}
-
 metadata::TopicPtr find_log(const metadata::View& view, std::string_view topic, std::int32_t partition) {
   if (!valid_topic(topic)) return nullptr;
-  metadata::TopicPtr head = view.find_topic(topic);
-  if (!head || partition < 0 || std::cmp_greater_equal(partition, head->partitions)) return nullptr;
-  return partition == 0 ? head : view.find_topic(log_name(topic, partition));
+  const metadata::TopicPtr head = view.find_topic(topic);
+  if (!head || partition < 0) return nullptr;
+  return view.find_partition(head, static_cast<std::uint32_t>(partition));
+}
+
+FoundLog find_log(const Caller& caller, metadata::Operation operation, const metadata::View& view,
+                  std::string_view topic, std::int32_t partition) {
+  if (!caller.may(operation, metadata::Resource::kTopic, topic)) {
+    return {.log = nullptr, .error = KafkaError::kTopicAuthorizationFailed};
+  }
+  FoundLog found{.log = find_log(view, topic, partition)};
+  if (!found.log) found.error = KafkaError::kUnknownTopicOrPartition;
+  return found;
 }
 
 std::int32_t leader_epoch(const metadata::TopicInfo& log, Offset offset) {

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "kafka/api.h"
+#include "kafka/errors.h"
 #include "metadata/state/view.h"
 
 namespace walrus::kafka {
@@ -13,11 +15,20 @@ namespace walrus::kafka {
 /// Kafka allows fewer names than the text protocol. Topics with other names are not shown to Kafka clients.
 bool valid_topic(std::string_view name);
 
-/// The name of a partition's log.
-std::string log_name(std::string_view topic, std::int32_t partition);
-
 /// The log of a partition; null when there is none.
 metadata::TopicPtr find_log(const metadata::View& view, std::string_view topic, std::int32_t partition);
+
+/// The same for a request that wants to do `operation` there. The error is the same whether there is such a topic or
+/// not, for who may not do it.
+struct FoundLog {
+  metadata::TopicPtr log;
+  KafkaError error = KafkaError::kNone;
+  explicit operator bool() const { return log != nullptr; }
+  const metadata::TopicInfo* operator->() const { return log.get(); }
+  const metadata::TopicInfo& operator*() const { return *log; }
+};
+FoundLog find_log(const Caller& caller, metadata::Operation operation, const metadata::View& view,
+                  std::string_view topic, std::int32_t partition);
 
 /// Kafka's leader epoch of the record at `offset`: the number of its segment, since each segment has one leader.
 std::int32_t leader_epoch(const metadata::TopicInfo& log, Offset offset);

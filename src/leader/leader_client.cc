@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/message.h"
+#include "metadata/state/health.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
 
@@ -15,7 +16,7 @@ namespace {
 /// The payloads of a TAKE reply as views into its body.
 Result<groups::Taken> taken_from(const io::Message& message) {
   WALRUS_ASSIGN(const auto header, io::parse_header<peer::TakeReply>(message, peer::TAKE_REPLY));
-  groups::Taken taken{.payloads = {}, .at_end = header.at_end(), .owners = {message.body}};
+  groups::Taken taken{.at_end = header.at_end(), .owners = {message.body}};
   std::string_view rest = message.body.view();
   for (const std::uint32_t size : header.sizes()) {
     if (size > rest.size()) return fail(ErrorCode::kOutcomeUnknown, "malformed answer from the topic's leader");
@@ -45,9 +46,10 @@ auto offset_reader(std::uint16_t type, std::uint64_t (Header::*offset)() const) 
 
 Status LeaderClient::reachable(const metadata::TopicInfo& topic) const {
   const NodeId leader = topic.last().leader;
-  const metadata::NodeInfo* node = metadata_.view()->find_node(leader);
-  if (node == nullptr || node->state != metadata::NodeState::kDown) return {};
-  return fail(ErrorCode::kUnavailable, fmt::format("node {}, which leads the topic, is down", leader));
+  const metadata::ViewPtr view = metadata_.view();
+  if (!metadata::out_of_reach(*view, self_, leader)) return {};
+  return fail(ErrorCode::kUnavailable,
+              fmt::format("node {}, which leads the topic, is {}", leader, view->is_up(leader) ? "cut off" : "down"));
 }
 
 template <class Request>

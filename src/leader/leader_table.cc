@@ -22,7 +22,7 @@ Result<TopicLeader*> LeaderTable::find(const metadata::TopicInfo& topic) {
   if (const auto it = leaders_.find(topic.id); it != leaders_.end() && it->second->epoch() == last.epoch) {
     return it->second.get();
   }
-  WALRUS_ASSIGN(auto leader, TopicLeader::open(context_, topic));
+  WALRUS_ASSIGN(auto leader, TopicLeader::open(context_, topic, last.epoch.value() <= begun_at_));
   return (leaders_[topic.id] = std::move(leader)).get();
 }
 
@@ -34,7 +34,7 @@ Result<TopicLeader*> LeaderTable::find(TopicId topic, Epoch epoch) {
 
 bool LeaderTable::wake(const metadata::View& view, const metadata::TopicInfo& topic) {
   if (leaders_.contains(topic.id)) return false;
-  if (!metadata::better_placement_exists(view, topic)) {
+  if (!metadata::better_placement_exists(view, topic) && !metadata::must_hand_over(view, topic)) {
     const metadata::SegmentInfo& last = topic.last();
     const storage::SegmentKey key{topic.id, last.id};
     storage::ShardStore& store = context_.store;

@@ -35,6 +35,10 @@ class LeaderTable {
   /// another node leads the topic.
   void give_up() { ended_ = true; }
 
+  /// The first version of the metadata that has reached this process. Segments that it shows may have been led by an
+  /// earlier one.
+  void begin_at(metadata::Version version) { begun_at_ = version; }
+
   /// Retires every leader whose segment is no longer the last one of its topic.
   void follow(const metadata::View& view);
 
@@ -48,6 +52,7 @@ class LeaderTable {
  private:
   LeaderContext context_;
   bool ended_ = false;
+  metadata::Version begun_at_ = 0;
   std::unordered_map<TopicId, std::shared_ptr<TopicLeader>> leaders_;
 };
 

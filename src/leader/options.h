@@ -1,7 +1,9 @@
 // Settings of a node that its topic leaders need.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <memory>
 
 #include "base/ids.h"
 #include "base/limits.h"
@@ -24,6 +26,12 @@ struct LeaderOptions {
   bool may_have_lost = false;
   /// How often all open segments are checked for a roll. Each append checks its own segment, too.
   io::Duration monitor_interval = limits::kMonitorInterval;
+  /// Set when the disk of this node lags behind those of its followers. The node's shards share it; null: nobody asks.
+  std::shared_ptr<std::atomic<bool>> disk_lags = {};
+
+  void report_slow_disk() const {
+    if (disk_lags) *disk_lags = true;
+  }
 };
 
 }  // namespace walrus::leader

@@ -13,6 +13,7 @@ struct ResumeFacts {
   bool read_past_end = false;  ///< a group has read records past the replica's end
   bool always_synced = false;  ///< every record was synced before it was acknowledged
   bool promised = false;       ///< the replica has promised the segment's epoch, or a higher one
+  bool from_before = false;    ///< the segment was opened before this process began
 };
 
 enum class Resume {
@@ -32,6 +33,8 @@ constexpr Resume decide_resume(const ResumeFacts& facts) {
   // This node has led the segment before. With followers, they may have records that this node has lost. A lone replica
   // promises only before it proposes to seal, and that proposal may still take effect.
   if (facts.promised) return Resume::kSealHere;
+  // It may have led the segment without knowing: its directory is older than that, from a backup or a snapshot.
+  if (facts.replicated && facts.from_before) return Resume::kSealHere;
   // The missing records were never synced. Groups past the end would not see the next records at those offsets.
   if (!facts.replicated && facts.read_past_end) return Resume::kSealHere;
   return Resume::kLead;

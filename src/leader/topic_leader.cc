@@ -49,7 +49,8 @@ ResumeFacts resume_facts(const LeaderContext& context, const metadata::TopicInfo
 
 }  // namespace
 
-Result<std::shared_ptr<TopicLeader>> TopicLeader::open(const LeaderContext& context, const metadata::TopicInfo& topic) {
+Result<std::shared_ptr<TopicLeader>> TopicLeader::open(const LeaderContext& context, const metadata::TopicInfo& topic,
+                                                       bool from_before) {
   const metadata::SegmentInfo& last = topic.last();
   WALRUS_ASSERT(last.leader == context.options.self && last.state == metadata::SegmentState::kOpen);
   // `topic` may be from an earlier view. The leader gets all changes after the current one.
@@ -59,7 +60,8 @@ Result<std::shared_ptr<TopicLeader>> TopicLeader::open(const LeaderContext& cont
     return fail(ErrorCode::kNotLeader, "the disk of the segment's leader was replaced");
   }
   const auto opened = context.store.open_segment({topic.id, last.id}, last.base);
-  const ResumeFacts facts = resume_facts(context, topic, opened);
+  ResumeFacts facts = resume_facts(context, topic, opened);
+  facts.from_before = from_before;
   const auto seal = [&](SealRequests::Recoverer recoverer, std::string_view why) {
     return context.seals.ask(topic.id, last.epoch, recoverer, why);
   };
@@ -74,7 +76,7 @@ Result<std::shared_ptr<TopicLeader>> TopicLeader::open(const LeaderContext& cont
     }
     case Resume::kSealHere:
       seal(SealRequests::Recoverer::kSelf,
-           facts.promised ? "its leader was restarted" : "unsynced records that were read are lost");
+           facts.promised || from_before ? "its leader was restarted" : "unsynced records that were read are lost");
       return fail(ErrorCode::kNotLeader, "the segment is sealed first");
     case Resume::kReadOnly: {
       std::shared_ptr<TopicLeader> leader(new TopicLeader(context, topic, **opened));
@@ -115,8 +117,6 @@ TopicLeader::TopicLeader(const LeaderContext& context, const metadata::TopicInfo
                                    .epoch = topic.last().epoch,
                                    .records = records(),
                                    .changed = context.group_changed,
-                                   .call_at = {},
-                                   .parked_until = {},
                                    .append = context.append_elsewhere,
                                    .confirm = [this](io::Done done) { leader_.confirm(std::move(done)); }},
               context.metadata),
@@ -165,15 +165,17 @@ Status TopicLeader::append(std::string& batch, const AppendConditions& condition
     WALRUS_ASSIGN(const bool answered, answered_unwritten(conditions, done));
     if (answered) return {};
   }
-  if (entries() > 0 && entries() + conditions.records > max_entries_) {
+  if (entries() > 0 && !has_room_for(conditions.records)) {
     start_roll();
     return fail(ErrorCode::kNotLeader);
   }
   const Offset first = leader_.end();
-  WALRUS_TRY(leader_.append(batch, conditions.records, done));
+  if (const Status appended = leader_.append(batch, conditions.records, done); !appended) {
+    return appended.error().code == ErrorCode::kDiskFull && leave_full_disk() ? fail(ErrorCode::kNotLeader) : appended;
+  }
   if (first == leader_.base()) filled_since_ = context_.loop.turn_time();
   if (conditions.producer) producers_.note(*conditions.producer, conditions.records, first);
-  if (entries() >= max_entries_) start_roll();
+  if (!has_room_for(1)) start_roll();
   return {};
 }
 
@@ -297,7 +299,7 @@ void TopicLeader::read(Offset from, std::size_t max_bytes, TailReadDone done) {
   when_confirmed([from, max_bytes, done = std::move(done)](Result<TopicLeader*> self) mutable {
     if (!self) return done(fail(self.error()));
     if (from < (*self)->commit()) return (*self)->read_committed(from, max_bytes, std::move(done));
-    done(TailRead{.batches = {}, .end = (*self)->commit()});
+    done(TailRead{.end = (*self)->commit()});
   });
 }
 

@@ -62,8 +62,9 @@ using StateDone = std::move_only_function<void(Result<std::string>)>;
 class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
  public:
   /// Opens the topic's last segment, which this node leads. kNotLeader if it must be sealed first; resume_decision.h
-  /// says when.
-  static Result<std::shared_ptr<TopicLeader>> open(const LeaderContext& context, const metadata::TopicInfo& topic);
+  /// says when. `from_before`: the segment was opened before this process began.
+  static Result<std::shared_ptr<TopicLeader>> open(const LeaderContext& context, const metadata::TopicInfo& topic,
+                                                   bool from_before);
 
   TopicId topic() const { return topic_; }
   SegmentId segment() const { return segment_id_; }
@@ -101,9 +102,11 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   /// The topic's options may have changed.
   void follow(const metadata::TopicInfo& topic);
 
-  /// Called by the monitor. Starts the roll if the segment is full, due for retention, or could be placed better; frees
-  /// memory that groups do not use.
-  void check();
+  /// Called by the monitor, and when the cluster's nodes have changed. Starts the roll if the segment is full, due for
+  /// retention, or could be placed better and has been open for `regrow_delay`; frees memory that groups do not use.
+  void check(io::Duration regrow_delay);
+  /// This node leads more than its share: the next segment is better led elsewhere.
+  void move_elsewhere();
   /// The topic now begins at `start`.
   void on_trim(Offset start) { groups_.on_trim(start); }
   /// The view shows another open segment, or a recoverer for this one. `topic` is from that view; null if it was
@@ -133,10 +136,22 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   /// kCorrupt if records are missing and the group is past the end of the remaining ones.
   Status may_read(std::string_view group) const;
   std::uint64_t entries() const { return leader_.end() - leader_.base(); }
+  /// A full segment goes on taking records while no other one can be opened.
+  bool has_room_for(std::uint64_t records) const {
+    return entries() + records <= max_entries_ || (!may_roll() && entries() + records <= limits::kMostSegmentEntries);
+  }
+  /// As far as this node knows, the next segment can be opened.
+  bool may_roll() const;
+  io::Flow<bool> next_can_open();
   /// The segment has its share of a retention bound. It is sealed now so that it can be deleted in time.
   bool due_for_retention() const;
   /// A new segment would have more replicas that are up, or none on a draining node.
-  bool better_placement_exists() const;
+  bool better_placement_exists(io::Duration regrow_delay) const;
+  /// This node is in trouble, and another one can lead.
+  bool must_hand_over() const;
+  bool can_leave_full_disk() const;
+  /// An append found no space. Rolls the segment if another node can lead the next one; false if not.
+  bool leave_full_disk();
   Result<std::string> state_json() const;
   bool replicated() const { return leader_.replicas() > 1; }
   /// The next segment may be open already, so this leader cannot tell the end of the topic any more.
@@ -186,7 +201,9 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   groups::GroupTable groups_;
   CommitWaiters waiters_;
   std::optional<Error> missing_records_;  // the error of appends, if records are missing here
+  bool disk_full_ = false;                // the next segment is better led elsewhere
   State state_ = State::kLeading;
+  io::TimePoint no_roll_before_{};
   io::Timer ask_again_;  // for another replica to find the end
   io::Signal drained_;   // everything appended is committed
   io::RunningFlow roll_;

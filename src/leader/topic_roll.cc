@@ -22,10 +22,41 @@ constexpr std::uint64_t kLeastRolledMs = 1000;
 std::uint64_t share_of(std::uint64_t bound, std::uint64_t least) { return std::max(bound / kRetentionShares, least); }
 }  // namespace
 
-void TopicLeader::check() {
+void TopicLeader::check(io::Duration regrow_delay) {
   groups_.drop_idle();
-  if (missing_records_ || state_ != State::kLeading) return;
-  if (entries() >= max_entries_ || due_for_retention() || better_placement_exists()) start_roll();
+  if (missing_records_ || state_ != State::kLeading || !may_roll()) return;
+  const bool better_elsewhere = must_hand_over() || better_placement_exists(regrow_delay);
+  if (entries() >= max_entries_ || due_for_retention() || better_elsewhere) start_roll();
+}
+
+void TopicLeader::move_elsewhere() {
+  if (state_ == State::kLeading && !missing_records_ && leader_.opened() && may_roll()) start_roll();
+}
+
+bool TopicLeader::may_roll() const { return context_.metadata.in_contact() && context_.loop.now() >= no_roll_before_; }
+
+/// A roll needs a quorum that has everything appended. This node's disk may be one of two that are needed, and full.
+bool TopicLeader::can_leave_full_disk() const { return leader_.drained() || leader_.replicas() > 2; }
+
+bool TopicLeader::must_hand_over() const {
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::NodeInfo* self = view->find_node(context_.options.self);
+  if (self == nullptr || self->serves() || !leader_.opened()) return false;
+  const metadata::TopicPtr topic = view->find_topic(topic_);
+  const bool can_leave = self->trouble != metadata::Trouble::kDiskFull || can_leave_full_disk();
+  return can_leave && topic && topic->last().epoch == epoch() && metadata::must_hand_over(*view, *topic);
+}
+
+bool TopicLeader::leave_full_disk() {
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::TopicPtr topic = view->find_topic(topic_);
+  const NodeId self = context_.options.self;
+  const bool other_leads = topic && metadata::can_avoid_slow_replicas(*view, *topic, {&self, 1});
+  if (!other_leads || !can_leave_full_disk() || !may_roll()) return false;
+  log::info("topic {}: rolls segment {}, since the disk here is full", name_, segment_id_);
+  disk_full_ = true;
+  start_roll();
+  return true;
 }
 
 bool TopicLeader::due_for_retention() const {
@@ -39,17 +70,19 @@ bool TopicLeader::due_for_retention() const {
   return static_cast<std::uint64_t>(age.count()) >= share_of(options_.retention_ms, kLeastRolledMs);
 }
 
-bool TopicLeader::better_placement_exists() const {
-  if (!leader_.opened() || context_.loop.now() - opened_ < limits::kRegrowDelay) return false;
+bool TopicLeader::better_placement_exists(io::Duration regrow_delay) const {
+  if (!leader_.opened() || context_.loop.now() - opened_ < regrow_delay) return false;
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::TopicPtr topic = view->find_topic(topic_);
   return topic && topic->last().epoch == epoch() && metadata::better_placement_exists(*view, *topic);
 }
 
 void TopicLeader::roll_without_slow_replicas() {
+  const bool self_lags = std::ranges::find(leader_.lagging(), context_.options.self) != leader_.lagging().end();
+  if (self_lags) context_.options.report_slow_disk();
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::TopicPtr topic = view->find_topic(topic_);
-  if (state_ != State::kLeading || !topic) return;
+  if (state_ != State::kLeading || !topic || !may_roll()) return;
   // A slow replica would be as slow in the next segment, but a failed copy is replaced by a whole one there.
   const bool heals = leader_.copy_failed() && context_.loop.now() - opened_ >= kSameReplicasDelay;
   if (!heals && !metadata::can_avoid_slow_replicas(*view, *topic, leader_.lagging())) return;
@@ -71,6 +104,7 @@ void TopicLeader::on_progress() {
   if (missing_records_) return;
   const bool failed = leader_.ended() || !segment_.status();
   if (replicated() && (failed || leader_.stalled())) {
+    if (!failed && !leader_.opened()) context_.options.report_slow_disk();  // its own promise is not durable yet
     ask_another(leader_.ended() ? "its leader's disk failed" : "too few replicas answer its leader");
     ask_again_ = context_.loop.after(kSealRetryDelay, [this] { on_progress(); });
     return;
@@ -82,7 +116,12 @@ void TopicLeader::on_progress() {
 
 io::Flow<> TopicLeader::roll() {
   state_ = State::kDraining;
-  co_await drained_.next();  // on_progress() sends it once everything appended is committed
+  if (!co_await next_can_open()) {
+    no_roll_before_ = context_.loop.now() + limits::kSuspectAfter;
+    state_ = State::kLeading;
+    co_return;
+  }
+  while (!leader_.drained()) co_await drained_.next();  // on_progress() sends it once everything appended is committed
 
   leader_.close();
   groups_.freeze();
@@ -113,6 +152,18 @@ io::Flow<> TopicLeader::roll() {
     report_delay(outcome.error(), ++failures);
     co_await io::delay(context_.loop, kSealRetryDelay);
   }
+}
+
+/// Whether a Raft majority answers. Without one this segment would wait for its end, and it can still take records. One
+/// that has failed is rolled in any case.
+io::Flow<bool> TopicLeader::next_can_open() {
+  if (!segment_.status()) co_return true;
+  io::Timer patience;
+  const Status answered = co_await io::completion<Status>([&](auto done) {
+    patience = context_.loop.after(limits::kQuorumPatience, [done]() mutable { done(fail(ErrorCode::kTimedOut)); });
+    context_.metadata.barrier(std::move(done));
+  });
+  co_return answered.has_value();
 }
 
 void TopicLeader::report_delay(const Error& error, std::uint64_t failures) const {
@@ -174,6 +225,7 @@ metadata::Command TopicLeader::seal_command() const {
   seal.set_latest_ms(segment_.times().value_or(storage::TimeRange{}).latest_ms);
   for (const NodeId holder : leader_.holders()) seal.add_holders(holder.value());
   for (const NodeId slow : leader_.lagging()) seal.add_avoid(slow.value());
+  if (disk_full_) seal.add_avoid(context_.options.self.value());
   return command;
 }
 

@@ -2,7 +2,8 @@
 //
 // Happy path: `pages` makes the answer for a path, at once. Failure: 404 for a path without a page, 405 for another
 // method, 400 for a request that is no HTTP; a request that takes longer than kAdminTimeout, and any connection beyond
-// kMaxAdminConnections, is closed. Loop thread only.
+// kMaxAdminConnections, is closed. Where clients have to log in, 401 asks for a name and a password (over TLS alone),
+// unless a certificate tells the name, and 403 is for who may not see the cluster. Loop thread only.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -13,12 +14,15 @@
 #include <string>
 #include <string_view>
 
+#include "access/front.h"
 #include "net/tcp_acceptor.h"
+#include "net/tls_port.h"
 
 namespace walrus::net {
 
 struct AdminPage {
   int status = 200;
+  bool for_everybody = false;  ///< else it is shown to who may see the cluster
   std::string content_type = "text/plain; charset=utf-8";
   std::string body;
 };
@@ -27,7 +31,9 @@ class AdminHttp {
  public:
   using Pages = std::function<std::optional<AdminPage>(std::string_view path)>;
 
-  AdminHttp(boost::asio::io_context& context, std::unique_ptr<TcpAcceptor> acceptor, Pages pages);
+  /// Without `access` everybody may see all pages. It outlives the exchanges, and so does `tls`.
+  AdminHttp(boost::asio::io_context& context, std::unique_ptr<TcpAcceptor> acceptor, Pages pages,
+            const TlsPort* tls = nullptr, access::Front* access = nullptr);
   ~AdminHttp();
   AdminHttp(const AdminHttp&) = delete;
   AdminHttp& operator=(const AdminHttp&) = delete;

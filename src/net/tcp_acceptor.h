@@ -18,6 +18,7 @@
 #include <utility>
 
 #include "base/result.h"
+#include "security/tls_session.h"
 
 namespace walrus::net {
 
@@ -30,11 +31,14 @@ std::string join_address(std::string_view host, std::uint16_t port);
 class AcceptedSocket {
  public:
   explicit AcceptedSocket(int descriptor) : descriptor_(descriptor) {}
-  AcceptedSocket(AcceptedSocket&& other) noexcept : descriptor_(std::exchange(other.descriptor_, -1)) {}
+  AcceptedSocket(AcceptedSocket&& other) noexcept
+      : tls(std::move(other.tls)), descriptor_(std::exchange(other.descriptor_, -1)) {}
   AcceptedSocket& operator=(AcceptedSocket&&) = delete;
   ~AcceptedSocket();
   /// As a socket of another loop; on that loop's thread.
   boost::asio::ip::tcp::socket take(boost::asio::io_context& context) &&;
+
+  std::unique_ptr<security::TlsSession> tls;  ///< null until it has been agreed on
 
  private:
   int descriptor_;

@@ -1,2 +1,5 @@
-walrus_proto(peer peer.proto)
-walrus_room(protocol PUBLIC walrus_base walrus_peer_proto)
+walrus_room(protocol PUBLIC walrus_base)
+if(server IN_LIST WALRUS_COMPONENTS)
+  walrus_proto(peer peer.proto)
+  target_link_libraries(walrus_protocol PUBLIC walrus_peer_proto)
+endif()

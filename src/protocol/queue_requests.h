@@ -30,11 +30,12 @@ struct QueueArguments {
   std::optional<std::string> dead_topic = {};    ///< QUEUE; empty: none
   ReadBounds bounds = {};                        ///< LEASE
   std::uint32_t wait_ms = 0;                     ///< LEASE
+  bool off = false;                              ///< QUEUE: the group reads again
 
   friend bool operator==(const QueueArguments&, const QueueArguments&) = default;
 };
 
-/// "[visible=] [tries=] [delay=] [inflight=] [dead=]"
+/// "[visible=] [tries=] [delay=] [inflight=] [dead=]", or "off"
 Result<QueueArguments> parse_queue_arguments(std::string_view text);
 /// "[max=] [bytes=] [wait=] [visible=]"
 Result<QueueArguments> parse_lease_arguments(std::string_view text);

@@ -54,9 +54,19 @@ Result<FetchArguments> parse_fetch_arguments(std::string_view text) {
   WALRUS_ASSIGN(arguments.from, parse_place(place));
   while (true) {
     WALRUS_ASSIGN(const auto option, take_option(text));
-    if (!option) return arguments;
+    if (!option) {
+      if (!arguments.bounds.compressed || arguments.bounds.form == ReadBounds::Form::kBatches) return arguments;
+      return fail(ErrorCode::kInvalidArgument, "codecs=all needs form=batches");
+    }
     WALRUS_ASSIGN(const bool bound, take_bound(*option, arguments.bounds));
     if (bound) continue;
+    if (option->name == "codecs") {
+      if (option->value != "none" && option->value != "all") {
+        return fail(ErrorCode::kInvalidArgument, "codecs is none or all");
+      }
+      arguments.bounds.compressed = option->value == "all";
+      continue;
+    }
     if (option->name != "wait") return unknown_word(option->name);
     WALRUS_ASSIGN(arguments.wait_ms, wait_of(*option));
   }

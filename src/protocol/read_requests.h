@@ -30,7 +30,8 @@ struct ReadBounds {
   std::uint32_t records = limits::kMaxReadRecords;
   std::uint32_t bytes = limits::kReadBytes;
   Form form = Form::kRecords;
-  bool nulls = false;  ///< the client has asked to be told which values are null (HELLO)
+  bool nulls = false;       ///< the client has asked to be told which values are null (HELLO)
+  bool compressed = false;  ///< FETCH form=batches codecs=all: batches that are compressed stay so
 
   friend auto operator<=>(const ReadBounds&, const ReadBounds&) = default;
 };

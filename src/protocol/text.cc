@@ -39,7 +39,7 @@ Result<Request> parse_hello(Verb verb, std::string_view rest) {
       return fail(ErrorCode::kInvalidArgument, fmt::format("option '{}' is not known here", option->name));
     }
   }
-  return Request{.verb = verb, .topic = {}, .payload = {}, .name = {}, .arguments = hello};
+  return Request{.verb = verb, .arguments = hello};
 }
 
 /// FORGET has no arguments.
@@ -65,7 +65,7 @@ Result<Request> parse_group_and(Verb verb, std::string_view rest) {
 /// Only blanks may follow the verb; with anything else it is an unknown command.
 Result<Request> parse_nothing(Verb verb, std::string_view rest) {
   if (!without_trailing_blanks(rest).empty()) return fail(ErrorCode::kUnknownCommand);
-  return Request{.verb = verb, .topic = {}, .payload = {}};
+  return Request{.verb = verb};
 }
 
 /// "<node>", and perhaps the one option of the verb.
@@ -81,7 +81,21 @@ Result<Request> parse_node(Verb verb, std::string_view rest) {
   if (!option.empty() && !node.cancel && !node.lose_data) {
     return unknown_word(option);
   }
-  return Request{.verb = verb, .topic = {}, .payload = {}, .name = {}, .arguments = node};
+  return Request{.verb = verb, .arguments = node};
+}
+
+/// "<message>", every byte of it: a password may have blanks.
+Result<Request> parse_auth(Verb verb, std::string_view rest) {
+  if (rest.empty()) return fail(ErrorCode::kIncomplete, "AUTH requires a mechanism");
+  return Request{.verb = verb, .payload = rest};
+}
+
+/// "<user> " and what is to be done, which the carrier of the request reads.
+Result<Request> parse_user(Verb verb, std::string_view rest) {
+  const std::string_view user = take_word(rest);
+  if (user.empty()) return fail(ErrorCode::kIncomplete, fmt::format("{} requires a user", verb_word(verb)));
+  if (!valid_topic_name(user)) return fail(ErrorCode::kInvalidArgument, "a user is named like a topic");
+  return Request{.verb = verb, .payload = without_trailing_blanks(without_leading_blanks(rest)), .name = user};
 }
 
 struct VerbRule {
@@ -122,9 +136,22 @@ constexpr VerbRule kVerbs[] = {
     {"NODES", Verb::kNodes, parse_nothing},
     {"DRAIN", Verb::kDrain, parse_node},
     {"REMOVE", Verb::kRemove, parse_node},
+    {"AUTH", Verb::kAuth, parse_auth},
+    {"USERS", Verb::kUsers, parse_nothing},
+    {"SETUSER", Verb::kSetUser, parse_user},
+    {"DELUSER", Verb::kDelUser, parse_user},
+    {"RIGHTS", Verb::kRights, parse_nothing},
+    {"GRANT", Verb::kGrant, parse_user},
+    {"REVOKE", Verb::kRevoke, parse_user},
 };
 
 }  // namespace
+
+std::vector<Verb> all_verbs() {
+  std::vector<Verb> verbs;
+  for (const VerbRule& rule : kVerbs) verbs.push_back(rule.verb);
+  return verbs;
+}
 
 std::string_view verb_word(Verb verb) {
   const auto rule = std::ranges::find(kVerbs, verb, &VerbRule::verb);
@@ -148,7 +175,7 @@ std::unexpected<Error> fail_without_topic(Verb verb) {
 }
 
 Result<Request> parse_topic(Verb verb, std::string_view rest) {
-  Request request{.verb = verb, .topic = without_trailing_blanks(rest), .payload = {}};
+  Request request{.verb = verb, .topic = without_trailing_blanks(rest)};
   if (request.topic.empty() || request.topic.starts_with(' ')) return fail_without_topic(verb);
   if (!valid_topic_name(request.topic)) return fail(ErrorCode::kInvalidTopicName);
   return request;

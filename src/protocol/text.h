@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
 #include "base/ids.h"
 #include "base/limits.h"
@@ -53,6 +54,13 @@ enum class Verb : std::uint8_t {
   kNodes,
   kDrain,
   kRemove,
+  kAuth,
+  kUsers,
+  kSetUser,
+  kDelUser,
+  kRights,
+  kGrant,
+  kRevoke,
 };
 
 /// Requests that store what they carry.
@@ -104,8 +112,10 @@ using Arguments = std::variant<std::monostate, TopicOptions, WriteOptions, Produ
 struct Request {
   Verb verb = Verb::kMetrics;
   std::string_view topic;
-  std::string_view payload;    ///< of a write: its record, every byte of it; of MPUT: its records (record.h)
-  std::string_view name = {};  ///< of the group or the producer; TOPICS: list only the topics after this one
+  /// Of a write: its record, every byte of it; of MPUT: its records (record.h). Of AUTH and what is about users: all
+  /// that follows the verb, or the user.
+  std::string_view payload;
+  std::string_view name = {};  ///< of the group, producer or user; TOPICS: list only the topics after this one
   Arguments arguments = {};
 
   /// The arguments of the verb, or the defaults when the request has none.
@@ -117,6 +127,8 @@ struct Request {
 
   friend bool operator==(const Request&, const Request&) = default;
 };
+
+std::vector<Verb> all_verbs();
 
 /// The request in a frame's text, or the error whose message the client gets after "ERR ".
 Result<Request> parse_request(std::string_view text);

@@ -74,7 +74,12 @@ void Consensus::receive(NodeId from, Message message) {
     return;
   }
   contacts_.heard_from(message.from, from, find_member(members_, message.from) != nullptr, loop_.now());
-  if (is_overtaken_refusal(message, core_->term(), match_index(message.from).value_or(0))) return;
+  const bool overtaken = is_overtaken_refusal(message, core_->term(), match_index(message.from).value_or(0));
+  if (message.type == Message::Type::kAppendEntriesResult) {
+    const io::Duration refusing = contacts_.note_answer(message.from, overtaken, loop_.now());
+    if (refusing > options_.timing.election_timeout) return give_way_for(message.from);
+  }
+  if (overtaken) return;
   if (is_from_leader(message)) {
     if (message.term < core_->term()) return send(refusal_of_ended_leadership(message, core_->term()));
     contacts_.heard_from_leader(loop_.now());
@@ -86,6 +91,25 @@ void Consensus::receive(NodeId from, Message message) {
       return receive_entries(std::move(message));
     default:
       return process(core_->receive(loop_.now(), std::move(message)));
+  }
+}
+
+/// The member has lost entries that it had accepted: its directory was put back from a backup, or its disk does not
+/// keep what it has synced. libraft's leader never sends such entries again; the next leader asks what each member has.
+void Consensus::give_way_for(RaftId member) {
+  contacts_.note_answer(member, false, loop_.now());
+  std::optional<RaftId> next;
+  for (const Member& other : members_) {
+    const bool may_lead = other.role == MemberRole::kVoter && other.raft_id != options_.id && other.raft_id != member;
+    if (may_lead && (!next || match_index(other.raft_id) > match_index(*next))) next = other.raft_id;
+  }
+  log::warn("raft: node {} lacks entries of the metadata that it had; {} sends them again",
+            node_of(member).value_or(NodeId()), next ? "another leader" : "this leader");
+  if (next) {
+    (void)transfer(next);
+  } else {
+    restart_after(std::chrono::milliseconds(0));
+    host_.state_changed();
   }
 }
 
@@ -323,7 +347,13 @@ void Consensus::suspend_or_fail(const Error& error) {
     return;
   }
   log::error("raft: suspended, and tried again every second: {}", error.message());
-  timer_ = loop_.after(kSuspension, [this] {
+  restart_after(kSuspension);
+}
+
+/// Forgets what is not durable, as a crash would.
+void Consensus::restart_after(io::Duration pause) {
+  core_.reset();
+  timer_ = loop_.after(pause, [this] {
     if (auto status = load(); !status) return suspend_or_fail(status.error());
     start();
     if (core_) log::info("raft: works again");

@@ -140,6 +140,7 @@ class Consensus {
   void update_ready();
 
   void receive_entries(Message message);
+  void give_way_for(RaftId member);
   Result<Update> answer_vote_request(Message request);
   Status agrees_with_committed(const Message& message) const;
   void send(Message message);
@@ -148,6 +149,7 @@ class Consensus {
   void arm_timer();
   void on_timeout();
   void suspend_or_fail(const Error& error);
+  void restart_after(io::Duration pause);
 
   io::Loop& loop_;
   Host& host_;

@@ -1,4 +1,4 @@
-// Which members have written to this one: from which node, and when. One thread.
+// Which members have written to this one: from which node, when, and whether they took what this one sent. One thread.
 #pragma once
 
 #include <map>
@@ -25,6 +25,17 @@ class Contacts {
   /// A leader of this member's term, or of a later one, has written.
   void heard_from_leader(io::TimePoint now) { leader_heard_ = now; }
 
+  /// The member has answered a leader's entries. `refused`: it lacks an entry that it had accepted. How long it has
+  /// said nothing else.
+  io::Duration note_answer(RaftId id, bool refused, io::TimePoint now) {
+    if (!refused) {
+      refusing_since_.erase(id);
+      return {};
+    }
+    if (refusing_since_.size() >= limits::kMaxNodes) refusing_since_.clear();
+    return now - refusing_since_.try_emplace(id, now).first->second;
+  }
+
   /// Of a sender that the log did not name.
   std::optional<NodeId> node_of(RaftId id) const { return look_up(nodes_, id); }
   /// When the last message from this member came.
@@ -40,6 +51,7 @@ class Contacts {
 
   std::map<RaftId, NodeId> nodes_;
   std::map<RaftId, io::TimePoint> heard_;
+  std::map<RaftId, io::TimePoint> refusing_since_;
   std::optional<io::TimePoint> leader_heard_;
 };
 

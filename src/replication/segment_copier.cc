@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/topic_names.h"
 #include "io/message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
@@ -134,8 +135,8 @@ void SegmentCopier::on_verified(const Status& status) {
     return finish({});
   }
   if (status.error().code != ErrorCode::kCorrupt) return finish(fail(status.error()));
-  log::warn("topic {} segment {}: the copy here differs from the sealed segment: {}", options_.segment.key.topic,
-            options_.segment.key.segment, status.error().message());
+  log::warn("topic {} segment {}: the copy here differs from the sealed segment: {}",
+            TopicNames::of(options_.segment.key.topic), options_.segment.key.segment, status.error().message());
   if (left_over_) return start_again();
   // All records came from the sources, so the last one has sent wrong records.
   ++source_;
@@ -145,7 +146,7 @@ void SegmentCopier::on_verified(const Status& status) {
 
 void SegmentCopier::next_source(const Error& error) {
   const NodeId source = options_.sources[source_++];
-  log::warn("topic {} segment {}: node {} did not send the segment: {}", options_.segment.key.topic,
+  log::warn("topic {} segment {}: node {} did not send the segment: {}", TopicNames::of(options_.segment.key.topic),
             options_.segment.key.segment, source, error.message());
   fetch_next();
 }
@@ -154,7 +155,7 @@ void SegmentCopier::next_source(const Error& error) {
 void SegmentCopier::delete_own(Status status) {
   context_.replicas.forget(options_.segment.key);
   if (Status gone = context_.store.discard(options_.segment.key); !gone) {
-    log::warn("topic {} segment {}: {}", options_.segment.key.topic, options_.segment.key.segment,
+    log::warn("topic {} segment {}: {}", TopicNames::of(options_.segment.key.topic), options_.segment.key.segment,
               gone.error().message());
   }
   finish(std::move(status));
@@ -166,8 +167,9 @@ void SegmentCopier::quarantine_own() {
   if (!done_) return;
   left_over_ = false;
   context_.replicas.forget(options_.segment.key);
-  if (Status aside = context_.store.set_aside(options_.segment.key, options_.segment.base); !aside)
+  if (Status aside = context_.store.set_aside(options_.segment.key, options_.segment.base); !aside) {
     return finish(std::move(aside));
+  }
   fetch_next();
 }
 

@@ -74,7 +74,9 @@ Status SegmentLeader::append(std::string& batch, std::uint32_t records, AppendDo
   WALRUS_ASSERT(segment_.end() == first + records, "a batch takes as many offsets as it has records");
   wait({.first = first, .end = segment_.end(), .done = std::move(done)});
   for (const auto& link : links_) link->appended();
-  if (!links_.empty() && !follower_patience_.armed()) watch_followers();
+  if (links_.empty()) return {};
+  pace_.appended(end(), loop_.turn_time());
+  if (!follower_patience_.armed()) watch_followers();
   return {};
 }
 
@@ -101,6 +103,7 @@ void SegmentLeader::read(Offset from, std::size_t max_bytes, storage::BatchesDon
 
 void SegmentLeader::on_durable() {
   quorum_.advance(self_index_, segment_.durable_end());
+  if (!links_.empty()) watch_own_disk();
   release_committed();
   if (const Status status = segment_.status(); !status) {
     return end_with(State::kFailed, {ErrorCode::kOutcomeUnknown, status.error().message()});
@@ -110,6 +113,7 @@ void SegmentLeader::on_durable() {
 
 void SegmentLeader::on_ack(std::size_t replica, Offset durable_end) {
   quorum_.advance(replica, durable_end);
+  watch_own_disk();
   release_committed();
   if (moved_) moved_();
 }
@@ -147,6 +151,14 @@ void SegmentLeader::watch_followers() {
     if (end() > patience_end_ || !lagging_.empty()) watch_followers();
     if (!lagging_.empty() && lags_) lags_();
   });
+}
+
+void SegmentLeader::watch_own_disk() {
+  if (!pace_.moved(commit(), segment_.durable_end(), loop_.turn_time())) return;
+  loop_.post(guard_.wrap([this] {
+    lagging_ = {replicas_.self};
+    if (lags_) lags_();
+  }));
 }
 
 void SegmentLeader::confirm(io::Done done) {

@@ -29,6 +29,7 @@
 #include "base/result.h"
 #include "io/callback_guard.h"
 #include "io/transport.h"
+#include "replication/disk_pace.h"
 #include "replication/follower_link.h"
 #include "replication/quorum.h"
 #include "storage/segment.h"
@@ -128,6 +129,7 @@ class SegmentLeader {
   void release_committed();
   void watch_quorum(io::Duration patience);
   void watch_followers();
+  void watch_own_disk();
   void start_round();
   void end_round(const Status& status);
   void end_with(State state, const Error& error);
@@ -147,6 +149,7 @@ class SegmentLeader {
   io::Timer follower_patience_;
   Offset patience_end_;  // end() at the start of follower_patience_
   std::vector<NodeId> lagging_;
+  DiskPace pace_;
   std::vector<io::Done> asked_;   // wait for the next round
   std::vector<io::Done> asking_;  // wait for the round under way
   std::uint64_t round_ = 0;

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "base/planted_bug.h"
 #include "base/retry_delay.h"
+#include "base/topic_names.h"
 #include "io/message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
@@ -18,6 +19,7 @@ namespace walrus::replication {
 namespace {
 constexpr io::Duration kFirstFenceDelay = std::chrono::milliseconds(20);
 constexpr io::Duration kLongestFenceDelay = std::chrono::milliseconds(500);
+constexpr io::Duration kOtherAnswersPatience = std::chrono::milliseconds(250);
 }  // namespace
 
 SegmentRecovery::SegmentRecovery(io::Loop& loop, io::Transport& transport, ReplicaTable& replicas,
@@ -58,6 +60,7 @@ io::Flow<> SegmentRecovery::recover() {
     const bool gone = std::ranges::find(options_.gone, node) != options_.gone.end();
     if (!gone) fences_.emplace_back().start(fence(node));
   }
+  co_await await_other_answers();
   std::optional<DecidedEnd> decided;
   while (!(decided = decide_end(options_, answers_))) co_await progress_.next();
 
@@ -93,6 +96,18 @@ io::Flow<> SegmentRecovery::recover() {
   }
 }
 
+/// The fewest answers suffice only if no disk has forgotten what it had synced. A directory from a backup has, and does
+/// not know it. With the answers of all followers that are well, such a leader costs no record.
+io::Flow<> SegmentRecovery::await_other_answers() {
+  bool patient = true;
+  const io::Timer patience = loop_.after(kOtherAnswersPatience, [&] {
+    patient = false;
+    progress_.send();
+  });
+  const auto answered = [this](NodeId node) { return answers_.contains(node); };
+  while (patient && !std::ranges::all_of(options_.awaited, answered)) co_await progress_.next();
+}
+
 io::Flow<> SegmentRecovery::fence(NodeId node) {
   const bool own = node == options_.self;
   RetryDelay delay(kFirstFenceDelay, kLongestFenceDelay);
@@ -102,8 +117,8 @@ io::Flow<> SegmentRecovery::fence(NodeId node) {
     if (!done_) co_return;  // the recovery has ended
     if (!answer && answer.error().code == ErrorCode::kCorrupt) {
       if (options_.lose_data && !std::exchange(given_up, true)) {
-        log::warn("topic {} segment {}: the copy of node {} is given up: {}", options_.key.topic, options_.key.segment,
-                  node, answer.error().message());
+        log::warn("topic {} segment {}: the copy of node {} is given up: {}", TopicNames::of(options_.key.topic),
+                  options_.key.segment, node, answer.error().message());
         if (own) {
           const Status moved = replicas_.set_aside(options_.key, options_.base);
           if (!moved) co_return finish(fail(ErrorCode::kPoisoned, moved.error().message()));

@@ -32,10 +32,11 @@ struct RecoveryOptions {
   Offset base;
   Epoch seal_epoch;
   std::vector<NodeId> replicas;
-  NodeId self;                ///< one of them
-  std::vector<NodeId> gone;   ///< replicas whose disks are lost for good
-  bool lose_data = false;     ///< an operator has given up damaged records: damaged replicas count, too
-  std::uint64_t version = 0;  ///< of the metadata that named this recoverer
+  NodeId self;                  ///< one of them
+  std::vector<NodeId> gone;     ///< replicas whose disks are lost for good
+  bool lose_data = false;       ///< an operator has given up damaged records: damaged replicas count, too
+  std::uint64_t version = 0;    ///< of the metadata that named this recoverer
+  std::vector<NodeId> awaited;  ///< followers that are well: their answers are waited for a moment, even if not needed
 };
 
 struct RecoveredEnd {
@@ -62,6 +63,7 @@ class SegmentRecovery {
 
  private:
   io::Flow<> recover();
+  io::Flow<> await_other_answers();
   /// Asks one replica until its answer counts.
   io::Flow<> fence(NodeId node);
   void send_fence(NodeId node, FenceDone done);

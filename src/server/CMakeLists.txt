@@ -1,12 +1,12 @@
 walrus_room(server
   PUBLIC walrus_net walrus_broker walrus_controller walrus_metadata walrus_storage
-  PRIVATE CLI11::CLI11 nlohmann_json::nlohmann_json)
-target_include_directories(walrus_server SYSTEM PRIVATE ${TOMLPLUSPLUS_INCLUDE_DIR})
+  PRIVATE walrus_settings CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 add_executable(walrusd main.cc)
 target_link_libraries(walrusd PRIVATE walrus_server)
+walrus_use_precompiled(walrusd)
 # Buffers of batches come and go by the hundred thousand a second (docs/performance.md). Sanitizers bring their own.
 if(NOT WALRUS_SANITIZE)
   target_link_libraries(walrusd PRIVATE PkgConfig::JEMALLOC)
 endif()
-install(TARGETS walrusd)
+install(TARGETS walrusd COMPONENT server)

@@ -20,6 +20,7 @@ class BareSink : public broker::AnswerSink {
   void flush() override { session_->flush(); }
   bool ending() const override { return session_->ending(); }
   bool gone() const override { return session_->gone(); }
+  bool may_see(std::string_view topic) override { return session_->may_see(topic); }
 
  private:
   std::shared_ptr<broker::AnswerSink> session_;

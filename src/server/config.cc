@@ -1,31 +1,27 @@
 #include "server/config.h"
 
 #include <CLI/CLI.hpp>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstdlib>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <limits>
 #include <map>
 #include <sstream>
 #include <utility>
 
+#include "base/text_encoding.h"
+#include "base/text_file.h"
 #include "net/tcp_acceptor.h"
-#include "server/config_file.h"
 #include "server/setting.h"
 #include "server/setting_names.h"
-#include "server/text_encoding.h"
+#include "settings/config_file.h"
 
 namespace walrus::server {
 namespace {
 
 constexpr const char* kConfigVariable = "WALRUS_CONFIG";
-
-constexpr std::size_t kMostFileBytes = 1 << 20;
 
 /// The values of one setting and where they come from.
 struct Given {
@@ -39,6 +35,8 @@ struct CommandLine {
   GivenSettings flags;
   std::optional<std::string> config_file;
   std::optional<Information> information;
+  bool force_new_cluster = false;
+  bool check_only = false;
 };
 
 /// What CLI11 makes of the arguments, as text: values are checked later, in the same way for all sources.
@@ -69,6 +67,10 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
   }
   std::string config_file;
   CLI::Option* config = app.add_option("--config", config_file, "a TOML file with settings")->type_name("FILE");
+  app.add_flag("--check-config", line.check_only,
+               "print each setting with its source, check the files that they name, and exit");
+  app.add_flag("--force-new-cluster", line.force_new_cluster,
+               "when the disks of a majority are lost: remove all other nodes for good, say what is missing, and exit");
   try {
     std::ranges::reverse(arguments);  // as CLI11 wants a vector
     app.parse(std::move(arguments));
@@ -120,28 +122,13 @@ GivenSettings read_environment(const Environment& environment) {
   return given;
 }
 
-Result<std::string> read_text(const std::string& path) {
-  std::error_code ignored;
-  if (std::filesystem::is_directory(path, ignored)) {
-    return fail(ErrorCode::kInvalidArgument, path + ": is a directory; name the file in it");
-  }
-  std::ifstream stream(path, std::ios::binary);
-  if (!stream) return fail(ErrorCode::kInvalidArgument, path + ": cannot be read: " + std::strerror(errno));
-  std::string text(kMostFileBytes + 1, '\0');
-  stream.read(text.data(), static_cast<std::streamsize>(text.size()));
-  text.resize(static_cast<std::size_t>(stream.gcount()));
-  if (text.size() <= kMostFileBytes) return text;
-  return fail(ErrorCode::kInvalidArgument,
-              fmt::format("{}: is no file with settings: it has more than {} bytes", path, kMostFileBytes));
-}
-
 Result<GivenSettings> read_file(const std::string& path, std::vector<std::string>& warnings) {
-  WALRUS_ASSIGN(const std::string text, read_text(path));
-  auto lines = parse_config_file(text);
+  WALRUS_ASSIGN(const std::string text, read_text_file(path));
+  auto lines = settings::parse_config_file(text);
   if (!lines) return fail(ErrorCode::kInvalidArgument, path + " " + lines.error().detail);
   if (lines->empty()) warnings.push_back(path + " has no settings in it");
   GivenSettings given;
-  for (ConfigLine& line : *lines) {
+  for (settings::ConfigLine& line : *lines) {
     const std::string source = fmt::format("{} line {}: {}", path, line.number, line.name);
     const Setting* const setting = find_setting(line.name);
     if (setting == nullptr) {
@@ -207,9 +194,43 @@ Status check_kafka(const Config& config) {
                           config.node_id, std::numeric_limits<std::int32_t>::max()));
 }
 
+/// Settings that mean nothing without another one would leave a node open that was meant to be closed.
+Status check_security(const Config& config) {
+  const auto needs = [](const char* setting, const char* other) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("{} needs {}", setting, other));
+  };
+  if (config.tls_certificate.empty()) {
+    if (!config.tls_key.empty()) return needs("--tls-key", "--tls-cert");
+    if (!config.tls_ca.empty()) return needs("--tls-ca", "--tls-cert");
+    if (!config.tls_client_ca.empty()) return needs("--tls-client-ca", "--tls-cert");
+    if (config.tls_clients != TlsClients::kRequired) return needs("--tls-clients", "--tls-cert");
+    if (config.tls_nodes_optional) return needs("--tls-nodes", "--tls-cert");
+  }
+  if (config.tls_clients == TlsClients::kCertificate && config.tls_client_ca.empty()) {
+    return needs("--tls-clients certificate", "--tls-client-ca");
+  }
+  if (config.reset_admin && config.admin_user_file.empty()) return needs("--reset-admin", "--admin-user-file");
+  return {};
+}
+
 }  // namespace
 
 std::string Config::node_directory() const { return fmt::format("{}/node_{}", data_dir, node_id); }
+
+const std::string& Config::advertised_client_host() const {
+  if (!client_advertise_host.empty()) return client_advertise_host;
+  return is_every_address(client_host) ? advertised_host() : client_host;
+}
+
+std::string describe_origins(const Config& config) {
+  std::string text;
+  for (const Origin& origin : config.origins) {
+    text +=
+        fmt::format("{:<28}  {:<30}  {}\n", origin.name, origin.value.empty() ? "none" : origin.value, origin.source);
+  }
+  for (const std::string& warning : config.warnings) text += "warning: " + warning + "\n";
+  return text;
+}
 
 std::string Config::advertised_kafka_address() const {
   const std::string& told = kafka_advertise.empty() ? kafka_host : kafka_advertise;
@@ -233,6 +254,8 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
     if (line.config_file == "") line.config_file.reset();
   }
   Config config;
+  config.force_new_cluster = line.force_new_cluster;
+  config.check_only = line.check_only;
   GivenSettings file;
   if (line.config_file) {
     WALRUS_ASSIGN(file, read_file(*line.config_file, config.warnings));
@@ -240,11 +263,15 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   const GivenSettings variables = read_environment(environment);
   config.shards = default_shards();
   for (const Setting& setting : settings()) {
+    config.origins.push_back({setting.name, setting.value.empty() ? "false" : setting.default_text, "default"});
     // Precedence; the values of different sources are not mixed.
     for (const GivenSettings* source : {&std::as_const(line.flags), &variables, &std::as_const(file)}) {
       const auto given = source->find(setting.name);
       if (given == source->end()) continue;
       WALRUS_TRY(assign_all(config, setting, given->second));
+      const std::string& from = given->second.source;
+      config.origins.back() = {setting.name, fmt::to_string(fmt::join(given->second.values, ", ")),
+                               from.substr(0, from.rfind(": "))};
       if (setting.name == "data-dir") keep_former_directory(config, given->second);  // node-id stands before it
       break;
     }
@@ -256,6 +283,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
                             config.advertised_host()));
   }
   if (config.kafka_port != 0) WALRUS_TRY(check_kafka(config));
+  WALRUS_TRY(check_security(config));
   return config;
 }
 

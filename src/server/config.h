@@ -21,6 +21,19 @@
 
 namespace walrus::server {
 
+enum class TlsClients : std::uint8_t {
+  kOptional,  ///< those without TLS are served, too
+  kRequired,
+  kCertificate,  ///< and a certificate of their own
+};
+
+/// A setting as it was given.
+struct Origin {
+  std::string name;
+  std::string value;
+  std::string source;  ///< a flag, a variable, a line of the file, or "default"
+};
+
 struct Config {
   NodeId node_id{1};
   std::string data_dir = "./data";
@@ -28,9 +41,10 @@ struct Config {
   std::uint16_t raft_port = 6000;   ///< 0: chosen by the system
   std::string raft_advertise_host;  ///< empty: raft_host
   std::string client_host = "127.0.0.1";
-  std::string client_listen_host;    ///< empty: client_host
-  std::uint16_t client_port = 8080;  ///< 0: chosen by the system
-  std::vector<std::string> join;     ///< internal addresses of members, --join and --initial-peer together
+  std::string client_listen_host;     ///< empty: client_host
+  std::string client_advertise_host;  ///< empty: client_host
+  std::uint16_t client_port = 8080;   ///< 0: chosen by the system
+  std::vector<std::string> join;      ///< internal addresses of members, --join and --initial-peer together
   std::string log_file;
   log::Level log_level = log::Level::kInfo;
   std::uint32_t shards = 0;  ///< 0 only before read_config(): cores, at most limits::kMaxShards
@@ -49,9 +63,21 @@ struct Config {
   std::string admin_host = "127.0.0.1";
   std::uint16_t admin_port = 0;  ///< 0: none
   std::string kafka_host = "127.0.0.1";
-  std::uint16_t kafka_port = 0;       ///< 0: none
-  std::string kafka_advertise;        ///< host or host:port; empty: kafka_host
-  bool kafka_creates_topics = true;   ///< that clients use and nobody has created
+  std::uint16_t kafka_port = 0;      ///< 0: none
+  std::string kafka_advertise;       ///< host or host:port; empty: kafka_host
+  bool kafka_creates_topics = true;  ///< that clients use and nobody has created
+  std::string tls_certificate;       ///< empty: no TLS
+  std::string tls_key;               ///< empty: in the file of the certificate
+  std::string tls_ca;                ///< of the nodes' certificates
+  std::string tls_client_ca;         ///< of clients' certificates; empty: clients show none
+  TlsClients tls_clients = TlsClients::kRequired;
+  bool tls_nodes_optional = false;
+  std::string admin_user_file;
+  bool reset_admin = false;
+  std::string audit_file;
+  bool force_new_cluster = false;  ///< a flag alone: no file or variable can repeat it at each start
+  bool check_only = false;
+  std::vector<Origin> origins;        ///< of every setting, in the order of their table
   std::vector<std::string> warnings;  ///< for the log, once there is one
 
   /// <data_dir>/node_<id>
@@ -59,6 +85,8 @@ struct Config {
   const std::string& listening_client_host() const {
     return client_listen_host.empty() ? client_host : client_listen_host;
   }
+  /// What `node list` and `status` show, and connect to.
+  const std::string& advertised_client_host() const;
   /// host:port that Kafka clients are told.
   std::string advertised_kafka_address() const;
   const std::string& advertised_host() const { return raft_advertise_host.empty() ? raft_host : raft_advertise_host; }
@@ -76,5 +104,8 @@ Environment process_environment();
 /// `arguments` without the program's name.
 Result<std::variant<Config, Information>> read_config(const std::vector<std::string>& arguments,
                                                       const Environment& environment);
+
+/// For --check-config: a line for each setting, with its value and its source.
+std::string describe_origins(const Config& config);
 
 }  // namespace walrus::server

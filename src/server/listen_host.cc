@@ -77,6 +77,11 @@ std::optional<std::string> all_addresses_for(const std::string& host, const std:
 
 }  // namespace
 
+bool is_loopback(const std::string& host) {
+  const auto address = parse_address(host);
+  return address ? address->is_loopback() : means_loopback(host);
+}
+
 NameLookup system_names() {
   std::array<char, 256> name{};
   if (::gethostname(name.data(), name.size() - 1) != 0) name[0] = '\0';

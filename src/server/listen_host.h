@@ -21,6 +21,9 @@ struct NameLookup {
 /// As the system has them.
 NameLookup system_names();
 
+/// No other machine can connect there, as far as the text tells.
+bool is_loopback(const std::string& host);
+
 /// Sets the hosts of `config` to listen on, and adds warnings to it.
 void resolve_listen_hosts(Config& config, const NameLookup& names);
 

@@ -13,6 +13,7 @@
 #include "base/standard_streams.h"
 #include "server/config.h"
 #include "server/early_signal.h"
+#include "server/force_new_cluster.h"
 #include "server/listen_host.h"
 #include "server/node.h"
 #include "server/setting_names.h"
@@ -22,6 +23,12 @@ namespace {
 int refuse(walrus::ExitCode code, const std::string& reason) {
   std::fprintf(stderr, "walrusd: %s\n", reason.c_str());
   return static_cast<int>(code);
+}
+
+int print(const walrus::Result<std::string>& report, walrus::ExitCode failure) {
+  if (!report) return refuse(failure, report.error().message());
+  std::fputs(report->c_str(), stdout);
+  return 0;
 }
 
 /// As many descriptors as we may have: each client's connection is one.
@@ -48,28 +55,39 @@ int main(int argc, char** argv) {
   open_closed_streams();
   server::keep_early_signals();
   std::signal(SIGPIPE, SIG_IGN);
-  auto told = server::read_config(std::vector<std::string>(argv + 1, argv + argc), server::process_environment());
+  const std::vector<std::string> arguments(argv + 1, argv + argc);
+  auto told = server::read_config(arguments, server::process_environment());
   if (!told) return refuse(ExitCode::kUsage, told.error().detail);
   if (const auto* information = std::get_if<server::Information>(&*told)) {
     std::fputs(information->text.c_str(), stdout);
     return 0;
   }
   auto& config = std::get<server::Config>(*told);
+  resolve_listen_hosts(config, server::system_names());
+  for (const std::string& warning : server::misspelt_variables(variable_names())) config.warnings.push_back(warning);
+  if (config.check_only) {
+    const auto security = server::NodeSecurity::open(config);
+    return print(security ? Result<std::string>(describe_origins(config)) : fail(security.error()), ExitCode::kUsage);
+  }
+  if (config.force_new_cluster) return print(server::force_new_cluster(config), ExitCode::kEnvironment);
   if (const Status logging = log::configure(config.log_level, config.log_file); !logging) {
     return refuse(ExitCode::kEnvironment, logging.error().message());
   }
-  resolve_listen_hosts(config, server::system_names());
+  if (!config.audit_file.empty()) {
+    if (const Status audit = log::configure_audit(config.audit_file); !audit) {
+      return refuse(ExitCode::kEnvironment, audit.error().message());
+    }
+  }
   for (const std::string& warning : config.warnings) log::warn("{}", warning);
-  for (const std::string& warning : server::misspelt_variables(variable_names())) log::warn("{}", warning);
   raise_descriptor_limit();
   auto node = server::Node::open(config);
   if (!node) {
     if (!config.log_file.empty()) log::error("{}", node.error().reason);
     return refuse(node.error().code, node.error().reason);
   }
-  (*node)->run();
-  // A loop that goes waits for the lookup of a name that is under way, which may hang.
-  std::signal(SIGALRM, [](int) { ::_exit(0); });
-  ::alarm(5);
+  (*node)->run([&arguments]() -> Result<server::Config> {
+    WALRUS_ASSIGN(auto again, server::read_config(arguments, server::process_environment()));
+    return std::get<server::Config>(std::move(again));
+  });
   return 0;
 }

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
@@ -49,6 +50,17 @@ Json membership_json(const std::vector<NodeMetrics::Member>& members) {
   return {{"membership", {{"configs", std::move(configs)}, {"nodes", std::move(nodes)}}}};
 }
 
+Json nodes_json(const std::vector<NodeMetrics::Member>& members) {
+  Json list = Json::array();
+  for (const NodeMetrics::Member& member : members) {
+    list.push_back({{"node_id", member.id.value()},
+                    {"client_address", member.client_address},
+                    {"up", member.up},
+                    {"trouble", metadata::reason_of(member.trouble)}});
+  }
+  return list;
+}
+
 /// How far each member has the log, the leader itself among them; known to the leader alone.
 Json replication_json(const raft::Metrics& raft) {
   if (raft.state != raft::State::kLeader) return nullptr;
@@ -64,7 +76,13 @@ Json replication_json(const raft::Metrics& raft) {
 std::vector<NodeMetrics::Member> members_of(const metadata::View& view) {
   std::vector<NodeMetrics::Member> members;
   for (const auto& [id, node] : view.nodes()) {
-    if (node.member) members.push_back({.id = id, .address = node.peer_address, .voter = node.voter});
+    if (!node.member) continue;
+    members.push_back({.id = id,
+                       .address = node.peer_address,
+                       .voter = node.voter,
+                       .client_address = node.client_address,
+                       .up = node.state == metadata::NodeState::kUp,
+                       .trouble = node.trouble});
   }
   return members;
 }
@@ -89,9 +107,16 @@ std::string metrics_json(const NodeMetrics& metrics) {
                      {"connections", metrics.connections},
                      {"shards", metrics.shards},
                      {"io_uring", metrics.io_uring},
+                     {"open_to_all", metrics.open_to_all},
                      {"uptime_ms", metrics.uptime_ms},
                      {"version", WALRUS_VERSION},
                      {"lost_segments", metrics.lost_segments},
+                     {"partitions_unavailable", metrics.health.unavailable},
+                     {"partitions_short_of_copies", metrics.health.short_of_copies},
+                     {"groups_behind", metrics.health.groups_behind},
+                     {"disk_free_bytes", metrics.disk_free_bytes},
+                     {"clock_ms", metrics.clock_ms},
+                     {"nodes", nodes_json(metrics.members)},
                      {"repair",
                       {{"copies_made", metrics.repair.copies_made},
                        {"copies_failed", metrics.repair.copies_failed},
@@ -134,6 +159,13 @@ std::string metrics_prometheus(const NodeMetrics& metrics) {
   gauge("client_connections", "client connections of this node", metrics.connections);
   gauge("shards", "threads that serve topics", metrics.shards);
   gauge("lost_segments", "sealed segments of the cluster that nobody has any more", metrics.lost_segments);
+  gauge("partitions_unavailable", "partitions that cannot be written to", metrics.health.unavailable);
+  gauge("partitions_short_of_copies", "partitions with fewer copies than they want", metrics.health.short_of_copies);
+  gauge("groups_behind", "groups that have not come to the newest segment", metrics.health.groups_behind);
+  gauge("disk_free_bytes", "space that is left for this node's data", metrics.disk_free_bytes);
+  const auto self = std::ranges::find(metrics.members, metrics.raft.node_id, &NodeMetrics::Member::id);
+  const bool in_trouble = self != metrics.members.end() && self->trouble != metadata::Trouble::kNone;
+  gauge("in_trouble", "1 while this node leads no topics; /healthz says why", in_trouble ? 1 : 0);
   counter("repair_copies_made", "copies of segments made here", repair.copies_made);
   counter("repair_copies_failed", "copies of segments tried in vain", repair.copies_failed);
   counter("repair_copied_bytes", "bytes fetched for copies", repair.copied_bytes);
@@ -141,6 +173,13 @@ std::string metrics_prometheus(const NodeMetrics& metrics) {
   counter("scrubbed_bytes", "bytes read and checked", repair.scrubbed_bytes);
   counter("damage_found", "copies that were not what they should be", repair.damage_found);
   counter("damage_healed", "damaged copies replaced by a good one here", repair.healed);
+  gauge("open_to_all", "1 while clients may use the cluster without a login", metrics.open_to_all ? 1 : 0);
+  add("logins_total", "counter", "logins of clients", metrics.logins);
+  add("failed_logins_total", "counter", "logins with a wrong user or password", metrics.failed_logins);
+  if (metrics.certificate_expires != 0) {
+    gauge("certificate_expires_timestamp_seconds", "when the node's certificate ends",
+          static_cast<std::uint64_t>(metrics.certificate_expires));
+  }
   gauge("uptime_seconds", "seconds since the start", static_cast<std::uint64_t>(metrics.uptime_ms / 1000));
   return text;
 }

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "metadata/state/health.h"
 #include "metadata/state/view.h"
 #include "raft/status.h"
 
@@ -23,10 +24,20 @@ struct NodeMetrics {
     NodeId id;
     std::string address;  ///< its internal one
     bool voter = false;
+    std::string client_address = {};
+    bool up = true;
+    metadata::Trouble trouble = {};
   };
   std::vector<Member> members = {};  ///< of the Raft group
+  metadata::TopicHealth health = {};
+  std::uint64_t disk_free_bytes = 0;
+  std::int64_t clock_ms = 0;  ///< since 1970
   std::uint64_t connections = 0;
   std::uint32_t shards = 0;
+  bool open_to_all = true;               ///< nobody has to log in
+  std::uint64_t logins = 0;              ///< since the start
+  std::uint64_t failed_logins = 0;       ///< likewise
+  std::int64_t certificate_expires = 0;  ///< seconds since 1970; 0: the node has none
   bool io_uring = false;
   std::uint64_t lost_segments = 0;  ///< sealed segments of the cluster without any copy left
   struct Repair {

@@ -8,7 +8,12 @@
 #include <utility>
 
 #include "base/log.h"
+#include "metadata/state/access.h"
+#include "metadata/state/placement.h"
 #include "server/early_signal.h"
+#include "server/listen_host.h"
+#include "server/setting.h"
+#include "server/systemd.h"
 
 namespace walrus::server {
 namespace {
@@ -18,10 +23,16 @@ constexpr auto kStepDownPatience = std::chrono::milliseconds(500);
 constexpr auto kStepDownPoll = std::chrono::milliseconds(10);
 /// Of the metadata. In a cluster below it there are nodes that cannot read what Kafka clients write.
 constexpr std::uint32_t kKafkaLevel = 2;
+constexpr auto kHandOverPoll = std::chrono::milliseconds(10);
 /// Before this node leaves Raft: nodes that stop at the same moment need a majority to commit their last cursors.
 constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
 /// For the whole of a clean stop. Acknowledged records are on disk in any case.
 constexpr auto kStopPatience = std::chrono::seconds(15);
+
+bool is_open_to_all(const metadata::View& view) {
+  const metadata::AccessPtr& access = view.access();
+  return !access || access->admits({.user = metadata::kAnonymous, .address = metadata::kAny});
+}
 
 }  // namespace
 
@@ -33,16 +44,23 @@ Node::~Node() {
   for (const auto& shard : shards_) shard->join();
 }
 
-void Node::run() {
+void Node::run(std::function<Result<Config>()> read_again) {
+  read_again_ = std::move(read_again);
   catch_signals();
   for (const auto& shard : shards_) shard->start();
   metadata_->start();
   controller_->keep_time_in(disk_, config_.node_directory() + "/passed_time");
+  controller_->watch({.free_bytes = [volume = shard_context_->volume] { return volume->unclaimed(); },
+                      .lags = shard_context_->disk_lags},
+                     [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();
   peer_acceptor_->start();
   listener_->start();
   if (admin_) admin_->start();
   check_join_addresses();
+  if (security_->first_user()) {
+    first_user_ = std::make_unique<FirstUser>(loop_, metadata_->client(), *security_->first_user());
+  }
   readiness_ = metadata_->client().subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) {
     log_when_ready();
     if (kafka_listener_ && !serves_kafka_ && now->level() >= kKafkaLevel) serve_kafka();
@@ -114,7 +132,7 @@ void Node::check_join_addresses() {
   // the wrong one.
   if (identity_.cluster_id.is_nil()) return;
   for (const std::string& address : config_.join) {
-    transport_->call_address(address, {.type = peer::PING, .header = {}, .body = {}}, limits::kPeerConnectTimeout,
+    transport_->call_address(address, {.type = peer::PING}, limits::kPeerConnectTimeout,
                              [](const Result<io::Message>&) {});
   }
 }
@@ -122,9 +140,12 @@ void Node::check_join_addresses() {
 void Node::log_when_ready() {
   if (ready_logged_ || !metadata_->ready()) return;
   ready_logged_ = true;
+  notify_systemd("READY=1\nSTATUS=serves clients at " + client_address_);
   log::info("node {} is ready: clients {}, peers {}, data {}, cluster {}", config_.node_id, client_address_,
             peer_address_, config_.node_directory(), metadata_->client().view()->cluster_id());
   judge_foreign_join();
+  const bool open = is_open_to_all(*metadata_->client().view()) && !security_->first_user();
+  if (open) warn_if_reachable(config_, client_address_, kafka_address_);
 }
 
 void Node::serve_kafka() {
@@ -136,6 +157,7 @@ void Node::serve_kafka() {
 void Node::remind_until_ready() {
   reminder_ = loop_.after(kReminderInterval, [this] {
     if (ready_logged_) return;
+    notify_systemd("READY=1\nSTATUS=waits for other nodes");  // whoever starts this node may start those next
     if (!identity_.cluster_id.is_nil() && repeated_warnings_.due("no leader", loop_.now())) {
       log::warn("no Raft leader has been heard of yet; a majority of the voters must be up");
     }
@@ -143,7 +165,18 @@ void Node::remind_until_ready() {
   });
 }
 
-NodeMetrics Node::metrics() const {
+/// Looking at all segments takes a while in a large cluster, so it gets a twentieth of the time at most.
+const metadata::TopicHealth& Node::topic_health(const metadata::ViewPtr& view) {
+  if (view != judged_ && loop_.now() >= next_judgement_) {
+    const io::TimePoint begun = loop_.now();
+    judged_ = view;
+    health_ = metadata::judge_topics(*view);
+    next_judgement_ = begun + 20 * (loop_.now() - begun);
+  }
+  return health_;
+}
+
+NodeMetrics Node::metrics() {
   const metadata::ViewPtr view = metadata_->client().view();
   raft::Metrics raft = metadata_->status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
@@ -155,8 +188,15 @@ NodeMetrics Node::metrics() const {
           .voters = static_cast<std::uint64_t>(std::ranges::count_if(
               std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
           .members = members_of(*view),
+          .health = topic_health(view),
+          .disk_free_bytes = disk_.free_bytes(config_.node_directory()).value_or(0),
+          .clock_ms = loop_.wall_ms(),
           .connections = connections_->open.load(std::memory_order_relaxed),
           .shards = config_.shards,
+          .open_to_all = is_open_to_all(*view),
+          .logins = security_->logins().succeeded,
+          .failed_logins = security_->logins().failed,
+          .certificate_expires = security_->certificate_expires(),
           .io_uring = disk_.uses_io_uring(),
           .lost_segments = view->lost_segments(),
           .repair = {.copies_made = repair_counters_.copies_made,
@@ -175,14 +215,20 @@ void Node::collect_metrics(io::Loop& caller, std::move_only_function<void(Result
   });
 }
 
-std::optional<net::AdminPage> Node::admin_page(std::string_view path) const {
+std::optional<net::AdminPage> Node::admin_page(std::string_view path) {
   if (path == "/metrics") {
     return net::AdminPage{.content_type = "text/plain; version=0.0.4", .body = metrics_prometheus(metrics())};
   }
   if (path != "/healthz") return std::nullopt;
-  const bool leader_known = metadata_->ready() && metadata_->status().leader_id.has_value();
-  return leader_known ? net::AdminPage{.body = "ok\n"}
-                      : net::AdminPage{.status = 503, .body = "no Raft leader known\n"};
+  const std::string fault = health_fault();
+  if (fault.empty()) return net::AdminPage{.for_everybody = true, .body = "ok\n"};
+  return net::AdminPage{.status = 503, .for_everybody = true, .body = fault + "\n"};
+}
+
+std::string Node::health_fault() const {
+  if (!metadata_->ready() || !metadata_->status().leader_id) return "no Raft leader known";
+  const metadata::NodeInfo* self = metadata_->client().view()->find_node(config_.node_id);
+  return self != nullptr ? std::string(metadata::reason_of(self->trouble)) : std::string();
 }
 
 // Stopping.
@@ -215,6 +261,8 @@ void Node::await_signal() {
     if (error) return;
     if (number == SIGHUP) {
       reopen_log();
+      security_->reload();
+      reload_settings();
       return await_signal();
     }
     if (stop_.under_way()) {
@@ -228,12 +276,26 @@ void Node::await_signal() {
   });
 }
 
+void Node::reload_settings() {
+  const Result<Config> now = read_again_();
+  if (!now) return log::error("the settings stay as they are: {}", now.error().detail);
+  if (!note_changed_settings(in_force_, now->origins)) return;
+  log::set_level(now->log_level);
+  const std::size_t most = most_clients(now->max_connections);
+  listener_->set_max_connections(most);
+  if (kafka_listener_) kafka_listener_->set_max_connections(most);
+  for (const auto& shard : shards_) shard->set_client_limits(now->max_frame_bytes, now->client_bytes_per_second);
+}
+
 io::Flow<> Node::stop() {
+  notify_systemd("STOPPING=1");
   const io::Timer watchdog = loop_.after(kStopPatience, [] {
     log::warn("the clean stop takes too long; ending, the next start replays the log");
     log::flush();
     std::_Exit(0);
   });
+  co_await hand_topics_over();
+  if (has_peers()) metadata_->step_down();
   listener_->stop();
   if (kafka_listener_) kafka_listener_->stop();
   if (admin_) admin_->stop();
@@ -251,6 +313,24 @@ io::Flow<> Node::stop() {
   transport_->stop();
   log::info("stopped");
   loop_.stop();
+}
+
+/// Other nodes lead this node's topics before its clients have to go, so that nobody waits for a leader that is gone.
+io::Flow<> Node::hand_topics_over() {
+  const auto begun = loop_.now();
+  const auto own_trouble = [this] {
+    const metadata::NodeInfo* self = metadata_->client().view()->find_node(config_.node_id);
+    return self != nullptr ? self->trouble : metadata::Trouble::kNone;
+  };
+  if (!has_peers() || metadata_->client().view()->level() < metadata::kTroubleLevel) co_return;
+  controller_->announce_stop();
+  while (own_trouble() != metadata::Trouble::kStopping && loop_.now() - begun < limits::kSuspectAfter) {
+    co_await io::delay(loop_, kHandOverPoll);
+  }
+  const auto leads_more = [this] {
+    return metadata::leads_what_others_can(*metadata_->client().view(), config_.node_id);
+  };
+  while (leads_more() && loop_.now() - begun < limits::kHandOverPatience) co_await io::delay(loop_, kHandOverPoll);
 }
 
 io::Flow<> Node::each_shard(ShardStep step) {

@@ -33,8 +33,10 @@
 #include "net/peer/peer_acceptor.h"
 #include "net/peer/peer_transport.h"
 #include "server/config.h"
+#include "server/first_user.h"
 #include "server/identity.h"
 #include "server/metrics_json.h"
+#include "server/node_security.h"
 #include "server/shard.h"
 
 namespace walrus::server {
@@ -51,7 +53,8 @@ class Node {
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
 
-  void run();
+  /// `read_again` gives the settings as they are at a SIGHUP.
+  void run(std::function<Result<Config>()> read_again);
 
  private:
   explicit Node(const Config& config);
@@ -63,7 +66,8 @@ class Node {
   Status open_metadata();
   Status open_shards();
   void open_ports();
-  std::size_t most_clients() const;
+  std::size_t most_clients(std::size_t wanted) const;
+  bool awaits_user() const;
 
   void on_cluster_id(const Uuid& cluster_id);
   void on_message(NodeId from, io::Message message, io::Reply reply);
@@ -74,17 +78,22 @@ class Node {
   void serve_kafka();
   /// Logs what the node waits for, until it is ready.
   void remind_until_ready();
+  /// Why the node cannot serve; empty when it can.
+  std::string health_fault() const;
   void check_join_addresses();
   void judge_foreign_join();
   void collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done);
-  NodeMetrics metrics() const;
-  std::optional<net::AdminPage> admin_page(std::string_view path) const;
+  NodeMetrics metrics();
+  const metadata::TopicHealth& topic_health(const metadata::ViewPtr& view);
+  std::optional<net::AdminPage> admin_page(std::string_view path);
 
   /// Handles signals from now on, and one that has come during the start.
   void catch_signals();
   void await_signal();
+  void reload_settings();
   /// A clean stop, from the first signal to the end of run().
   io::Flow<> stop();
+  io::Flow<> hand_topics_over();
   /// Runs `step` on all shards at the same time, and lasts until each has done it.
   using ShardStep = void (Shard::*)(std::move_only_function<void()> done);
   io::Flow<> each_shard(ShardStep step);
@@ -92,8 +101,10 @@ class Node {
   bool has_peers() const;
 
   const Config config_;
+  std::function<Result<Config>()> read_again_;
+  std::vector<Origin> in_force_ = config_.origins;
   // Destroyed last to first: rooms, then the disk, then the loops.
-  io::AsioLoop loop_{"node"};
+  io::AsioLoop loop_{"walrusd"};  // the name of the main thread is that of the process
   std::vector<std::unique_ptr<io::AsioLoop>> shard_loops_;
   io::PosixDisk disk_;
   std::unique_ptr<io::DirectoryLock> lock_;
@@ -103,13 +114,17 @@ class Node {
   std::string kafka_address_;  ///< empty unless --kafka-port is given
   std::unique_ptr<net::TcpAcceptor> peer_port_;
   std::unique_ptr<net::TcpAcceptor> client_port_;
+  std::unique_ptr<NodeSecurity> security_;
   std::unique_ptr<net::TcpAcceptor> kafka_port_;  // null unless --kafka-port is given
-  std::unique_ptr<net::AdminHttp> admin_;         // null unless --admin-port is given
+  std::unique_ptr<net::TcpAcceptor> admin_port_;  // null unless --admin-port is given
   std::unique_ptr<net::PeerTransport> transport_;
   std::unique_ptr<metadata::MetadataService> metadata_;
   metadata::MetadataClient::Subscription node_table_;
   metadata::MetadataClient::Subscription readiness_;
+  std::unique_ptr<FirstUser> first_user_;  // null unless --admin-user-file is given
   std::unique_ptr<controller::Controller> controller_;
+  std::unique_ptr<access::Front> admin_access_;
+  std::unique_ptr<net::AdminHttp> admin_;  // null unless --admin-port is given
   std::shared_ptr<net::ConnectionCount> connections_ = std::make_shared<net::ConnectionCount>();
   controller::RepairCounters repair_counters_;
   std::map<std::string, std::string> foreign_join_;  ///< address and reason of the refusal, for judge_foreign_join()
@@ -125,6 +140,9 @@ class Node {
   io::TimePoint started_{};
   bool ready_logged_ = false;
   bool serves_kafka_ = false;
+  metadata::ViewPtr judged_;  // by health_
+  metadata::TopicHealth health_;
+  io::TimePoint next_judgement_{};
   io::Timer reminder_;
   io::RunningFlow stop_;
 };

@@ -51,20 +51,19 @@ Status Node::take_directory() {
 }
 
 Status Node::bind_ports() {
+  WALRUS_ASSIGN(security_, NodeSecurity::open(config_));
   WALRUS_ASSIGN(peer_port_, net::TcpAcceptor::open(loop_.context(), config_.raft_host, config_.raft_port));
   WALRUS_ASSIGN(client_port_,
                 net::TcpAcceptor::open(loop_.context(), config_.listening_client_host(), config_.client_port));
   if (config_.admin_port != 0) {
-    WALRUS_ASSIGN(auto port, net::TcpAcceptor::open(loop_.context(), config_.admin_host, config_.admin_port));
-    admin_ = std::make_unique<net::AdminHttp>(loop_.context(), std::move(port),
-                                              [this](std::string_view path) { return admin_page(path); });
+    WALRUS_ASSIGN(admin_port_, net::TcpAcceptor::open(loop_.context(), config_.admin_host, config_.admin_port));
   }
   if (config_.kafka_port != 0) {
     WALRUS_ASSIGN(kafka_port_, net::TcpAcceptor::open(loop_.context(), config_.kafka_host, config_.kafka_port));
     kafka_address_ = config_.advertised_kafka_address();
   }
   peer_address_ = net::join_address(config_.advertised_host(), peer_port_->port());
-  client_address_ = net::join_address(config_.client_host, client_port_->port());
+  client_address_ = net::join_address(config_.advertised_client_host(), client_port_->port());
   return {};
 }
 
@@ -79,6 +78,9 @@ Status Node::recover_logs() {
   return {};
 }
 
+/// A directory that is new, and whose configuration names an administrator, is that of a cluster which begins closed.
+bool Node::awaits_user() const { return security_->first_user() && identity_.cluster_id.is_nil(); }
+
 Status Node::open_metadata() {
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
                                .node_id = config_.node_id,
@@ -92,9 +94,9 @@ Status Node::open_metadata() {
   transport_ = std::make_unique<net::PeerTransport>(
       loop_, self,
       net::PeerTransportOptions{.channel = io::Channel::kNode,
-                                .connection = {},
                                 .identity_check = check,
-                                .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
+                                .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
+                                .tls = security_->calls_nodes()});
   metadata::MetadataServiceOptions options{
       .node_id = config_.node_id,
       .disk_id = identity_.disk_id,
@@ -108,7 +110,6 @@ Status Node::open_metadata() {
       .heartbeat = config_.election_timeout / 10,
       .on_cluster_id = [this](const Uuid& cluster_id) { on_cluster_id(cluster_id); },
       .on_refused = [this](const Error& reason) { exit_refused(reason.detail); },
-      .on_failed = {},
   };
   if (!identity_.cluster_id.is_nil()) options.cluster_id = identity_.cluster_id;
   WALRUS_ASSIGN(metadata_, metadata::MetadataService::open(loop_, disk_, *transport_, std::move(options)));
@@ -119,19 +120,21 @@ Status Node::open_metadata() {
   transport_->set_handler([this](NodeId from, io::Message message, io::Reply reply) {
     on_message(from, std::move(message), std::move(reply));
   });
-  shard_context_ = std::make_unique<ShardContext>(
-      ShardContext{.config = config_,
-                   .self = self,
-                   .disk = disk_,
-                   .metadata = *metadata_,
-                   .directory = {},
-                   .coordinators = {},
-                   .connections = connections_,
-                   .kafka_address = kafka_address_,
-                   .repair_counters = repair_counters_,
-                   .may_have_lost = may_have_lost_,
-                   .metrics = [this](io::Loop& caller, auto done) { collect_metrics(caller, std::move(done)); },
-                   .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
+  shard_context_ = std::make_unique<ShardContext>(ShardContext{
+      .config = config_,
+      .self = self,
+      .disk = disk_,
+      .metadata = *metadata_,
+      .connections = connections_,
+      .kafka_address = kafka_address_,
+      .repair_counters = repair_counters_,
+      .security = *security_,
+      .awaits_user = awaits_user(),
+      .may_have_lost = may_have_lost_,
+      .disk_lags = std::make_shared<std::atomic<bool>>(false),
+      .volume = std::make_shared<storage::Volume>(disk_, config_.node_directory(), limits::kNodeReserveBytes),
+      .metrics = [this](io::Loop& caller, auto done) { collect_metrics(caller, std::move(done)); },
+      .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
   shard_context_->self.cluster_id = identity_.cluster_id;
   return {};
 }
@@ -148,12 +151,11 @@ Status Node::open_shards() {
 }
 
 /// A third of the files that the process may have open is for storage, Raft and other nodes.
-std::size_t Node::most_clients() const {
+std::size_t Node::most_clients(std::size_t wanted) const {
   const std::size_t files = disk_.most_open_files();
   const std::size_t most = files - files / 3;
-  if (config_.max_connections <= most) return config_.max_connections;
-  log::info("{} client connections at a time instead of {}: the process may have {} files open", most,
-            config_.max_connections, files);
+  if (wanted <= most) return wanted;
+  log::info("{} client connections at a time instead of {}: the process may have {} files open", most, wanted, files);
   return most;
 }
 
@@ -176,8 +178,16 @@ void Node::open_ports() {
                                .on_member_calls =
                                    [this](const net::PeerIdentity& member) {
                                      metadata_->on_member_calls(member.peer_address, member.cluster_id);
-                                   }});
-  const std::size_t most = most_clients();
+                                   },
+                               .tls = security_->called_by_nodes()});
+  if (admin_port_) {
+    admin_access_ = std::make_unique<access::Front>(loop_, metadata_->client(), security_->passwords(),
+                                                    security_->logins(), shard_context_->awaits_user);
+    admin_ = std::make_unique<net::AdminHttp>(
+        loop_.context(), std::move(admin_port_), [this](std::string_view path) { return admin_page(path); },
+        security_->admin(), admin_access_.get());
+  }
+  const std::size_t most = most_clients(config_.max_connections);
   listener_ = std::make_unique<net::Listener>(std::move(client_port_), std::move(text), connections_, most);
   if (!kafka_port_) return;
   kafka_listener_ = std::make_unique<net::Listener>(std::move(kafka_port_), std::move(kafka), connections_, most);

@@ -5,15 +5,10 @@
 #include <algorithm>
 
 #include "metadata/state/feature_level.h"
+#include "metadata/state/health.h"
 
 namespace walrus::server {
 namespace {
-
-bool newly_down(const metadata::View* before, const metadata::NodeInfo& node) {
-  if (before == nullptr || node.state != metadata::NodeState::kDown) return false;
-  const metadata::NodeInfo* earlier = before->find_node(node.id);
-  return earlier != nullptr && earlier->state != metadata::NodeState::kDown;
-}
 
 void apply(const metadata::View* before, const metadata::View& now, net::PeerTransport& transport, NodeId self,
            LostNode lost_node) {
@@ -25,7 +20,10 @@ void apply(const metadata::View* before, const metadata::View& now, net::PeerTra
     } else {
       transport.set_address(id, node.peer_address);
     }
-    if (lost_node == LostNode::kHangUp && newly_down(before, node)) transport.hang_up(id, "the node is marked down");
+    if (lost_node != LostNode::kHangUp || before == nullptr || before->find_node(id) == nullptr) continue;
+    if (metadata::out_of_reach(now, self, id) && !metadata::out_of_reach(*before, self, id)) {
+      transport.hang_up(id, now.is_up(id) ? "the node is cut off" : "the node is marked down");
+    }
   }
 }
 

@@ -130,6 +130,27 @@ Assign flag(bool Config::* member, bool when_on) {
   };
 }
 
+Status assign_tls_clients(Config& config, const std::string& value) {
+  const std::string word = in_lower_case(value);
+  if (word == "optional") {
+    config.tls_clients = TlsClients::kOptional;
+  } else if (word == "required") {
+    config.tls_clients = TlsClients::kRequired;
+  } else if (word == "certificate") {
+    config.tls_clients = TlsClients::kCertificate;
+  } else {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of optional, required, certificate", value));
+  }
+  return {};
+}
+
+Status assign_tls_nodes(Config& config, const std::string& value) {
+  const std::string word = in_lower_case(value);
+  config.tls_nodes_optional = word == "optional";
+  if (word == "optional" || word == "required") return {};
+  return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of optional, required", value));
+}
+
 std::vector<Setting> make_settings() {
   using std::to_string;
   std::vector<Setting> all = {
@@ -139,6 +160,8 @@ std::vector<Setting> make_settings() {
       {"data-dir", "", "DIR", "./data", "data lies in DIR/node_<id>", text(&Config::data_dir)},
       {"client-host", "", "HOST", "127.0.0.1", "where clients connect", host(&Config::client_host, "--client-port")},
       {"client-port", "", "PORT", "8080", "where clients connect", port(&Config::client_port), false, "--port"},
+      {"client-advertise-host", "", "HOST", "the client host", "what clients are told to connect to",
+       host(&Config::client_advertise_host, "--client-port", true)},
       {"raft-host", "", "HOST", "127.0.0.1", "where other nodes connect", host(&Config::raft_host, "--raft-port")},
       {"raft-port", "", "PORT", "6000", "where other nodes connect", port(&Config::raft_port)},
       {"raft-advertise-host", "", "HOST", "the raft host", "how other nodes reach this one",
@@ -185,6 +208,23 @@ std::vector<Setting> make_settings() {
        assign_kafka_advertise},
       {"disable-kafka-topic-creation", "", "", "", "topics that Kafka clients use are not created by that",
        flag(&Config::kafka_creates_topics, false)},
+      {"tls-cert", "", "FILE", "", "this node's certificate: turns TLS on, on all ports",
+       text(&Config::tls_certificate, true)},
+      {"tls-key", "", "FILE", "the file of the certificate", "its private key", text(&Config::tls_key, true)},
+      {"tls-ca", "", "FILE", "", "the CA that signs the certificates of nodes, and of nobody else",
+       text(&Config::tls_ca, true)},
+      {"tls-client-ca", "", "FILE", "", "the CA that signs the certificates of clients; their name is the user's",
+       text(&Config::tls_client_ca, true)},
+      {"tls-clients", "", "MODE", "required",
+       "optional: clients without TLS are served, too; certificate: clients must have one", assign_tls_clients},
+      {"tls-nodes", "", "MODE", "required", "optional: nodes without TLS are taken, too, while a cluster changes to it",
+       assign_tls_nodes},
+      {"admin-user-file", "", "FILE", "", "NAME:PASSWORD of the first administrator, made if there are no users",
+       text(&Config::admin_user_file, true)},
+      {"reset-admin", "", "", "", "makes that administrator again, with this password, though there are users",
+       flag(&Config::reset_admin, true)},
+      {"audit-file", "", "FILE", "the log", "where it goes who has changed topics, nodes, users and rights",
+       text(&Config::audit_file, true)},
   };
   for (Setting& setting : all) {
     if (!setting.variable.empty()) continue;
@@ -205,6 +245,23 @@ std::uint32_t default_shards() {
 const std::vector<Setting>& settings() {
   static const std::vector<Setting> all = make_settings();
   return all;
+}
+
+bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now) {
+  constexpr std::string_view kReloaded[] = {"log-level", "max-connections", "max-frame-bytes",
+                                            "client-bytes-per-second"};
+  bool any = false;
+  for (std::size_t i = 0; i < now.size(); ++i) {
+    if (now[i].value == in_force[i].value) continue;
+    if (std::ranges::count(kReloaded, now[i].name) == 0) {
+      log::warn("{} is {} from the next start on ({})", now[i].name, now[i].value, now[i].source);
+      continue;
+    }
+    log::info("{} is {} now ({})", now[i].name, now[i].value, now[i].source);
+    in_force[i] = now[i];
+    any = true;
+  }
+  return any;
 }
 
 }  // namespace walrus::server

@@ -1,4 +1,4 @@
-// The table of walrusd's settings: name, default, meaning, and how its text becomes a value. Pure.
+// The table of walrusd's settings: name, default, meaning, and how its text becomes a value.
 #pragma once
 
 #include <functional>
@@ -24,6 +24,10 @@ struct Setting {
 };
 
 const std::vector<Setting>& settings();
+
+/// Logs each setting that differs `now`, and takes those into `in_force` that can change while the node runs. True if
+/// there is such a one.
+bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now);
 
 /// Cores of the machine, at most limits::kMaxShards.
 std::uint32_t default_shards();

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/topic_names.h"
 #include "coordinator/handover.h"
 #include "server/bare_json.h"
 #include "server/node_table.h"
@@ -24,14 +25,15 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
   self->transport_ = std::make_unique<net::PeerTransport>(
       loop, context.self,
       net::PeerTransportOptions{.channel = io::Channel::shard(number),
-                                .connection = {},
                                 .identity_check =
                                     [metadata](NodeId node, const Uuid& disk_id, std::uint32_t level) {
                                       return check_against_node_table(*metadata->view(), node, disk_id, level);
                                     },
-                                .on_refused = context.on_refused});
+                                .on_refused = context.on_refused,
+                                .tls = context.security.calls_nodes()});
   const storage::EngineOptions engine{.sync = config.fsync,
-                                      .most_segment_files = storage::share_of_open_files(context.disk, config.shards)};
+                                      .most_segment_files = storage::share_of_open_files(context.disk, config.shards),
+                                      .volume = context.volume};
   WALRUS_ASSIGN(self->store_,
                 storage::open_shard_store(context.disk, loop,
                                           {.directory = config.node_directory(), .shard = number, .engine = engine}));
@@ -44,7 +46,8 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
                                                              .segment_entries = config.max_segment_entries,
                                                              .fsync = config.fsync,
                                                              .may_have_lost = context.may_have_lost,
-                                                             .monitor_interval = config.monitor_interval});
+                                                             .monitor_interval = config.monitor_interval,
+                                                             .disk_lags = context.disk_lags});
   const auto owns = [&context, number](std::string_view topic) { return context.directory.shard_of(topic) == number; };
   self->takeover_ =
       std::make_unique<controller::Takeover>(loop, *self->transport_, *metadata, self->broker_->replicas(),
@@ -53,12 +56,15 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
   context.directory.shards.at(number) = {.loop = &loop, .broker = self->broker_.get()};
   self->node_admin_ = std::make_unique<admin::NodeAdmin>(*metadata);
   self->topic_admin_ = std::make_unique<admin::TopicAdmin>(*metadata);
+  self->user_admin_ = std::make_unique<admin::UserAdmin>(*metadata);
+  self->access_ = std::make_unique<access::Front>(loop, *metadata, context.security.passwords(),
+                                                  context.security.logins(), context.awaits_user);
   self->router_ = std::make_unique<broker::Router>(
       number, context.directory,
       [&context, &loop](std::move_only_function<void(Result<std::string>)> done) {
         context.metrics(loop, std::move(done));
       },
-      self->node_admin_.get(), self->topic_admin_.get());
+      self->node_admin_.get(), self->topic_admin_.get(), self->user_admin_.get());
   self->requests_ = self->router_.get();
   if (config.bare_json) {
     self->bare_json_ = std::make_unique<BareJson>(*self->router_);
@@ -71,7 +77,9 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
       std::make_unique<net::SessionGroup>(loop.context(),
                                           net::SessionOptions{.max_frame_bytes = config.max_frame_bytes,
                                                               .bytes_per_second = config.client_bytes_per_second,
-                                                              .node = config.node_id},
+                                                              .node = config.node_id,
+                                                              .user_rates = &context.security.user_rates(),
+                                                              .tls = context.security.clients()},
                                           context.connections);
   self->transport_->set_handler(
       [broker = self->broker_.get(), kafka = self->kafka_.get()](NodeId from, io::Message message, io::Reply reply) {
@@ -111,8 +119,10 @@ void Shard::open_repair(ShardContext& context, const std::function<bool(std::str
                                 .replicas = broker_->replicas(),
                                 .owns = owns,
                                 .on_leftover = [this](TopicId topic) { file_deletion_->check(topic); }},
-      controller::RepairOptions{
-          .self = config.node_id, .grace = config.repair_grace, .bytes_per_second = limits::kRepairBytesPerSecond},
+      controller::RepairOptions{.self = config.node_id,
+                                .grace = config.repair_grace,
+                                .bytes_per_second = limits::kRepairBytesPerSecond,
+                                .free_bytes = [volume = context.volume] { return volume->available(); }},
       context.repair_counters);
   scrubber_ = std::make_unique<controller::Scrubber>(
       controller::Scrubber::Shard{.loop = loop_,
@@ -133,14 +143,27 @@ void Shard::open_repair(ShardContext& context, const std::function<bool(std::str
                                   .before_delete = [this](storage::SegmentKey key) { repair_->stop_copying(key); }},
       config.node_id);
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
+  takeover_->on_incomplete([this](storage::SegmentKey key) { scrubber_->suspect(key); });
 }
 
 void Shard::start() {
-  thread_ = std::thread([this] { loop_.run(); });
+  thread_ = std::thread([this] {
+    const TopicNames names([this](TopicId id) {
+      const metadata::ViewPtr view = metadata_->view();
+      if (const metadata::TopicPtr topic = view->find_topic(id)) return topic->name;
+      const auto deleted = view->deleted_topics().find(id);
+      return deleted != view->deleted_topics().end() ? deleted->second.name : std::string();
+    });
+    loop_.run();
+  });
 }
 
 void Shard::set_cluster_id(const Uuid& cluster_id) {
   loop_.post([this, cluster_id] { transport_->set_cluster_id(cluster_id); });
+}
+
+void Shard::set_client_limits(std::size_t max_frame_bytes, std::uint64_t bytes_per_second) {
+  loop_.post([=, this] { sessions_->set_limits(max_frame_bytes, bytes_per_second); });
 }
 
 // Stopping.

@@ -10,8 +10,10 @@
 #include <memory>
 #include <thread>
 
+#include "access/front.h"
 #include "admin/node_admin.h"
 #include "admin/topic_admin.h"
+#include "admin/user_admin.h"
 #include "base/result.h"
 #include "broker/broker.h"
 #include "broker/router.h"
@@ -29,7 +31,9 @@
 #include "net/peer/peer_transport.h"
 #include "server/config.h"
 #include "server/kafka_front.h"
+#include "server/node_security.h"
 #include "storage/shard_store.h"
+#include "storage/volume.h"
 
 namespace walrus::server {
 
@@ -44,7 +48,11 @@ struct ShardContext {
   std::shared_ptr<net::ConnectionCount> connections;
   std::string kafka_address;  ///< host:port that Kafka clients are told
   controller::RepairCounters& repair_counters;
-  bool may_have_lost = false;  ///< as in broker::LeaderOptions
+  NodeSecurity& security;
+  bool awaits_user = false;                           ///< as in access::Gate
+  bool may_have_lost = false;                         ///< as in leader::LeaderOptions
+  std::shared_ptr<std::atomic<bool>> disk_lags = {};  ///< likewise
+  std::shared_ptr<storage::Volume> volume;
   /// Makes METRICS; called on `caller`, calls back there.
   std::function<void(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done)> metrics;
   /// Any shard's thread.
@@ -67,10 +75,11 @@ class Shard {
   /// Ends the loop and its thread.
   void join();
 
-  void set_cluster_id(const Uuid& cluster_id);  ///< any thread
+  void set_cluster_id(const Uuid& cluster_id);                                          ///< any thread
+  void set_client_limits(std::size_t max_frame_bytes, std::uint64_t bytes_per_second);  ///< any thread
   /// For the ports of the node: the connections that this shard takes.
-  net::Listener::Shard text_clients() { return {sessions_.get(), net::text_protocol(*requests_)}; }
-  net::Listener::Shard kafka_clients() { return {sessions_.get(), net::kafka_protocol(kafka_->answer)}; }
+  net::Listener::Shard text_clients() { return {sessions_.get(), net::text_protocol(*requests_, access_.get())}; }
+  net::Listener::Shard kafka_clients() { return {sessions_.get(), net::kafka_protocol(kafka_->answer, access_.get())}; }
   net::PeerTransport& transport() { return *transport_; }
 
  private:
@@ -92,6 +101,8 @@ class Shard {
   std::unique_ptr<controller::FileDeletion> file_deletion_;
   std::unique_ptr<admin::NodeAdmin> node_admin_;
   std::unique_ptr<admin::TopicAdmin> topic_admin_;
+  std::unique_ptr<admin::UserAdmin> user_admin_;
+  std::unique_ptr<access::Front> access_;
   std::unique_ptr<broker::Router> router_;
   std::unique_ptr<broker::RequestSink> bare_json_;  // null unless configured; in front of the router
   broker::RequestSink* requests_ = nullptr;         // the first of the two

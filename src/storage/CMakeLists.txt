@@ -2,6 +2,9 @@
 # and programs with it need no codecs.
 set(client_batches checked_batch.cc inflate.cc plain_batch.cc record_search.cc)
 walrus_room(storage PUBLIC walrus_io WITHOUT ${client_batches})
+if(NOT server IN_LIST WALRUS_COMPONENTS)
+  return()
+endif()
 add_library(walrus_client_batches STATIC ${client_batches})
 target_link_libraries(walrus_client_batches PUBLIC walrus_storage PRIVATE PkgConfig::CODECS)
-walrus_use_precompiled(walrus_client_batches walrus_precompiled)
+walrus_use_precompiled(walrus_client_batches)

@@ -4,7 +4,7 @@ add_library(walrus_budget OBJECT budget_file.cc counting.cc counts.cc lockstep_c
 target_link_libraries(walrus_budget PUBLIC walrus_options walrus_net walrus_broker walrus_storage walrus_protocol
   walrus_metadata walrus_io walrus_base walrus_harness fmt::fmt)
 target_include_directories(walrus_budget PUBLIC ${PROJECT_SOURCE_DIR})
-walrus_use_precompiled(walrus_budget walrus_precompiled)
+walrus_use_precompiled(walrus_budget)
 
 add_executable(walrus-budget main.cc)
 target_link_libraries(walrus-budget PRIVATE walrus_budget CLI11::CLI11)

@@ -15,6 +15,7 @@
 #include "tests/chaos/faulty_cluster.h"
 #include "tests/chaos/group_clients.h"
 #include "tests/chaos/idempotent_producer.h"
+#include "tests/chaos/kafka_clients.h"
 #include "tests/chaos/nemesis.h"
 
 namespace walrus::chaos {
@@ -44,6 +45,7 @@ class Run {
   RunReport run() {
     cluster_.start();
     for (const std::string& topic : topics_) register_topic(topic);
+    register_topic(fmt::format("{} partitions={}", KafkaClients::kTopic, KafkaClients::kPartitions));
     start_clients();
     make_faults();
     settle();
@@ -105,6 +107,7 @@ class Run {
           ClientOptions{.seed = ++seed, .depth = 4, .per_second = options_.per_second}));
     }
     groups_ = std::make_unique<GroupClients>(cluster_.ports(), topics_.front(), seed += 1'000);
+    kafka_ = std::make_unique<KafkaClients>(cluster_.kafka_servers());
     for (const std::string& topic : topics_) {
       for (int i = 0; i < 2; ++i) {
         consumers_.push_back(
@@ -195,6 +198,8 @@ class Run {
     if (!groups_->finish(drained_ ? records_of(groups_->topic()) : 0, kSettleTime)) {
       complain("L1: the groups could not be drained after all faults were over");
     }
+    if (!kafka_->finish(kSettleTime)) complain("L1: the Kafka consumers have not read everything after all faults");
+    for (const std::string& violation : kafka_->violations()) complain(violation);
     if (!drained_) write_states();
     for (auto& consumer : consumers_) consumer->stop();
     for (auto& consumer : consumers_) consumer->join();
@@ -232,7 +237,7 @@ class Run {
 
   void judge(const TopicLayout& layout) {
     if (layout.segments.empty()) return;
-    TopicHistory history{.producers = {}, .consumers = {}, .drained = drained_};
+    TopicHistory history{.drained = drained_};
     for (const auto& producer : producers_) {
       if (producer->log().topic == layout.name) history.producers.push_back(&producer->log());
     }
@@ -289,6 +294,9 @@ class Run {
     report_.numbers["group: committed"] = groups_->committed();
     report_.numbers["work queue: given"] = groups_->given();
     report_.numbers["work queue: done"] = groups_->done();
+    report_.numbers["Kafka: records acknowledged"] = kafka_->acknowledged();
+    report_.numbers["Kafka: records read"] = kafka_->read();
+    report_.numbers["Kafka: rebalances"] = kafka_->rebalances();
     static const char* const gets[] = {"GET: delivered", "GET: EMPTY", "GET: refused", "GET: outcome unknown"};
     for (const auto& consumer : consumers_) {
       for (const Get& get : consumer->log().gets) ++report_.numbers[gets[static_cast<std::size_t>(get.outcome)]];
@@ -307,6 +315,7 @@ class Run {
   std::vector<std::unique_ptr<IdempotentProducer>> idempotent_;
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::unique_ptr<GroupClients> groups_;
+  std::unique_ptr<KafkaClients> kafka_;
   bool drained_ = false;
   RunReport report_;
 };

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "tests/chaos/checker.h"
+#include "tests/chaos/disk_filler.h"
 #include "tests/chaos/faulty_cluster.h"
 
 namespace walrus::chaos {
@@ -32,9 +33,12 @@ class Trials {
                   .nodes = options.nodes,
                   .seed = 1,
                   .flags = {"--replication-factor", "3", "--max-segment-entries",
-                            std::to_string(options.segment_entries), "--monitor-check-ms", "200"}}) {}
+                            std::to_string(options.segment_entries)}}) {}
 
   TrialReport run() {
+    for (const std::uint64_t id : cluster_.ids()) {
+      if (options_.exercise.set_up) options_.exercise.set_up(cluster_, id);
+    }
     cluster_.start();
     std::string reply;
     if (!test::eventually([&] { return (reply = cluster_.node(1).request("REGISTER " + kTopic)) == "OK"; })) {
@@ -49,6 +53,9 @@ class Trials {
       std::fflush(stdout);
     }
     judge();
+    for (const std::uint64_t id : cluster_.ids()) {
+      if (options_.exercise.mounts) unmount(cluster_.folder_of(id));
+    }
     return std::move(report_);
   }
 
@@ -88,28 +95,44 @@ class Trials {
     }
     std::this_thread::sleep_for(kWarmUp);
     const std::uint64_t victim = wait_for_all_replicas();
+    if (options_.exercise.prepare) {
+      options_.exercise.prepare(cluster_, victim);
+      std::this_thread::sleep_for(kWarmUp);
+    }
     const auto lost_at = Clock::now();
-    take_away(victim);
+    options_.exercise.begin(cluster_, victim);
     by_node.erase(victim);
+    wait_for_other_leader(by_node.begin()->first, victim);
+    const double until_handed_over = seconds(Clock::now() - lost_at);
     wait_for_progress(by_node, lost_at);
     for (std::size_t i = first; i < producers_.size(); ++i) producers_[i]->stop();
     for (auto& [id, producers] : by_node) {
       for (Producer* producer : producers) producer->join();
     }
     report_.trials.push_back(measure(by_node, lost_at));
-    bring_back(victim);
+    report_.trials.back().until_handed_over = until_handed_over;
+    const auto back_at = Clock::now();
+    options_.exercise.end(cluster_, victim);
+    wait_until_well();
+    report_.trials.back().until_whole = seconds(Clock::now() - back_at);
     for (std::size_t i = first; i < producers_.size(); ++i) producers_[i]->join();
   }
 
-  void take_away(std::uint64_t victim) {
-    if (options_.loss == Loss::kFreeze) return cluster_.pause(victim);
-    cluster_.kill_hard(victim);
-    if (options_.loss == Loss::kWipe) cluster_.wipe(victim);
+  void wait_for_other_leader(std::uint64_t asked, std::uint64_t victim) {
+    const bool other = test::eventually([&] {
+      std::this_thread::sleep_for(50ms);  // each question is an entry of the Raft log
+      const std::string reply = cluster_.node(asked).request("DESCRIBE " + kTopic);
+      return reply.starts_with("OK") &&
+             nlohmann::json::parse(test::ok_payload(reply)).at("segments").back().at("leader_node") != victim;
+    });
+    if (!other) report_.violations.push_back(fmt::format("node {} keeps the topic", victim));
   }
 
-  void bring_back(std::uint64_t victim) {
-    if (options_.loss == Loss::kFreeze) return cluster_.resume(victim);
-    cluster_.start(victim);
+  void wait_until_well() {
+    const std::string address = fmt::format("127.0.0.1:{}", cluster_.node(1).client_port());
+    const test::Finished status =
+        test::run({test::walrus_cli_path(), "--addr", address, "status", "--wait", "700"}, {}, {}, 12min);
+    if (status.ended.code != 0) throw std::runtime_error("the cluster does not get well: " + status.output);
   }
 
   /// Until each has heard OK after the loss, and for a while longer.
@@ -148,7 +171,7 @@ class Trials {
     wait_for_all_replicas();
     const TopicLayout layout = parse_layout(cluster_.node(1).state(kTopic));
     if (const std::string wrong = cluster_.stop_all(); !wrong.empty()) report_.violations.push_back(wrong);
-    TopicHistory history{.producers = {}, .consumers = {}, .drained = false};
+    TopicHistory history{.drained = false};
     for (const auto& producer : producers_) {
       history.producers.push_back(&producer->log());
       report_.acknowledged += producer->acknowledged();

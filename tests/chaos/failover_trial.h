@@ -1,6 +1,5 @@
 // Measures what a writer notices when the node that leads the open segment is lost: one trial takes that node away
-// under load (killed, killed with its disk wiped, or frozen), and tells how long writers on the other nodes waited at
-// most for an OK.
+// under load (exercise.h), and tells how long writers on the other nodes waited at most for an OK.
 //
 // All trials go on in one topic of one cluster, each on the replicas that the one before has left; the next one waits
 // until the open segment has all its replicas again. At the end every replica is judged by the checker. Main thread;
@@ -13,25 +12,27 @@
 #include <string>
 #include <vector>
 
+#include "tests/chaos/exercise.h"
+
 namespace walrus::chaos {
 
-enum class Loss { kKill, kWipe, kFreeze };
-
 struct TrialOptions {
-  Loss loss = Loss::kKill;
+  Exercise exercise;
   std::size_t trials = 50;
   std::size_t nodes = 3;
   std::size_t writers = 16;  ///< on the nodes that stay, one PUT at a time each
-  std::uint64_t segment_entries = 20'000;
+  std::uint64_t segment_entries = 1'000'000;
   std::chrono::seconds away{3};  ///< how long the node stays away at least
   bool verbose = false;
   std::filesystem::path folder;
 };
 
 struct Trial {
-  double longest_pause = 0;  ///< seconds without an OK, of the writer that waited longest
-  double second_pause = 0;   ///< the longest of all pauses but the first long one of each writer
-  std::size_t unknown = 0;   ///< PUTs of these writers that were not acknowledged
+  double longest_pause = 0;      ///< seconds without an OK, of the writer that waited longest
+  double second_pause = 0;       ///< the longest of all pauses but the first long one of each writer
+  double until_handed_over = 0;  ///< seconds until another node led the topic
+  double until_whole = 0;        ///< from the end of the fault until `walrus-cli status` found all well
+  std::size_t unknown = 0;       ///< PUTs of these writers that were not acknowledged
   std::size_t refused = 0;
 };
 

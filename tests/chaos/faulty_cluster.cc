@@ -9,12 +9,6 @@
 
 namespace walrus::chaos {
 
-using namespace std::chrono_literals;
-
-namespace {
-constexpr auto kGoodbye = 30s;  // from the removal of a node to the end of its process
-}  // namespace
-
 FaultyCluster::FaultyCluster(FaultyClusterOptions options) : options_(std::move(options)) {
   std::filesystem::create_directories(options_.folder);
   for (std::size_t i = 0; i < options_.nodes; ++i) create(next_id_++);
@@ -23,8 +17,7 @@ FaultyCluster::FaultyCluster(FaultyClusterOptions options) : options_(std::move(
 
 FaultyCluster::Member& FaultyCluster::create(std::uint64_t id) {
   Member& member = members_[id];
-  member.node = std::make_unique<test::Node>(
-      test::NodeOptions{.id = id, .data_dir = options_.folder / "data", .join = {}, .flags = {}, .environment = {}});
+  member.node = std::make_unique<test::Node>(test::NodeOptions{.id = id, .data_dir = options_.folder / "data"});
   const std::string host = "127.0.1." + std::to_string(id);
   member.proxy = std::make_unique<FaultProxy>(
       FaultProxyOptions{
@@ -32,7 +25,8 @@ FaultyCluster::Member& FaultyCluster::create(std::uint64_t id) {
       rules_);
   auto& flags = member.node->options().flags;
   flags = options_.flags;
-  flags.insert(flags.end(), {"--raft-advertise-host", host});
+  member.kafka_port = test::free_port();
+  flags.insert(flags.end(), {"--raft-advertise-host", host, "--kafka-port", std::to_string(member.kafka_port)});
   for (const auto& [other, _] : members_) {
     if (other != id && member.node->options().join.empty()) member.node->options().join = proxy(other).address();
   }
@@ -44,6 +38,14 @@ void FaultyCluster::publish_ports() {
   ports.reserve(members_.size());
   for (const auto& [id, member] : members_) ports.push_back(member.node->client_port());
   ports_.set(std::move(ports));
+}
+
+std::string FaultyCluster::kafka_servers() const {
+  std::string servers;
+  for (const auto& [id, member] : members_) {
+    servers += (servers.empty() ? "127.0.0.1:" : ",127.0.0.1:") + std::to_string(member.kafka_port);
+  }
+  return servers;
 }
 
 std::vector<std::uint64_t> FaultyCluster::ids() const {
@@ -126,13 +128,9 @@ std::uint64_t FaultyCluster::add() {
   return id;
 }
 
-bool FaultyCluster::forget(std::uint64_t id) {
-  Member& member = members_.at(id);
-  member.wanted = false;
-  const bool ended = member.node->wait_until_ended(kGoodbye).has_value();
+void FaultyCluster::forget(std::uint64_t id) {
   members_.erase(id);
   publish_ports();
-  return ended;
 }
 
 std::string FaultyCluster::stop_all() {

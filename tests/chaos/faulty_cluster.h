@@ -38,6 +38,8 @@ class FaultyCluster {
   FaultProxy& proxy(std::uint64_t id) { return *members_.at(id).proxy; }
   LinkRules& rules() { return rules_; }
   const Ports& ports() const { return ports_; }
+  /// Of the present nodes, as bootstrap.servers has them.
+  std::string kafka_servers() const;
 
   bool paused(std::uint64_t id) const { return members_.at(id).paused; }
   /// Ended although nobody has asked it to.
@@ -50,8 +52,8 @@ class FaultyCluster {
   void resume(std::uint64_t id);
   void wipe(std::uint64_t id);  ///< of a node that does not run
   std::uint64_t add();          ///< starts a new node, which joins; its id
-  /// Of a node that the cluster has removed; false when its process did not end by itself.
-  bool forget(std::uint64_t id);
+  /// Of a node that the cluster has removed. Its process ends now, if it has not.
+  void forget(std::uint64_t id);
   /// Stops all; what went wrong, or nothing.
   std::string stop_all();
 
@@ -61,6 +63,7 @@ class FaultyCluster {
   struct Member {
     std::unique_ptr<test::Node> node;
     std::unique_ptr<FaultProxy> proxy;
+    std::uint16_t kafka_port = 0;
     bool paused = false;
     bool wanted = false;  // should be running
   };

@@ -10,6 +10,7 @@
 
 #include "tests/chaos/disk_filler.h"
 #include "tests/chaos/topic_layout.h"
+#include "tests/harness/eventually.h"
 
 namespace walrus::chaos {
 
@@ -17,6 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 constexpr int kRemoveAttempts = 20;
+constexpr auto kGoodbye = 30s;   // from the removal of a node to the end of its process
 constexpr auto kUnnoticed = 2s;  // from the end of a process to our looking at it, at most
 
 /// Its start is over: before that SIGTERM ends it like any process.
@@ -43,6 +45,13 @@ void Nemesis::tell(const std::string& what) {
 
 void Nemesis::step() {
   watch();
+  end_faults();
+  if (Clock::now() < next_) return;
+  next_ = Clock::now() + between(200ms, 3s);
+  if (active_.size() < options_.at_a_time) begin_one();
+}
+
+void Nemesis::end_faults() {
   for (std::size_t i = 0; i < active_.size();) {
     if (active_[i].until > Clock::now()) {
       ++i;
@@ -52,9 +61,6 @@ void Nemesis::step() {
     active_.erase(active_.begin() + static_cast<std::ptrdiff_t>(i));
     over.end();
   }
-  if (Clock::now() < next_) return;
-  next_ = Clock::now() + between(200ms, 3s);
-  if (active_.size() < options_.at_a_time) begin_one();
 }
 
 void Nemesis::heal() {
@@ -260,8 +266,15 @@ void Nemesis::remove_later(std::uint64_t node, int attempts) {
     const std::string reply = ask_another(node, "REMOVE " + std::to_string(node));
     tell(fmt::format("remove node {}: {}", node, reply));
     if (reply == "OK") {
-      cluster_.rules().heal_all();  // nothing else is done meanwhile, and somebody has to tell it
-      if (!cluster_.forget(node)) violations_.push_back(fmt::format("node {} was removed and does not end", node));
+      cluster_.rules().heal_all();
+      // The others have to tell it, which takes a majority of them: their faults end meanwhile.
+      const auto has_ended = [this, node] {
+        end_faults();
+        return !cluster_.node(node).running();
+      };
+      const bool ended = test::eventually(has_ended, kGoodbye);
+      if (!ended) violations_.push_back(fmt::format("node {} was removed and does not end", node));
+      cluster_.forget(node);
     } else if (attempts > 1) {
       remove_later(node, attempts - 1);
     }

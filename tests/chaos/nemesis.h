@@ -77,6 +77,7 @@ class Nemesis {
   bool split();
 
   void begin_one();
+  void end_faults();  ///< whose time is up
   void watch();
   void tell(const std::string& what);
   void hold(const std::string& kind, std::uint64_t node, std::chrono::milliseconds duration, std::function<void()> end);

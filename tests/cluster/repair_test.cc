@@ -121,5 +121,34 @@ TEST_F(Repair, WhatANodeHeldThatStaysAwayIsCopiedElsewhere) {
   expect_all_at(4);
 }
 
+TEST(NewNode, GetsItsShareOfRecordsAndLeaders) {
+  Cluster cluster(2, {{"WALRUS_MONITOR_CHECK_MS", "500"}});
+  Node& old = cluster.node(1);
+  old.start_and_wait();
+  const std::string value(60'000, 'x');
+  const std::vector<std::string> topics{"a", "b", "c", "d"};
+  Connection client = old.connect();
+  for (const std::string& topic : topics) {
+    ASSERT_EQ(client.request("REGISTER " + topic + " replicas=1 segment_entries=100"), "OK");
+    for (int i = 0; i < 200; ++i) ASSERT_EQ(client.request("PUT " + topic + " " + value), "OK");
+  }
+  cluster.node(2).start_and_wait();
+  const auto has_its_share = [&] {
+    int moved = 0;
+    int led = 0;
+    for (const std::string& topic : topics) {
+      const auto segments = old.state(topic).at("segments");
+      for (const std::size_t i : {0u, 1u}) moved += segments.at(i).at("replicas") == nlohmann::json::array({2}) ? 1 : 0;
+      led += segments.back().at("leader_node") == 2 ? 1 : 0;
+    }
+    return moved >= 2 && led == 2;  // of 48 MB it lacks less than limits::kBalanceSlackBytes then
+  };
+  ASSERT_TRUE(eventually(has_its_share)) << old.request("NODES");
+  for (const std::string& topic : topics) {
+    for (int i = 0; i < 200; ++i) ASSERT_TRUE(client.request("GET " + topic) == "OK " + value) << topic << " " << i;
+  }
+  cluster.stop();
+}
+
 }  // namespace
 }  // namespace walrus::test

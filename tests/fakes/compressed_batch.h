@@ -43,6 +43,14 @@ inline std::string gzip(std::string_view bytes) {
   return to;
 }
 
+inline std::string lz4(std::string_view bytes, LZ4F_blockMode_t blocks) {
+  LZ4F_preferences_t settings = LZ4F_INIT_PREFERENCES;
+  settings.frameInfo.blockMode = blocks;
+  std::string to(LZ4F_compressFrameBound(bytes.size(), &settings), '\0');
+  to.resize(LZ4F_compressFrame(to.data(), to.size(), bytes.data(), bytes.size(), &settings));
+  return to;
+}
+
 inline std::string compressed(std::string_view bytes, storage::Codec codec) {
   std::string to;
   switch (codec) {
@@ -54,9 +62,7 @@ inline std::string compressed(std::string_view bytes, storage::Codec codec) {
       snappy::Compress(bytes.data(), bytes.size(), &to);
       return to;
     case storage::Codec::kLz4:
-      to.resize(LZ4F_compressFrameBound(bytes.size(), nullptr));
-      to.resize(LZ4F_compressFrame(to.data(), to.size(), bytes.data(), bytes.size(), nullptr));
-      return to;
+      return lz4(bytes, LZ4F_blockIndependent);
     case storage::Codec::kZstd:
       to.resize(ZSTD_compressBound(bytes.size()));
       to.resize(ZSTD_compress(to.data(), to.size(), bytes.data(), bytes.size(), 1));

@@ -32,7 +32,10 @@ class FakeMetadataClient : public metadata::MetadataClient {
   /// While held back, the view does not follow.
   void hold_back(bool held);
   /// What the next proposals answer instead of being carried out.
-  void fail_proposals(std::optional<Error> error) { failing_ = std::move(error); }
+  void fail_proposals(std::optional<Error> error, bool barriers_too = true) {
+    failing_ = std::move(error);
+    barriers_fail_ = barriers_too;
+  }
   /// The next proposal is carried out, and its answer is this error.
   void lose_next_answer(Error error) { lost_answer_ = std::move(error); }
   /// Runs when the next proposal is under way, before it is carried out.
@@ -54,6 +57,7 @@ class FakeMetadataClient : public metadata::MetadataClient {
   io::Loop& loop_;
   metadata::ViewPtr view_;
   bool held_back_ = false;
+  bool barriers_fail_ = true;
   std::optional<Error> failing_;
   std::optional<Error> lost_answer_;
   std::function<void()> overtaking_;
@@ -109,7 +113,7 @@ inline void FakeMetadataClient::propose(metadata::Command command, metadata::Pro
 
 inline void FakeMetadataClient::barrier(io::Done done) {
   loop_.post([this, done = std::move(done)]() mutable {
-    if (failing_) return done(fail(*failing_));
+    if (failing_ && barriers_fail_) return done(fail(*failing_));
     see(metadata_.view());
     done({});
   });

@@ -11,7 +11,7 @@ function(walrus_fuzz name)
   endif()
   get_filename_component(corpus ${ARG_CORPUS} ABSOLUTE)
 
-  add_executable(${name}_replay ${ARG_SOURCES} ${PROJECT_SOURCE_DIR}/tests/fuzz/replay_main.cc)
+  add_executable(${name}_replay ${ARG_SOURCES} $<TARGET_OBJECTS:walrus_replay_main>)
   target_link_libraries(${name}_replay PRIVATE walrus_options ${ARG_LIBS})
   walrus_use_precompiled_tests(${name}_replay)
   add_test(NAME fuzz.${name} COMMAND ${name}_replay ${corpus})
@@ -23,6 +23,9 @@ function(walrus_fuzz name)
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
   endif()
 endfunction()
+
+add_library(walrus_replay_main OBJECT replay_main.cc)
+target_link_libraries(walrus_replay_main PRIVATE walrus_options)
 
 file(GLOB rooms RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS */CMakeLists.txt)
 foreach(room ${rooms})

@@ -16,6 +16,7 @@
 #include "kafka/messages/groups.h"
 #include "kafka/messages/metadata.h"
 #include "kafka/messages/produce.h"
+#include "kafka/messages/security.h"
 #include "kafka/messages/topics.h"
 #include "kafka/messages/wire.h"
 
@@ -133,18 +134,25 @@ inline std::vector<MessageForm> all_messages() {
   add_forms<SyncGroupRequest, SyncGroupResponse>(forms, 14, 0, 3, 4);
   add_forms<DescribeGroupsRequest, DescribeGroupsResponse>(forms, 15, 0, 4, 5);
   add_forms<ListGroupsRequest, ListGroupsResponse>(forms, 16, 0, 2, 3);
+  add_forms<SaslHandshakeRequest, SaslHandshakeResponse>(forms, 17, 0, 1, 2);
   add_forms<ApiVersionsRequest, ApiVersionsResponse>(forms, 18, 0, 3, 3);
   add_forms<CreateTopicsRequest, CreateTopicsResponse>(forms, 19, 0, 4, 5);
   add_forms<DeleteTopicsRequest, DeleteTopicsResponse>(forms, 20, 0, 4, 4);
   add_forms<DeleteRecordsRequest, DeleteRecordsResponse>(forms, 21, 0, 2, 2);
   add_forms<InitProducerIdRequest, InitProducerIdResponse>(forms, 22, 0, 4, 2);
   add_forms<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse>(forms, 23, 2, 4, 4);
+  add_forms<DescribeAclsRequest, DescribeAclsResponse>(forms, 29, 0, 2, 2);
+  add_forms<CreateAclsRequest, CreateAclsResponse>(forms, 30, 0, 2, 2);
+  add_forms<DeleteAclsRequest, DeleteAclsResponse>(forms, 31, 0, 2, 2);
   add_forms<DescribeConfigsRequest, DescribeConfigsResponse>(forms, 32, 0, 2, 4);
   add_forms<AlterConfigsRequest, AlterConfigsResponse>(forms, 33, 0, 2, 2);
+  add_forms<SaslAuthenticateRequest, SaslAuthenticateResponse>(forms, 36, 0, 2, 2);
   add_forms<CreatePartitionsRequest, CreatePartitionsResponse>(forms, 37, 0, 3, 2);
   add_forms<DeleteGroupsRequest, DeleteGroupsResponse>(forms, 42, 0, 1, 2);
   add_forms<IncrementalAlterConfigsRequest, AlterConfigsResponse>(forms, 44, 0, 1, 1);
   add_forms<OffsetDeleteRequest, OffsetDeleteResponse>(forms, 47, 0, 0, 1);
+  add_forms<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>(forms, 50, 0, 0, 0);
+  add_forms<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(forms, 51, 0, 0, 0);
   return forms;
 }
 

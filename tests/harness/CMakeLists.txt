@@ -1,5 +1,6 @@
 # Real processes under test: used by tests/conformance and tests/cluster.
-add_library(walrus_harness STATIC temp_dir.cc process.cc connection.cc node.cc numbered_writer.cc)
+add_library(walrus_harness STATIC temp_dir.cc process.cc connection.cc node.cc numbered_writer.cc
+  certificates.cc)
 target_link_libraries(walrus_harness PUBLIC walrus_options nlohmann_json::nlohmann_json)
 target_include_directories(walrus_harness PUBLIC ${PROJECT_SOURCE_DIR})
 walrus_use_precompiled_tests(walrus_harness)

@@ -35,7 +35,7 @@ bool knows_leader(const nlohmann::json& metrics) {
 Node::Node(NodeOptions options) : options_(std::move(options)), client_port_(free_port()), raft_port_(free_port()) {}
 
 std::vector<std::string> Node::command() const {
-  std::vector<std::string> arguments = {walrusd_path(),
+  std::vector<std::string> arguments = {options_.program.empty() ? walrusd_path() : options_.program,
                                         "--node-id",
                                         std::to_string(options_.id),
                                         "--data-dir",
@@ -108,8 +108,8 @@ nlohmann::json Node::state(const std::string& topic) const {
 
 Cluster::Cluster(std::size_t size, const std::map<std::string, std::string>& environment) {
   for (std::size_t number = 1; number <= size; ++number) {
-    nodes_.push_back(std::make_unique<Node>(
-        NodeOptions{.id = number, .data_dir = folder_ / "data", .join = {}, .flags = {}, .environment = environment}));
+    nodes_.push_back(
+        std::make_unique<Node>(NodeOptions{.id = number, .data_dir = folder_ / "data", .environment = environment}));
     if (number > 1) nodes_.back()->options().join = nodes_.front()->raft_address();
   }
 }

@@ -21,6 +21,7 @@ namespace walrus::test {
 struct NodeOptions {
   std::uint64_t id = 1;
   std::filesystem::path data_dir;
+  std::string program;                             ///< empty: the walrusd under test
   std::string join;                                ///< HOST:PORT of a node's raft port; empty: bootstrap
   std::vector<std::string> flags;                  ///< after all others
   std::map<std::string, std::string> environment;  ///< only of this node

@@ -1,5 +1,6 @@
 // Preloaded into a walrusd (LD_PRELOAD, WALRUS_DISABLE_IO_URING=1): while the file named by STALLED_DISK_SWITCH exists,
-// nothing that is written to a file comes to an end, as on a disk that has stopped answering.
+// nothing that is written to a file comes to an end, as on a disk that has stopped answering. While that of
+// SLOW_DISK_SWITCH exists, each write and each sync takes 25 ms.
 #include <sys/types.h>
 
 #include <cstdlib>
@@ -13,6 +14,9 @@ void wait_for_the_disk() {
   static const char* const file = std::getenv("STALLED_DISK_SWITCH");
   constexpr timespec kPause{.tv_sec = 0, .tv_nsec = 5'000'000};
   while (file != nullptr && ::access(file, F_OK) == 0) ::nanosleep(&kPause, nullptr);
+  static const char* const slow = std::getenv("SLOW_DISK_SWITCH");
+  constexpr timespec kSlow{.tv_sec = 0, .tv_nsec = 25'000'000};
+  if (slow != nullptr && ::access(slow, F_OK) == 0) ::nanosleep(&kSlow, nullptr);
 }
 
 template <class Function>

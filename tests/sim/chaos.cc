@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <array>
 #include <functional>
+#include <map>
 
 #include "peer.pb.h"
+#include "tests/sim/consumers.h"
 #include "tests/sim/group_clients.h"
 #include "tests/sim/invariants.h"
 #include "tests/sim/nemesis.h"
@@ -54,6 +56,8 @@ class Chaos {
       invariants_.watch(workload_);
       workload_.start(invariants_.events());
       groups_.start();
+      consumers_.emplace(cluster_, workload_.topics());
+      consumers_->start();
       cluster_.network().set_late(kLateShare, io::Duration(kLatest));
       cluster_.network().set_replays(kReplayed, io::Duration(kLatest), bears_replay);
       nemesis_.emplace(cluster_, faults_of(options_), [this](const std::string& fault) { tell(fault); });
@@ -81,7 +85,7 @@ class Chaos {
     if (!uncut.empty()) return "I8: " + uncut;
     const std::string surplus = what_is_left([this] { return cluster_.surplus_copy(); }, io::Duration(kSpaceIsBack));
     if (!surplus.empty()) return "L2: " + surplus;
-    std::string wrong = check_groups();
+    std::string wrong = check_readers();
     if (wrong.empty()) wrong = workload_.check();
     return wrong.empty() ? invariants_.violation() : wrong;
   }
@@ -95,12 +99,18 @@ class Chaos {
     return ask();
   }
 
-  std::string check_groups() {
-    const auto log = workload_.read_log("topic-0");
-    if (!log) return log.error().message();
-    const bool finished = groups_.finish(log->size());
-    if (std::string wrong = groups_.check(*log); !wrong.empty()) return wrong;
-    return finished ? "" : "the groups have not read everything";
+  /// Of all clients that read, with the logs as they are at the end.
+  std::string check_readers() {
+    std::map<std::string, std::vector<std::string>> logs;
+    for (const std::string& topic : workload_.topics()) {
+      auto log = workload_.read_log(topic);
+      if (!log) return log.error().message();
+      logs[topic] = std::move(*log);
+    }
+    const std::vector<std::string>& log = logs.at("topic-0");
+    const bool finished = groups_.finish(log.size());
+    if (std::string wrong = groups_.check(log); !wrong.empty()) return wrong;
+    return finished ? consumers_->finish(logs) : "the groups have not read everything";
   }
 
   void on_sent(const io::SimSent& sent) {
@@ -140,6 +150,7 @@ class Chaos {
   SimCluster cluster_;
   Workload workload_;
   GroupClients groups_;
+  std::optional<Consumers> consumers_;
   Invariants invariants_;
   std::optional<Nemesis> nemesis_;
 };

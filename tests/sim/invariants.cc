@@ -25,8 +25,8 @@ std::uint64_t digest_of(const metadata::View& view) {
   for (const auto& [id, node] : view.nodes()) {
     hash = mix(mix(hash, id.value()), static_cast<std::uint64_t>(node.state));
   }
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view.bucket(i).topics) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       hash = mix(mix(hash, topic->id.value()), view.shared_cursor(*topic).value());
       for (const metadata::SegmentInfo& segment : topic->segments) {
         hash = mix(mix(hash, segment.epoch.value()), segment.end.value());
@@ -122,8 +122,8 @@ bool Invariants::note_view(NodeId node, const metadata::ViewPtr& view) {
   if (view->version() <= newest_->version()) return true;
   newest_ = view;
   topics_.clear();
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view->bucket(i).topics) topics_.push_back(topic);
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) topics_.push_back(topic);
   }
   return true;
 }
@@ -135,8 +135,8 @@ void Invariants::look_at_view(const metadata::View& view) {
     if (known->second != digest) found(fmt::format("I12: two states of version {}", view.version()));
     return;
   }
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view.bucket(i).topics) look_at_topic(view, *topic);
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) look_at_topic(view, *topic);
   }
 }
 

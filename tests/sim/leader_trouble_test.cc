@@ -10,52 +10,12 @@
 #include "protocol/record.h"
 #include "protocol/text.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/text_client.h"
 
 namespace walrus::sim {
 namespace {
 
 using namespace std::chrono_literals;
-
-struct Sink : broker::AnswerSink {
-  void answer(std::uint64_t, const broker::Answer& answer) override {
-    using Kind = broker::Answer::Kind;
-    text = answer.kind == Kind::kError ? "ERR " : "OK";
-    if (answer.kind != Kind::kOk) *text += answer.payload;
-    for (const SharedBytes& piece : answer.body) *text += piece.view();
-  }
-  void flush() override {}
-  std::optional<std::string> text;
-};
-
-std::shared_ptr<Sink> submit(SimCluster& cluster, NodeId node, const std::string& text) {
-  const auto request = protocol::parse_request(text);
-  EXPECT_TRUE(request) << text;
-  auto sink = std::make_shared<Sink>();
-  cluster.node(node)->requests().submit(*request, sink, 0);
-  cluster.node(node)->requests().flush();
-  return sink;
-}
-
-std::string ask(SimCluster& cluster, NodeId node, const std::string& text) {
-  const auto sink = submit(cluster, node, text);
-  cluster.world().run_until([&] { return sink->text.has_value(); }, 30s);
-  return sink->text.value_or("ERR nothing");
-}
-
-NodeId leader_of(const SimCluster& cluster, const std::string& topic) {
-  return cluster.newest_view()->find_topic(topic)->last().leader;
-}
-
-std::vector<std::string> values_of(std::string_view answer) {
-  std::vector<std::string> values;
-  answer.remove_prefix(std::min(answer.find('\n'), answer.size() - 1) + 1);
-  while (!answer.empty()) {
-    const auto record = protocol::take_record(answer);
-    if (!record) break;
-    values.emplace_back(record->value);
-  }
-  return values;
-}
 
 /// Some topic that `node` does not lead.
 std::string topic_led_beside(SimCluster& cluster, NodeId node) {
@@ -84,7 +44,7 @@ TEST(LeaderTrouble, ALoneLeaderThatRestartsWhileItsRollIsUnderWayLosesNothing) {
   cluster.pause(raft_leader);
   std::string records;
   for (int i = 0; i < 10; ++i) {  // more than the segment has room for
-    ASSERT_TRUE(protocol::append_record(records, {.place = {}, .key = {}, .headers = {}, .value = "new"}));
+    ASSERT_TRUE(protocol::append_record(records, {.value = "new"}));
   }
   submit(cluster, leader, "MPUT " + topic + " 10\n" + records);
   cluster.world().run_for(20ms);

@@ -31,7 +31,6 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
   const auto wiped = wipes_.find(id);
   SimNodeOptions options{.id = id,
                          .disk_id = disk_id(id),
-                         .join = {},
                          .shards = options_.shards,
                          .replication_factor = options_.replication_factor,
                          .segment_entries = options_.segment_entries,
@@ -107,6 +106,11 @@ void SimCluster::cut_power(NodeId id, io::CrashModel model) {
   disks_.at(id)->crash(model);
 }
 
+void SimCluster::put_back(NodeId node, std::unique_ptr<io::SimDisk> image) {
+  cut_power(node, io::CrashModel::kLoseUnsynced);
+  removed_.push_back(std::exchange(disks_.at(node), std::move(image)));
+}
+
 void SimCluster::wipe(NodeId id) {
   ++wipes_[id];
   if (is_up(id)) {
@@ -119,8 +123,8 @@ void SimCluster::wipe(NodeId id) {
 std::vector<storage::SegmentKey> SimCluster::sealed_copies(NodeId id) const {
   std::vector<storage::SegmentKey> copies;
   const metadata::ViewPtr view = newest_view();
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view->bucket(i).topics) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       for (const metadata::SegmentInfo& segment : topic->segments) {
         const storage::SegmentKey key{topic->id, segment.id};
         const auto written = disks_.at(id)->exists(file_of(key));
@@ -201,8 +205,8 @@ metadata::ViewPtr SimCluster::newest_view() const {
 
 bool SimCluster::can_spare(NodeId node) const {
   const metadata::ViewPtr view = newest_view();
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view->bucket(i).topics) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       for (const metadata::SegmentInfo& segment : topic->segments) {
         if (segment.has_replica(node) && segment.replicas.size() < 2) return false;
       }
@@ -215,8 +219,8 @@ std::string SimCluster::missing_copy() const {
   const metadata::ViewPtr view = newest_view();
   const auto nodes = static_cast<std::size_t>(std::ranges::count_if(
       view->nodes(), [](const auto& node) { return node.second.state == metadata::NodeState::kUp; }));
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view->bucket(i).topics) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       const std::size_t wanted = std::min<std::size_t>(topic->replicas_wanted, nodes);
       for (const metadata::SegmentInfo& segment : topic->segments) {
         if (!segment.sealed() || segment.replicas.size() >= wanted) continue;
@@ -232,8 +236,8 @@ std::string SimCluster::missing_copy() const {
 
 std::string SimCluster::uncut_copy() const {
   const metadata::ViewPtr view = newest_view();
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view->bucket(i).topics) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       for (const metadata::SegmentInfo& segment : topic->segments) {
         if (!segment.sealed()) continue;
         for (const NodeId holder : segment.replicas) {
@@ -253,8 +257,8 @@ std::string SimCluster::uncut_copy() const {
 std::string SimCluster::open_segments() const {
   const metadata::ViewPtr view = newest_view();
   std::string all;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view->bucket(i).topics) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       const metadata::SegmentInfo& last = topic->last();
       all += fmt::format("; {} segment {} of epoch {} is {}, led by {}, seal epoch {}, recoverer {}", name, last.id,
                          last.epoch, last.state == metadata::SegmentState::kOpen ? "open" : "being sealed", last.leader,
@@ -280,8 +284,8 @@ std::string SimCluster::replica_in_words(const metadata::View& view, const metad
 
 std::string SimCluster::surplus_copy() const {
   const metadata::ViewPtr view = newest_view();
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view->bucket(i).topics) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       for (const auto& [id, node] : nodes_) {
         const auto copies = node->copies(name, topic->id);
         for (const storage::SegmentKey& key : copies.value_or(std::vector<storage::SegmentKey>())) {

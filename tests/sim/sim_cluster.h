@@ -33,6 +33,8 @@ class SimCluster {
   void cut_power(NodeId node, io::CrashModel model);
   /// The process is gone, and everything on its disk. What is started next in its place has a disk of another identity.
   void wipe(NodeId node);
+  /// The process is gone, and its disk is this earlier image of it.
+  void put_back(NodeId node, std::unique_ptr<io::SimDisk> image);
   /// On its disk as it is. A start that its disk does not allow (it is full) is an error, and the node is not up.
   Status try_restart(NodeId node);
   /// The same where nothing stands in the way.

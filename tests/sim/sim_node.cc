@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "base/planted_bug.h"
+#include "metadata/state/health.h"
 #include "storage/layout.h"
 #include "storage/record_batch.h"
 #include "tests/sim/newer_version.h"
@@ -18,9 +19,13 @@ const std::string kClusterIdFile = kDirectory + "/cluster";
 /// Of virtual time: a run of a minute reads everything several times.
 constexpr auto kScrubInterval = std::chrono::seconds(10);
 
-void follow_addresses(io::Transport& transport, const metadata::View& view, NodeId self) {
-  for (const auto& [id, node] : view.nodes()) {
-    if (id != self) transport.set_address(id, node.peer_address);
+/// As a shard of walrusd does.
+void follow_nodes(io::Transport& transport, const metadata::View& before, const metadata::View& now, NodeId self) {
+  for (const auto& [id, node] : now.nodes()) {
+    if (id == self) continue;
+    transport.set_address(id, node.peer_address);
+    if (metadata::out_of_reach(now, self, id) && !metadata::out_of_reach(before, self, id))
+      transport.hang_up(id, "out of reach");
   }
 }
 
@@ -44,7 +49,9 @@ SimNode::~SimNode() {
   // As in a crash: nothing of this node runs any more, and then it goes.
   loop_.stop();
   router_.reset();
+  reader_.reset();
   for (auto& shard : shards_) {
+    shard->coordinator.reset();
     shard->takeover.reset();
     shard->repair.reset();
     shard->scrubber.reset();
@@ -65,8 +72,10 @@ Status SimNode::open(io::SimNetwork& network, io::SimDisk& disk) {
   transport_ = make_transport(network, io::Channel::kNode);
   WALRUS_TRY(open_metadata(disk));
   directory_.shards.resize(options_.shards);
+  coordinators_.shards.resize(options_.shards);
   for (std::uint32_t k = 0; k < options_.shards; ++k) WALRUS_TRY(open_shard(network, disk, k));
   router_ = std::make_unique<broker::Router>(0, directory_, [](auto done) { done(fail(ErrorCode::kUnsupported)); });
+  reader_ = std::make_unique<broker::LogReader>(loop_, directory_);
   metadata_->start();
   controller_->start();
   for (auto& shard : shards_) {
@@ -91,6 +100,7 @@ Status SimNode::open_metadata(io::SimDisk& disk) {
   options.directory = kDirectory + "/raft";
   options.peer_address = address_of(options_.id);
   options.client_address = address_of(options_.id) + "0";
+  options.kafka_address = address_of(options_.id) + "1";
   options.join = options_.join;
   WALRUS_ASSIGN(const bool member, disk.exists(kClusterIdFile));
   if (member) {
@@ -106,6 +116,9 @@ Status SimNode::open_metadata(io::SimDisk& disk) {
   controller_ = std::make_unique<controller::Controller>(clock_, *transport_, metadata_->client(), options_.id,
                                                          [this] { return metadata_->status().leader_id; });
   controller_->keep_time_in(disk, kDirectory + "/passed_time");
+  controller_->watch(
+      {.free_bytes = [&disk] { return disk.free_bytes(kDirectory).value_or(UINT64_MAX); }, .lags = disk_lags_},
+      [this](NodeId to) { metadata_->step_down(to); });
   transport_->set_handler([this](NodeId from, io::Message message, io::Reply reply) {
     if (metadata_->handle(from, message, reply) || controller_->handle(from, message)) return;
     if (reply) reply(fail(ErrorCode::kUnsupported));
@@ -130,19 +143,24 @@ Status SimNode::open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint
                                                              .replication_factor = options_.replication_factor,
                                                              .segment_entries = options_.segment_entries,
                                                              .fsync = options_.fsync,
-                                                             .may_have_lost = may_have_lost_});
+                                                             .may_have_lost = may_have_lost_,
+                                                             .disk_lags = disk_lags_});
   const auto owns = [this, number](std::string_view topic) { return directory_.shard_of(topic) == number; };
   shard->takeover =
       std::make_unique<controller::Takeover>(loop_, *shard->transport, *shard->metadata, shard->broker->replicas(),
                                              options_.id, owns, may_have_lost_ || !options_.fsync.always());
   open_repair(*shard, number);
   directory_.shards[number] = {&loop_, shard->broker.get()};
+  shard->coordinator = std::make_unique<coordinator::Coordinator>(
+      loop_, *shard->metadata, *shard->transport, options_.id,
+      [this, number](std::string_view group) { return coordinators_.shard_of(group) == number; });
+  coordinators_.shards[number] = {&loop_, shard->coordinator.get()};
   shard->transport->set_handler([broker = shard->broker.get()](NodeId from, io::Message message, io::Reply reply) {
     if (reply) broker->handle(from, std::move(message), std::move(reply));
   });
   if (addresses_ == nullptr) {
-    addresses_ = metadata_->client().subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) {
-      for (auto& each : shards_) follow_addresses(*each->transport, *now, options_.id);
+    addresses_ = metadata_->client().subscribe([this](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
+      for (auto& each : shards_) follow_nodes(*each->transport, *before, *now, options_.id);
     });
   }
   shards_.push_back(std::move(shard));
@@ -179,6 +197,7 @@ void SimNode::open_repair(Shard& shard, std::uint32_t number) {
           .before_delete = [repair = shard.repair.get()](storage::SegmentKey key) { repair->stop_copying(key); }},
       options_.id);
   shard.broker->on_damage([scrubber = shard.scrubber.get()](storage::SegmentKey key) { scrubber->suspect(key); });
+  shard.takeover->on_incomplete([scrubber = shard.scrubber.get()](storage::SegmentKey key) { scrubber->suspect(key); });
 }
 
 Result<std::vector<std::string>> SimNode::read_segment(const metadata::TopicInfo& topic,

@@ -9,12 +9,14 @@
 #include <vector>
 
 #include "broker/broker.h"
+#include "broker/log_reader.h"
 #include "broker/router.h"
 #include "controller/controller.h"
 #include "controller/deletion/file_deletion.h"
 #include "controller/repair/repair.h"
 #include "controller/repair/scrubber.h"
 #include "controller/takeover.h"
+#include "coordinator/coordinator_calls.h"
 #include "io/sim/sim_disk.h"
 #include "io/sim/sim_loop.h"
 #include "io/sim/sim_network.h"
@@ -61,6 +63,14 @@ class SimNode {
     asked_ = true;
     return *shards_[directory_.shard_of(topic)]->broker;
   }
+  /// What Kafka consumers talk to: one node coordinates their group, any node answers reads.
+  coordinator::Coordinator& coordinator_of(std::string_view group) {
+    return *coordinators_.shards[coordinators_.shard_of(group)].coordinator;
+  }
+  broker::LogReader& reader() {
+    asked_ = true;
+    return *reader_;
+  }
   /// A client has called since the last question.
   bool was_asked() { return std::exchange(asked_, false); }
   metadata::MetadataService& metadata() { return *metadata_; }
@@ -99,6 +109,7 @@ class SimNode {
     std::unique_ptr<controller::Repair> repair;
     std::unique_ptr<controller::Scrubber> scrubber;
     std::unique_ptr<controller::FileDeletion> file_deletion;
+    std::unique_ptr<coordinator::Coordinator> coordinator;
   };
 
   SimNode(io::SimLoop& loop, const SimNodeOptions& options) : loop_(loop), options_(options), clock_(loop) {
@@ -122,6 +133,9 @@ class SimNode {
   controller::RepairCounters repair_counters_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<broker::Router> router_;
+  std::unique_ptr<broker::LogReader> reader_;
+  coordinator::CoordinatorDirectory coordinators_;
+  const std::shared_ptr<std::atomic<bool>> disk_lags_ = std::make_shared<std::atomic<bool>>(false);
   bool refused_ = false;
   bool asked_ = false;
 };

@@ -11,8 +11,8 @@ std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, c
                                                    std::size_t most) {
   constexpr std::uint64_t kLifeMs = limits::kConsumerPositionLife / std::chrono::milliseconds(1);
   std::vector<metadata::Command> commands;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, group] : view.bucket(i).consumer_groups) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, group] : bucket.consumer_groups) {
       if (group->members > 0 || time.ms_since(group->changed) <= kLifeMs) continue;
       if (commands.size() == most) return commands;
       metadata::CommitOffsets::Change& change = *commands.emplace_back().mutable_commit_offsets()->add_changes();

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/topic_names.h"
 
 namespace walrus::controller {
 
@@ -85,7 +86,7 @@ bool FileDeletion::delete_before(TopicId topic, SegmentId first_kept) {
   --steps_left_;
   const auto keys = shard_.store.list(topic);
   if (!keys) {
-    log::error("topic {}: cannot list its files: {}", topic, keys.error().message());
+    log::error("topic {}: cannot list its files: {}", TopicNames::of(topic), keys.error().message());
     return false;
   }
   for (const storage::SegmentKey& key : *keys) {
@@ -95,11 +96,11 @@ bool FileDeletion::delete_before(TopicId topic, SegmentId first_kept) {
     shard_.before_delete(key);
     shard_.replicas.forget(key);
     if (const Status deletion = shard_.store.remove(key); !deletion) {
-      log::error("topic {} segment {}: its files cannot be deleted: {}", topic, key.segment,
+      log::error("topic {} segment {}: its files cannot be deleted: {}", TopicNames::of(topic), key.segment,
                  deletion.error().message());
       return false;
     }
-    log::debug("topic {} segment {}: deleted", topic, key.segment);
+    log::debug("topic {} segment {}: deleted", TopicNames::of(topic), key.segment);
   }
   return true;
 }

@@ -81,8 +81,8 @@ std::optional<Offset> trim_before(const metadata::TopicInfo& topic, const Passed
 
 std::vector<metadata::Command> plan_trims(const metadata::View& view, const PassedTime& time, std::size_t most) {
   std::vector<metadata::Command> commands;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view.bucket(i).topics) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       const auto before = trim_before(*topic, time);
       if (!before) continue;
       if (commands.size() == most) return commands;
@@ -96,8 +96,8 @@ std::vector<metadata::Command> plan_trims(const metadata::View& view, const Pass
 
 std::optional<FutureSegment> find_future(const metadata::View& view, std::int64_t now_ms) {
   constexpr std::int64_t kLeastAheadMs = 60'000;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view.bucket(i).topics) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       if (topic->options.retention_ms == 0 || topic->segments.size() < 2) continue;
       const metadata::SegmentInfo& newest = topic->segments[topic->segments.size() - 2];
       const std::int64_t ahead_ms = newest.latest_ms - now_ms;

@@ -5,19 +5,27 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/topic_names.h"
+#include "controller/repair/held_bytes.h"
+#include "metadata/state/placement.h"
 
 namespace walrus::controller {
 
 namespace {
 constexpr auto kForgetInterval = std::chrono::minutes(1);
+/// After a copy: there may be thousands of small segments.
+constexpr auto kNextCopyDelay = std::chrono::milliseconds(10);
+constexpr auto kShareInterval = std::chrono::seconds(5);
+/// After a move: the controller drops the other copy meanwhile.
+constexpr auto kSharePause = std::chrono::milliseconds(250);
 }  // namespace
 
 Repair::Repair(Shard shard, RepairOptions options, RepairCounters& counters)
     : shard_(std::move(shard)),
-      options_(options),
+      options_(std::move(options)),
       counters_(counters),
-      departed_(options.grace),
-      limit_(options.bytes_per_second) {}
+      departed_(options_.grace),
+      limit_(options_.bytes_per_second) {}
 
 void Repair::stop() {
   timer_.cancel();
@@ -47,6 +55,31 @@ void Repair::tick() {
              [&](const metadata::TopicPtr& topic, const metadata::SegmentInfo& segment) {
                return shard_.owns(topic->name) && visit(*view, topic, segment);
              });
+  if (running_.empty() && shard_.loop.now() >= next_share_) take_share(*view);
+}
+
+void Repair::take_share(const metadata::View& view) {
+  next_share_ = shard_.loop.now() + kShareInterval;
+  const auto down = [](const auto& node) { return node.second.state == metadata::NodeState::kDown; };
+  if (view.level() < metadata::kBalanceLevel || std::ranges::any_of(view.nodes(), down)) return;
+  const HeldBytes held(view);
+  if (!view.find_node(options_.self)->serves() || !held.lacks_share(options_.self)) return;
+  const std::uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
+  // From any bucket on, so that a segment which cannot be copied does not keep all others from moving.
+  const std::size_t first = shard_.loop.random() % metadata::View::kBuckets;
+  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
+    for (const auto& [name, topic] : view.bucket((first + i) % metadata::View::kBuckets).topics) {
+      if (!shard_.owns(name)) continue;
+      const auto segment = std::find_if(topic->segments.begin(), topic->segments.end(), [&](const auto& each) {
+        const bool fits = held.of(options_.self) + 2 * each.bytes < free;  // a small disk stays half empty
+        return fits && each.replicas.size() == topic->replicas_wanted && held.should_move(each, options_.self);
+      });
+      if (segment == topic->segments.end()) continue;
+      next_share_ = shard_.loop.now() + kSharePause +
+                    std::chrono::milliseconds(segment->bytes * 1'000 / limits::kBalanceBytesPerSecond);
+      return copy(view, *topic, *segment, segment->replicas);
+    }
+  }
 }
 
 bool Repair::visit(const metadata::View& view, const metadata::TopicPtr& topic, const metadata::SegmentInfo& segment) {
@@ -164,17 +197,19 @@ void Repair::end_copy(storage::SegmentKey key, const Status& status) {
   unsure_.erase(key);
   if (!status) {
     ++counters_.copies_failed;
-    log::warn("topic {} segment {}: the copy to this node failed, and is tried again later: {}", key.topic, key.segment,
-              status.error().message());
+    log::warn("topic {} segment {}: the copy to this node failed, and is tried again later: {}",
+              TopicNames::of(key.topic), key.segment, status.error().message());
     not_before_[key] = shard_.loop.now() + limits::kRepairRetryDelay;
+    next_share_ = std::max(next_share_, not_before_[key]);
     if (shard_.on_leftover) shard_.on_leftover(key.topic);
     return;
   }
   ++counters_.copies_made;
+  timer_ = shard_.loop.after(kNextCopyDelay, [this] { tick(); });
   if (damaged_.erase(key) > 0) ++counters_.healed;
   not_before_.erase(key);
   missing_since_.erase(key);
-  log::info("topic {} segment {}: copied to this node", key.topic, key.segment);
+  log::info("topic {} segment {}: copied to this node", TopicNames::of(key.topic), key.segment);
   // If this node was listed and dropped within one view, only this check finds the surplus copy.
   const metadata::TopicPtr topic = shard_.metadata.view()->find_topic(key.topic);
   const metadata::SegmentInfo* segment = topic ? topic->find(key.segment) : nullptr;

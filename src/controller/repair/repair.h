@@ -5,6 +5,9 @@
 // checks it, and proposes AddHolder. So a lost message or Raft leader delays no repair, and each node limits its own
 // work: a few copies at a time, and a number of bytes a second.
 //
+// A node that holds less than its share (held_bytes.h) also takes copies that are not missing, one at a time and
+// slowly.
+//
 // Failure: a copy that failed is tried again after limits::kRepairRetryDelay. If the first candidate does not succeed
 // (its disk is full), the next one begins limits::kRepairTurn later; the controller drops a surplus holder. A segment
 // without a holder that is up waits; this node only checks, once, whether it has a whole copy itself.
@@ -31,7 +34,8 @@ struct RepairOptions {
   NodeId self;
   io::Duration grace{};  ///< after a node was down for this long, its copies are made on other nodes
   std::uint64_t bytes_per_second = 0;
-  std::size_t most_waiting = 10'000;  ///< segments for which this node waits as a later candidate
+  std::size_t most_waiting = 10'000;          ///< segments for which this node waits as a later candidate
+  std::function<std::uint64_t()> free_bytes;  ///< of this node's disk; empty: without end
 };
 
 class Repair {
@@ -63,6 +67,7 @@ class Repair {
   void tick();
   bool visit(const metadata::View& view, const metadata::TopicPtr& topic, const metadata::SegmentInfo& segment);
   bool is_next(const RepairPlan& plan, storage::SegmentKey key);
+  void take_share(const metadata::View& view);
   void forget_removed(const metadata::View& view);
   void copy(const metadata::View& view, const metadata::TopicInfo& topic, const metadata::SegmentInfo& segment,
             std::vector<NodeId> sources);
@@ -84,6 +89,7 @@ class Repair {
   std::set<storage::SegmentKey> checked_;                       // without a holder that is up; own copy was checked
   std::set<storage::SegmentKey> damaged_;
   io::TimePoint next_forgetting_{};
+  io::TimePoint next_share_{};
   io::Timer timer_;
   io::CallbackGuard guard_;
 };

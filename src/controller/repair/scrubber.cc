@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/topic_names.h"
 #include "controller/repair/repair_plan.h"
 #include "metadata/state/placement.h"
 
@@ -167,8 +168,8 @@ void Scrubber::give_up(storage::SegmentKey key, const Error& damage) {
 void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
   shard_.replicas.forget(key);
   if (const Status aside = shard_.store.set_aside(key, base); !aside) {
-    log::error("topic {} segment {}: the damaged copy cannot be moved to the quarantine: {}", key.topic, key.segment,
-               aside.error().message());
+    log::error("topic {} segment {}: the damaged copy cannot be moved to the quarantine: {}", TopicNames::of(key.topic),
+               key.segment, aside.error().message());
   }
   if (shard_.on_quarantined) shard_.on_quarantined(key);
 }

@@ -96,8 +96,9 @@ void SimPeerLink::on_connected(SimTransport& called) {
                                              .loop = &transport_.loop_,
                                              .on_frame =
                                                  [weak = weak_from_this()](const auto&, SimFrame frame) {
-                                                   if (const auto self = weak.lock())
+                                                   if (const auto self = weak.lock()) {
                                                      self->finish(frame.call_id, std::move(frame.content));
+                                                   }
                                                  },
                                              .on_broken =
                                                  [weak = weak_from_this()](const auto&, const std::string& why) {
@@ -174,6 +175,10 @@ void SimTransport::forget(NodeId node) {
   const auto link = found->second;
   links_.erase(found);
   link->close("the node is no longer part of the cluster");
+}
+
+void SimTransport::hang_up(NodeId node, const std::string& why) {
+  if (const auto found = links_.find(node); found != links_.end()) found->second->give_up(why);
 }
 
 void SimTransport::send(NodeId to, Message message) {

@@ -27,6 +27,7 @@ class SimPeerLink : public std::enable_shared_from_this<SimPeerLink> {
   void send(Message message);
   void call(Message message, Duration timeout, Reply reply);
   void set_address(const std::string& address);
+  void give_up(const std::string& why);
   void close(const std::string& why);
   bool connected() const { return connection_ != nullptr; }
 
@@ -46,7 +47,6 @@ class SimPeerLink : public std::enable_shared_from_this<SimPeerLink> {
   void finish_connecting();
   void on_connected(SimTransport& called);
   void on_timeout(std::uint64_t call_id);
-  void give_up(const std::string& why);
   void finish(std::uint64_t call_id, Result<Message> result);
 
   SimTransport& transport_;
@@ -72,6 +72,7 @@ class SimTransport final : public Transport {
   void set_handler(Handler handler) override { handler_ = std::move(handler); }
   void set_address(NodeId node, const std::string& host_port) override;
   void forget(NodeId node) override;
+  void hang_up(NodeId node, const std::string& why) override;
   void send(NodeId to, Message message) override;
   void call(NodeId to, Message message, Duration timeout, Reply reply) override;
   void call_address(const std::string& host_port, Message message, Duration timeout, Reply reply) override;

@@ -6,6 +6,7 @@
 
 #include "admin/topic_configs.h"
 #include "admin/topics.h"
+#include "kafka/handlers/audited.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
 
@@ -47,7 +48,7 @@ KafkaError config_error(ErrorCode code) {
 }
 
 template <class Request>
-void alter(const Context& context, const Request& request, Responder responder) {
+void alter(const Context& context, const Caller& caller, const Request& request, Responder responder) {
   AlterConfigsResponse outline;
   for (const auto& resource : request.resources) {
     outline.resources.push_back({.type = resource.type, .name = std::string(resource.name)});
@@ -60,6 +61,10 @@ void alter(const Context& context, const Request& request, Responder responder) 
         refuse(place, KafkaError::kInvalidRequest, "only topics have configs; a node has settings of walrusd");
         continue;
       }
+      if (!caller.may(metadata::Operation::kAlterConfigs, metadata::Resource::kTopic, place.name)) {
+        refuse(place, KafkaError::kTopicAuthorizationFailed, {});
+        continue;
+      }
       auto change = change_of(request.resources[i]);
       if (!change) {
         refuse(place, config_error(change.error().code), change.error().message());
@@ -69,7 +74,8 @@ void alter(const Context& context, const Request& request, Responder responder) 
         if (!plan) refuse(place, config_error(plan.error().code), plan.error().message());
       } else {
         admin::configure_topic(context.metadata, place.name, *std::move(change),
-                               [&place, done = end()](const Result<metadata::TopicPtr>& changed) {
+                               [&place, user = caller.user, done = end()](const Result<metadata::TopicPtr>& changed) {
+                                 audit(user, "alter configs of topic " + place.name, changed);
                                  if (!changed) {
                                    refuse(place, config_error(changed.error().code), changed.error().message());
                                  }
@@ -82,7 +88,7 @@ void alter(const Context& context, const Request& request, Responder responder) 
 
 }  // namespace
 
-void answer_describe_configs(const Context& context, const Caller&, const DescribeConfigsRequest& request,
+void answer_describe_configs(const Context& context, const Caller& caller, const DescribeConfigsRequest& request,
                              Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   DescribeConfigsResponse response;
@@ -90,7 +96,14 @@ void answer_describe_configs(const Context& context, const Caller&, const Descri
     auto& place = response.resources.emplace_back();
     place.type = asked.type;
     place.name = asked.name;
-    if (asked.type == ResourceType::kNode) continue;
+    const bool of_node = asked.type == ResourceType::kNode;
+    if (!caller.may(metadata::Operation::kDescribeConfigs,
+                    of_node ? metadata::Resource::kCluster : metadata::Resource::kTopic,
+                    of_node ? metadata::kClusterName : asked.name)) {
+      refuse(place, of_node ? KafkaError::kClusterAuthorizationFailed : KafkaError::kTopicAuthorizationFailed, {});
+      continue;
+    }
+    if (of_node) continue;
     const metadata::TopicPtr topic = asked.type == ResourceType::kTopic ? find_log(*view, asked.name, 0) : nullptr;
     if (!topic) {
       refuse(place, KafkaError::kUnknownTopicOrPartition, "topic not found");
@@ -104,14 +117,14 @@ void answer_describe_configs(const Context& context, const Caller&, const Descri
   responder.send(response);
 }
 
-void answer_alter_configs(const Context& context, const Caller&, const AlterConfigsRequest& request,
+void answer_alter_configs(const Context& context, const Caller& caller, const AlterConfigsRequest& request,
                           Responder responder) {
-  alter(context, request, std::move(responder));
+  alter(context, caller, request, std::move(responder));
 }
 
-void answer_incremental_alter_configs(const Context& context, const Caller&,
+void answer_incremental_alter_configs(const Context& context, const Caller& caller,
                                       const IncrementalAlterConfigsRequest& request, Responder responder) {
-  alter(context, request, std::move(responder));
+  alter(context, caller, request, std::move(responder));
 }
 
 }  // namespace walrus::kafka

@@ -35,8 +35,8 @@ class Fetching : public std::enable_shared_from_this<Fetching> {
         responder_(std::move(responder)) {
     const metadata::ViewPtr view = context.metadata.view();
     each_partition(request, response_, [&](std::string_view topic, const auto& asked, auto& place) {
-      const metadata::TopicPtr log = find_log(*view, topic, asked.index);
-      if (!log) return refuse(place, KafkaError::kUnknownTopicOrPartition);
+      const FoundLog log = find_log(caller, metadata::Operation::kRead, *view, topic, asked.index);
+      if (!log) return refuse(place, log.error);
       if (asked.offset < 0) return refuse(place, KafkaError::kOffsetOutOfRange);
       logs_.push_back({.topic = log->name,
                        .from = Offset(static_cast<std::uint64_t>(asked.offset)),
@@ -99,14 +99,14 @@ void answer_fetch(const Context& context, const Caller& caller, const FetchReque
   std::make_shared<Fetching>(context, caller, request, std::move(responder))->read_at_once();
 }
 
-void answer_list_offsets(const Context& context, const Caller&, const ListOffsetsRequest& request,
+void answer_list_offsets(const Context& context, const Caller& caller, const ListOffsetsRequest& request,
                          Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   answer_partitions<ListOffsetsResponse>(
       request, std::move(responder), [&](std::string_view topic, const auto& asked, auto& place, auto end) {
-        const metadata::TopicPtr log = find_log(*view, topic, asked.index);
+        const FoundLog log = find_log(caller, metadata::Operation::kDescribe, *view, topic, asked.index);
         if (!log) {
-          place.error = KafkaError::kUnknownTopicOrPartition;
+          place.error = log.error;
           return end();
         }
         const bool by_time = asked.timestamp >= 0;
@@ -131,14 +131,14 @@ void answer_list_offsets(const Context& context, const Caller&, const ListOffset
       });
 }
 
-void answer_offset_for_leader_epoch(const Context& context, const Caller&, const OffsetForLeaderEpochRequest& request,
-                                    Responder responder) {
+void answer_offset_for_leader_epoch(const Context& context, const Caller& caller,
+                                    const OffsetForLeaderEpochRequest& request, Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   answer_partitions<OffsetForLeaderEpochResponse>(
       request, std::move(responder), [&](std::string_view topic, const auto& asked, auto& place, auto end) {
-        const metadata::TopicPtr log = find_log(*view, topic, asked.index);
+        const FoundLog log = find_log(caller, metadata::Operation::kDescribe, *view, topic, asked.index);
         if (!log || asked.epoch < 0) {
-          if (!log) place.error = KafkaError::kUnknownTopicOrPartition;
+          place.error = log.error;
           return end();
         }
         context.reader.find_epoch_end(log->name, SegmentId(static_cast<std::uint64_t>(asked.epoch)),

@@ -14,6 +14,7 @@ namespace {
 
 using coordinator::Coordinator;
 using coordinator::GroupError;
+using metadata::Operation;
 
 /// Answers about several groups, each written by its callback. `send` runs when all callbacks have let go of them.
 template <class Answer>
@@ -25,7 +26,7 @@ std::shared_ptr<std::vector<Answer>> gather(std::size_t groups,
 
 }  // namespace
 
-void answer_find_coordinator(const Context& context, const Caller&, const FindCoordinatorRequest& request,
+void answer_find_coordinator(const Context& context, const Caller& caller, const FindCoordinatorRequest& request,
                              Responder responder) {
   FindCoordinatorResponse response;
   if (request.type != 0) {
@@ -34,6 +35,8 @@ void answer_find_coordinator(const Context& context, const Caller&, const FindCo
     response.message = "transactions are not supported";
     return responder.send(response);
   }
+  response.error = group_error(caller, Operation::kDescribe, request.name);
+  if (response.error != KafkaError::kNone) return responder.send(response);
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::NodeInfo* node = view->find_node(metadata::coordinator_of(*view, request.name));
   if (node == nullptr || node->kafka_address.empty()) {
@@ -50,9 +53,11 @@ void answer_find_coordinator(const Context& context, const Caller&, const FindCo
 
 void answer_join_group(const Context& context, const Caller& caller, const JoinGroupRequest& request,
                        Responder responder) {
+  if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
+    return responder.send(JoinGroupResponse{.error = error});
+  }
   const std::chrono::milliseconds session(request.session_timeout_ms);
   coordinator::JoinRequest join{.member = member_name(request.member, request.instance),
-                                .fresh_id = {},
                                 .client_id = caller.client_id,
                                 .client_host = caller.address,
                                 .session_timeout = session,
@@ -60,7 +65,6 @@ void answer_join_group(const Context& context, const Caller& caller, const JoinG
                                                          ? session
                                                          : std::chrono::milliseconds(request.rebalance_timeout_ms),
                                 .protocol_type = std::string(request.protocol_type),
-                                .protocols = {},
                                 .id_first = responder.version() >= 4};
   const std::string_view prefix = request.instance.value_or(caller.client_id);
   join.fresh_id = std::string(prefix.substr(0, 255)) + '-' + Uuid(context.loop.random(), context.loop.random()).hex();
@@ -85,9 +89,13 @@ void answer_join_group(const Context& context, const Caller& caller, const JoinG
   });
 }
 
-void answer_sync_group(const Context& context, const Caller&, const SyncGroupRequest& request, Responder responder) {
-  coordinator::SyncRequest sync{
-      .member = member_name(request.member, request.instance), .generation = request.generation, .assignments = {}};
+void answer_sync_group(const Context& context, const Caller& caller, const SyncGroupRequest& request,
+                       Responder responder) {
+  if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
+    return responder.send(SyncGroupResponse{.error = error});
+  }
+  coordinator::SyncRequest sync{.member = member_name(request.member, request.instance),
+                                .generation = request.generation};
   for (const SyncGroupRequest::Assignment& one : request.assignments) {
     sync.assignments.push_back({.member = std::string(one.member), .bytes = std::string(one.bytes.view)});
   }
@@ -101,7 +109,11 @@ void answer_sync_group(const Context& context, const Caller&, const SyncGroupReq
   });
 }
 
-void answer_heartbeat(const Context& context, const Caller&, const HeartbeatRequest& request, Responder responder) {
+void answer_heartbeat(const Context& context, const Caller& caller, const HeartbeatRequest& request,
+                      Responder responder) {
+  if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
+    return responder.send(HeartbeatResponse{.error = error});
+  }
   auto done = context.groups.here([responder = std::move(responder)](GroupError error) mutable {
     responder.send(HeartbeatResponse{.error = code_of(error)});
   });
@@ -112,7 +124,11 @@ void answer_heartbeat(const Context& context, const Caller&, const HeartbeatRequ
                           });
 }
 
-void answer_leave_group(const Context& context, const Caller&, const LeaveGroupRequest& request, Responder responder) {
+void answer_leave_group(const Context& context, const Caller& caller, const LeaveGroupRequest& request,
+                        Responder responder) {
+  if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
+    return responder.send(LeaveGroupResponse{.error = error});
+  }
   std::vector<coordinator::MemberName> members;
   if (responder.version() <= 2) members.push_back(member_name(request.member, {}));
   for (const LeaveGroupRequest::Member& member : request.members) {
@@ -139,23 +155,24 @@ void answer_leave_group(const Context& context, const Caller&, const LeaveGroupR
   });
 }
 
-void answer_list_groups(const Context& context, const Caller&, const ListGroupsRequest&, Responder responder) {
+void answer_list_groups(const Context& context, const Caller& caller, const ListGroupsRequest&, Responder responder) {
   ListGroupsResponse response;
   const metadata::ViewPtr view = context.metadata.view();
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, group] : view->bucket(i).consumer_groups) {
+  for (const auto& bucket : view->buckets()) {
+    for (const auto& [name, group] : bucket.consumer_groups) {
       if (metadata::coordinator_of(*view, name) != context.self) continue;
+      if (group_error(caller, Operation::kDescribe, name) != KafkaError::kNone) continue;
       response.groups.push_back({.name = name, .protocol_type = group->protocol_type});
     }
   }
   responder.send(response);
 }
 
-void answer_describe_groups(const Context& context, const Caller&, const DescribeGroupsRequest& request,
+void answer_describe_groups(const Context& context, const Caller& caller, const DescribeGroupsRequest& request,
                             Responder responder) {
   struct Answer {
     std::string name;
-    GroupError error = GroupError::kNone;
+    KafkaError error = KafkaError::kNone;
     coordinator::GroupDescription group = {};
   };
   const auto answers =
@@ -164,8 +181,8 @@ void answer_describe_groups(const Context& context, const Caller&, const Describ
         for (const Answer& answer : all) {
           const coordinator::GroupDescription& group = answer.group;
           DescribeGroupsResponse::Group& to = response.groups.emplace_back();
-          to = {.error = code_of(answer.error), .name = answer.name};
-          if (answer.error != GroupError::kNone) continue;
+          to = {.error = answer.error, .name = answer.name};
+          if (answer.error != KafkaError::kNone) continue;
           to.state = group.state;
           to.protocol_type = group.protocol_type;
           to.protocol = group.protocol;
@@ -182,8 +199,10 @@ void answer_describe_groups(const Context& context, const Caller&, const Describ
       });
   for (std::size_t i = 0; i < request.groups.size(); ++i) {
     const std::string name(request.groups[i]);
+    (*answers)[i] = {.name = name, .error = group_error(caller, Operation::kDescribe, name)};
+    if ((*answers)[i].error != KafkaError::kNone) continue;
     auto done = context.groups.here([answers, i, name](GroupError error, coordinator::GroupDescription group) {
-      (*answers)[i] = {.name = name, .error = error, .group = std::move(group)};
+      (*answers)[i] = {.name = name, .error = code_of(error), .group = std::move(group)};
     });
     context.groups.on_group(name, [name, done = std::move(done)](Coordinator& coordinator) mutable {
       coordinator.describe(name, std::move(done));
@@ -191,7 +210,7 @@ void answer_describe_groups(const Context& context, const Caller&, const Describ
   }
 }
 
-void answer_delete_groups(const Context& context, const Caller&, const DeleteGroupsRequest& request,
+void answer_delete_groups(const Context& context, const Caller& caller, const DeleteGroupsRequest& request,
                           Responder responder) {
   using Answer = DeleteGroupsResponse::Group;
   const auto answers =
@@ -200,6 +219,8 @@ void answer_delete_groups(const Context& context, const Caller&, const DeleteGro
       });
   for (std::size_t i = 0; i < request.groups.size(); ++i) {
     const std::string name(request.groups[i]);
+    (*answers)[i] = {.name = name, .error = group_error(caller, Operation::kDelete, name)};
+    if ((*answers)[i].error != KafkaError::kNone) continue;
     auto done = context.groups.here(
         [answers, i, name](GroupError error) { (*answers)[i] = {.name = name, .error = code_of(error)}; });
     context.groups.on_group(name, [name, done = std::move(done)](Coordinator& coordinator) mutable {

@@ -16,8 +16,14 @@ namespace walrus::kafka {
 /// Both have the numbers of the protocol.
 inline KafkaError code_of(coordinator::GroupError error) { return static_cast<KafkaError>(error); }
 
+/// What a request about a group is answered whose user has no right to do that.
+inline KafkaError group_error(const Caller& caller, metadata::Operation operation, std::string_view group) {
+  return caller.may(operation, metadata::Resource::kGroup, group) ? KafkaError::kNone
+                                                                  : KafkaError::kGroupAuthorizationFailed;
+}
+
 inline coordinator::MemberName member_name(std::string_view id, std::optional<std::string_view> instance) {
-  coordinator::MemberName name{.id = std::string(id), .instance = {}};
+  coordinator::MemberName name{.id = std::string(id)};
   if (instance) name.instance = std::string(*instance);
   return name;
 }

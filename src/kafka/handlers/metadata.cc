@@ -25,7 +25,8 @@ MetadataResponse::Node node_at(NodeId id, std::string_view address) {
 /// Makes the response from one view.
 class Description {
  public:
-  Description(const Context& context, metadata::ViewPtr view) : context_(context), view_(std::move(view)) {
+  Description(const Context& context, const Caller& caller, metadata::ViewPtr view)
+      : context_(context), caller_(caller), view_(std::move(view)) {
     response_.cluster_id = view_->cluster_id().hex();
     response_.controller = number_of(context.self);
     response_.nodes.push_back(node_at(context.self, context.options.address));
@@ -35,17 +36,19 @@ class Description {
   }
 
   void add_all() {
-    for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-      for (const auto& [name, topic] : view_->bucket(i).topics) {
-        if (valid_topic(name)) add(*topic);
+    for (const auto& bucket : view_->buckets()) {
+      for (const auto& [name, topic] : bucket.topics) {
+        if (valid_topic(name) && may_see(name)) add(*topic);
       }
     }
   }
 
   void add(std::string_view name) {
-    const metadata::TopicPtr topic = valid_topic(name) ? view_->find_topic(name) : nullptr;
+    const bool seen = may_see(name);
+    const metadata::TopicPtr topic = seen && valid_topic(name) ? view_->find_topic(name) : nullptr;
     if (topic) return add(*topic);
-    const KafkaError error = !valid_topic(name)      ? KafkaError::kInvalidTopic
+    const KafkaError error = !seen                   ? KafkaError::kTopicAuthorizationFailed
+                             : !valid_topic(name)    ? KafkaError::kInvalidTopic
                              : view_->version() == 0 ? KafkaError::kLeaderNotAvailable
                                                      : KafkaError::kUnknownTopicOrPartition;
     response_.topics.push_back({.error = error, .name = std::string(name)});
@@ -54,6 +57,9 @@ class Description {
   const MetadataResponse& response() const { return response_; }
 
  private:
+  bool may_see(std::string_view topic) const {
+    return caller_.may(metadata::Operation::kDescribe, metadata::Resource::kTopic, topic);
+  }
   static bool serves(const metadata::NodeInfo& node) {
     return node.state == metadata::NodeState::kUp && !node.kafka_address.empty();
   }
@@ -62,7 +68,10 @@ class Description {
     MetadataResponse::Topic& described = response_.topics.emplace_back();
     described.name = topic.name;
     for (std::int32_t index = 0; std::cmp_less(index, topic.partitions); ++index) {
-      const metadata::TopicPtr log = index == 0 ? nullptr : view_->find_topic(log_name(topic.name, index));
+      metadata::TopicPtr log;
+      if (index > 0) {
+        log = view_->find_topic(metadata::partition_name(topic.name, static_cast<std::uint32_t>(index)));
+      }
       if (index > 0 && !log) {
         described.partitions.push_back({.error = KafkaError::kLeaderNotAvailable, .index = index});
       } else {
@@ -85,6 +94,7 @@ class Description {
   }
 
   const Context& context_;
+  const Caller& caller_;
   metadata::ViewPtr view_;
   MetadataResponse response_;
 };
@@ -92,15 +102,17 @@ class Description {
 /// The named topics, once those that were missing are created, or are known to be missing.
 struct Asked {
   const Context& context;
+  Caller caller;
   std::vector<std::string> names;
   Responder responder;
   std::size_t under_way = 0;
 
-  Asked(const Context& asked_context, Responder to) : context(asked_context), responder(std::move(to)) {}
+  Asked(const Context& asked_context, Caller asked_by, Responder to)
+      : context(asked_context), caller(std::move(asked_by)), responder(std::move(to)) {}
 
   void on_done() {
     if (--under_way > 0) return;
-    Description description(context, context.metadata.view());
+    Description description(context, caller, context.metadata.view());
     for (const std::string& name : names) description.add(name);
     responder.send(description.response());
   }
@@ -108,14 +120,15 @@ struct Asked {
 
 }  // namespace
 
-void answer_metadata(const Context& context, const Caller&, const MetadataRequest& request, Responder responder) {
+void answer_metadata(const Context& context, const Caller& caller, const MetadataRequest& request,
+                     Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   if (!request.topics || (responder.version() == 0 && request.topics->empty())) {
-    Description description(context, view);
+    Description description(context, caller, view);
     description.add_all();
     return responder.send(description.response());
   }
-  const auto asked = std::make_shared<Asked>(context, std::move(responder));
+  const auto asked = std::make_shared<Asked>(context, caller, std::move(responder));
   std::vector<std::string_view> missing;
   for (const MetadataRequest::Topic& topic : *request.topics) {
     asked->names.emplace_back(topic.name);
@@ -124,6 +137,7 @@ void answer_metadata(const Context& context, const Caller&, const MetadataReques
   asked->under_way = 1;  // until all have begun
   if (request.may_create_topics && context.options.creates_topics) {
     for (const std::string_view name : missing | std::views::take(kMostTopicsCreated)) {
+      if (!caller.may(metadata::Operation::kCreate, metadata::Resource::kTopic, name)) continue;
       ++asked->under_way;
       admin::create_topic(context.metadata, {.name = std::string(name)}, context.options.topic_defaults,
                           [asked](const auto&) { asked->on_done(); });

@@ -14,6 +14,7 @@ namespace {
 using coordinator::ChangeWriter;
 using coordinator::Coordinator;
 using coordinator::GroupError;
+using metadata::Operation;
 using PartitionError = PartitionErrors::Partition;
 
 /// Positions of a request, by the id of their logs: of two for one partition the last one counts.
@@ -34,8 +35,8 @@ void set_errors(std::vector<PartitionErrors>& topics, GroupError error) {
   }
 }
 
-KafkaError check_commit(const metadata::TopicPtr& log, const OffsetCommitRequest::Partition& partition) {
-  if (log == nullptr) return KafkaError::kUnknownTopicOrPartition;
+KafkaError check_commit(const FoundLog& log, const OffsetCommitRequest::Partition& partition) {
+  if (!log) return log.error;
   if (partition.offset < 0) return KafkaError::kOffsetOutOfRange;
   const std::size_t words = partition.metadata.value_or("").size();
   return words > metadata::kMaxPositionMetadataBytes ? KafkaError::kOffsetMetadataTooLarge : KafkaError::kNone;
@@ -78,22 +79,24 @@ void add_all(const metadata::View& view, const metadata::ConsumerGroup& group, O
     const TopicPartition name = partition_of(*log);
     topics[std::string(name.topic)].push_back(fetched(&group, log.get(), name.partition));
   });
-  for (auto& [name, partitions] : topics)
+  for (auto& [name, partitions] : topics) {
     response.topics.push_back({.name = name, .partitions = std::move(partitions)});
+  }
 }
 
 }  // namespace
 
-void answer_offset_commit(const Context& context, const Caller&, const OffsetCommitRequest& request,
+void answer_offset_commit(const Context& context, const Caller& caller, const OffsetCommitRequest& request,
                           Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
+  const KafkaError group_refused = group_error(caller, Operation::kRead, request.group);
   OffsetCommitResponse response;
   Positions positions;
   for (const OffsetCommitRequest::Topic& topic : request.topics) {
     PartitionErrors& errors = response.topics.emplace_back(PartitionErrors{.name = std::string(topic.name)});
     for (const OffsetCommitRequest::Partition& partition : topic.partitions) {
-      const metadata::TopicPtr log = find_log(*view, topic.name, partition.partition);
-      const KafkaError error = check_commit(log, partition);
+      const FoundLog log = find_log(caller, Operation::kRead, *view, topic.name, partition.partition);
+      const KafkaError error = group_refused != KafkaError::kNone ? group_refused : check_commit(log, partition);
       errors.partitions.push_back({.partition = partition.partition, .error = error});
       if (error != KafkaError::kNone) continue;
       metadata::CommitOffsets::Position& position = positions[log->id];
@@ -103,6 +106,7 @@ void answer_offset_commit(const Context& context, const Caller&, const OffsetCom
       position.set_metadata(std::string(partition.metadata.value_or("")));
     }
   }
+  if (group_refused != KafkaError::kNone) return responder.send(response);
   auto done =
       context.groups.here([responder = std::move(responder), response = std::move(response)](GroupError error) mutable {
         set_errors(response.topics, error);
@@ -116,12 +120,13 @@ void answer_offset_commit(const Context& context, const Caller&, const OffsetCom
       });
 }
 
-void answer_offset_fetch(const Context& context, const Caller&, const OffsetFetchRequest& request,
+void answer_offset_fetch(const Context& context, const Caller& caller, const OffsetFetchRequest& request,
                          Responder responder) {
   struct Topic {
     std::string name;
     std::vector<std::int32_t> partitions;
   };
+  const KafkaError refused = group_error(caller, Operation::kDescribe, request.group);
   std::optional<std::vector<Topic>> topics;
   if (request.topics) {
     topics.emplace();
@@ -130,17 +135,20 @@ void answer_offset_fetch(const Context& context, const Caller&, const OffsetFetc
     }
   }
   const std::string group(request.group);
-  auto done = context.groups.here([group, topics = std::move(topics), responder = std::move(responder)](
-                                      GroupError error, const metadata::ViewPtr& view) mutable {
-    const bool failed = error != GroupError::kNone;
+  auto answer = [group, caller, topics = std::move(topics), responder = std::move(responder)](
+                    KafkaError error, const metadata::ViewPtr& view) mutable {
+    const bool failed = error != KafkaError::kNone;
     const metadata::ConsumerGroupPtr found = failed ? nullptr : metadata::find_consumer_group(*view, group);
-    OffsetFetchResponse response{.error = code_of(error)};
+    OffsetFetchResponse response{.error = error};
     if (!topics && found != nullptr) add_all(*view, *found, response);
+    std::erase_if(response.topics, [&](const OffsetFetchResponse::Topic& topic) {
+      return !caller.may(Operation::kDescribe, metadata::Resource::kTopic, topic.name);
+    });
     const auto one = [&](std::string_view topic, std::int32_t partition) {
-      const metadata::TopicPtr log = find_log(*view, topic, partition);
-      OffsetFetchResponse::Partition answer = fetched(found.get(), log.get(), partition);
+      const FoundLog log = find_log(caller, Operation::kDescribe, *view, topic, partition);
+      OffsetFetchResponse::Partition answer = fetched(found.get(), log.log.get(), partition);
       // A service that changes from the text protocol to Kafka's goes on where it was.
-      if (log == nullptr || failed || answer.offset >= 0) return answer;
+      if (!log || failed || answer.offset >= 0) return answer;
       const std::shared_ptr<const metadata::Groups> text_groups = view->groups(*log);
       const auto same_name = text_groups->find(group);
       if (same_name != text_groups->end()) answer.offset = static_cast<std::int64_t>(same_name->second.offset.value());
@@ -155,24 +163,29 @@ void answer_offset_fetch(const Context& context, const Caller&, const OffsetFetc
       }
     }
     responder.send(response);
-  });
+  };
+  if (refused != KafkaError::kNone) return answer(refused, context.metadata.view());
+  auto done =
+      context.groups.here([answer = std::move(answer)](GroupError error, const metadata::ViewPtr& view) mutable {
+        answer(code_of(error), view);
+      });
   context.groups.on_group(group, [group, done = std::move(done)](Coordinator& coordinator) mutable {
     coordinator.read(group, std::move(done));
   });
 }
 
-void answer_offset_delete(const Context& context, const Caller&, const OffsetDeleteRequest& request,
+void answer_offset_delete(const Context& context, const Caller& caller, const OffsetDeleteRequest& request,
                           Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
-  OffsetDeleteResponse response;
+  OffsetDeleteResponse response{.error = group_error(caller, Operation::kDelete, request.group)};
+  if (response.error != KafkaError::kNone) return responder.send(response);
   Positions positions;
   for (const OffsetDeleteRequest::Topic& topic : request.topics) {
     PartitionErrors& errors = response.topics.emplace_back(PartitionErrors{.name = std::string(topic.name)});
     for (const OffsetDeleteRequest::Partition& partition : topic.partitions) {
-      const metadata::TopicPtr log = find_log(*view, topic.name, partition.partition);
-      errors.partitions.push_back({.partition = partition.partition,
-                                   .error = log == nullptr ? KafkaError::kUnknownTopicOrPartition : KafkaError::kNone});
-      if (log == nullptr) continue;
+      const FoundLog log = find_log(caller, Operation::kRead, *view, topic.name, partition.partition);
+      errors.partitions.push_back({.partition = partition.partition, .error = log.error});
+      if (!log) continue;
       positions[log->id].set_log(log->id.value());
       positions[log->id].set_forget(true);
     }

@@ -74,8 +74,8 @@ void answer_produce(const Context& context, const Caller& caller, const ProduceR
   std::vector<broker::BatchWriter::Write> writes;
   each_partition(request, writing->response, [&](std::string_view topic, const auto& asked, auto& place) {
     if (error != KafkaError::kNone) return writing->refuse_part(place, error);
-    const metadata::TopicPtr log = find_log(*view, topic, asked.index);
-    if (!log) return writing->refuse_part(place, KafkaError::kUnknownTopicOrPartition);
+    const FoundLog log = find_log(caller, metadata::Operation::kWrite, *view, topic, asked.index);
+    if (!log) return writing->refuse_part(place, log.error);
     const std::string_view records = asked.records.value_or(Bytes{}).view;
     if (log->options.max_message_bytes != 0 && records.size() > log->options.max_message_bytes) {
       return writing->refuse_part(place, KafkaError::kMessageTooLarge);
@@ -105,8 +105,11 @@ void answer_produce(const Context& context, const Caller& caller, const ProduceR
       caller.connection);
 }
 
-void answer_init_producer_id(const Context& context, const Caller&, const InitProducerIdRequest& request,
+void answer_init_producer_id(const Context& context, const Caller& caller, const InitProducerIdRequest& request,
                              Responder responder) {
+  if (caller.gate != nullptr && !caller.gate->check_writer(*caller.user)) {
+    return responder.send(InitProducerIdResponse{.error = KafkaError::kClusterAuthorizationFailed});
+  }
   // Of all refusals, clients give up at once after this one only.
   if (request.transactional_id) {
     return responder.send(InitProducerIdResponse{.error = KafkaError::kTransactionalIdAuthorizationFailed});

@@ -8,11 +8,15 @@
 
 #include "admin/topics.h"
 #include "broker/log_reader.h"
+#include "kafka/handlers/audited.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
 
 namespace walrus::kafka {
 namespace {
+
+using metadata::Operation;
+using metadata::Resource;
 
 constexpr const char* kNodesAreChosen = "the nodes of a partition cannot be chosen; leave out the assignment";
 
@@ -39,13 +43,17 @@ std::optional<admin::NewTopic> new_topic(const CreateTopicsRequest::Topic& asked
 
 }  // namespace
 
-void answer_create_topics(const Context& context, const Caller&, const CreateTopicsRequest& request,
+void answer_create_topics(const Context& context, const Caller& caller, const CreateTopicsRequest& request,
                           Responder responder) {
   CreateTopicsResponse outline;
   for (const auto& topic : request.topics) outline.topics.push_back({.name = std::string(topic.name)});
   answer_jointly(std::move(outline), std::move(responder), [&](CreateTopicsResponse& response, auto end) {
     for (std::size_t i = 0; i < request.topics.size(); ++i) {
       CreateTopicsResponse::Topic& place = response.topics[i];
+      if (!caller.may(Operation::kCreate, Resource::kTopic, place.name)) {
+        refuse(place, KafkaError::kTopicAuthorizationFailed, {});
+        continue;
+      }
       auto topic = new_topic(request.topics[i], place);
       if (!topic) continue;
       const admin::TopicDefaults& defaults = context.options.topic_defaults;
@@ -55,33 +63,37 @@ void answer_create_topics(const Context& context, const Caller&, const CreateTop
         continue;
       }
       admin::create_topic(context.metadata, *std::move(topic), defaults,
-                          [&place, done = end()](const Result<metadata::TopicPtr>& created) {
+                          [&place, user = caller.user, done = end()](const Result<metadata::TopicPtr>& created) {
                             if (!created) refuse(place, created.error());
+                            audit(user, "create topic " + place.name, created);
                             done();
                           });
     }
   });
 }
 
-void answer_delete_topics(const Context& context, const Caller&, const DeleteTopicsRequest& request,
+void answer_delete_topics(const Context& context, const Caller& caller, const DeleteTopicsRequest& request,
                           Responder responder) {
   DeleteTopicsResponse outline;
   for (const std::string_view name : request.names) outline.topics.push_back({.name = std::string(name)});
   answer_jointly(std::move(outline), std::move(responder), [&](DeleteTopicsResponse& response, auto end) {
     for (DeleteTopicsResponse::Topic& place : response.topics) {
-      if (!valid_topic(place.name)) {
-        place.error = KafkaError::kUnknownTopicOrPartition;
+      const bool allowed = caller.may(Operation::kDelete, Resource::kTopic, place.name);
+      if (!allowed || !valid_topic(place.name)) {
+        place.error = allowed ? KafkaError::kUnknownTopicOrPartition : KafkaError::kTopicAuthorizationFailed;
         continue;
       }
-      admin::delete_topic(context.metadata, place.name, [&place, done = end()](const Status& deleted) {
-        if (!deleted) place.error = write_error(deleted.error().code);
-        done();
-      });
+      admin::delete_topic(context.metadata, place.name,
+                          [&place, user = caller.user, done = end()](const Status& deleted) {
+                            if (!deleted) place.error = write_error(deleted.error().code);
+                            audit(user, "delete topic " + place.name, deleted);
+                            done();
+                          });
     }
   });
 }
 
-void answer_create_partitions(const Context& context, const Caller&, const CreatePartitionsRequest& request,
+void answer_create_partitions(const Context& context, const Caller& caller, const CreatePartitionsRequest& request,
                               Responder responder) {
   CreatePartitionsResponse outline;
   for (const auto& topic : request.topics) outline.topics.push_back({.name = std::string(topic.name)});
@@ -91,7 +103,9 @@ void answer_create_partitions(const Context& context, const Caller&, const Creat
       const CreatePartitionsRequest::Topic& asked = request.topics[i];
       CreatePartitionsResponse::Topic& place = response.topics[i];
       const metadata::TopicPtr topic = find_log(*view, asked.name, 0);
-      if (asked.assignments) {
+      if (!caller.may(Operation::kAlter, Resource::kTopic, asked.name)) {
+        refuse(place, KafkaError::kTopicAuthorizationFailed, {});
+      } else if (asked.assignments) {
         refuse(place, KafkaError::kInvalidReplicaAssignment, kNodesAreChosen);
       } else if (asked.count < 1 || (topic && std::cmp_less_equal(asked.count, topic->partitions))) {
         refuse(place, KafkaError::kInvalidPartitions,
@@ -100,8 +114,9 @@ void answer_create_partitions(const Context& context, const Caller&, const Creat
         refuse(place, Error{ErrorCode::kTopicNotFound, {}});
       } else if (!request.only_validate) {
         admin::add_partitions(context.metadata, place.name, static_cast<std::uint32_t>(asked.count),
-                              [&place, done = end()](const Result<metadata::TopicPtr>& grown) {
+                              [&place, user = caller.user, done = end()](const Result<metadata::TopicPtr>& grown) {
                                 if (!grown) refuse(place, grown.error());
+                                audit(user, "add partitions to topic " + place.name, grown);
                                 done();
                               });
       }
@@ -109,17 +124,18 @@ void answer_create_partitions(const Context& context, const Caller&, const Creat
   });
 }
 
-void answer_delete_records(const Context& context, const Caller&, const DeleteRecordsRequest& request,
+void answer_delete_records(const Context& context, const Caller& caller, const DeleteRecordsRequest& request,
                            Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   answer_partitions<DeleteRecordsResponse>(
       request, std::move(responder), [&](std::string_view topic, const auto& asked, auto& place, auto end) {
-        const metadata::TopicPtr log = find_log(*view, topic, asked.index);
+        const FoundLog log = find_log(caller, Operation::kDelete, *view, topic, asked.index);
         if (!log) {
-          place.error = KafkaError::kUnknownTopicOrPartition;
+          place.error = log.error;
           return end();
         }
-        auto on_deleted = [&place, end](const Result<Offset>& start) {
+        auto on_deleted = [&place, user = caller.user, name = log->name, end](const Result<Offset>& start) {
+          audit(user, "delete records of topic " + name, start);
           if (start) place.start_offset = static_cast<std::int64_t>(start->value());
           if (!start) place.error = write_error(start.error().code);
           end();

@@ -40,7 +40,10 @@ class MetadataCore final : public raft::StateMachine, public raft::Host, public 
   bool ready() const { return feed_.view()->version() > 0; }
   bool is_leader() const { return member_->leads(); }
   raft::Metrics status() const;
-  void step_down() { (void)member_->transfer({}); }
+  void step_down(NodeId to) {
+    const NodeInfo* next = feed_.view()->find_node(to);
+    (void)member_->transfer(next != nullptr ? std::optional(next->raft_id) : std::nullopt);
+  }
   void on_member_calls(const std::string& address, const Uuid& cluster) {
     if (joining_) joining_->on_member(address, cluster);
   }

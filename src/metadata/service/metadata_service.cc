@@ -29,6 +29,6 @@ raft::Metrics MetadataService::status() const { return core_->status(); }
 void MetadataService::on_member_calls(const std::string& address, const Uuid& cluster) {
   core_->on_member_calls(address, cluster);
 }
-void MetadataService::step_down() { core_->step_down(); }
+void MetadataService::step_down(NodeId to) { core_->step_down(to); }
 
 }  // namespace walrus::metadata

@@ -96,8 +96,8 @@ class MetadataService {
   /// A member of a cluster has called this node, which waits to join one.
   void on_member_calls(const std::string& address, const Uuid& cluster);
 
-  /// Hands leadership to another voter, if this node leads and there is one: before a planned stop. Best effort.
-  void step_down();
+  /// Hands leadership to this voter, or to any, if this node leads. Best effort.
+  void step_down(NodeId to = {});
 
  private:
   explicit MetadataService(std::unique_ptr<MetadataCore> core);

@@ -11,6 +11,20 @@ namespace {
 
 constexpr std::chrono::milliseconds kProposalRetryInterval{20};
 
+/// Carried out twice, it changes and answers the same.
+bool is_repeatable(const Command& command) {
+  switch (command.kind_case()) {
+    case Command::kNoop:
+    case Command::kCreateTopic:
+    case Command::kTrimTopic:
+    case Command::kDeleteTopic:
+    case Command::kSetDraining:
+      return true;
+    default:
+      return false;
+  }
+}
+
 }  // namespace
 
 Proposer::Proposer(io::Loop& loop, io::Transport& transport, raft::Consensus& member, ViewFeed& feed, Take take)
@@ -24,7 +38,8 @@ void Proposer::start(const Command& command, ProposeDone done, bool before_ready
   auto attempt = std::make_shared<Attempt>(Attempt{.command = command.SerializeAsString(),
                                                    .done = std::move(done),
                                                    .deadline = loop_.now() + limits::kCallTimeout,
-                                                   .before_ready = before_ready});
+                                                   .before_ready = before_ready,
+                                                   .repeatable = is_repeatable(command)});
   ++attempts_;
   bytes_ += attempt->command.size();
   std::optional<ErrorCode> refused;
@@ -56,6 +71,7 @@ void Proposer::propose_here(AttemptPtr attempt) {
   ProposeDone done = [this, attempt](Result<Applied> result) {
     // All proposals are answered before this object ends, so `this` is valid.
     if (!result && result.error().code == ErrorCode::kUnavailable) return try_again_later(attempt);
+    if (!result && result.error().code == ErrorCode::kOutcomeUnknown) return on_unknown(attempt, result.error().detail);
     finish(attempt, std::move(result));
   };
   const Status taken = take_(attempt->command, done);
@@ -65,7 +81,7 @@ void Proposer::propose_here(AttemptPtr attempt) {
 }
 
 void Proposer::forward(AttemptPtr attempt, NodeId leader) {
-  io::Message message{.type = peer::PROPOSE, .header = {}, .body = SharedBytes(attempt->command)};
+  io::Message message{.type = peer::PROPOSE, .body = SharedBytes(attempt->command)};
   forwarded_.insert(attempt);
   transport_.call(leader, std::move(message), attempt->deadline - loop_.now(),
                   guard_.wrap([this, attempt](Result<io::Message> reply) {
@@ -76,13 +92,19 @@ void Proposer::forward(AttemptPtr attempt, NodeId leader) {
                     const bool surely_not = code == ErrorCode::kUnavailable || code == ErrorCode::kOverloaded ||
                                             code == ErrorCode::kShuttingDown;
                     if (surely_not) return try_again_later(attempt);
-                    finish(attempt, fail(ErrorCode::kOutcomeUnknown, reply.error().message()));
+                    on_unknown(attempt, reply.error().detail);
                   }));
+}
+
+void Proposer::on_unknown(AttemptPtr attempt, std::string why) {
+  attempt->perhaps_applied = true;
+  if (attempt->repeatable && loop_.now() < attempt->deadline) return try_again_later(std::move(attempt));
+  finish(attempt, fail(ErrorCode::kOutcomeUnknown, std::move(why)));
 }
 
 void Proposer::on_reply(AttemptPtr attempt, const io::Message& message) {
   const auto reply = io::parse_header<peer::ProposeReply>(message, peer::PROPOSE_REPLY);
-  if (!reply) return finish(attempt, fail(ErrorCode::kOutcomeUnknown, reply.error().message()));
+  if (!reply) return on_unknown(std::move(attempt), reply.error().detail);
   if (reply->version() == 0) return try_again_later(std::move(attempt));  // not the leader
   Applied applied{reply->version(), {}};
   if (reply->error() != 0) {
@@ -113,6 +135,7 @@ void Proposer::leader_changed() {
 void Proposer::finish(const AttemptPtr& attempt, Result<Applied> result) {
   --attempts_;
   bytes_ -= attempt->command.size();
+  if (!result && attempt->perhaps_applied) result.error().code = ErrorCode::kOutcomeUnknown;
   attempt->done(std::move(result));
 }
 

@@ -1,5 +1,6 @@
 // Carries this node's commands to the Raft leader: into this node's log if it leads, otherwise by a PROPOSE call. Tries
-// again while the command was surely not carried out, for at most limits::kCallTimeout.
+// again while the command was surely not carried out, for at most limits::kCallTimeout; also when that is not known, if
+// a second time would change nothing and be answered like the first.
 //
 // Done when the command is applied and visible here. How it fails: kUnavailable, kOutcomeUnknown, kRaftNotInitialized
 // (no leader has been heard of since the start), kOverloaded, kTooLarge, kUnsupported (the cluster's level is too low
@@ -45,6 +46,8 @@ class Proposer {
     ProposeDone done;
     io::TimePoint deadline;
     bool before_ready;
+    bool repeatable;
+    bool perhaps_applied = false;  // by an earlier try
   };
   using AttemptPtr = std::shared_ptr<Attempt>;
 
@@ -52,6 +55,8 @@ class Proposer {
   void route(AttemptPtr attempt);
   void propose_here(AttemptPtr attempt);
   void forward(AttemptPtr attempt, NodeId leader);
+  /// Nobody knows whether the command was carried out.
+  void on_unknown(AttemptPtr attempt, std::string why);
   void on_reply(AttemptPtr attempt, const io::Message& reply);
   void try_again_later(AttemptPtr attempt);
   void retry_waiting();

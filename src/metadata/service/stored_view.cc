@@ -45,9 +45,14 @@ Status apply(ClusterState& state, std::uint64_t index, const raft::Entry& entry)
 }  // namespace
 
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory) {
-  const auto names = disk.list(directory);
-  if (!names) return names.error().code == ErrorCode::kNotFound ? Result<ViewPtr>(View::empty()) : fail(names.error());
   ClusterState state;
+  WALRUS_TRY(read_stored_state(disk, directory, state));
+  return state.view();
+}
+
+Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state) {
+  const auto names = disk.list(directory);
+  if (!names) return names.error().code == ErrorCode::kNotFound ? Status() : fail(names.error());
   std::uint64_t applied = 0;
   if (const std::string path = path_of_newest_snapshot(*names, directory); !path.empty()) {
     WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
@@ -70,7 +75,7 @@ Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory) {
     }
     ++index;
   }
-  return state.view();
+  return {};
 }
 
 }  // namespace walrus::metadata

@@ -14,7 +14,11 @@
 
 namespace walrus::metadata {
 
+class ClusterState;
+
 /// `directory`: the node's raft/. Without one, and before the node is part of a cluster, the view is empty.
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory);
+/// The same into a new `state`.
+Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state);
 
 }  // namespace walrus::metadata

@@ -56,9 +56,7 @@ Result<QueueInfo> queue_from(const QueueState& message, Offset offset) {
                                .max_tries = message.settings().max_tries(),
                                .retry_delay_ms = message.settings().retry_delay_ms(),
                                .in_flight = message.settings().in_flight(),
-                               .dead_topic = message.settings().dead_topic()},
-                  .done = {},
-                  .failures = {}};
+                               .dead_topic = message.settings().dead_topic()}};
   if (message.done_size() % 2 != 0) return corrupt();
   Offset least = offset;
   for (int i = 0; i + 1 < message.done_size(); i += 2) {
@@ -158,7 +156,8 @@ Status ClusterState::commit_cursor(const CommitCursors::Position& position) {
   GroupInfo after{.offset = offset,
                   .generation = position.generation(),
                   .revision = std::max(position.revision(), before.revision),
-                  .queue = nullptr};
+                  .queue = nullptr,
+                  .reads = position.reads()};
   if (position.has_queue()) {
     WALRUS_ASSIGN(QueueInfo queue, queue_from(position.queue(), offset));
     after.queue = std::make_shared<const QueueInfo>(std::move(queue));

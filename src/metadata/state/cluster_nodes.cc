@@ -75,7 +75,9 @@ Status ClusterState::set_node_state(const SetNodeState& command) {
   if (state != NodeState::kUp && state != NodeState::kDown && state != NodeState::kRemoved) {
     return fail(ErrorCode::kInvalidArgument, "node state");
   }
-  if (node->state == state) return {};
+  const Trouble trouble = state == NodeState::kUp ? static_cast<Trouble>(command.trouble()) : Trouble::kNone;
+  if (trouble > kLastTrouble) return fail(ErrorCode::kInvalidArgument, "trouble of a node");
+  if (node->state == state && node->trouble == trouble) return {};
   if (node->state == NodeState::kRemoved) return fail(ErrorCode::kRefused, "the node was removed");
   if (state == NodeState::kRemoved) {
     const bool another = std::ranges::any_of(*draft_.nodes_, [&](const auto& entry) {
@@ -89,7 +91,9 @@ Status ClusterState::set_node_state(const SetNodeState& command) {
     remove_from_holders(node->id);
     forget_deletions_of(node->id);
   }
-  nodes_for_writing().at(node->id).state = state;
+  NodeInfo& changed = nodes_for_writing().at(node->id);
+  changed.state = state;
+  changed.trouble = trouble;
   return {};
 }
 

@@ -25,7 +25,7 @@ Result<SegmentInfo> ClusterState::new_segment(Version index, SegmentId id, Offse
                                               std::uint32_t wanted) const {
   if (order.empty()) return fail(ErrorCode::kUnavailable, "no node is up");
   const std::size_t fewest = fewest_replicas(*draft_.nodes_, wanted);
-  if (order.size() < fewest) add_draining(*draft_.nodes_, order);
+  if (order.size() < fewest) add_reluctant(*draft_.nodes_, order);
   if (order.size() < fewest) {
     return fail(ErrorCode::kUnavailable,
                 fmt::format("{} of the {} nodes that a segment needs at least are up", order.size(), fewest));
@@ -38,9 +38,7 @@ Result<SegmentInfo> ClusterState::new_segment(Version index, SegmentId id, Offse
                      .epoch = Epoch(index),
                      .state = SegmentState::kOpen,
                      .leader = leader,
-                     .replicas = std::move(order),
-                     .seal_epoch = {},
-                     .recoverer = {}};
+                     .replicas = std::move(order)};
 }
 
 Result<std::shared_ptr<TopicInfo>> ClusterState::seal_last(Version index, const TopicInfo& before, Seal seal) const {
@@ -65,7 +63,11 @@ Result<std::shared_ptr<TopicInfo>> ClusterState::seal_last(Version index, const 
 
 std::vector<NodeId> ClusterState::next_nodes(const TopicInfo& log, std::span<const NodeId> avoid) const {
   const NodeId leader = log.last().leader;
-  if (log.rotates) return placement_order(*draft_.nodes_, leader, avoid);
+  if (log.rotates && draft_.level_ < kBalanceLevel) return placement_order(*draft_.nodes_, leader, avoid);
+  if (log.rotates) {
+    const NodeId next = leader_in_turn(*draft_.nodes_, open_segments_led_, leader, avoid);
+    return placement_led_by(*draft_.nodes_, next, avoid);
+  }
   return placement_led_by(*draft_.nodes_, leader_to_keep(*draft_.nodes_, open_segments_led_, leader, avoid), avoid);
 }
 
@@ -163,8 +165,7 @@ Status ClusterState::seal_as_lost(Version index, const TopicInfo& before) {
   }
   Offset end = last.base + limits::kMostSegmentEntries;  // whatever its leader's limit was
   for (const auto& [name, group] : *draft_.groups(before)) end = std::max(end, group.offset);
-  WALRUS_ASSIGN(auto topic, open_next(index, before,
-                                      {.end = end, .hash = 0, .holders = {}, .avoid = {}, .bytes = 0, .latest_ms = 0}));
+  WALRUS_ASSIGN(auto topic, open_next(index, before, {.end = end, .hash = 0, .bytes = 0, .latest_ms = 0}));
   ++draft_.lost_segments_;
   move_groups_past_loss(*topic, last.base, end);
   --open_segments_led_[last.leader];
@@ -192,7 +193,6 @@ Status ClusterState::complete_seal_and_open(Version index, const CompleteSealAnd
                                       {.end = end,
                                        .hash = command.hash(),
                                        .holders = node_ids(command.holders()),
-                                       .avoid = {},
                                        .bytes = command.bytes(),
                                        .latest_ms = command.latest_ms()}));
   --open_segments_led_[last.leader];

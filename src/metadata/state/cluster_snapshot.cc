@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "metadata/state/access_changes.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/group_message.h"
 #include "metadata/state/topic_settings.h"
@@ -26,6 +27,7 @@ void write_node(const NodeInfo& from, Snapshot::Node& to) {
   for (const Uuid& disk : from.former_disks) to.add_former_disks(uuid_bytes(disk));
   to.set_level(from.level);
   to.set_kafka_address(from.kafka_address);
+  to.set_trouble(static_cast<std::uint32_t>(from.trouble));
 }
 
 void write_group(const std::string& name, const GroupInfo& from, Snapshot::Group& to) {
@@ -33,12 +35,16 @@ void write_group(const std::string& name, const GroupInfo& from, Snapshot::Group
   to.set_offset(from.offset.value());
   to.set_generation(from.generation);
   to.set_revision(from.revision);
+  to.set_reads(from.reads);
   if (from.queue) *to.mutable_queue() = to_message(*from.queue);
 }
 
 Result<GroupInfo> read_group(const Snapshot::Group& from) {
-  GroupInfo group{
-      .offset = Offset(from.offset()), .generation = from.generation(), .revision = from.revision(), .queue = nullptr};
+  GroupInfo group{.offset = Offset(from.offset()),
+                  .generation = from.generation(),
+                  .revision = from.revision(),
+                  .queue = nullptr,
+                  .reads = from.reads()};
   if (from.has_queue()) {
     WALRUS_ASSIGN(QueueInfo queue, queue_from(from.queue(), group.offset));
     group.queue = std::make_shared<const QueueInfo>(std::move(queue));
@@ -95,14 +101,12 @@ Result<SegmentInfo> read_segment(const Snapshot::Segment& from) {
                       .epoch = Epoch(from.epoch()),
                       .state = static_cast<SegmentState>(from.state()),
                       .leader = NodeId(from.leader()),
-                      .replicas = {},
                       .seal_epoch = Epoch(from.seal_epoch()),
                       .recoverer = NodeId(from.recoverer()),
                       .lose_data = from.lose_data(),
                       .hash = from.hash(),
                       .bytes = from.bytes(),
                       .latest_ms = from.latest_ms(),
-                      .discards = {},
                       .discarded = from.discarded()};
   for (const Snapshot::Discard& discard : from.discards()) {
     segment.discards.push_back({.node = NodeId(discard.node_id()), .version = discard.version()});
@@ -175,6 +179,7 @@ std::string ClusterState::snapshot() const {
     written.set_registered(registered);
   }
   write_consumer_groups(to);
+  if (draft_.access_) write_access(*draft_.access_, *to.mutable_access());
   return to.SerializeAsString();
 }
 
@@ -197,6 +202,9 @@ Status ClusterState::restore(std::string_view bytes) {
   WALRUS_TRY(fresh.restore_topics(from));
   WALRUS_TRY(fresh.restore_producers(from));
   WALRUS_TRY(fresh.restore_consumer_groups(from));
+  if (from.has_access()) {
+    WALRUS_ASSIGN(fresh.draft_.access_, read_access(from.access()));
+  }
   if (const std::string broken = fresh.broken_invariant(); !broken.empty()) {
     return fail(ErrorCode::kCorrupt, "snapshot: " + broken);
   }
@@ -219,9 +227,9 @@ Status ClusterState::restore_nodes(const Snapshot& from) {
                   .client_address = read.client_address(),
                   .kafka_address = read.kafka_address(),
                   .state = state,
+                  .trouble = static_cast<Trouble>(read.trouble()),
                   .draining = read.draining(),
                   .incarnation = read.incarnation(),
-                  .former_disks = {},
                   .level = std::max(1U, read.level())};
     for (const std::string& disk : read.former_disks()) node.former_disks.push_back(uuid_from_bytes(disk));
     if (!nodes_for_writing().emplace(node.id, node).second) {

@@ -4,6 +4,7 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
+#include "metadata/state/access_changes.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::metadata {
@@ -63,6 +64,12 @@ Status ClusterState::apply(Version index, const Command& command) {
       return open_consumer_group(index, command.open_consumer_group());
     case Command::kCommitOffsets:
       return commit_offsets(index, command.commit_offsets());
+    case Command::kSetUser:
+      return put_access(set_user(draft_.access_, command.set_user(), draft_.log_count() > 0));
+    case Command::kDeleteUser:
+      return put_access(delete_user(draft_.access_, command.delete_user()));
+    case Command::kChangeRights:
+      return put_access(change_rights(draft_.access_, command.change_rights()));
     case Command::KIND_NOT_SET:
       break;
   }
@@ -139,6 +146,12 @@ std::map<TopicId, DeletedTopic>& ClusterState::deleted_for_writing() {
   if (!own_deleted_) draft_.deleted_ = std::make_shared<Deleted>(*draft_.deleted_);
   own_deleted_ = true;
   return const_cast<Deleted&>(*draft_.deleted_);
+}
+
+Status ClusterState::put_access(Result<AccessPtr> after) {
+  if (!after) return fail(after.error());
+  draft_.access_ = *std::move(after);
+  return {};
 }
 
 void ClusterState::put_topic(TopicPtr topic) {

@@ -24,6 +24,7 @@
 
 #include "base/result.h"
 #include "metadata.pb.h"
+#include "metadata/state/access.h"
 #include "metadata/state/feature_level.h"
 #include "metadata/state/view.h"
 #include "raft/entry.h"
@@ -103,6 +104,7 @@ class ClusterState {
   Status set_draining(const SetDraining& command);
   Status set_listener(const SetListener& command);
   Status raise_level(const RaiseLevel& command);
+  Status put_access(Result<AccessPtr> after);
   /// kRefused when, without the node, data could not be read, the end of a segment not be found, or Raft not decide.
   Status check_dispensable(NodeId node) const;
   /// The node's disk is gone for good: removes it from all lists of holders and of copies to discard.

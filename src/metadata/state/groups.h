@@ -56,7 +56,10 @@ struct GroupInfo {
   std::uint64_t generation = 0;            ///< grows with each SEEK; the offset moves back with it alone
   std::uint64_t revision = 0;              ///< grows with each state that the group's owner has proposed
   std::shared_ptr<const QueueInfo> queue;  ///< null: a plain group
+  bool reads = false;                      ///< clients READ or COMMIT with it, so a LEASE does not make it a work queue
 };
+/// The first metadata level that keeps GroupInfo::reads.
+inline constexpr std::uint32_t kReadingGroupsLevel = 3;
 
 /// The group already has the state of records from `end` on.
 inline bool knows_past(const GroupInfo& group, Offset end) {

@@ -1,10 +1,19 @@
 #include "metadata/state/placement.h"
 
 #include <algorithm>
+#include <limits>
 #include <ranges>
 
 namespace walrus::metadata {
 namespace {
+
+/// Why a node that is up should not get a segment.
+enum class Reluctance : std::uint8_t { kNone, kDrains, kInTrouble };
+
+Reluctance reluctance_of(const NodeInfo& node) {
+  if (node.trouble != Trouble::kNone) return Reluctance::kInTrouble;
+  return node.draining ? Reluctance::kDrains : Reluctance::kNone;
+}
 
 std::uint64_t count_led(const SegmentsLed& led, NodeId node) {
   const auto found = led.find(node);
@@ -15,9 +24,9 @@ std::uint64_t count_led(const SegmentsLed& led, NodeId node) {
 
 std::vector<NodeId> placement_order(const Nodes& nodes, NodeId previous, std::span<const NodeId> avoid) {
   std::vector<NodeId> order;
-  for (const bool draining : {false, true}) {
+  for (const Reluctance reluctance : {Reluctance::kNone, Reluctance::kDrains, Reluctance::kInTrouble}) {
     for (const auto& [id, node] : nodes) {
-      if (node.state == NodeState::kUp && node.draining == draining) order.push_back(id);
+      if (node.state == NodeState::kUp && reluctance_of(node) == reluctance) order.push_back(id);
     }
     if (!order.empty()) break;
   }
@@ -39,13 +48,13 @@ std::vector<NodeId> placement_led_by(const Nodes& nodes, NodeId leader, std::spa
 
 NodeId least_loaded(const Nodes& nodes, const SegmentsLed& led, std::span<const NodeId> avoid) {
   NodeId best;
-  std::uint64_t fewest = 0;
+  std::pair<bool, std::uint64_t> lowest;  // in trouble, and how many it leads
   for (const auto& [id, node] : nodes) {
     if (!node.stays() || std::ranges::find(avoid, id) != avoid.end()) continue;
-    const std::uint64_t count = count_led(led, id);
-    if (best == NodeId() || count < fewest) {
+    const std::pair load(!node.serves(), count_led(led, id));
+    if (best == NodeId() || load < lowest) {
       best = id;
-      fewest = count;
+      lowest = load;
     }
   }
   return best;
@@ -54,7 +63,8 @@ NodeId least_loaded(const Nodes& nodes, const SegmentsLed& led, std::span<const 
 NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId present, std::span<const NodeId> avoid) {
   const NodeId other = least_loaded(nodes, led, avoid);
   const auto info = nodes.find(present);
-  const bool can_stay = info != nodes.end() && info->second.stays() && std::ranges::find(avoid, present) == avoid.end();
+  const bool can_stay = info != nodes.end() && info->second.stays() && info->second.serves() &&
+                        std::ranges::find(avoid, present) == avoid.end();
   if (!can_stay) return other == NodeId() ? present : other;
   std::uint64_t total = 0;
   std::uint64_t staying = 0;
@@ -68,6 +78,36 @@ NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId present
   return too_many ? other : present;
 }
 
+NodeId leader_in_turn(const Nodes& nodes, const SegmentsLed& led, NodeId present, std::span<const NodeId> avoid) {
+  const std::vector<NodeId> order = placement_order(nodes, present, avoid);
+  if (order.empty()) return present;
+  // The present leader may be the reason why its segment ends.
+  std::vector<NodeId> passed_over(avoid.begin(), avoid.end());
+  passed_over.push_back(present);
+  const NodeId other = least_loaded(nodes, led, passed_over);
+  if (other == NodeId() || !nodes.at(other).serves()) return order.front();
+  return count_led(led, order.front()) > count_led(led, other) + 1 ? other : order.front();
+}
+
+std::uint64_t leads_too_many(const View& view, NodeId node) {
+  SegmentsLed led;
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, log] : bucket.topics) ++led[log->last().leader];
+  }
+  std::uint64_t total = 0;
+  std::uint64_t serving = 0;
+  std::uint64_t fewest = std::numeric_limits<std::uint64_t>::max();
+  for (const auto& [id, info] : view.nodes()) {
+    if (!info.stays() || !info.serves()) continue;
+    total += led[id];
+    fewest = std::min(fewest, led[id]);
+    ++serving;
+  }
+  const std::uint64_t leads = led[node];
+  const bool too_many = serving > 0 && leads * serving * 5 > total * 6 && leads > fewest + 1;
+  return too_many ? leads - total / serving : 0;
+}
+
 std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted) {
   const auto voters_that = [&](bool drain) {
     return static_cast<std::size_t>(std::ranges::count_if(nodes, [&](const auto& entry) {
@@ -79,10 +119,12 @@ std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted) {
   return std::min(wanted, staying > 0 ? staying : voters_that(true)) / 2 + 1;
 }
 
-void add_draining(const Nodes& nodes, std::vector<NodeId>& order) {
-  for (const auto& [id, node] : nodes) {
-    const bool known = std::ranges::find(order, id) != order.end();
-    if (node.state == NodeState::kUp && node.draining && !known) order.push_back(id);
+void add_reluctant(const Nodes& nodes, std::vector<NodeId>& order) {
+  for (const Reluctance reluctance : {Reluctance::kDrains, Reluctance::kInTrouble}) {
+    for (const auto& [id, node] : nodes) {
+      const bool known = std::ranges::find(order, id) != order.end();
+      if (node.state == NodeState::kUp && reluctance_of(node) == reluctance && !known) order.push_back(id);
+    }
   }
 }
 
@@ -105,8 +147,8 @@ std::uint64_t thin_without(const View& view, NodeId node) {
   const auto stays = [&](NodeId id) { return id != node && view.stays(id); };
   const auto staying = static_cast<std::size_t>(std::ranges::count_if(std::views::keys(view.nodes()), stays));
   std::uint64_t thin = 0;
-  for (std::size_t i = 0; i < View::kBuckets; ++i) {
-    for (const auto& [name, topic] : view.bucket(i).topics) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
       const std::size_t wanted = std::min<std::size_t>(topic->replicas_wanted, staying);
       for (const SegmentInfo& segment : topic->segments) {
         if (!segment.has_replica(node)) continue;
@@ -130,15 +172,32 @@ bool better_placement_exists(const View& view, const TopicInfo& topic) {
   const SegmentInfo& open = topic.last();
   const std::vector<NodeId> order = placement_order(view.nodes(), open.leader);
   if (order.size() < fewest_replicas(view.nodes(), topic.replicas_wanted)) return false;
-  const bool all_drain = view.find_node(order.front())->draining;
+  const NodeInfo& best = *view.find_node(order.front());
   std::size_t sound = 0;
   for (const NodeId replica : open.replicas) {
     const NodeInfo* node = view.find_node(replica);
     if (node == nullptr || node->state == NodeState::kRemoved || !view.original(open, replica)) return true;
-    if (node->draining && !all_drain) return true;
-    if (node->state == NodeState::kUp) ++sound;
+    if (node->draining && !best.draining) return true;
+    if (node->serves() || (node->state == NodeState::kUp && !best.serves())) ++sound;
   }
   return sound < std::min<std::size_t>(topic.replicas_wanted, order.size());
+}
+
+bool must_hand_over(const View& view, const TopicInfo& topic) {
+  const NodeInfo* leader = view.find_node(topic.last().leader);
+  if (leader == nullptr || leader->trouble == Trouble::kNone) return false;
+  const std::vector<NodeId> order = placement_order(view.nodes(), leader->id);
+  return !order.empty() && view.find_node(order.front())->serves();
+}
+
+bool leads_what_others_can(const View& view, NodeId node) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
+      const bool leads = topic->last().leader == node && topic->last().state == SegmentState::kOpen;
+      if (leads && must_hand_over(view, *topic)) return true;
+    }
+  }
+  return false;
 }
 
 bool can_avoid_slow_replicas(const View& view, const TopicInfo& topic, std::span<const NodeId> slow) {

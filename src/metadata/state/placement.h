@@ -10,11 +10,14 @@
 
 namespace walrus::metadata {
 
+/// From this metadata level on, leaders and copies move to nodes that have less than their share.
+inline constexpr std::uint32_t kBalanceLevel = 3;
+
 using Nodes = std::map<NodeId, NodeInfo>;
 
 /// The nodes that may get a new segment, best first: those that are up, in the order of their ids, from the one after
 /// `previous` round to `previous` itself. The nodes in `avoid` come last: they are taken only when the others are too
-/// few. Draining nodes are left out, unless all nodes that are up are draining.
+/// few. Nodes that drain or are in trouble are left out while there is another one; then those that drain are better.
 std::vector<NodeId> placement_order(const Nodes& nodes, NodeId previous, std::span<const NodeId> avoid = {});
 
 /// The same with `leader` first, if it is among them, and the nodes after it next.
@@ -24,12 +27,20 @@ std::vector<NodeId> placement_led_by(const Nodes& nodes, NodeId leader, std::spa
 using SegmentsLed = std::map<NodeId, std::uint64_t>;
 
 /// The node that leads the fewest of those that are up and not draining, the lowest id among equals. Nodes in `avoid`
-/// are left out. 0 when there is none.
+/// are left out, and those in trouble while there is another one. 0 when there is none.
 NodeId least_loaded(const Nodes& nodes, const SegmentsLed& led, std::span<const NodeId> avoid = {});
 
 /// The leader of the next segment of a log that keeps its leader: the present one, unless it is not up, drains, is in
-/// `avoid`, or leads too much: 1.2 times the average, and so much that its successor would still lead less.
+/// trouble or in `avoid`, or leads too much: 1.2 times the average, and so much that its successor would still lead
+/// less.
 NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId present, std::span<const NodeId> avoid);
+
+/// The same for a log whose leaders take turns: the node after the present leader, unless another one leads fewer.
+NodeId leader_in_turn(const Nodes& nodes, const SegmentsLed& led, NodeId present, std::span<const NodeId> avoid);
+
+/// How many open segments the node leads beyond its share. 0 while it leads at most 1.2 times the average, or one more
+/// than another node.
+std::uint64_t leads_too_many(const View& view, NodeId node);
 
 /// A segment does not open on fewer nodes than this: a majority of the copies that are wanted, or of the voters that
 /// can hold copies if those are fewer. So acknowledged records survive the loss of one disk in every cluster that is
@@ -37,8 +48,8 @@ NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId present
 /// leader.
 std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted);
 
-/// Adds the draining nodes that are up to `order`, for a segment that would have too few nodes otherwise.
-void add_draining(const Nodes& nodes, std::vector<NodeId>& order);
+/// Adds the other nodes that are up to `order`, for a segment that would have too few nodes otherwise.
+void add_reluctant(const Nodes& nodes, std::vector<NodeId>& order);
 
 /// The segment cannot do without the node: no other node that is up holds it, or, before it is sealed, the other
 /// replicas are too few to find its end.
@@ -57,6 +68,11 @@ bool held_beside(const View& view, const SegmentInfo& segment, NodeId node);
 /// A new segment of the topic would have better nodes than the open one: more that are up (as far as wanted), or none
 /// that is draining, was removed or has lost its disk. False while too few nodes are up for a new segment.
 bool better_placement_exists(const View& view, const TopicInfo& topic);
+
+/// The leader of the topic's open segment is in trouble, and a node that is not would lead the next one.
+bool must_hand_over(const View& view, const TopicInfo& topic);
+/// The same for any topic that `node` leads.
+bool leads_what_others_can(const View& view, NodeId node);
 
 /// The replicas in `slow` lag too far on the topic's open segment. True when a new segment would do better: its leader
 /// is not slow while the present one is, or at least one of the slow nodes is left out.

@@ -32,10 +32,13 @@ std::optional<NodeId> choose_recoverer(const View& view, const SegmentInfo& segm
   const auto last = std::ranges::find(segment.replicas, segment.recoverer);
   const auto begin = last == segment.replicas.end() ? 0 : last - segment.replicas.begin();
   const std::size_t count = segment.replicas.size();
-  for (std::size_t i = 0; i < count; ++i) {
-    const NodeId replica = segment.replicas[(static_cast<std::size_t>(begin) + i) % count];
-    if (replica != segment.leader && replica != segment.recoverer && can_work_on(view, segment, replica)) {
-      return replica;
+  for (const bool in_trouble : {false, true}) {
+    for (std::size_t i = 0; i < count; ++i) {
+      const NodeId replica = segment.replicas[(static_cast<std::size_t>(begin) + i) % count];
+      const bool free = replica != segment.leader && replica != segment.recoverer;
+      if (free && can_work_on(view, segment, replica) && view.find_node(replica)->serves() != in_trouble) {
+        return replica;
+      }
     }
   }
   // The leader is better than no recoverer. An open segment that the leader may still append to is left to it, unless

@@ -23,8 +23,8 @@ bool end_can_be_found(const View& view, const SegmentInfo& segment);
 bool only_damage_can_hide_end(const View& view, const SegmentInfo& segment);
 
 /// The node that should find the end of `segment`: the next replica that is up and is neither its leader nor its
-/// present recoverer. Without one, the leader, if the segment is being sealed or the other replicas have lost their
-/// disks.
+/// present recoverer, if possible one that is not in trouble. Without one, the leader, if the segment is being sealed
+/// or the other replicas have lost their disks.
 std::optional<NodeId> choose_recoverer(const View& view, const SegmentInfo& segment);
 
 /// BeginSeal for the topic's last segment, which is open or being sealed.

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 #include <string_view>
@@ -20,6 +21,7 @@
 #include "base/topic_id.h"
 #include "metadata/state/groups.h"
 #include "metadata/state/segments.h"
+#include "metadata/state/trouble.h"
 
 namespace walrus::metadata {
 
@@ -42,6 +44,7 @@ struct NodeInfo {
   std::string client_address;      ///< host:port of the client port
   std::string kafka_address = {};  ///< host:port that Kafka clients are told; empty while the node serves none
   NodeState state = NodeState::kUp;
+  Trouble trouble = {};            ///< while it is up: why it leads nothing and gets no new segments
   bool draining = false;           ///< gets no new segments; its copies are made on other nodes
   Version incarnation = 0;         ///< Raft index of the command that added this disk
   std::vector<Uuid> former_disks;  ///< of this node id; never taken back
@@ -51,6 +54,8 @@ struct NodeInfo {
 
   /// Up and not draining: a segment that is placed there can stay there.
   bool stays() const { return state == NodeState::kUp && !draining; }
+  /// Up and not in trouble: it can lead.
+  bool serves() const { return state == NodeState::kUp && trouble == Trouble::kNone; }
 };
 
 /// Options of a topic that can be changed, besides the size and replicas of its next segments. Retention deletes whole
@@ -118,6 +123,7 @@ struct ProducerInfo {
 using ProducerPtr = std::shared_ptr<const ProducerInfo>;
 
 struct ConsumerGroup;  // metadata/state/consumer_groups.h
+class Access;          // metadata/state/access.h
 
 class View {
  public:
@@ -159,9 +165,14 @@ class View {
   /// "has not", and neither leads nor recovers it.
   bool original(const SegmentInfo& segment, NodeId node) const;
   const std::map<TopicId, DeletedTopic>& deleted_topics() const { return *deleted_; }
+  /// Null while everybody may do everything.
+  const std::shared_ptr<const Access>& access() const { return access_; }
   /// Sealed segments whose records no node has any more.
   std::uint64_t lost_segments() const { return lost_segments_; }
   const Bucket& bucket(std::size_t i) const { return *buckets_[i]; }
+  auto buckets() const {
+    return buckets_ | std::views::transform([](const auto& bucket) -> const Bucket& { return *bucket; });
+  }
   std::size_t log_count() const;
   /// Without the further partitions of each.
   std::size_t topic_count() const { return log_count() - further_partitions_; }
@@ -187,6 +198,7 @@ class View {
   std::uint64_t further_partitions_ = 0;  ///< logs that are not partition 0 of their topic
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<TopicId, DeletedTopic>> deleted_;
+  std::shared_ptr<const Access> access_;
   std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by name, of a topic or a producer
   std::array<std::shared_ptr<const Ids>, kBuckets> ids_;         // the same by id
 };

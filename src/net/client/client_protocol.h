@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "base/error.h"
@@ -19,6 +20,12 @@ namespace walrus::net {
 
 class ClientSession;
 class SessionGroup;
+
+/// Who a client is, as far as its connection shows it.
+struct Introduction {
+  bool encrypted = false;
+  std::string certificate_name = {};  ///< empty without a certificate
+};
 
 class ClientProtocol {
  public:
@@ -29,6 +36,11 @@ class ClientProtocol {
   };
 
   virtual ~ClientProtocol() = default;
+
+  /// Once, before the first bytes of the client are presented.
+  virtual void on_connected(const Introduction&) {}
+  /// The client may do nothing before it has logged in.
+  virtual bool must_log_in() const { return false; }
 
   /// Takes whole requests off the front of `input`. What is left is presented again, with the bytes that follow it.
   virtual Taken take(std::string_view& input) = 0;

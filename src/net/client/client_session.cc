@@ -1,11 +1,13 @@
 #include "net/client/client_session.h"
 
 #include <boost/asio/error.hpp>
+#include <fmt/core.h>
 
 #include <algorithm>
 #include <span>
 #include <utility>
 
+#include "base/log.h"
 #include "net/client/session_group.h"
 
 namespace walrus::net {
@@ -24,18 +26,49 @@ ClientSession::ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket s
       large_frame_(group, *this),
       reply_reservation_(group, *this),
       throttle_(group.context(), group.options().bytes_per_second),
+      accepted_(group.sweep_number()),
       last_read_(group.sweep_number()),
       last_write_(group.sweep_number()) {}
 
 void ClientSession::start() {
   socket_.start();
+  undecided_ = group_.options().tls != nullptr;
   await_readable();
 }
 
 void ClientSession::refuse(const Error& error) {
+  if (group_.options().tls != nullptr && !introduced_) {
+    refusal_ = error;
+    return start();
+  }
   end();
   start();
   protocol_->refuse(error);
+}
+
+bool ClientSession::open_connection() {
+  const Socket::Opening opening = socket_.open_as(*group_.options().tls);
+  if (opening == Socket::Opening::kTooShort) {
+    await_readable();
+    return false;
+  }
+  undecided_ = false;
+  if (opening == Socket::Opening::kTls && refusal_) {  // a handshake would cost more than the answer is worth
+    close();
+    return false;
+  }
+  if (opening == Socket::Opening::kPlainRefused && !refusal_) {
+    refusal_ = {ErrorCode::kNotAllowed, "this port takes TLS connections only"};
+  }
+  if (!refusal_) return true;
+  end();
+  protocol_->refuse(*refusal_);
+  return true;
+}
+
+void ClientSession::introduce() {
+  introduced_ = true;
+  protocol_->on_connected({.encrypted = socket_.secured(), .certificate_name = socket_.other_name()});
 }
 
 void ClientSession::end() {
@@ -60,6 +93,7 @@ void ClientSession::await_readable() {
 
 void ClientSession::on_readable() {
   used_ = true;
+  if (undecided_ && !open_connection()) return;
   receive_for_one_turn();
   if (closed()) return;
   protocol_->begin_taken();
@@ -75,23 +109,33 @@ void ClientSession::receive_for_one_turn() {
 bool ClientSession::receive() {
   std::vector<char>& buffer = group_.read_buffer();
   const std::size_t most = throttle_.read_size(buffer.size());
-  ClientSocket::Error error;
+  Socket::Error error;
   const std::size_t size = socket_.read(std::span(buffer).first(most), error);
-  if (ClientSocket::would_block(error)) return false;
-  if (error == boost::asio::error::eof && open()) {
+  if (Socket::would_block(error)) return false;
+  if (error && error == boost::asio::error::eof && open()) {
     phase_ = Phase::kEnding;
     return false;
   }
   if (error) {
-    close();
+    on_read_error(error);
     return false;
   }
+  if (!introduced_) introduce();
   last_read_ = group_.sweep_number();
   if (open()) take_fresh({buffer.data(), size});
   charge(size);
   if (size == most) return true;
   if (open() && !blocked_ && mid_frame()) socket_.acknowledge_now();
   return false;
+}
+
+void ClientSession::on_read_error(const Socket::Error& error) {
+  if (const std::string distrust = socket_.distrust(); !distrust.empty()) {
+    group_.log_seldom(fmt::format("client {}: {}", client_address(), distrust));
+  } else {
+    log::debug("client {}: {}", client_address(), socket_.why(error));
+  }
+  close();
 }
 
 void ClientSession::take_fresh(std::string_view fresh) {
@@ -162,9 +206,9 @@ void ClientSession::turn() {
 void ClientSession::write_output() {
   if (socket_.awaiting_writable()) return;
   while (!output_.empty()) {
-    ClientSocket::Error error;
+    Socket::Error error;
     const std::size_t size = socket_.write(output_.pieces(), error);
-    if (ClientSocket::would_block(error)) {
+    if (Socket::would_block(error)) {
       restart_reply_clock();
       socket_.await_writable([self = shared_from_this()] {
         if (!self->closed()) self->turn();
@@ -202,6 +246,7 @@ void ClientSession::end_turn() {
 
 void ClientSession::drain() {
   if (phase_ == Phase::kLingering) close();
+  if (open() && undecided_ && !open_connection()) close();
   if (!open()) return;
   receive_for_one_turn();  // requests that came before the stop are answered
   if (closed()) return;
@@ -267,6 +312,8 @@ bool ClientSession::overdue() const {
   };
   const SessionOptions& options = group_.options();
   if (phase_ == Phase::kLingering && older(last_write_, options.linger_timeout)) return true;
+  const bool must_introduce = options.tls != nullptr && !introduced_ && socket_.secured();
+  if ((must_introduce || protocol_->must_log_in()) && older(accepted_, options.login_timeout)) return true;
   const bool has_to_read = socket_.awaiting_writable() || reply_reservation_.awaits_client();
   if (has_to_read && older(last_write_, reply_timeout())) return true;
   const bool half_frame = open() && !blocked_ && !throttle_.pausing() && mid_frame();
@@ -274,7 +321,7 @@ bool ClientSession::overdue() const {
 }
 
 bool ClientSession::abandoned() const {
-  return only_waits() && !socket_.awaiting_readable() && socket_.client_has_ended();
+  return only_waits() && !socket_.awaiting_readable() && socket_.other_side_has_ended();
 }
 
 std::chrono::milliseconds ClientSession::reply_timeout() const {
@@ -283,6 +330,8 @@ std::chrono::milliseconds ClientSession::reply_timeout() const {
 }
 
 void ClientSession::restart_reply_clock() { last_write_ = group_.sweep_number(); }
+
+UserRates* ClientSession::user_rates() const { return group_.options().user_rates; }
 
 bool ClientSession::owes_reading() const {
   return written_bytes() > limits::kFairClientBytes &&

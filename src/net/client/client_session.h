@@ -16,6 +16,9 @@
 // still answered, but for those that wait for records and those after them. Answers that come after the close are
 // dropped.
 //
+// TLS: where the port has it, the client's first bytes say whether it is used. Who has to log in does so within
+// limits::kLoginTimeout, the handshake included.
+//
 // Loop thread of the group only, except where a call says otherwise.
 #pragma once
 
@@ -25,19 +28,21 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
 #include "net/client/answer_queue.h"
 #include "net/client/client_protocol.h"
-#include "net/client/client_socket.h"
 #include "net/client/input_buffer.h"
 #include "net/client/large_frame_reservation.h"
 #include "net/client/output_queue.h"
 #include "net/client/read_throttle.h"
 #include "net/client/reply_reservation.h"
+#include "net/socket.h"
 
 namespace walrus::net {
 
@@ -63,6 +68,8 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   // For the group.
   /// Goes on with what waited for answers, and writes.
   void turn();
+  /// Has sent or taken something since the last sweep.
+  bool busy() const { return used_; }
   /// Once per sweep interval: deadlines, and the memory of the idle.
   void sweep();
   /// Every kLookAtStop of a clean stop: closes when the client has all that it gets, or takes none of it.
@@ -89,7 +96,11 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   /// The client has replies to take before it gets more.
   bool owes_reading() const;
   std::size_t written_bytes() const { return socket_.written_bytes(); }
-  std::string client_address() const { return socket_.client_address(); }
+  UserRates* user_rates() const;
+  void charge_to(std::shared_ptr<UserRate> user, std::function<std::uint64_t()> bytes_per_second) {
+    throttle_.charge_to(std::move(user), std::move(bytes_per_second));
+  }
+  std::string client_address() const { return socket_.other_address(); }
   /// From now on the client has reply_timeout() to take some of its replies.
   void restart_reply_clock();
   ReplyReservation& reply_reservation() { return reply_reservation_; }
@@ -97,7 +108,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   bool open() const { return phase_ == Phase::kOpen; }
   bool closed() const { return phase_ == Phase::kClosed; }  ///< any thread
   /// Nothing more is read, or the client sends no more. Any thread.
-  bool ending() const { return !open() || socket_.client_has_ended(); }
+  bool ending() const { return !open() || socket_.other_side_has_ended(); }
 
  private:
   enum class Phase : std::uint8_t {
@@ -107,6 +118,11 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
     kClosed,
   };
 
+  /// Whether the connection has TLS is decided. False while too few bytes have come, or when it has ended.
+  bool open_connection();
+  /// The first bytes of the client's own are there.
+  void introduce();
+  void on_read_error(const Socket::Error& error);
   bool wants_input() const;
   void await_readable();
   void on_readable();
@@ -137,7 +153,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   bool overdue() const;
 
   SessionGroup& group_;
-  ClientSocket socket_;
+  Socket socket_;
   std::unique_ptr<ClientProtocol> protocol_;
   InputBuffer input_;
   AnswerQueue answers_;
@@ -146,11 +162,15 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   ReplyReservation reply_reservation_;
   ReadThrottle throttle_;
   std::atomic<Phase> phase_ = Phase::kOpen;  // other threads read it
+  bool undecided_ = false;                   // whether the connection has TLS
+  bool introduced_ = false;                  // the protocol knows who the client is
+  std::optional<Error> refusal_;             // to be said once undecided_ is false
   bool blocked_ = false;                     // input_ waits for answers or for room; nothing is read
   bool linger_at_end_ = false;
   bool scheduled_ = false;  // in the group's list for the next turn
   bool used_ = false;       // since the last sweep
   bool owes_outcomes_ = false;
+  const std::uint64_t accepted_;      // sweep in which the connection came
   std::uint64_t last_read_;           // sweep of the last byte read
   std::uint64_t last_write_;          // sweep in which the client last took bytes of a full socket, or lingering began
   int unacknowledged_ = 0;            // bytes in the socket, at the last sweep or look

@@ -14,14 +14,24 @@ namespace {
 constexpr std::size_t kLengthBytes = 4;
 constexpr std::int16_t kProduceKey = 0;
 constexpr std::int16_t kFetchKey = 1;
+constexpr std::int16_t kSaslHandshakeKey = 17;
+constexpr std::int16_t kSaslAuthenticateKey = 36;
 
 /// The length of the frame that `input` begins with, with the bytes that tell it.
 std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big<std::uint32_t>(input.data()); }
 
 }  // namespace
 
-KafkaProtocol::KafkaProtocol(SessionGroup& group, ClientSession& session, const kafka::AnswerRequest& answer_request)
-    : group_(group), session_(session), answer_request_(answer_request), self_(session.shared_from_this(), this) {
+KafkaProtocol::KafkaProtocol(SessionGroup& group, ClientSession& session, const kafka::AnswerRequest& answer_request,
+                             access::Front* access)
+    : group_(group),
+      session_(session),
+      answer_request_(answer_request),
+      user_(access, session),
+      self_(session.shared_from_this(), this) {
+  caller_.gate = user_.gate();
+  caller_.user = user_.caller();
+  caller_.login = user_.login();
   caller_.address = session.client_address();
   caller_.connection = open_;
 }
@@ -39,6 +49,7 @@ ClientProtocol::Taken KafkaProtocol::take(std::string_view& input) {
     if (!may_take()) return Taken::kBlocked;
     const std::size_t whole = whole_frame(input);
     if (whole > kLengthBytes + limits::kMaxKafkaFrameBytes) return Taken::kBroken;
+    if (whole > limits::kMaxStrangerFrameBytes && must_log_in()) return Taken::kBroken;
     if (input.size() < whole) return has_room_for_frame(whole) ? Taken::kAll : Taken::kBlocked;
     if (!take_request(input.substr(kLengthBytes, whole - kLengthBytes))) return Taken::kBlocked;
     input.remove_prefix(whole);
@@ -75,6 +86,12 @@ bool KafkaProtocol::may_begin(std::int16_t key) const {
 }
 
 bool KafkaProtocol::take_request(std::string_view request) {
+  if (bare_login_) {
+    next_key_ = kSaslHandshakeKey;
+    if (!may_begin(*next_key_)) return false;
+    take_bare_login_message(request);
+    return true;
+  }
   std::string_view body = request;
   const auto header = kafka::take_header(body);
   if (!header) {
@@ -90,6 +107,7 @@ bool KafkaProtocol::take_request(std::string_view request) {
   caller_.max_reply_bytes = reply_bytes;
   if (caller_.client_id != header->client_id) caller_.client_id = header->client_id;
   if (key_ != kFetchKey) session_.owe_outcome();
+  bare_login_ = key_ == kSaslHandshakeKey && header->version == 0;
   const std::size_t charge = key_ == kFetchKey ? reply_bytes : request.size() + limits::kWaitingReadBytes;
   const std::uint64_t slot = session_.answers().open(charge);
   if (request.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can be answered
@@ -98,6 +116,21 @@ bool KafkaProtocol::take_request(std::string_view request) {
       [self = self_, slot](Result<std::vector<SharedBytes>> response) { self->answer(slot, std::move(response)); },
       [self = self_, slot] { self->park(slot); });
   return true;
+}
+
+void KafkaProtocol::take_bare_login_message(std::string_view message) {
+  const std::uint64_t slot = session_.answers().open(message.size());
+  const auto on_answer = [self = self_, slot](const Result<access::Login::Answer>& answer) {
+    if (!answer) return self->answer(slot, fail(answer.error()));
+    if (answer->last) self->bare_login_ = false;
+    std::string response(kLengthBytes, '\0');
+    store_big(response.data(), static_cast<std::uint32_t>(answer->message.size()));
+    self->answer(slot, std::vector{SharedBytes(response += answer->message)});
+  };
+  if (!caller_.login || !caller_.login->under_way()) {
+    return on_answer(fail(ErrorCode::kLoginFailed, "no mechanism was agreed on"));
+  }
+  caller_.login->on_message(message, on_answer);
 }
 
 // Answers.
@@ -110,13 +143,13 @@ void KafkaProtocol::answer(std::uint64_t slot, Result<std::vector<SharedBytes>> 
     session_.end();
   }
   session_.large_frame().on_answer(slot);
+  if (key_ == kSaslHandshakeKey || key_ == kSaslAuthenticateKey) user_.on_logged_in();
   if (key_ == kFetchKey) {
     std::size_t bytes = 0;
     for (const SharedBytes& piece : *response) bytes += piece.size();
     session_.reply_reservation().on_reply(bytes);
   }
-  session_.answers().answer(slot, {.kind = broker::Answer::Kind::kBytes, .payload = {}, .body = *response},
-                            session_.output());
+  session_.answers().answer(slot, {.kind = broker::Answer::Kind::kBytes, .body = *response}, session_.output());
   session_.schedule_turn();
 }
 
@@ -126,9 +159,9 @@ void KafkaProtocol::park(std::uint64_t slot) {
   session_.schedule_turn();  // which gives the room for its reply to others
 }
 
-MakeProtocol kafka_protocol(const kafka::AnswerRequest& answer_request) {
-  return [&answer_request](SessionGroup& group, ClientSession& session) {
-    return std::make_unique<KafkaProtocol>(group, session, answer_request);
+MakeProtocol kafka_protocol(const kafka::AnswerRequest& answer_request, access::Front* access) {
+  return [&answer_request, access](SessionGroup& group, ClientSession& session) {
+    return std::make_unique<KafkaProtocol>(group, session, answer_request, access);
   };
 }
 

@@ -19,13 +19,18 @@
 
 #include "kafka/request.h"
 #include "net/client/client_protocol.h"
+#include "net/client/client_user.h"
 
 namespace walrus::net {
 
 class KafkaProtocol final : public ClientProtocol {
  public:
   /// `session` owns this protocol, and is owned by a shared_ptr already. `answer_request` outlives both.
-  KafkaProtocol(SessionGroup& group, ClientSession& session, const kafka::AnswerRequest& answer_request);
+  KafkaProtocol(SessionGroup& group, ClientSession& session, const kafka::AnswerRequest& answer_request,
+                access::Front* access);
+
+  void on_connected(const Introduction& introduction) override { user_.introduce(introduction); }
+  bool must_log_in() const override { return user_.must_log_in(); }
 
   Taken take(std::string_view& input) override;
   std::size_t missing(std::string_view rest) const override;
@@ -43,12 +48,16 @@ class KafkaProtocol final : public ClientProtocol {
   bool may_begin(std::int16_t key) const;
   /// False when the request has to wait for the answers to those before it, or a Fetch for room for its reply.
   bool take_request(std::string_view request);
+  /// The first clients with SASL send the messages of a login as they are, each after its length.
+  void take_bare_login_message(std::string_view message);
   void answer(std::uint64_t slot, Result<std::vector<SharedBytes>> response);
   void park(std::uint64_t slot);
 
   SessionGroup& group_;
   ClientSession& session_;
   const kafka::AnswerRequest& answer_request_;
+  ClientUser user_;
+  bool bare_login_ = false;
   std::shared_ptr<KafkaProtocol> self_;  // what responders get; owns the session, until on_closed()
   kafka::Caller caller_;
   std::shared_ptr<const bool> open_ = std::make_shared<const bool>(true);  // gone with the connection
@@ -56,7 +65,8 @@ class KafkaProtocol final : public ClientProtocol {
   std::optional<std::int16_t> next_key_;                                   // of the request that is blocked by them
 };
 
-/// For connections whose requests go to `answer_request`, which outlives them.
-MakeProtocol kafka_protocol(const kafka::AnswerRequest& answer_request);
+/// For connections whose requests go to `answer_request`. It outlives them, and so does `access`; without that
+/// everybody may do everything.
+MakeProtocol kafka_protocol(const kafka::AnswerRequest& answer_request, access::Front* access = nullptr);
 
 }  // namespace walrus::net

@@ -26,6 +26,7 @@ class Listener {
 
   void start();
   void stop() { acceptor_->stop(); }
+  void set_max_connections(std::size_t most) { max_connections_ = most; }
   std::uint16_t port() const { return acceptor_->port(); }
 
  private:

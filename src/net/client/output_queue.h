@@ -40,7 +40,7 @@ class OutputQueue {
   /// Frees the memory of an empty queue.
   void release();
 
-  static constexpr std::size_t kMostPieces = 64;
+  static constexpr std::size_t kMostPieces = 64;  // Socket::kMostPieces
 
  private:
   struct Shared {

@@ -15,14 +15,22 @@ constexpr std::size_t kSmallestRead = 512;
 ReadThrottle::ReadThrottle(boost::asio::io_context& context, std::uint64_t bytes_per_second)
     : context_(context), bytes_per_second_(bytes_per_second), rate_(bytes_per_second) {}
 
+void ReadThrottle::charge_to(std::shared_ptr<UserRate> user, std::function<std::uint64_t()> bytes_per_second) {
+  user_ = std::move(user);
+  user_bytes_per_second_ = std::move(bytes_per_second);
+}
+
 std::size_t ReadThrottle::read_size(std::size_t most) const {
   return bytes_per_second_ == 0 ? most
                                 : std::clamp<std::size_t>(bytes_per_second_ / kReadsPerSecond, kSmallestRead, most);
 }
 
-bool ReadThrottle::charge(std::size_t bytes) {
-  if (bytes_per_second_ == 0) return false;
-  wait_ = rate_.charge(bytes, io::TimePoint(std::chrono::steady_clock::now().time_since_epoch()));
+bool ReadThrottle::charge_limits(std::size_t bytes) {
+  const std::uint64_t users = user_ ? user_bytes_per_second_() : 0;
+  if (bytes_per_second_ == 0 && users == 0) return false;
+  const io::TimePoint now(std::chrono::steady_clock::now().time_since_epoch());
+  wait_ = rate_.charge(bytes, now);
+  if (users != 0) wait_ = std::max(wait_, user_->charge(bytes, users, now));
   return wait_ > io::Duration(0) && !pausing();
 }
 

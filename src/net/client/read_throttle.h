@@ -12,6 +12,7 @@
 #include <memory>
 
 #include "io/rate_limit.h"
+#include "net/client/user_rates.h"
 
 namespace walrus::net {
 
@@ -20,19 +21,27 @@ class ReadThrottle {
   /// 0: no limit.
   ReadThrottle(boost::asio::io_context& context, std::uint64_t bytes_per_second);
 
+  /// From now on what is charged counts for a user, too, who may have other connections. `bytes_per_second` 0: no
+  /// limit.
+  void charge_to(std::shared_ptr<UserRate> user, std::function<std::uint64_t()> bytes_per_second);
+
   /// How much of `most` to read at once, so that a slow connection is read from often.
   std::size_t read_size(std::size_t most) const;
   /// `bytes` were read or written. True when a pause has to begin.
-  bool charge(std::size_t bytes);
+  bool charge(std::size_t bytes) { return (bytes_per_second_ != 0 || user_) && charge_limits(bytes); }
   /// `resume` runs once, when the pause is over, unless cancel() comes first.
   void pause(std::function<void()> resume);
   bool pausing() const { return pause_ != nullptr; }
   void cancel() { pause_.reset(); }
 
  private:
+  bool charge_limits(std::size_t bytes);
+
   boost::asio::io_context& context_;
   const std::uint64_t bytes_per_second_;
   io::RateLimit rate_;
+  std::shared_ptr<UserRate> user_;  // null: nobody's
+  std::function<std::uint64_t()> user_bytes_per_second_;
   io::Duration wait_{};  // what the last charge asks for
   std::unique_ptr<boost::asio::steady_timer> pause_;
 };

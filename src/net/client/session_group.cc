@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/log.h"
 
 namespace walrus::net {
 
@@ -21,6 +22,7 @@ SessionGroup::SessionGroup(asio::io_context& context, SessionOptions options, st
       reply_room_(options.max_reply_bytes, kRepliesAtOnceBytes),
       sweep_timer_(context),
       room_timer_(context),
+      goodbye_timer_(context),
       stop_timer_(context),
       look_timer_(context) {}
 
@@ -58,6 +60,11 @@ void SessionGroup::remove(ClientSession& session) {
 void SessionGroup::change_held(std::size_t before, std::size_t now) {
   WALRUS_ASSERT(held_bytes_ >= before);
   held_bytes_ = held_bytes_ - before + now;
+}
+
+void SessionGroup::log_seldom(const std::string& line) {
+  const io::TimePoint now(std::chrono::steady_clock::now().time_since_epoch());
+  if (warnings_.due(line, now)) log::warn("{}", line);
 }
 
 std::size_t SessionGroup::buffer_bytes() const {
@@ -151,9 +158,20 @@ void SessionGroup::stop(std::chrono::milliseconds patience, std::move_only_funct
     if (error) return;
     for (const auto& session : std::vector(sessions_)) session->close();
   });
-  for (const auto& session : std::vector(sessions_)) session->drain();
+  for (const auto& session : std::vector(sessions_)) {
+    if (!session->busy()) session->drain();
+  }
+  await_goodbyes();
   close_done_sessions();
   finish_stop();
+}
+
+void SessionGroup::await_goodbyes() {
+  goodbye_timer_.expires_after(limits::kGoodbyeTime);
+  goodbye_timer_.async_wait([this](error_code error) {
+    if (error) return;
+    for (const auto& session : std::vector(sessions_)) session->drain();
+  });
 }
 
 void SessionGroup::close_done_sessions() {
@@ -170,6 +188,7 @@ void SessionGroup::finish_stop() {
   stop_timer_.cancel();
   sweep_timer_.cancel();
   room_timer_.cancel();
+  goodbye_timer_.cancel();
   look_timer_.cancel();
   asio::post(context_, [done = std::exchange(stopped_, [] {})]() mutable { done(); });
 }

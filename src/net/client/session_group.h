@@ -20,10 +20,12 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "io/seldom.h"
 #include "net/client/client_protocol.h"
 #include "net/client/client_session.h"
 #include "net/client/large_frames.h"
 #include "net/client/reply_room.h"
+#include "net/tls_port.h"
 
 namespace walrus::net {
 
@@ -45,6 +47,9 @@ struct SessionOptions {
   std::chrono::milliseconds stalled_reply_timeout = limits::kStalledReplyTimeout;
   std::chrono::milliseconds crowded_reply_timeout = kCrowdedReplyTimeout;
   std::chrono::milliseconds linger_timeout = limits::kLingerTimeout;
+  std::chrono::milliseconds login_timeout = limits::kLoginTimeout;
+  UserRates* user_rates = nullptr;  ///< of all loops; outlives the group
+  const TlsPort* tls = nullptr;     ///< null: connections have none; outlives the group
 };
 
 /// Client connections of all shards together; any thread.
@@ -64,8 +69,15 @@ class SessionGroup {
   void adopt(boost::asio::ip::tcp::socket socket, const MakeProtocol& make_protocol, std::optional<Error> refusal = {});
 
   /// Answers what is in flight, for `patience` at most, closes all, then runs `stopped`. A client that takes none of
-  /// its replies is not waited for.
+  /// its replies is not waited for. Clients that have been busy may send for limits::kGoodbyeTime more: the refusals
+  /// tell them that those requests were not carried out.
   void stop(std::chrono::milliseconds patience, std::move_only_function<void()> stopped);
+
+  /// Of connections that begin from now on.
+  void set_limits(std::size_t max_frame_bytes, std::uint64_t bytes_per_second) {
+    options_.max_frame_bytes = max_frame_bytes;
+    options_.bytes_per_second = bytes_per_second;
+  }
 
   std::size_t sessions() const { return sessions_.size(); }
   /// Bytes that all sessions together hold or may be made to hold.
@@ -91,6 +103,8 @@ class SessionGroup {
   /// ReplyReservation::on_taken() is called when the client has taken its replies, or no other session wants the room.
   void wait_until_taken(std::weak_ptr<ClientSession> session);
   bool crowded() const { return held_bytes_ >= options_.max_client_bytes; }
+  /// A warning that comes again and again, for as long as something is wrong.
+  void log_seldom(const std::string& line);
   /// Number of the current sweep; the coarse clock of the deadlines.
   std::uint64_t sweep_number() const { return sweep_number_; }
   std::uint64_t sweeps_in(std::chrono::milliseconds time) const;
@@ -101,11 +115,12 @@ class SessionGroup {
   void sweep();
   void arm_reply_room_look();
   void look_after_reply_room();
+  void await_goodbyes();
   void close_done_sessions();
   void finish_stop();
 
   boost::asio::io_context& context_;
-  const SessionOptions options_;
+  SessionOptions options_;
   std::shared_ptr<ConnectionCount> count_;
   std::vector<char> read_buffer_;
   LargeFrames large_frames_;
@@ -121,9 +136,11 @@ class SessionGroup {
   bool looking_after_room_ = false;
   boost::asio::steady_timer sweep_timer_;
   boost::asio::steady_timer room_timer_;
+  boost::asio::steady_timer goodbye_timer_;
   boost::asio::steady_timer stop_timer_;
   boost::asio::steady_timer look_timer_;
   std::move_only_function<void()> stopped_;
+  io::Seldom warnings_;
 };
 
 }  // namespace walrus::net

@@ -6,7 +6,10 @@
 #include <string>
 #include <variant>
 
+#include "access/audit.h"
+#include "access/verb_needs.h"
 #include "base/limits.h"
+#include "net/client/audited_sink.h"
 #include "net/client/session_group.h"
 #include "protocol/write_options.h"
 
@@ -16,10 +19,12 @@ using broker::Answer;
 using protocol::FrameDecoder;
 using protocol::Verb;
 
-TextProtocol::TextProtocol(SessionGroup& group, ClientSession& session, broker::RequestSink& sink)
+TextProtocol::TextProtocol(SessionGroup& group, ClientSession& session, broker::RequestSink& sink,
+                           access::Front* access)
     : group_(group),
       session_(session),
       sink_(sink),
+      user_(access, session),
       self_(session.shared_from_this(), this),
       decoder_(group.options().max_frame_bytes) {}
 
@@ -33,6 +38,11 @@ ClientProtocol::Taken TextProtocol::take(std::string_view& input) {
     const FrameDecoder::Step step = decoder_.next(input);
     switch (step.event) {
       case FrameDecoder::Event::kNeedMore:
+        if (input.size() >= protocol::kFrameHeaderBytes && !decoder_.skipping() &&
+            input.size() + decoder_.missing(input) > limits::kMaxStrangerFrameBytes && must_log_in()) {
+          refuse({ErrorCode::kNotAllowed, "log in first, with AUTH"});
+          return Taken::kBroken;
+        }
         return has_room_for_frame(input) ? Taken::kAll : Taken::kBlocked;
       case FrameDecoder::Event::kInvalidLength:
         refuse({ErrorCode::kInvalidFrameLength, {}});
@@ -102,6 +112,11 @@ bool TextProtocol::take_request(std::string_view text) {
     greet(request->get<protocol::Hello>());
     return true;
   }
+  if (request->verb == Verb::kAuth) {
+    log_in(request->payload);
+    return true;
+  }
+  if (user_.guarded() && refuse_unless_allowed(*request)) return true;
   if (nulls_) ask_for_nulls(*request);
   if (request->verb == Verb::kFetch && !may_fetch(*request)) {
     next_verb_ = request->verb;
@@ -112,15 +127,77 @@ bool TextProtocol::take_request(std::string_view text) {
   if (!moves_nothing) session_.owe_outcome();
   const std::uint64_t slot = session_.answers().open(charge_of(*request, text.size()), moves_nothing);
   if (text.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can be answered
-  sink_.submit(*request, self_, slot);
+  if (request->verb == Verb::kProducer || access::is_audited(request->verb)) {
+    submit_for_user(*request, slot);
+  } else {
+    sink_.submit(*request, self_, slot);
+  }
   return true;
+}
+
+// Users.
+
+bool TextProtocol::may_see(std::string_view topic) {
+  return !user_.guarded() || user_.gate()->may_see_topic(*user_.caller(), topic);
+}
+
+bool TextProtocol::refuse_unless_allowed(const protocol::Request& request) {
+  const Status allowed = user_.gate()->check(*user_.caller(), request);
+  if (allowed) return false;
+  if (access::is_audited(request.verb) && user_.caller()->logged_in()) {  // others could fill the disk with it
+    access::audit(*user_.caller(), change_of(request), allowed.error().message());
+  }
+  refuse(allowed.error());
+  return true;
+}
+
+void TextProtocol::submit_for_user(const protocol::Request& request, std::uint64_t slot) {
+  if (request.verb == Verb::kProducer && user_.caller()->logged_in()) {
+    // A name fences whoever had it before: users cannot do so to each other. No name of a client has a blank.
+    producer_name_ = fmt::format("{} {}", user_.caller()->user, request.name);
+    protocol::Request own = request;
+    own.name = producer_name_;
+    return sink_.submit(own, self_, slot);
+  }
+  const bool changes = access::is_audited(request.verb) &&
+                       (request.verb != Verb::kRegister || !user_.gate() || !user_.gate()->knows_topic(request.topic));
+  sink_.submit(request, changes ? std::make_shared<AuditedSink>(self_, user_.caller(), change_of(request)) : self_,
+               slot);
+}
+
+void TextProtocol::log_in(std::string_view message) {
+  const std::uint64_t slot = session_.answers().open(0);
+  const std::shared_ptr<access::Login>& login = user_.login();
+  if (!login) return on_login_answer(slot, fail(ErrorCode::kUnsupported, "this node has no users"));
+  std::string typed;
+  if (!login->under_way()) {
+    // "<mechanism> <first message>"; of PLAIN also "<user> <password>", as people type it.
+    const std::string_view mechanism = message.substr(0, message.find(' '));
+    message.remove_prefix(std::min(mechanism.size() + 1, message.size()));
+    if (const Status chosen = login->choose(mechanism); !chosen) return on_login_answer(slot, fail(chosen.error()));
+    if (mechanism == access::kPlain && !message.contains('\0')) {
+      const std::string_view user = message.substr(0, message.find(' '));
+      typed = fmt::format("{0}{1}{0}{2}", '\0', user, message.substr(std::min(user.size() + 1, message.size())));
+      message = typed;
+    }
+  }
+  login->on_message(message, [this, self = self_, slot](const auto& answer) { on_login_answer(slot, answer); });
+}
+
+void TextProtocol::on_login_answer(std::uint64_t slot, const Result<access::Login::Answer>& answer) {
+  if (session_.closed()) return;
+  if (answer && answer->last) user_.on_logged_in();
+  const std::string text = answer ? answer->message : answer.error().message();
+  const auto kind = !answer ? Answer::Kind::kError : text.empty() ? Answer::Kind::kOk : Answer::Kind::kOkPayload;
+  session_.answers().answer(slot, {.kind = kind, .payload = text}, session_.output());
+  session_.schedule_turn();
 }
 
 void TextProtocol::begin_taken() { sink_.flush(); }
 
 bool TextProtocol::may_begin(Verb verb) const {
   const AnswerQueue& answers = session_.answers();
-  if (verb_ != verb && !answers.empty()) return false;
+  if ((verb_ != verb || verb == Verb::kAuth) && !answers.empty()) return false;
   return verb != Verb::kFetch || (answers.under_way() == 0 && session_.output().size() < limits::kFairClientBytes);
 }
 
@@ -191,9 +268,9 @@ void TextProtocol::flush() { session_.schedule_turn(); }
 bool TextProtocol::ending() const { return session_.ending(); }
 bool TextProtocol::gone() const { return session_.closed(); }
 
-MakeProtocol text_protocol(broker::RequestSink& sink) {
-  return [&sink](SessionGroup& group, ClientSession& session) {
-    return std::make_unique<TextProtocol>(group, session, sink);
+MakeProtocol text_protocol(broker::RequestSink& sink, access::Front* access) {
+  return [&sink, access](SessionGroup& group, ClientSession& session) {
+    return std::make_unique<TextProtocol>(group, session, sink, access);
   };
 }
 

@@ -17,10 +17,12 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "broker/request_sink.h"
 #include "net/client/client_protocol.h"
+#include "net/client/client_user.h"
 #include "protocol/frame.h"
 #include "protocol/text.h"
 
@@ -29,7 +31,10 @@ namespace walrus::net {
 class TextProtocol final : public broker::AnswerSink, public ClientProtocol {
  public:
   /// `session` owns this protocol, and is owned by a shared_ptr already.
-  TextProtocol(SessionGroup& group, ClientSession& session, broker::RequestSink& sink);
+  TextProtocol(SessionGroup& group, ClientSession& session, broker::RequestSink& sink, access::Front* access);
+
+  void on_connected(const Introduction& introduction) override { user_.introduce(introduction); }
+  bool must_log_in() const override { return user_.must_log_in(); }
 
   Taken take(std::string_view& input) override;
   std::size_t missing(std::string_view rest) const override { return decoder_.missing(rest); }
@@ -44,6 +49,7 @@ class TextProtocol final : public broker::AnswerSink, public ClientProtocol {
   void flush() override;
   bool ending() const override;
   bool gone() const override;
+  bool may_see(std::string_view topic) override;
 
  private:
   /// The session may hold one more request.
@@ -59,6 +65,13 @@ class TextProtocol final : public broker::AnswerSink, public ClientProtocol {
   /// False when a FETCH has to wait: for replies to others, or because its own client takes none. It may be made to ask
   /// for less.
   bool may_fetch(protocol::Request& request);
+  /// Answers a request that its user may not make, and one that a stranger would have us hold.
+  bool refuse_unless_allowed(const protocol::Request& request);
+  /// AUTH: one message of a login.
+  void log_in(std::string_view message);
+  void on_login_answer(std::uint64_t slot, const Result<access::Login::Answer>& answer);
+  /// A request that carries the name of its user: to the audit log, or in the name of a producer.
+  void submit_for_user(const protocol::Request& request, std::uint64_t slot);
   /// HELLO: what this connection may send from now on.
   void greet(const protocol::Hello& hello);
   /// What the request may make us hold: its own payload, or the answer to it, which will be about as long as the last.
@@ -67,15 +80,18 @@ class TextProtocol final : public broker::AnswerSink, public ClientProtocol {
   SessionGroup& group_;
   ClientSession& session_;
   broker::RequestSink& sink_;
+  ClientUser user_;
   std::shared_ptr<broker::AnswerSink> self_;  // what the broker gets; owns the session, until on_closed()
   protocol::FrameDecoder decoder_;
   std::optional<protocol::Verb> verb_;       // of the requests that are unanswered
   std::optional<protocol::Verb> next_verb_;  // of the request that is blocked by them
   std::size_t last_answer_bytes_ = 0;
   bool nulls_ = false;  // the client wants to know which values are null
+  std::string producer_name_;
 };
 
-/// For connections whose requests go to `sink`, which outlives them.
-MakeProtocol text_protocol(broker::RequestSink& sink);
+/// For connections whose requests go to `sink`. It outlives them, and so does `access`; without that everybody may do
+/// everything.
+MakeProtocol text_protocol(broker::RequestSink& sink, access::Front* access = nullptr);
 
 }  // namespace walrus::net

@@ -1,21 +1,18 @@
 #include "net/peer/peer_acceptor.h"
 
-#include <boost/asio/error.hpp>
-#include <boost/asio/write.hpp>
 #include <fmt/core.h>
-#include <sys/socket.h>
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 #include "base/log.h"
 #include "io/message.h"
+#include "net/socket.h"
 #include "protocol/peer_frame.h"
 
 namespace walrus::net {
 
-namespace asio = boost::asio;
-using boost::system::error_code;
 using protocol::PeerFrameKind;
 
 // Two processes of one node id.
@@ -38,7 +35,7 @@ Status LiveProcesses::admit(NodeId node, const Uuid& boot_id, io::TimePoint now)
 
 void LiveProcesses::opened(NodeId node, const Uuid& boot_id) {
   Process& process = processes_[node];
-  if (process.boot_id != boot_id) process = {.boot_id = boot_id, .connections = 0, .rival = {}, .rival_since = {}};
+  if (process.boot_id != boot_id) process = {.boot_id = boot_id, .connections = 0};
   ++process.connections;
 }
 
@@ -54,17 +51,15 @@ class PeerAcceptor::Handshake : public std::enable_shared_from_this<Handshake> {
  public:
   using Done = std::move_only_function<void(Result<peer::Hello>)>;
 
-  Handshake(io::AsioLoop& loop, AcceptedSocket accepted)
-      : loop_(loop), socket_(std::move(accepted).take(loop.context())), input_(kMaxHelloBytes) {}
+  Handshake(io::AsioLoop& loop, AcceptedSocket accepted, const TlsPort* tls)
+      : loop_(loop), socket_(std::move(accepted), loop.context()), tls_(tls), input_(kMaxHelloBytes) {}
 
   void start(io::Duration timeout, Done done) {
     done_ = std::move(done);
     timer_ = loop_.after(timeout, [weak = weak_from_this()] {
       if (const auto self = weak.lock()) self->finish(fail(ErrorCode::kUnavailable, "no hello in time"));
     });
-    error_code ignored;
-    socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
-    socket_.non_blocking(true, ignored);
+    socket_.start();
     await();
   }
 
@@ -72,25 +67,18 @@ class PeerAcceptor::Handshake : public std::enable_shared_from_this<Handshake> {
   bool reply(const peer::HelloReply& reply) {
     const io::Message message = io::make_message(peer::HELLO_REPLY, reply);
     const auto bytes = protocol::encode_peer_frame(
-        {.type = message.type, .kind = PeerFrameKind::kOneWay, .call_id = 0, .header = message.header, .body = {}});
-    error_code error;
-    return bytes && asio::write(socket_, asio::buffer(*bytes), error) == bytes->size();
+        {.type = message.type, .kind = PeerFrameKind::kOneWay, .call_id = 0, .header = message.header});
+    if (!bytes) return false;
+    const std::string_view all = *bytes;
+    Socket::Error error;
+    return socket_.write({&all, 1}, error) == all.size();
   }
 
-  std::string remote() const {
-    error_code error;
-    const auto endpoint = socket_.remote_endpoint(error);
-    return error ? "?" : join_address(endpoint.address().to_string(), endpoint.port());
-  }
-
-  AcceptedSocket release() {
-    error_code error;
-    return AcceptedSocket(socket_.release(error));
-  }
+  std::string remote() const { return socket_.other_address(); }
+  AcceptedSocket release() { return socket_.release(); }
 
   void close() {
-    error_code ignored;
-    socket_.close(ignored);
+    socket_.close();
     timer_.cancel();
     done_ = nullptr;
   }
@@ -99,20 +87,27 @@ class PeerAcceptor::Handshake : public std::enable_shared_from_this<Handshake> {
   static constexpr std::size_t kMaxHelloBytes = 4096;
 
   void await() {
-    socket_.async_wait(asio::socket_base::wait_read, [self = shared_from_this()](error_code) {
+    socket_.await_readable([self = shared_from_this()] {
       if (self->done_) self->receive();
     });
   }
 
   void receive() {
-    error_code error;
-    const std::size_t size = socket_.read_some(asio::buffer(input_.data() + filled_, input_.size() - filled_), error);
-    if (error == asio::error::would_block || error == asio::error::try_again) {
+    if (tls_ != nullptr) {
+      const Socket::Opening opening = socket_.open_as(*tls_);
+      if (opening == Socket::Opening::kTooShort) return await();
+      if (opening == Socket::Opening::kPlainRefused) return finish(fail(ErrorCode::kNotAllowed, "a node without TLS"));
+      tls_ = nullptr;
+    }
+    Socket::Error error;
+    const std::size_t size = socket_.read(std::span(input_).subspan(filled_), error);
+    if (Socket::would_block(error)) {
       await();
       return;
     }
     if (error) {
-      finish(fail(ErrorCode::kUnavailable, error.message()));
+      const bool untrusted = !socket_.distrust().empty();
+      finish(fail(untrusted ? ErrorCode::kNotAllowed : ErrorCode::kUnavailable, socket_.why(error)));
       return;
     }
     filled_ += size;
@@ -129,8 +124,7 @@ class PeerAcceptor::Handshake : public std::enable_shared_from_this<Handshake> {
 
   static Result<peer::Hello> read(std::string_view bytes) {
     WALRUS_ASSIGN(const auto frame, protocol::decode_peer_frame(bytes));
-    return io::parse_header<peer::Hello>({.type = frame.type, .header = std::string(frame.header), .body = {}},
-                                         peer::HELLO);
+    return io::parse_header<peer::Hello>({.type = frame.type, .header = std::string(frame.header)}, peer::HELLO);
   }
 
   void finish(Result<peer::Hello> hello) {
@@ -139,7 +133,8 @@ class PeerAcceptor::Handshake : public std::enable_shared_from_this<Handshake> {
   }
 
   io::AsioLoop& loop_;
-  asio::ip::tcp::socket socket_;
+  Socket socket_;
+  const TlsPort* tls_;  // null once it is known whether the caller uses TLS
   std::vector<char> input_;
   std::size_t filled_ = 0;
   io::Timer timer_;
@@ -171,13 +166,16 @@ void PeerAcceptor::stop() {
 
 void PeerAcceptor::greet(AcceptedSocket accepted) {
   if (handshakes_.size() >= limits::kMaxPeerHandshakes) return;
-  const auto handshake = std::make_shared<Handshake>(loop_, std::move(accepted));
+  const auto handshake = std::make_shared<Handshake>(loop_, std::move(accepted), options_.tls);
   handshakes_.insert(handshake);
   handshake->start(options_.hello_timeout, [this, weak = std::weak_ptr(handshake)](Result<peer::Hello> hello) {
     const auto done = weak.lock();
     handshakes_.erase(done);
     if (!hello) {
-      log::debug("{} on the internal port: {}", done->remote(), hello.error().message());
+      const std::string line = fmt::format("{} on the internal port: {}", done->remote(), hello.error().detail);
+      const bool untrusted = hello.error().code == ErrorCode::kNotAllowed;
+      if (untrusted && warnings_.due(line, loop_.now())) log::warn("refused {}", line);
+      if (!untrusted) log::debug("{}", line);
       done->close();
       return;
     }

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "io/asio_loop.h"
+#include "io/seldom.h"
 #include "net/peer/peer_identity.h"
 #include "net/peer/peer_transport.h"
 #include "net/tcp_acceptor.h"
@@ -47,6 +48,8 @@ struct PeerAcceptorOptions {
   IdentityCheck identity_check;
   /// Called when a member of a cluster connects while this node is part of none.
   std::function<void(const PeerIdentity& member)> on_member_calls;
+  /// Null: without TLS. It outlives the acceptor. Who shows no good certificate learns and changes nothing.
+  const TlsPort* tls = nullptr;
   io::Duration hello_timeout = limits::kPeerConnectTimeout;
   io::Duration conflict_limit = limits::kPeerConflictLimit;
 };
@@ -81,6 +84,7 @@ class PeerAcceptor {
   PeerAcceptorOptions options_;
   std::shared_ptr<LiveProcesses> live_;
   std::set<std::shared_ptr<Handshake>> handshakes_;
+  io::Seldom warnings_;
 };
 
 }  // namespace walrus::net

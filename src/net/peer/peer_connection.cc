@@ -1,6 +1,5 @@
 #include "net/peer/peer_connection.h"
 
-#include <boost/asio/error.hpp>
 #include <boost/asio/post.hpp>
 
 #include <algorithm>
@@ -9,7 +8,6 @@
 #include <utility>
 
 #include "base/assert.h"
-#include "net/unacknowledged.h"
 #include "peer.pb.h"
 
 namespace walrus::net {
@@ -21,30 +19,21 @@ using protocol::PeerFrameKind;
 namespace {
 
 constexpr int kPeerReadsPerTurn = 8;
-constexpr std::size_t kMaxGather = 64;  // buffers in one system call
-
-bool no_more_now(const error_code& error) {
-  return error == asio::error::would_block || error == asio::error::try_again;
-}
-
 }  // namespace
 
-PeerConnection::PeerConnection(io::AsioLoop& loop, asio::ip::tcp::socket socket, PeerConnectionOptions options)
+PeerConnection::PeerConnection(io::AsioLoop& loop, std::shared_ptr<Socket> socket, PeerConnectionOptions options)
     : loop_(loop), socket_(std::move(socket)), options_(options), input_(limits::kPeerReadBytes) {}
 
 void PeerConnection::start(Events events) {
   events_ = std::make_shared<const Events>(std::move(events));
-  error_code ignored;  // a broken socket fails at the first read
-  socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
-  socket_.non_blocking(true, ignored);
+  socket_->start();
   arm_tick();
   await_readable();
 }
 
 void PeerConnection::close() {
   if (!std::exchange(open_, false)) return;
-  error_code ignored;
-  socket_.close(ignored);
+  socket_->close();
   tick_.cancel();
   events_.reset();
 }
@@ -64,13 +53,15 @@ void PeerConnection::fail_with(ErrorCode code, std::string why) {
 }
 
 bool PeerConnection::reached_end() {
-  return !open_ || written_ >= end_ + static_cast<std::uint64_t>(unacknowledged_bytes(socket_.native_handle()));
+  return !open_ || written_ >= end_ + static_cast<std::uint64_t>(socket_->unacknowledged());
 }
 
 std::vector<std::uint64_t> PeerConnection::unsent_calls() const {
   std::vector<std::uint64_t> ids;
-  for (std::size_t i = front_sent_ > 0 ? 1 : 0; i < queue_.size(); ++i) {
-    if (queue_[i].call_id != 0) ids.push_back(queue_[i].call_id);
+  std::size_t perhaps_sent = front_sent_ + socket_->committed_bytes();
+  for (const Outgoing& frame : queue_) {
+    if (perhaps_sent == 0 && frame.call_id != 0) ids.push_back(frame.call_id);
+    perhaps_sent -= std::min(perhaps_sent, frame.size());
   }
   return ids;
 }
@@ -78,7 +69,7 @@ std::vector<std::uint64_t> PeerConnection::unsent_calls() const {
 // Reading.
 
 void PeerConnection::await_readable() {
-  socket_.async_wait(asio::socket_base::wait_read, [self = shared_from_this()](error_code) {
+  socket_->await_readable([self = shared_from_this()] {
     if (self->open_) self->on_readable();
   });
 }
@@ -95,10 +86,10 @@ bool PeerConnection::receive() {
   const std::size_t room = large_ ? large_size_ - large_filled_ : input_.size() - input_end_;
   WALRUS_ASSERT(room > 0);
   error_code error;
-  const std::size_t size = socket_.read_some(asio::buffer(into, room), error);
-  if (no_more_now(error)) return false;
+  const std::size_t size = socket_->read({into, room}, error);
+  if (Socket::would_block(error)) return false;
   if (error) {
-    fail_with(ErrorCode::kUnavailable, error == asio::error::eof ? "closed by the other side" : error.message());
+    fail_with(ErrorCode::kUnavailable, socket_->why(error));
     return false;
   }
   silent_ticks_ = 0;
@@ -145,7 +136,7 @@ void PeerConnection::begin_large_frame(std::size_t size) {
 Status PeerConnection::take_frame(std::string_view whole, std::shared_ptr<const void> owner) {
   WALRUS_ASSIGN(const protocol::PeerFrame frame, protocol::decode_peer_frame(whole));
   if (frame.type == peer::PING) return {};
-  io::Message message{.type = frame.type, .header = std::string(frame.header), .body = {}};
+  io::Message message{.type = frame.type, .header = std::string(frame.header)};
   if (owner) {
     message.body = SharedBytes(std::move(owner), frame.body);
   } else if (!frame.body.empty()) {
@@ -176,7 +167,7 @@ Status PeerConnection::send(PeerFrameKind kind, std::uint64_t call_id, io::Messa
 }
 
 void PeerConnection::schedule_write() {
-  if (write_scheduled_ || awaiting_writable_) return;
+  if (write_scheduled_ || socket_->awaiting_writable()) return;
   write_scheduled_ = true;
   asio::post(loop_.context(), [self = shared_from_this()] {
     self->write_scheduled_ = false;
@@ -189,18 +180,16 @@ void PeerConnection::write() {
     gather_.clear();
     std::size_t skip = front_sent_;
     for (const Outgoing& frame : queue_) {
-      if (gather_.size() + 2 > kMaxGather) break;
-      if (skip < frame.head.size()) gather_.push_back(asio::buffer(frame.head) + skip);
+      if (gather_.size() + 2 > Socket::kMostPieces) break;
+      if (skip < frame.head.size()) gather_.push_back(std::string_view(frame.head).substr(skip));
       const std::size_t skip_body = skip > frame.head.size() ? skip - frame.head.size() : 0;
-      if (!frame.body.empty()) gather_.push_back(asio::buffer(frame.body.view()) + skip_body);
+      if (!frame.body.empty()) gather_.push_back(frame.body.view().substr(skip_body));
       skip = 0;
     }
     error_code error;
-    const std::size_t written = socket_.write_some(gather_, error);
-    if (no_more_now(error)) {
-      awaiting_writable_ = true;
-      socket_.async_wait(asio::socket_base::wait_write, [self = shared_from_this()](error_code) {
-        self->awaiting_writable_ = false;
+    const std::size_t written = socket_->write(gather_, error);
+    if (Socket::would_block(error)) {
+      socket_->await_writable([self = shared_from_this()] {
         if (self->open_) self->write();
       });
       return;
@@ -209,7 +198,7 @@ void PeerConnection::write() {
       // Frames that the other side has sent before it closed are still there.
       while (open_ && receive()) {
       }
-      fail_with(ErrorCode::kUnavailable, error.message());
+      fail_with(ErrorCode::kUnavailable, socket_->why(error));
       return;
     }
     consume(written);
@@ -243,7 +232,7 @@ void PeerConnection::tick() {
     return;
   }
   if (!std::exchange(sent_since_tick_, false) && queue_.empty()) {
-    std::ignore = send(PeerFrameKind::kOneWay, 0, {.type = peer::PING, .header = {}, .body = {}});
+    std::ignore = send(PeerFrameKind::kOneWay, 0, {.type = peer::PING});
   }
   arm_tick();
 }

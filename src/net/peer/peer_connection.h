@@ -10,20 +10,19 @@
 // Loop thread only. No callback runs inside send(), or after close().
 #pragma once
 
-#include <boost/asio/buffer.hpp>
-#include <boost/asio/ip/tcp.hpp>
-
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/limits.h"
 #include "io/asio_loop.h"
 #include "io/transport.h"
+#include "net/socket.h"
 #include "protocol/peer_frame.h"
 
 namespace walrus::net {
@@ -41,8 +40,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
     std::function<void(const Error& why)> on_closed;
   };
 
-  /// `socket` is connected and belongs to `loop`.
-  PeerConnection(io::AsioLoop& loop, boost::asio::ip::tcp::socket socket, PeerConnectionOptions options = {});
+  /// `socket` is connected, has shaken hands if it has TLS, and belongs to `loop`.
+  PeerConnection(io::AsioLoop& loop, std::shared_ptr<Socket> socket, PeerConnectionOptions options = {});
 
   void start(Events events);
   /// kOverloaded when the queue has no room, but for a reply; kTooLarge, kUnavailable after the close; nothing is
@@ -89,7 +88,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void fail_with(ErrorCode code, std::string why);
 
   io::AsioLoop& loop_;
-  boost::asio::ip::tcp::socket socket_;
+  const std::shared_ptr<Socket> socket_;
   const PeerConnectionOptions options_;
   std::shared_ptr<const Events> events_;  // shared with a call of one of them, which may close the connection
   bool open_ = true;
@@ -106,9 +105,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   std::uint64_t written_ = 0;  // bytes, ever
   std::uint64_t end_ = 0;
   std::size_t front_sent_ = 0;  // bytes of the first frame in the queue that have left
-  std::vector<boost::asio::const_buffer> gather_;
+  std::vector<std::string_view> gather_;
   bool write_scheduled_ = false;
-  bool awaiting_writable_ = false;
 
   io::Timer tick_;
   bool sent_since_tick_ = false;

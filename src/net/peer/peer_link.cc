@@ -9,6 +9,7 @@
 
 #include "base/log.h"
 #include "io/message.h"
+#include "io/seldom.h"
 #include "net/tcp_acceptor.h"
 
 namespace walrus::net {
@@ -32,7 +33,7 @@ Result<io::Message> result_of_reply(io::Message message) {
 }
 
 PeerLink::PeerLink(PeerLinkContext& context, NodeId node, std::string address)
-    : context_(context), node_(node), address_(std::move(address)) {}
+    : context_(context), node_(node), address_(std::move(address)), lookup_(context.loop) {}
 
 void PeerLink::send(io::Message message) { std::ignore = dispatch(0, std::move(message)); }
 
@@ -80,6 +81,7 @@ void PeerLink::set_address(const std::string& address) {
 }
 
 void PeerLink::close(const std::string& why) {
+  failing_since_.reset();
   give_up({ErrorCode::kUnavailable, why});
   retry_at_ = io::TimePoint::max();
 }
@@ -104,43 +106,56 @@ void PeerLink::connect() {
   error_code not_numeric;
   const auto numeric = asio::ip::make_address(parts->first, not_numeric);
   if (!not_numeric) {
-    connect_to(tcp::resolver::results_type::create(tcp::endpoint(numeric, parts->second), "", ""));
+    connect_to({tcp::endpoint(numeric, parts->second)}, context_.tls != nullptr);
     return;
   }
-  resolving_ = std::make_shared<tcp::resolver>(context_.loop.context());
-  resolving_->async_resolve(
-      parts->first, std::to_string(parts->second),
-      [weak = weak_from_this(), attempt](error_code error, const tcp::resolver::results_type& endpoints) {
-        const auto self = weak.lock();
-        if (!self || self->attempt_ != attempt || self->state_ != State::kConnecting) return;
-        if (error) {
-          self->give_up({ErrorCode::kUnavailable, error.message()});
-        } else {
-          self->connect_to(endpoints);
-        }
-      });
+  lookup_.start(parts->first, parts->second, [this, attempt](const Result<Endpoints>& endpoints) {
+    if (attempt_ != attempt || state_ != State::kConnecting) return;
+    if (!endpoints) return give_up(endpoints.error());
+    connect_to(*endpoints, context_.tls != nullptr);
+  });
 }
 
-void PeerLink::connect_to(const tcp::resolver::results_type& endpoints) {
-  connecting_ = std::make_shared<tcp::socket>(context_.loop.context());
+void PeerLink::connect_to(const Endpoints& endpoints, bool with_tls) {
+  const auto socket = std::make_shared<tcp::socket>(context_.loop.context());
+  dialing_ = socket;
+  connecting_ = nullptr;
   // Asio looks at the socket once more when the attempt was given up.
-  asio::async_connect(
-      *connecting_, endpoints,
-      [weak = weak_from_this(), attempt = attempt_, socket = connecting_](error_code error, const tcp::endpoint&) {
+  asio::async_connect(*socket, endpoints,
+                      [weak = weak_from_this(), attempt = attempt_, socket, endpoints, with_tls](error_code error,
+                                                                                                 const tcp::endpoint&) {
+                        const auto self = weak.lock();
+                        if (!self || self->attempt_ != attempt || self->state_ != State::kConnecting) return;
+                        self->dialing_ = nullptr;
+                        if (error) return self->give_up({ErrorCode::kUnavailable, error.message()});
+                        self->connecting_ = std::make_shared<Socket>(std::move(*socket));
+                        self->connecting_->start();
+                        with_tls ? self->agree_on_tls(endpoints) : self->say_hello();
+                      });
+}
+
+void PeerLink::agree_on_tls(const Endpoints& endpoints) {
+  const auto address = split_address(address_);
+  connecting_->secure(*context_.tls->context(), address ? address->first : std::string());
+  connecting_->shake_hands(
+      [weak = weak_from_this(), attempt = attempt_, socket = connecting_, endpoints](const Status& agreed) {
         const auto self = weak.lock();
         if (!self || self->attempt_ != attempt || self->state_ != State::kConnecting) return;
-        if (error) {
-          self->give_up({ErrorCode::kUnavailable, error.message()});
-        } else {
-          self->say_hello();
+        if (agreed) return self->say_hello();
+        const bool untrusted = agreed.error().code == ErrorCode::kNotAllowed;
+        if (!untrusted && self->context_.tls->takes_plain()) return self->connect_to(endpoints, false);
+        const Error why{ErrorCode::kUnavailable, agreed.error().detail};
+        if (untrusted && self->context_.on_refused) {
+          self->context_.on_refused({.address = self->address_, .error = why});
         }
+        self->give_up(why);
       });
 }
 
 void PeerLink::say_hello() {
   state_ = State::kHello;
-  connection_ = std::make_shared<PeerConnection>(context_.loop, std::move(*connecting_), context_.connection);
-  connecting_.reset();
+  connection_ =
+      std::make_shared<PeerConnection>(context_.loop, std::exchange(connecting_, nullptr), context_.connection);
   connection_->start({.on_frame =
                           [weak = weak_from_this()](PeerFrameKind kind, std::uint64_t call_id, io::Message message) {
                             if (const auto self = weak.lock()) self->on_frame(kind, call_id, std::move(message));
@@ -191,6 +206,8 @@ void PeerLink::on_ready() {
   connect_timer_.cancel();
   pause_ = {};
   last_failure_.clear();
+  failing_since_.reset();
+  if (std::exchange(logged_at_, std::nullopt)) log::info("node {} at {} is reached again", node_, address_);
   waiting_bytes_ = 0;
   for (Waiting& waiting : std::exchange(waiting_, {})) {
     const auto kind = waiting.call_id == 0 ? PeerFrameKind::kOneWay : PeerFrameKind::kCall;
@@ -230,12 +247,9 @@ void PeerLink::give_up(const Error& why) {
   const auto keep_alive = shared_from_this();
   state_ = State::kIdle;
   connect_timer_.cancel();
-  if (connecting_) {
-    error_code ignored;
-    connecting_->close(ignored);
-    connecting_.reset();
-  }
-  resolving_.reset();
+  error_code ignored;
+  if (dialing_) std::exchange(dialing_, nullptr)->close(ignored);
+  if (connecting_) std::exchange(connecting_, nullptr)->close();
   if (connection_) connection_->close();
   pause_ = std::clamp<io::Duration>(pause_ * 2, limits::kPeerReconnectMin, limits::kPeerReconnectMax);
   retry_at_ = context_.loop.now() + pause_;
@@ -243,7 +257,19 @@ void PeerLink::give_up(const Error& why) {
                            (why.code == ErrorCode::kUnavailable ? why.detail : why.message());
   if (last_failure_ != text) log::debug("connection lost: {}", text);
   last_failure_ = text;
+  log_failure();
   fail_calls(why.code == ErrorCode::kIdentityRefused ? why : Error{ErrorCode::kUnavailable, text});
+}
+
+/// The node loop's link speaks for those of the shards. A connection that is made again at once is not worth a line.
+void PeerLink::log_failure() {
+  if (node_ == NodeId() || context_.channel != io::Channel::kNode) return;
+  const io::TimePoint now = context_.loop.now();
+  if (!failing_since_) failing_since_ = now;
+  if (now - *failing_since_ < limits::kSuspectAfter || (logged_at_ && now - *logged_at_ < io::Seldom::kInterval))
+    return;
+  logged_at_ = now;
+  log::warn("cannot reach {}", last_failure_);
 }
 
 void PeerLink::fail_calls(const Error& unsent_error) {

@@ -24,8 +24,11 @@
 
 #include "io/asio_loop.h"
 #include "io/transport.h"
+#include "net/peer/name_lookup.h"
 #include "net/peer/peer_connection.h"
 #include "net/peer/peer_identity.h"
+#include "net/socket.h"
+#include "net/tls_port.h"
 
 namespace walrus::net {
 
@@ -47,6 +50,8 @@ struct PeerLinkContext {
   io::Duration connect_timeout = limits::kPeerConnectTimeout;
   IdentityCheck identity_check;
   std::function<void(const PeerRefusal&)> on_refused;
+  /// Null: without TLS. When plain connections are good, too, a node that speaks no TLS is reached without.
+  const TlsPort* tls = nullptr;
 };
 
 class PeerLink : public std::enable_shared_from_this<PeerLink> {
@@ -78,7 +83,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   /// Queues or sends; an error means that the message will not be sent, for certain.
   Status dispatch(std::uint64_t call_id, io::Message message);
   void connect();
-  void connect_to(const boost::asio::ip::tcp::resolver::results_type& endpoints);
+  using Endpoints = NameLookup::Endpoints;
+  void connect_to(const Endpoints& endpoints, bool with_tls);
+  void agree_on_tls(const Endpoints& endpoints);
   void say_hello();
   void on_frame(protocol::PeerFrameKind kind, std::uint64_t call_id, io::Message message);
   void on_hello_reply(const io::Message& message);
@@ -87,6 +94,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void on_timeout(std::uint64_t call_id);
   /// Back to idle, with a pause; everything under way fails.
   void give_up(const Error& why);
+  void log_failure();
   void fail_calls(const Error& unsent_error);
   void finish(std::uint64_t call_id, Result<io::Message> result);
 
@@ -95,13 +103,16 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::string address_;
   State state_ = State::kIdle;
   std::uint64_t attempt_ = 0;  // of connecting; tells late events of an earlier one
-  std::shared_ptr<boost::asio::ip::tcp::socket> connecting_;
-  std::shared_ptr<boost::asio::ip::tcp::resolver> resolving_;
+  std::shared_ptr<boost::asio::ip::tcp::socket> dialing_;
+  std::shared_ptr<Socket> connecting_;  // with a connection, and without a hello
+  NameLookup lookup_;
   std::shared_ptr<PeerConnection> connection_;
   io::Timer connect_timer_;
   io::TimePoint retry_at_{};
   io::Duration pause_{};
   std::string last_failure_;
+  std::optional<io::TimePoint> failing_since_;
+  std::optional<io::TimePoint> logged_at_;  // of these failures
 
   std::deque<Waiting> waiting_;
   std::size_t waiting_bytes_ = 0;

@@ -49,7 +49,8 @@ PeerTransport::PeerTransport(io::AsioLoop& loop, PeerIdentity self, PeerTranspor
                .connection = options.connection,
                .connect_timeout = options.connect_timeout,
                .identity_check = std::move(options.identity_check),
-               .on_refused = std::move(options.on_refused)} {}
+               .on_refused = std::move(options.on_refused),
+               .tls = options.tls} {}
 
 PeerTransport::~PeerTransport() { stop(); }
 
@@ -144,14 +145,15 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerClaim claim, std::move_only
   auto inbound = std::make_shared<Inbound>();
   inbound->claim = std::move(claim);
   inbound->closed = std::move(closed);
-  inbound->connection = std::make_shared<PeerConnection>(context_.loop, std::move(socket).take(context_.loop.context()),
-                                                         context_.connection);
+  inbound->connection = std::make_shared<PeerConnection>(
+      context_.loop, std::make_shared<Socket>(std::move(socket), context_.loop.context()), context_.connection);
   inbound_.insert(inbound);
   const std::weak_ptr weak = inbound;
   inbound->connection->start({.on_frame =
                                   [this, weak](PeerFrameKind kind, std::uint64_t call_id, io::Message message) {
-                                    if (const auto self = weak.lock())
+                                    if (const auto self = weak.lock()) {
                                       on_message(self, kind, call_id, std::move(message));
+                                    }
                                   },
                               .on_closed =
                                   [this, weak](const Error& why) {

@@ -70,8 +70,9 @@ std::string write_out(const char* name, const auto& value) {
 
 std::string write_out(const protocol::Request& request, const protocol::QueueArguments& queue) {
   std::string text = std::string(request.topic) + " " + std::string(request.name);
-  for (const auto& span : queue.spans)
+  for (const auto& span : queue.spans) {
     text += " " + std::to_string(span.first) + (span.last != span.first ? "-" + std::to_string(span.last) : "");
+  }
   if (request.verb == protocol::Verb::kLease) {
     text += " max=" + std::to_string(queue.bounds.records) + " bytes=" + std::to_string(queue.bounds.bytes) +
             " wait=" + std::to_string(queue.wait_ms);
@@ -153,6 +154,20 @@ std::string write_out(const protocol::Request& request) {
       return "DRAIN " + std::to_string(node.node.value()) + (node.cancel ? " cancel" : "");
     case protocol::Verb::kRemove:
       return "REMOVE " + std::to_string(node.node.value()) + (node.lose_data ? " lose-data" : "");
+    case protocol::Verb::kAuth:
+      return "AUTH " + std::string(request.payload);
+    case protocol::Verb::kUsers:
+      return "USERS";
+    case protocol::Verb::kRights:
+      return "RIGHTS";
+    case protocol::Verb::kSetUser:
+      return "SETUSER " + std::string(request.name) + " " + std::string(request.payload);
+    case protocol::Verb::kDelUser:
+      return "DELUSER " + std::string(request.name) + " " + std::string(request.payload);
+    case protocol::Verb::kGrant:
+      return "GRANT " + std::string(request.name) + " " + std::string(request.payload);
+    case protocol::Verb::kRevoke:
+      return "REVOKE " + std::string(request.name) + " " + std::string(request.payload);
   }
   return {};
 }
@@ -169,7 +184,7 @@ void check_request(std::string_view text) {
   std::string_view rest = bytes;
   WALRUS_ASSERT(protocol::unpack(*request, rest) == *request && rest.empty());
   if (request->topic.empty()) {
-    WALRUS_ASSERT((request->verb >= protocol::Verb::kMetrics && request->verb <= protocol::Verb::kRemove &&
+    WALRUS_ASSERT((request->verb >= protocol::Verb::kMetrics && request->verb <= protocol::Verb::kRevoke &&
                    request->verb != protocol::Verb::kDescribe) ||
                   request->verb == protocol::Verb::kProducer || request->verb == protocol::Verb::kHello);
     return;

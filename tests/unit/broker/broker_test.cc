@@ -37,7 +37,7 @@ class ToldStore : public testing_fakes::FakeStore {
 TEST_F(BrokerTest, SaysSoWhenTheClusterIsNotFormed) {
   testing_fakes::FakeMetadata nothing;
   BrokerNode lonely(loop_, nothing, network_, NodeId(9), 1000);
-  lonely.broker.submit({.verb = Verb::kGet, .topic = "logs", .payload = {}}, client_, 0);
+  lonely.broker.submit({.verb = Verb::kGet, .topic = "logs"}, client_, 0);
   EXPECT_EQ(replies(), Replies{"ERR raft cluster not initialized"});
 }
 
@@ -262,7 +262,11 @@ TEST_F(BrokerTest, AnOnlyCopyThatLacksWhatWasReadIsNotWrittenTo) {
   EXPECT_TRUE(replies()[0].starts_with("ERR corrupt data")) << replies()[0];
 }
 
-TEST_F(BrokerTest, TellsADiskThatIsFull) {
+struct LoneNodeTest : BrokerTest {
+  LoneNodeTest() : BrokerTest(1) {}
+};
+
+TEST_F(BrokerTest, GivesATopicAwayWhenTheDiskIsFull) {
   const auto topic = create("logs");
   put(1, "logs", "opens the segment");
   settle();
@@ -270,9 +274,20 @@ TEST_F(BrokerTest, TellsADiskThatIsFull) {
   put(1, "logs", "x");
   put(2, "logs", "y");
   settle();
-  EXPECT_EQ(replies(), (Replies{"OK", "ERR disk full: no space", "ERR disk full: no space"}));
+  EXPECT_EQ(replies(), (Replies{"OK", "OK", "OK"}));
+  EXPECT_EQ(cluster_.view()->find_topic("logs")->last().leader, NodeId(2));
+}
+
+TEST_F(LoneNodeTest, TellsADiskThatIsFull) {
+  const auto topic = create("logs");
+  put(1, "logs", "opens the segment");
+  settle();
+  segment(1, *topic, 0)->refuse_appends(fail(ErrorCode::kDiskFull, "no space"));
+  put(1, "logs", "x");
+  settle();
+  EXPECT_EQ(replies(), (Replies{"OK", "ERR disk full: no space"}));
   segment(1, *topic, 0)->refuse_appends({});
-  put(2, "logs", "z");
+  put(1, "logs", "z");
   settle();
   EXPECT_EQ(replies().back(), "OK");
 }
@@ -356,7 +371,7 @@ TEST_F(BrokerTest, LooksAtItsTopicsWhenOneHasChangedAndNotWhenAGroupHasMoved) {
     const metadata::TopicPtr topic = create(name);
     if (topic->last().leader != NodeId(3)) continue;
     led = topic;
-    broker.submit({.verb = Verb::kGet, .topic = name, .payload = {}}, client_, next_slot_++);
+    broker.submit({.verb = Verb::kGet, .topic = name}, client_, next_slot_++);
     broker.flush();
     run();
     ASSERT_EQ(replies().back(), "EMPTY");

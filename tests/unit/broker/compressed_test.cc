@@ -46,8 +46,7 @@ class CompressedTest : public BrokerTest {
   }
 
   std::string ask(Verb verb, std::string_view group, auto arguments) {
-    node(2).broker.submit({.verb = verb, .topic = "logs", .payload = {}, .name = group, .arguments = arguments},
-                          client_, next_slot_);
+    node(2).broker.submit({.verb = verb, .topic = "logs", .name = group, .arguments = arguments}, client_, next_slot_);
     node(2).broker.flush();
     settle();
     return reply(next_slot_++);
@@ -83,6 +82,18 @@ TEST_F(CompressedTest, FetchGivesEveryRecord) {
   EXPECT_EQ(next, kRecords);
 }
 
+TEST_F(CompressedTest, BatchesStayCompressedForThoseWhoAskForAllCodecs) {
+  const auto codec_of = [this](bool compressed) {
+    const std::string reply = ask(
+        Verb::kFetch, {},
+        protocol::FetchArguments{.from = {Kind::kOffset, 4},
+                                 .bounds = {.form = protocol::ReadBounds::Form::kBatches, .compressed = compressed}});
+    return storage::parse_batch_header(std::string_view(reply).substr(reply.find('\n') + 1)).value().codec();
+  };
+  EXPECT_EQ(codec_of(true), storage::Codec::kGzip);
+  EXPECT_EQ(codec_of(false), storage::Codec::kNone);
+}
+
 TEST_F(CompressedTest, GetGivesEveryRecordOnce) {
   for (std::uint64_t next = 0; next < kRecords; ++next) {
     get(1 + next % 3, "logs");
@@ -97,7 +108,7 @@ TEST_F(CompressedTest, GetGivesEveryRecordOnce) {
 TEST_F(CompressedTest, AGroupReadsEveryRecordAFewAtATime) {
   std::uint64_t next = 0;
   while (next < kRecords) {
-    protocol::GroupArguments what{.place = {}, .bounds = {.records = 3}, .advance = true};
+    protocol::GroupArguments what{.bounds = {.records = 3}, .advance = true};
     const std::uint64_t after = take_records(ask(Verb::kRead, "audit", what), next);
     ASSERT_GT(after, next);
     next = after;

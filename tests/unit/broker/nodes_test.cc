@@ -37,7 +37,7 @@ class NodesTest : public BrokerTest {
   }
   Result<std::string> ask(Verb verb, protocol::NodeOptions options = {}) {
     std::optional<Result<std::string>> answer;
-    admin_.carry_out({.verb = verb, .topic = {}, .payload = {}, .name = {}, .arguments = options},
+    admin_.carry_out({.verb = verb, .arguments = options},
                      [&](Result<std::string> result) { answer = std::move(result); });
     run();
     return answer ? std::move(*answer) : fail(ErrorCode::kTimedOut);
@@ -57,6 +57,26 @@ class NodesTest : public BrokerTest {
   testing_fakes::FakeMetadataClient view_;
   admin::NodeAdmin admin_;
 };
+
+TEST_F(NodesTest, TopicsLeaveANodeThatIsAboutToStop) {
+  create_replicated(3);
+  put(2, "logs", "before");
+  settle();
+  const NodeId leader = logs()->last().leader;
+  metadata::Command stopping;
+  stopping.mutable_set_node_state()->set_node_id(leader.value());
+  stopping.mutable_set_node_state()->set_disk_id(metadata::uuid_bytes(Uuid(leader.value(), leader.value())));
+  stopping.mutable_set_node_state()->set_trouble(static_cast<std::uint32_t>(metadata::Trouble::kStopping));
+  ASSERT_TRUE(cluster_.apply(stopping).status);
+  put(2, "logs", "meanwhile");
+  settle();
+  world_.run_for(100ms);
+  settle();
+  EXPECT_NE(logs()->last().leader, leader);
+  EXPECT_FALSE(logs()->last().has_replica(leader));
+  EXPECT_EQ(replies(), (std::vector<std::string>{"OK", "OK"}));
+  EXPECT_EQ(nlohmann::json::parse(*ask(Verb::kNodes)).at(leader.value() - 1).at("trouble"), "stopping");
+}
 
 TEST_F(NodesTest, ADrainingNodeGivesAwayItsSegmentsEvenWithoutRequests) {
   create_replicated(1);

@@ -130,7 +130,7 @@ TEST_F(RollTest, ContinuesOnceTheRollCanBeProposed) {
 TEST_F(RollTest, StateWaitsForTheNextSegmentWhichMayHaveRecordsAlready) {
   create("logs");
   for (int i = 0; i < 10; ++i) put(1, "logs", "x");
-  node(1).metadata.fail_proposals(Error{ErrorCode::kUnavailable, "no Raft leader"});
+  node(1).metadata.fail_proposals(Error{ErrorCode::kUnavailable, "no Raft leader"}, /*barriers_too=*/false);
   settle();
   for (const std::size_t number : {std::size_t{1}, std::size_t{2}}) submit(number, Verb::kState, "logs");
   settle();
@@ -147,7 +147,7 @@ TEST_F(RollTest, StateWaitsForTheNextSegmentWhichMayHaveRecordsAlready) {
 TEST_F(RollTest, NothingIsAppendedWhileTheOutcomeOfTheRollIsUnknown) {
   const auto topic = create("logs");
   for (int i = 0; i < 10; ++i) put(1, "logs", "x");
-  node(1).metadata.fail_proposals(Error{ErrorCode::kOutcomeUnknown, "?"});
+  node(1).metadata.fail_proposals(Error{ErrorCode::kOutcomeUnknown, "?"}, /*barriers_too=*/false);
   settle();
   put(1, "logs", "held");
   settle();
@@ -176,6 +176,29 @@ TEST_F(RollTest, TheMonitorOpensLeadersOfTopicsWithRetention) {
   world_.run_for(limits::kMonitorInterval + 1s);
   settle();
   EXPECT_EQ(cluster_.view()->find_topic("logs")->segments.size(), 2u) << "it is full, which only its leader sees";
+}
+
+/// A Kafka client may copy records that are years old.
+TEST_F(RollTest, OldTimesOfRecordsDoNotRollTheirSegment) {
+  metadata::Command command;
+  command.mutable_create_topic()->set_name("logs");
+  command.mutable_create_topic()->mutable_settings()->set_retention_ms(24 * 3'600'000);
+  ASSERT_TRUE(cluster_.apply(command).status);
+  run();
+  for (int i = 0; i < 5; ++i) {  // far fewer than fill a segment
+    storage::BatchBuilder builder;
+    builder.add("from 2001", 1'000'000'000'000);
+    std::optional<Result<Offset>> written;
+    node(1).broker.write("logs", {.bytes = builder.finish(Offset(0)), .records = 1, .done = [&](Result<Offset> first) {
+                                    written = std::move(first);
+                                  }});
+    node(1).broker.flush();
+    settle();
+    ASSERT_TRUE(written && *written);
+    world_.run_for(limits::kMonitorInterval + 1s);
+    settle();
+  }
+  EXPECT_EQ(cluster_.view()->find_topic("logs")->segments.size(), 1u);
 }
 
 }  // namespace

@@ -36,7 +36,6 @@ TEST(Address, ThatCannotBeMeantIsRefusedWithTheCause) {
       {"[::1]", "[::1]:PORT"},
       {"::1:9091", "brackets"},
       {":9091", "HOST:9091"},
-      {"https://host:9091", "TLS"},
       {"amqp://host:9091", "no address of a Walrus node"},
       {"http://host:9091/topics", "behind the port"},
       {"tcp://user:word@host:9091", "names no user"},
@@ -60,8 +59,8 @@ TEST(Address, OfTheCommandLineMayBeAUrl) {
   FakeServer server;
   EXPECT_EQ(run_program({"--addr", "http://" + server.address() + "/", "register", "logs"}).status, 0);
   const Outcome refused = run_program({"--addr", "https://" + server.address(), "register", "logs"});
-  EXPECT_EQ(refused.status, 2);
-  EXPECT_THAT(refused.err, HasSubstr("walrus-cli: --addr: 'https://" + server.address() + "': "));
+  EXPECT_EQ(refused.status, 3);
+  EXPECT_THAT(refused.err, HasSubstr(server.address() + ": the other side speaks no TLS"));
   EXPECT_EQ(server.requests().size(), 1U);
 }
 

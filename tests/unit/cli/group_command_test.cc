@@ -24,6 +24,14 @@ TEST(GroupTable, ShowsAGroupALineInColumns) {
             "billing  10      10         10   0\n");
 }
 
+TEST(GroupTable, NamesThePartitionWhereThereAreSeveral) {
+  EXPECT_EQ(cli::group_table(R"([{"group":"a","offset":1,"committed":1,"end":2,"lag":1,"partition":0},
+                                 {"group":"a","offset":3,"committed":3,"end":3,"lag":0,"partition":1}])"),
+            "GROUP  PARTITION  OFFSET  COMMITTED  END  LAG\n"
+            "a      0          1       1          2    1\n"
+            "a      1          3       3          3    0\n");
+}
+
 TEST(GroupTable, PassesOnWhatItDoesNotUnderstand) {
   EXPECT_EQ(cli::group_table("{}"), "{}\n");
   EXPECT_EQ(cli::group_table("nonsense"), "nonsense\n");

@@ -134,6 +134,21 @@ TEST(Connection, ANodeThatAnswersNothingAndClosesIsLeftForTheNextAddress) {
   EXPECT_TRUE(connection.put("logs", "y"));
 }
 
+TEST(Connection, ANodeThatIsInNoClusterIsLeftForTheNextAddress) {
+  FakeServer waiting;
+  waiting.set_script([](std::string_view request) {
+    if (request.starts_with("HELLO")) return Action{};
+    return Action{Action::Kind::kAnswer, "ERR raft cluster not initialized"};
+  });
+  FakeServer member;
+  member.add_topic("logs");
+  Connection connection(reaching(waiting.address() + "," + member.address()));
+  EXPECT_TRUE(connection.put("logs", "x"));
+  EXPECT_EQ(connection.get("logs").value(), "x");
+  Connection lost(reaching(waiting.address()));
+  EXPECT_FALSE(lost.put("logs", "x"));
+}
+
 TEST(Connection, AConnectionThatDiedWhileIdleIsReplacedBeforeAnythingIsSent) {
   FakeServer server;
   server.add_topic("logs");

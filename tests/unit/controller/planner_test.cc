@@ -30,6 +30,20 @@ class PlannerTest : public testing::Test {
 
   static io::TimePoint at(io::Duration since_start) { return io::TimePoint(since_start); }
   void apply(const metadata::Command& command) { ASSERT_TRUE(state_.apply(++index_, command)); }
+  void raise_level() {
+    for (std::uint64_t node : {1u, 2u}) {
+      metadata::Command known;
+      auto& upsert = *known.mutable_upsert_node();
+      upsert.set_node_id(node);
+      upsert.set_disk_id(metadata::uuid_bytes(Uuid(node, node)));
+      upsert.set_raft_id(node * 100);
+      upsert.set_level(metadata::kTroubleLevel);
+      apply(known);
+    }
+    metadata::Command raise;
+    raise.mutable_raise_level()->set_level(metadata::kTroubleLevel);
+    apply(raise);
+  }
   std::vector<metadata::Command> plan(io::Duration now) {
     return plan_node_states(*state_.view(), liveness_, kSelf, at(now));
   }
@@ -62,6 +76,25 @@ TEST_F(PlannerTest, MarksASilentNodeDownOnceAndUpAgainWhenItSpeaks) {
   commands = plan(4100ms);
   ASSERT_EQ(commands.size(), 1u);
   EXPECT_EQ(commands[0].set_node_state().state(), static_cast<std::uint32_t>(NodeState::kUp));
+}
+
+TEST_F(PlannerTest, TellsTheClusterOfANodesTrouble) {
+  liveness_.heard(kOther, at(1s), metadata::Trouble::kDiskFull);
+  EXPECT_TRUE(plan(1s).empty()) << "older nodes do not know of trouble";
+  raise_level();
+  auto commands = plan(1s);
+  ASSERT_EQ(commands.size(), 1u);
+  apply(commands[0]);
+  EXPECT_FALSE(state_.view()->find_node(kOther)->serves());
+  EXPECT_TRUE(state_.view()->is_up(kOther));
+  EXPECT_TRUE(plan(1s).empty());
+  commands = plan(2100ms);
+  ASSERT_EQ(commands.size(), 1u);
+  apply(commands[0]);
+  EXPECT_EQ(state_.view()->find_node(kOther)->trouble, metadata::Trouble::kNone) << "it is down, which is worse";
+  liveness_.heard(kOther, at(3s));
+  apply(plan(3s).at(0));
+  EXPECT_TRUE(state_.view()->find_node(kOther)->serves());
 }
 
 TEST_F(PlannerTest, NeverMarksItselfDownAndBringsItselfBack) {

@@ -98,9 +98,11 @@ class RepairTest : public broker::BrokerTest {
   }
   /// Time goes on, disks work, and the nodes that are alive say so.
   void run_for(io::Duration duration) {
+    peer::Heartbeat heartbeat;
+    heartbeat.set_version(1);
     for (io::Duration done{}; done < duration; done += 50ms) {
       for (const std::uint64_t number : alive_) {
-        controller_.handle(NodeId(number), io::make_message(peer::HEARTBEAT, peer::Heartbeat()));
+        controller_.handle(NodeId(number), io::make_message(peer::HEARTBEAT, heartbeat));
       }
       world_.run_for(50ms);
       for (auto& each : nodes_) each->store.sync();

@@ -49,6 +49,17 @@ class KafkaTest : public broker::BrokerTest {
     return message;
   }
 
+  /// Of an API whose first version is flexible: the header has tagged fields, too.
+  template <class Response>
+  static Response read_flexible(std::string_view response) {
+    constexpr std::size_t kHeaderBytes = 9;
+    Response message;
+    Reader reader(response.substr(std::min(kHeaderBytes, response.size())), 0, true);
+    reader.message(message);
+    EXPECT_TRUE(reader.status() && reader.rest().empty());
+    return message;
+  }
+
   template <class Response, class Request>
   Response ask(std::int16_t key, std::int16_t version, const Request& request) {
     return read<Response>(send(key, version, write_message(request, version, false)), version);
@@ -70,7 +81,10 @@ class KafkaTest : public broker::BrokerTest {
                    .self = NodeId(1),
                    .options = {.address = "host1:9092"}};
   std::shared_ptr<const bool> connection_ = std::make_shared<const bool>(true);
-  Caller caller_{.address = "127.0.0.1", .client_id = "test", .connection = connection_};
+  Caller caller_{.address = "127.0.0.1",
+                 .client_id = "test",
+                 .connection = connection_,
+                 .user = std::make_shared<access::Caller>()};
   std::string outcome_;
 };
 

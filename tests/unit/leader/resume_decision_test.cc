@@ -16,6 +16,8 @@ TEST(ResumeDecisionTest, DependsOnTheReplicaOfThisNode) {
   const ResumeCase cases[] = {
       {"replicated, new", {.replicated = true}, Resume::kLead},
       {"replicated, led before", {.replicated = true, .promised = true}, Resume::kSealHere},
+      {"replicated, from before", {.replicated = true, .from_before = true}, Resume::kSealHere},
+      {"alone, from before", {.from_before = true}, Resume::kLead},
       {"replicated, failed", {.replicated = true, .failed = true}, Resume::kSealElsewhere},
       {"replicated, failed, led before",
        {.replicated = true, .failed = true, .promised = true},

@@ -161,7 +161,8 @@ TEST(RollingUpgrade, AnOlderProgramStopsWhenTheClusterHasGoneOnWithoutIt) {
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(3).failure.has_value(); }));
   EXPECT_EQ(cluster.node(3).failure->code, ErrorCode::kUnsupported);
   EXPECT_THAT(cluster.node(3).failure->detail, HasSubstr("install a newer walrusd"));
-  EXPECT_EQ(cluster.node(3).view()->version(), 0u) << "nothing of it was shown";
+  EXPECT_EQ(cluster.node(3).view()->level(), 1u);
+  EXPECT_EQ(cluster.node(3).view()->find_topic("logs"), nullptr) << "created after the raise";
 
   cluster.known_level = 2;
   cluster.crash(3);

@@ -193,6 +193,24 @@ TEST_F(MetadataServiceTest, AMinoritySaysThatNothingWasCarriedOutOrThatItDoesNot
   EXPECT_EQ(cluster.node(alone).view()->find_topic("second"), nullptr);
 }
 
+TEST_F(MetadataServiceTest, ALostLeaderCostsNoAnswerThatCanBeHadAgain) {
+  cluster.form(3);
+  for (int step = 0; step < 6; ++step) {  // the leader is lost before, while and after it commits the command
+    ServiceNode& leader = *cluster.await_leader();
+    const std::uint64_t other = leader.id == NodeId(1) ? 2 : 1;
+    std::optional<Result<Applied>> answer;
+    cluster.node(other).service->client().propose(create_topic_command("t" + std::to_string(step)),
+                                                  [&](Result<Applied> result) { answer = std::move(result); });
+    cluster.world.run_for(std::chrono::microseconds(300 * step));
+    if (answer) continue;
+    const std::uint64_t lost = leader.id.value();
+    cluster.crash(lost);
+    ASSERT_TRUE(cluster.run_until([&] { return answer.has_value(); }));
+    EXPECT_TRUE(*answer) << step << ": " << answer->error().message();
+    ASSERT_TRUE(cluster.start(lost));
+  }
+}
+
 TEST_F(MetadataServiceTest, ABarrierShowsWhatAnyNodeHadAcknowledged) {
   cluster.form(3);
   for (int i = 0; i < 20; ++i) {

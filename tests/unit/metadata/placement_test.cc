@@ -31,6 +31,13 @@ class Placement : public testing::Test {
     command.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(state));
     apply(command);
   }
+  void trouble(std::uint64_t node, Trouble trouble = Trouble::kDiskFull) {
+    Command command;
+    command.mutable_set_node_state()->set_node_id(node);
+    command.mutable_set_node_state()->set_disk_id(uuid_bytes(Uuid(node, node)));
+    command.mutable_set_node_state()->set_trouble(static_cast<std::uint32_t>(trouble));
+    apply(command);
+  }
   void drain(std::uint64_t node) {
     Command command;
     command.mutable_set_draining()->set_node_id(node);
@@ -58,6 +65,39 @@ TEST_F(Placement, GoesRoundTheNodesThatAreUp) {
   EXPECT_THAT(order(9), ElementsAre(NodeId(1), NodeId(2), NodeId(3), NodeId(4)));
   set_state(3, NodeState::kDown);
   EXPECT_THAT(order(2), ElementsAre(NodeId(4), NodeId(1), NodeId(2)));
+}
+
+TEST_F(Placement, LeavesOutNodesInTroubleUnlessThereAreNoOthers) {
+  trouble(1);
+  trouble(3, Trouble::kStopping);
+  drain(4);
+  EXPECT_THAT(order(2), ElementsAre(NodeId(2)));
+  trouble(2);
+  EXPECT_THAT(order(2), ElementsAre(NodeId(4))) << "it drains, but serves";
+  trouble(4);
+  EXPECT_THAT(order(2), ElementsAre(NodeId(3), NodeId(4), NodeId(1), NodeId(2)));
+}
+
+TEST_F(Placement, TakesTopicsFromALeaderInTroubleIfAnotherNodeServes) {
+  create(3);
+  const auto must_go = [this] { return must_hand_over(*state_.view(), *state_.view()->find_topic("logs")); };
+  EXPECT_FALSE(must_go());
+  trouble(1);
+  EXPECT_TRUE(must_go());
+  EXPECT_TRUE(leads_what_others_can(*state_.view(), NodeId(1)));
+  EXPECT_FALSE(leads_what_others_can(*state_.view(), NodeId(2)));
+  for (const std::uint64_t other : {2, 3, 4}) trouble(other);
+  EXPECT_FALSE(must_go());
+  EXPECT_FALSE(better()) << "all are in trouble";
+}
+
+TEST_F(Placement, ANewTopicIsLedByANodeWithoutTrouble) {
+  trouble(1);
+  trouble(2);
+  create(3);
+  const SegmentInfo& first = state_.view()->find_topic("logs")->last();
+  EXPECT_EQ(first.leader, NodeId(3));
+  EXPECT_THAT(first.replicas, ElementsAre(NodeId(3), NodeId(4)));
 }
 
 TEST_F(Placement, LeavesOutDrainingNodesUnlessThereAreNoOthers) {

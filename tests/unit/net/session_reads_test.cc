@@ -145,9 +145,8 @@ TEST(SessionReads, ThatNobodyTakesEndTheirConnectionsSoonerWhenTheyFillTheRoom) 
   SessionServer server(options);
   server.run([](auto& s) { s.sink().record = std::string(kLargeReply, 'r'); });
   const auto silent = silent_clients(20, server.port(), "GET t");
-  ASSERT_TRUE(server.wait_until([&](auto& s) {
-    return s.open_connections() < silent.size() && s.group().reply_room().untaken() < options.max_reply_bytes;
-  }));
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.group().reply_room().crowded(); }));
+  ASSERT_TRUE(server.wait_until([](auto& s) { return !s.group().reply_room().crowded(); }));
   EXPECT_GT(server.open_connections(), 0U) << "more are closed than need be";
   EXPECT_EQ(RawClient(server.port()).ask("FETCH t 0").size(), kLargeReply + 3);
 }

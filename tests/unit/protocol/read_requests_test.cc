@@ -27,6 +27,10 @@ TEST(FetchRequest, SaysWhereToBeginAndMayBoundTheReply) {
             (FetchArguments{.from = {Kind::kTime, 1'700'000'000'000},
                             .bounds = {.records = 10, .bytes = 4096, .form = Form::kBatches},
                             .wait_ms = 250}));
+  EXPECT_TRUE(parse_request("FETCH logs 7 form=batches codecs=all")->get<FetchArguments>().bounds.compressed);
+  EXPECT_FALSE(parse_request("FETCH logs 7 codecs=none")->get<FetchArguments>().bounds.compressed);
+  EXPECT_FALSE(parse_request("FETCH logs 7 codecs=all")) << "records are never compressed";
+  EXPECT_FALSE(parse_request("FETCH logs 7 form=batches codecs=zstd"));
   EXPECT_EQ(parse_request("FETCH logs earliest")->get<FetchArguments>().from.kind, Kind::kEarliest);
   EXPECT_EQ(parse_request("FETCH logs latest")->get<FetchArguments>().from.kind, Kind::kLatest);
 }

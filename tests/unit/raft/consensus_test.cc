@@ -351,6 +351,25 @@ TEST(Consensus, ARefusalThatWasOvertakenDoesNotKeepAFollowerFromGettingEntries) 
   ASSERT_TRUE(group.run_until([&] { return group.converged(); }, 5s)) << group.describe();
 }
 
+TEST(Consensus, AMemberWithAnOlderDirectoryGetsWhatItLacks) {
+  for (const std::uint64_t voters : {2, 3}) {
+    SCOPED_TRACE(fmt::format("{} voters", voters));
+    RaftGroup group(test_seed(), {});
+    group.start_voters(voters);
+    for (int i = 0; i < 5; ++i) group.propose_and_wait();
+    ASSERT_TRUE(group.run_until([&] { return group.converged(); }));
+    GroupNode& follower = group.node(group.leader()->id == NodeId(1) ? 2 : 1);
+    auto backup = follower.disk->image_after_power_cut(group.world, io::CrashModel::kLoseUnsynced, 1);
+    for (int i = 0; i < 5; ++i) group.propose_and_wait();
+    ASSERT_TRUE(group.run_until([&] { return group.converged(); }));
+    follower.crash(io::CrashModel::kLoseUnsynced);
+    follower.disk = std::move(backup);
+    ASSERT_TRUE(follower.start());
+    ASSERT_TRUE(group.run_until([&] { return group.converged(); }, 3s)) << group.describe();
+    group.propose_and_wait();
+  }
+}
+
 TEST(Consensus, ARefusalOfALaterTermEndsALeadershipWhateverItRefuses) {
   RaftGroup group(test_seed(), {});
   group.start_voters(3);

@@ -220,7 +220,7 @@ TEST_F(ConfigFile, TakesNamesAsVariablesAreWrittenAndSuggestsNearOnes) {
 
 TEST_F(ConfigFile, ADirectoryAndAFileThatCannotBeOneAreRefusedWithTheCause) {
   EXPECT_THAT(error({"--config", "/tmp"}), HasSubstr("/tmp: is a directory"));
-  EXPECT_THAT(error({"--config", "/dev/zero"}), HasSubstr("/dev/zero: is no file with settings"));
+  EXPECT_THAT(error({"--config", "/dev/zero"}), HasSubstr("/dev/zero: is too long"));
   EXPECT_EQ(config({}, {{"WALRUS_CONFIG", ""}}).node_id, NodeId(1)) << "an empty variable names no file";
 }
 

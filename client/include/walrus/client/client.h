@@ -9,11 +9,14 @@
 // PUT, APPEND, GET and what else takes records away end with kOutcomeUnknown. A Producer (producer.h) writes exactly
 // once, and in batches.
 //
+// A call that asks the server to wait begins after the calls before it, on a connection of its own: later ones do not
+// wait for it. Options that cannot work are the error of each call.
+//
 // Memory: requests wait in a queue of at most max_queued_bytes. A caller is held back while it is full; on the client's
 // own thread (in callbacks and coroutines) the call fails with kOverloaded in its place.
 //
 // Any thread. The destructor ends what is under way: kNotSent, or kOutcomeUnknown for what had left. A callback that
-// then asks again is told kClosed, at once.
+// then asks again is told kClosed, at once; so is who asks a client that was moved from.
 #pragma once
 
 #include <chrono>
@@ -30,11 +33,12 @@
 #include "walrus/client/pending.h"
 #include "walrus/client/records.h"
 #include "walrus/client/result.h"
+#include "walrus/client/security.h"
 
 namespace walrus::client {
 
 struct ClientOptions {
-  std::vector<Endpoint> endpoints;                    ///< at least one
+  std::vector<Endpoint> endpoints{};                  ///< at least one
   std::size_t connections = 2;                        ///< each with a thread of its own
   std::size_t max_queued_bytes = 32 << 20;            ///< of requests that have no answer
   std::chrono::milliseconds request_timeout{15'000};  ///< tries included; `wait` of a request comes on top
@@ -42,6 +46,9 @@ struct ClientOptions {
   std::size_t max_frame_bytes = 65'536;  ///< longest request; the server is asked for more than that
   Resume resume{};                       ///< where coroutines and callbacks go on; empty: on the client's threads
   bool nulls = false;  ///< asks the server which values are null (Record::null_value); else they read as empty
+  Security security{};
+  /// For calls that wait, each with a thread; made when needed. More calls than that wait for each other.
+  std::size_t waiting_connections = 128;
 };
 
 /// How much one answer may hold.
@@ -67,9 +74,29 @@ struct LeaseOptions {
   std::optional<std::chrono::milliseconds> visible{};  ///< how long the records are the worker's; else as QUEUE set it
 };
 
+struct TopicSummary {
+  std::string name;
+  std::uint32_t partitions = 1;
+  std::uint32_t replicas = 0;  ///< that it wants
+};
+
+struct TopicPage {
+  std::vector<TopicSummary> topics;
+  bool more = false;  ///< after the last of them
+};
+
+struct GroupSummary {
+  std::string name;
+  std::uint64_t offset = 0;     ///< of the next record that it reads
+  std::uint64_t committed = 0;  ///< the same after a crash
+  std::uint64_t lag = 0;        ///< records from `offset` to the end
+};
+
 class Client {
  public:
   explicit Client(ClientOptions options);
+  /// "host1:9091,host2:9091", as parse_endpoints() takes it.
+  explicit Client(std::string_view addresses, ClientOptions options = {});
   /// Not on its own thread: no callback or coroutine of its own may end it.
   ~Client();
   Client(Client&&) noexcept;
@@ -83,11 +110,20 @@ class Client {
   Pending<Result<void>> put(std::string_view topic, std::string_view payload);
   /// The same; the record's offset.
   Pending<Result<std::uint64_t>> append(std::string_view topic, std::string_view payload);
+  /// The same if the topic ends at `end`. Otherwise kServer: "unexpected end of the topic: …".
+  Pending<Result<std::uint64_t>> expect(std::string_view topic, std::uint64_t end, std::string_view payload);
+  /// The offset of the next record.
+  Pending<Result<std::uint64_t>> end(std::string_view topic);
+  /// From the offset that it answers on, nothing is stored of a Producer with a lower token. Writes without a token go
+  /// on.
+  Pending<Result<std::uint64_t>> fence(std::string_view topic, std::uint64_t token);
+  /// Deletes the oldest whole segments before this offset; the first offset that is kept.
+  Pending<Result<std::uint64_t>> trim(std::string_view topic, std::uint64_t before);
+  /// Up to 1,000 topics whose names come after `after`, in order.
+  Pending<Result<TopicPage>> topics(std::string_view after = {});
   /// The next record of the topic's shared cursor, or nothing when the topic is at its end.
   Pending<Result<std::optional<std::string>>> get(std::string_view topic);
   /// Committed records from a place on: an offset, "earliest", "latest" or "@<milliseconds since 1970>". Moves nothing.
-  /// One that waits holds up what is asked over the same connection after it: readers that follow have a Client of
-  /// their own.
   Pending<Result<Records>> fetch(std::string_view topic, std::string_view place, const FetchOptions& options = {});
 
   // Groups: cursors by name, at any number of clients (docs/protocol/text.md). read() with `commit`, whose answer is
@@ -97,10 +133,10 @@ class Client {
   Pending<Result<std::uint64_t>> commit(std::string_view topic, std::string_view group, std::uint64_t next);
   /// To a place as fetch() takes it, back as well; the offset.
   Pending<Result<std::uint64_t>> seek(std::string_view topic, std::string_view group, std::string_view place);
+  Pending<Result<std::vector<GroupSummary>>> groups(std::string_view topic);
 
   // Work queues: each record is one worker's at a time, until acked. At least once. `settings` as the server reads
-  // them: "visible=60000 tries=5 dead=jobs.dead". A lease() that waits holds up what is asked of the topic after it, an
-  // ack() and extend() as well: each worker has a Client of its own.
+  // them: "visible=60000 tries=5 dead=jobs.dead". "off" makes it a group that reads again.
   Pending<Result<void>> queue(std::string_view topic, std::string_view group, std::string_view settings);
   Pending<Result<Records>> lease(std::string_view topic, std::string_view group, const LeaseOptions& options = {});
   Pending<Result<void>> ack(std::string_view topic, std::string_view group, std::span<const std::uint64_t> offsets);
@@ -120,9 +156,9 @@ class Client {
   Pending<Result<std::string>> call(std::string request, bool repeatable, std::chrono::milliseconds wait = {});
 
  private:
-  Result<void> check_record(std::string_view topic, std::string_view head, std::string_view payload) const;
-
   class Impl;
+  Impl& impl() const;
+
   std::unique_ptr<Impl> impl_;
 };
 

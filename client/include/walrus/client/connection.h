@@ -27,6 +27,7 @@
 
 #include "walrus/client/endpoint.h"
 #include "walrus/client/result.h"
+#include "walrus/client/security.h"
 
 namespace walrus::client {
 
@@ -36,6 +37,7 @@ struct Options {
   std::chrono::milliseconds reply_timeout{15'000};
   std::size_t max_frame_bytes = 65'536;  ///< longest request; the server is asked for more than that
   bool nulls = false;  ///< asks the server which values are null (Record::null_value); else they read as empty
+  Security security{};
 };
 
 class Connection {

@@ -15,6 +15,7 @@ namespace walrus::client {
 struct Endpoint {
   std::string host;
   std::string port;
+  bool tls = false;  ///< it was written as tls://host:port
 
   /// As it was written, with brackets round an IPv6 address.
   std::string text() const;

@@ -9,12 +9,17 @@
 //
 // Coroutines are resumed and callbacks called on the thread that completes the answer: the client's own, which must not
 // be blocked, or the one that asks when the answer is there already. ClientOptions::resume moves both elsewhere.
+// There a get() that would wait for the same client or producer ends the program, with a sentence that says so.
+//
+// As with std::future, an exception that leaves a coroutine is thrown again by get() and co_await, and a Pending that
+// was moved from throws std::future_error. then() has nobody to throw to: it calls std::terminate().
 //
 // An answer is taken once: by get(), then() or co_await. A Pending that is dropped leaves its request under way.
 // Move-only; one thread at a time on this side. In the child of a fork() a Result that its parent waits for is answered
 // with kOutcomeUnknown, at once.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
 #include <coroutine>
@@ -35,6 +40,9 @@ namespace walrus::client {
 namespace detail {
 /// Another number in each child of a fork().
 std::uint32_t process_number() noexcept;
+/// Ends the program if this thread is one of `owner`, a client or producer, which would wait for itself.
+void refuse_to_wait_for(const void* owner) noexcept;
+[[noreturn]] void throw_no_state();
 }  // namespace detail
 
 /// Takes work to where it is to run: an executor's post().
@@ -53,25 +61,29 @@ class Pending {
   Pending& operator=(const Pending&) = delete;
   ~Pending() = default;
 
+  /// False once it was moved from.
+  bool valid() const noexcept { return state_ != nullptr; }
+
   bool ready() const {
     if (left_behind()) return true;
     const std::scoped_lock lock(state_->mutex);
-    return state_->value.has_value();
+    return state_->done();
   }
 
   /// False when the answer has not come within `patience`.
   bool wait_for(std::chrono::nanoseconds patience) const {
     if (left_behind()) return true;
     std::unique_lock lock(state_->mutex);
-    return state_->completed.wait_for(lock, patience, [this] { return state_->value.has_value(); });
+    return state_->completed.wait_for(lock, patience, [this] { return state_->done(); });
   }
 
   /// Waits for the answer.
   T get() {
     if (left_behind()) return answer_here();
     std::unique_lock lock(state_->mutex);
-    state_->completed.wait(lock, [this] { return state_->value.has_value(); });
-    return std::move(*state_->value);
+    if (!state_->done()) detail::refuse_to_wait_for(state_->owner);
+    state_->completed.wait(lock, [this] { return state_->done(); });
+    return state_->take();
   }
 
   /// Calls `next` with the answer.
@@ -79,7 +91,7 @@ class Pending {
     if (left_behind()) return next(answer_here());
     const auto state = state_;  // `next` may end this object
     std::move_only_function<void()> deliver = [state, next = std::move(next)]() mutable {
-      next(std::move(*state->value));
+      next([&]() noexcept { return state->take(); }());
     };
     if (!state->wait(deliver)) deliver();
   }
@@ -90,9 +102,16 @@ class Pending {
     std::move_only_function<void()> resume = [waiting] { waiting.resume(); };
     return state->wait(resume);
   }
+  /// Who waits for a coroutine that returns a Pending waits for the owner of this one.
+  template <class Promise>
+    requires requires(Promise& promise) { promise.source.answered_by(nullptr); }
+  bool await_suspend(std::coroutine_handle<Promise> waiting) {
+    waiting.promise().source.answered_by(state_->owner);
+    return await_suspend(std::coroutine_handle<>(waiting));
+  }
   T await_resume() {
     if (left_behind()) return answer_here();
-    return std::move(*state_->value);
+    return state_->take();
   }
 
  private:
@@ -101,12 +120,19 @@ class Pending {
     std::mutex mutex;
     std::condition_variable completed;
     std::optional<T> value;
+    std::exception_ptr exception;
     std::move_only_function<void()> waiter;
+    std::atomic<const void*> owner = nullptr;
 
+    bool done() const { return value.has_value() || exception != nullptr; }
+    T take() {
+      if (exception) std::rethrow_exception(exception);
+      return std::move(*value);
+    }
     /// False when the answer is there: then `next` is not kept.
     bool wait(std::move_only_function<void()>& next) {
       const std::scoped_lock lock(mutex);
-      if (value) return false;
+      if (done()) return false;
       waiter = std::move(next);
       return true;
     }
@@ -116,6 +142,7 @@ class Pending {
 
   /// The process that asked is this one's parent: nobody completes the answer here.
   bool left_behind() const {
+    if (!valid()) detail::throw_no_state();
     return std::is_constructible_v<T, std::unexpected<Error>> && state_->process != detail::process_number();
   }
   T answer_here() {
@@ -139,12 +166,22 @@ class Pending<T>::Source {
   Source() : state_(std::make_shared<State>()) {}
   Pending pending() const { return Pending(state_); }
 
+  /// For the library: the client or producer whose threads complete the answer.
+  void answered_by(const void* owner) const { state_->owner = owner; }
   /// Runs what waits, on this thread or by way of `resume`.
   void complete(T value, const Resume& resume = {}) const {
+    end(std::optional<T>(std::in_place, std::move(value)), nullptr, resume);
+  }
+
+ private:
+  friend struct Pending::promise_type;
+
+  void end(std::optional<T> value, std::exception_ptr exception, const Resume& resume) const {
     std::move_only_function<void()> waiter;
     {
       const std::scoped_lock lock(state_->mutex);
       state_->value = std::move(value);
+      state_->exception = std::move(exception);
       waiter = std::exchange(state_->waiter, nullptr);
     }
     state_->completed.notify_all();
@@ -156,30 +193,32 @@ class Pending<T>::Source {
     }
   }
 
- private:
   std::shared_ptr<State> state_;
 };
 
 template <class T>
 struct Pending<T>::promise_type {  // NOLINT(readability-identifier-naming): as above
+  promise_type() = default;        // an aggregate would be made of the coroutine's arguments
   Pending get_return_object() const { return source.pending(); }
   /// Whoever waits goes on when the coroutine's own variables are gone: locks that it held, say.
   struct End {
     bool await_ready() const noexcept { return false; }
     void await_suspend(std::coroutine_handle<promise_type> ended) const noexcept {
       const Source ended_source = ended.promise().source;
-      T returned = std::move(*ended.promise().value);
+      std::optional<T> returned = std::move(ended.promise().value);
+      std::exception_ptr thrown = std::move(ended.promise().exception);
       ended.destroy();
-      ended_source.complete(std::move(returned));
+      ended_source.end(std::move(returned), std::move(thrown), {});
     }
     void await_resume() const noexcept {}
   };
   std::suspend_never initial_suspend() const noexcept { return {}; }
   End final_suspend() const noexcept { return {}; }
   void return_value(T returned) { value = std::move(returned); }
-  [[noreturn]] void unhandled_exception() const { std::terminate(); }  // errors are values here
+  void unhandled_exception() { exception = std::current_exception(); }
 
   Source source;
+  std::exception_ptr exception;
   std::optional<T> value;
 };
 

@@ -15,8 +15,8 @@
 // Memory: at most max_buffered_bytes of records that are not durable yet; send() waits while there is no room (on the
 // producer's own thread it fails with kOverloaded). Any thread; `done` runs on the producer's thread and must not
 // block; that of a record which is refused at once runs on the caller's, before send() returns. The destructor ends the
-// producer: call flush() first. What is left fails with kNotSent or kOutcomeUnknown; a `done` that sends again then is
-// told kClosed.
+// producer: call flush() first. What is left fails with kNotSent or kOutcomeUnknown, and a line on stderr counts it; a
+// `done` that sends again then is told kClosed.
 #pragma once
 
 #include <chrono>
@@ -33,11 +33,12 @@
 #include "walrus/client/endpoint.h"
 #include "walrus/client/pending.h"
 #include "walrus/client/result.h"
+#include "walrus/client/security.h"
 
 namespace walrus::client {
 
 struct ProducerOptions {
-  std::vector<Endpoint> endpoints;                      ///< at least one
+  std::vector<Endpoint> endpoints{};                    ///< at least one
   std::string name{};                                   ///< who writes, for fencing; empty: nobody else is fenced
   std::size_t batch_bytes = 48 * 1024;                  ///< a batch that has so much is closed
   std::chrono::microseconds linger{0};                  ///< a batch with less waits so long for more
@@ -46,6 +47,9 @@ struct ProducerOptions {
   std::chrono::milliseconds connect_timeout{3'000};
   std::chrono::milliseconds reply_timeout{15'000};  ///< of silence; half of delivery_timeout where that is less
   std::size_t max_frame_bytes = 65'536;             ///< longest request; the server is asked for more than that
+  Security security{};
+  /// Goes with each write. Once a topic asks for a higher one (Client::fence()), everything fails with kFenced.
+  std::optional<std::uint64_t> token{};
 };
 
 struct ProducerRecord {
@@ -63,6 +67,8 @@ class Producer {
   using Done = std::move_only_function<void(const Result<std::uint64_t>& offset)>;
 
   explicit Producer(ProducerOptions options);
+  /// "host1:9091,host2:9091", as parse_endpoints() takes it.
+  explicit Producer(std::string_view addresses, ProducerOptions options = {});
   /// Not on its own thread: no `done` of its own may end it.
   ~Producer();
   Producer(Producer&&) noexcept;
@@ -74,7 +80,10 @@ class Producer {
 
   /// Waits until every record sent before is durable or has failed; the first failure since the last flush(), whichever
   /// thread called that: with several threads only `done` and write() tell each what became of its own records.
+  /// Batches do not linger for it. In a `done` it would wait for itself: that ends the program.
   Result<void> flush();
+  /// The same for `timeout` at most; then kOutcomeUnknown, and the records stay under way.
+  Result<void> flush(std::chrono::milliseconds timeout);
 
  private:
   class Impl;

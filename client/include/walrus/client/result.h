@@ -1,9 +1,14 @@
 // What a call to a Walrus cluster can come to: a value, or an Error that says what is known about the request.
 //
-// The distinction that matters is whether a request was carried out: kCannotConnect, kInvalidRequest and kNotSent say
-// that it was not; kOutcomeUnknown says that nobody knows (it left, no answer came). Only the caller can decide whether
-// to repeat such a request, so the client never does.
+// The distinction that matters is whether a request was carried out: kCannotConnect, kDenied, kInvalidRequest and
+// kNotSent say that it was not; kOutcomeUnknown says that nobody knows (it left, no answer came). Only the caller can
+// decide whether to repeat such a request, so the client never does.
 #pragma once
+
+#if __cplusplus <= 202002L
+#error "Walrus needs C++23: compile with -std=c++23, by g++ 12, clang 19 or later"
+#include <stop here: more errors would only follow from that one>
+#endif
 
 #include <cstddef>
 #include <cstdint>
@@ -20,8 +25,9 @@ enum class ErrorKind : std::uint8_t {
   kOutcomeUnknown,  ///< the request left, no answer came: carried out or not
   kServer,          ///< the server answered ERR; `text` is what stood behind it
   kProtocol,        ///< what came back is not the Walrus protocol
-  kFenced,          ///< a newer producer of the same name is at work; a Producer's records only
+  kFenced,          ///< a newer producer has the name, or a higher token; a Producer's records only
   kOverloaded,      ///< too much is queued in this client, and this thread must not wait: not carried out
+  kDenied,          ///< the server refuses the login or certificate, or shows a wrong one: not carried out
   kClosed,          ///< asked of a client or producer that is being destroyed: not carried out, and never will be
 };
 
@@ -35,6 +41,12 @@ struct Error {
   ErrorKind kind = ErrorKind::kProtocol;
   std::string text;         ///< one line for people, without a full stop
   Unanswered unanswered{};  ///< when a connection broke
+  std::string topic{};      ///< of a call of a Client, or a record of a Producer, that was about one
+
+  /// The request was not carried out, and the reason may pass: the same call is safe and worth making again.
+  bool may_retry() const;
+  /// `text`, after the topic if there is one.
+  std::string message() const;
 };
 
 template <class T>

@@ -1,0 +1,36 @@
+// The flags that say which cluster is meant, and who asks: before them the environment, after them a profile
+// (profile.h). Main thread.
+#pragma once
+
+#include <CLI/CLI.hpp>
+
+#include <cstddef>
+#include <string>
+
+#include "base/limits.h"
+#include "cli/profile.h"
+#include "walrus/client/connection.h"
+
+namespace walrus::cli {
+
+struct ConnectionFlags {
+  std::string addresses = "127.0.0.1:9091";
+  double timeout_seconds = 15;
+  std::size_t max_frame_bytes = limits::kMaxFrameBytes;
+  std::string profile{};
+  bool tls = false;
+  std::string ca{};
+  std::string certificate{};
+  std::string key{};
+  std::string user{};
+  std::string password_file{};
+  std::string mechanism{};
+};
+
+void add_connection_flags(CLI::App& app, ConnectionFlags& flags);
+
+/// Asks for the password at the terminal when nothing else says it.
+client::Result<void> apply_connection_flags(const CLI::App& app, const ConnectionFlags& flags,
+                                            client::Options& options);
+
+}  // namespace walrus::cli

@@ -1,0 +1,110 @@
+#include "cli/export.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include "base/text_encoding.h"
+#include "cli/console.h"
+#include "cli/node_directory.h"
+#include "cli/one_off.h"
+#include "io/posix_disk.h"
+#include "metadata/service/stored_view.h"
+#include "security/base64.h"
+#include "storage/offline_reader.h"
+#include "storage/plain_batch.h"
+#include "storage/record_batch.h"
+
+namespace walrus::cli {
+namespace {
+
+/// JSON has text alone: other bytes stand in `<field>_base64`.
+void set_bytes(nlohmann::ordered_json& to, const std::string& field, std::string_view bytes) {
+  if (is_utf8(bytes)) {
+    to[field] = bytes;
+  } else {
+    to[field + "_base64"] = security::to_base64(bytes);
+  }
+}
+
+/// `topic` is null when the metadata does not know the id.
+std::string exported_line(const storage::RecordView& record, TopicId id, const metadata::TopicInfo* topic) {
+  nlohmann::ordered_json line;
+  if (topic != nullptr) {
+    line["topic"] = topic->topic_name();
+    line["partition"] = topic->partition();
+  } else {
+    line["topic_id"] = id.value();
+  }
+  line["offset"] = record.offset.value();
+  line["timestamp_ms"] = record.timestamp_ms;
+  if (record.key) set_bytes(line, "key", *record.key);
+  for (const auto& [name, value, is_null] : storage::headers_of(record)) {
+    nlohmann::ordered_json& header = line["headers"].emplace_back();
+    set_bytes(header, "name", name);
+    set_bytes(header, "value", value);
+    if (is_null) header["value"] = nullptr;
+  }
+  set_bytes(line, "value", record.value);
+  if (record.null_value) line["value"] = nullptr;
+  return line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
+}
+
+/// The batch's records that belong to the topic: not trimmed, and not past the end at which their segment was sealed.
+Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKey key,
+                                   const metadata::TopicInfo* topic) {
+  const metadata::SegmentInfo* segment = topic != nullptr ? topic->find(key.segment) : nullptr;
+  storage::InflateBudget budget;
+  WALRUS_ASSIGN(const SharedBytes batch, storage::plain(stored, budget));
+  storage::BatchReader records(batch.view());
+  for (std::string lines;;) {
+    WALRUS_ASSIGN(const auto record, records.next());
+    if (!record || (segment != nullptr && segment->sealed() && record->offset >= segment->end)) return lines;
+    if (topic == nullptr || record->offset >= topic->start()) lines += exported_line(*record, key.topic, topic);
+  }
+}
+
+Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const std::string& only) {
+  if (is_running(disk, directory))
+    return fail(ErrorCode::kLocked, directory + " is in use by a walrusd: stop it first");
+  const auto stored = metadata::read_stored_view(disk, directory + "/raft");
+  if (!stored) print_error("topics have ids in place of names: " + stored.error().message());
+  const metadata::ViewPtr view = stored.value_or(metadata::View::empty());
+  if (!only.empty() && !view->find_topic(only)) return fail(ErrorCode::kNotFound, directory + " has no topic " + only);
+  WALRUS_ASSIGN(storage::OfflineReader reader, storage::OfflineReader::open(disk, directory));
+  bool whole = stored.has_value();
+  for (const storage::SegmentKey key : reader.segments()) {
+    const metadata::TopicPtr topic = view->find_topic(key.topic);
+    const bool wanted = only.empty() || (topic && (topic->name == only || topic->topic_name() == only));
+    const bool is_catalog = key.topic == TopicId();  // of an embedded store
+    if (!wanted || is_catalog || view->deleted_topics().contains(key.topic)) continue;
+    ExitStatus printed = ExitStatus::kOk;
+    const Status read = reader.read(key, [&](const SharedBytes& batch) -> Status {
+      WALRUS_ASSIGN(const std::string lines, exported_lines(batch, key, topic.get()));
+      printed = print_text(lines);
+      return printed == ExitStatus::kOk ? Status() : fail(ErrorCode::kIo);
+    });
+    if (printed != ExitStatus::kOk) return printed;
+    if (!read)
+      print_error(fmt::format("topic with id {} segment {}: {}", key.topic, key.segment, read.error().message()));
+    whole = whole && read;
+  }
+  for (const std::string& damage : reader.damage()) print_error("damaged, and passed over: " + damage);
+  return whole && reader.damage().empty() ? ExitStatus::kOk : ExitStatus::kRefused;
+}
+
+}  // namespace
+
+ExitStatus run_export(const ExportOptions& options) {
+  io::PosixDisk disk({.use_io_uring = false});
+  const auto nodes = node_directories(disk, options.directory);
+  if (nodes && nodes->size() > 1) {
+    print_error(
+        fmt::format("{} holds {} nodes: name one, such as {}", options.directory, nodes->size(), nodes->front()));
+    return ExitStatus::kUsage;
+  }
+  const Result<ExitStatus> status = nodes ? export_node(disk, nodes->front(), options.topic) : fail(nodes.error());
+  if (!status) print_error(status.error().detail);
+  return status.value_or(ExitStatus::kUnreachable);
+}
+
+}  // namespace walrus::cli

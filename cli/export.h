@@ -1,0 +1,18 @@
+// walrus-cli export: writes the records of a node's directory to stdout, each as a line of JSON. It needs no server and
+// changes nothing. What is damaged is named on stderr and passed over. Main thread.
+#pragma once
+
+#include <string>
+
+#include "cli/exit_status.h"
+
+namespace walrus::cli {
+
+struct ExportOptions {
+  std::string directory;
+  std::string topic;  ///< empty: all
+};
+
+ExitStatus run_export(const ExportOptions& options);
+
+}  // namespace walrus::cli

@@ -1,0 +1,198 @@
+#include "cli/status.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <future>
+#include <set>
+#include <thread>
+#include <utility>
+
+#include "cli/one_off.h"
+#include "cli/table.h"
+
+namespace walrus::cli {
+namespace {
+
+using OrderedJson = nlohmann::ordered_json;
+using namespace std::chrono_literals;
+
+constexpr std::chrono::milliseconds kPatience = 3s;  // with one node
+constexpr std::chrono::milliseconds kPause = 500ms;
+constexpr std::int64_t kClockToleranceMs = 2'000;
+
+std::int64_t now_ms() {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+NodeAnswer ask_node(client::Options options, const client::Endpoint& node) {
+  options.endpoints = {node};
+  options.connect_timeout = std::min(options.connect_timeout, kPatience);
+  options.reply_timeout = std::min(options.reply_timeout, kPatience);
+  NodeAnswer answer{.address = node.text()};
+  client::Connection connection(options);
+  const std::int64_t asked = now_ms();
+  const auto metrics = connection.metrics();
+  const std::int64_t answered = now_ms();
+  if (!metrics) {
+    answer.failure = metrics.error().text;
+    return answer;
+  }
+  answer.metrics = *metrics;
+  const OrderedJson json = OrderedJson::parse(*metrics, nullptr, false);
+  const std::int64_t clock = json.is_object() ? json.value("clock_ms", std::int64_t{0}) : 0;
+  if (clock != 0) answer.ahead_ms = clock < asked ? clock - asked : std::max<std::int64_t>(clock - answered, 0);
+  return answer;
+}
+
+/// Asks the nodes that the command line names, and then those that they name.
+std::vector<NodeAnswer> ask_all(const client::Options& connection) {
+  std::vector<NodeAnswer> answers;
+  std::set<std::string> asked;
+  std::set<std::uint64_t> heard;
+  std::vector<client::Endpoint> next = connection.endpoints;
+  while (!next.empty()) {
+    std::vector<std::future<NodeAnswer>> under_way;
+    for (const client::Endpoint& node : std::exchange(next, {})) {
+      if (!asked.insert(node.text()).second) continue;
+      under_way.push_back(std::async(std::launch::async, ask_node, connection, node));
+    }
+    std::vector<OrderedJson> named;
+    for (auto& one : under_way) {
+      NodeAnswer answer = one.get();
+      const OrderedJson metrics = OrderedJson::parse(answer.metrics, nullptr, false);
+      const bool known = metrics.is_object() && !heard.insert(metrics.value("node_id", std::uint64_t{0})).second;
+      if (known) continue;  // the same node under another name
+      if (metrics.is_object()) named.push_back(metrics.value("nodes", OrderedJson::array()));
+      answers.push_back(std::move(answer));
+    }
+    for (const OrderedJson& nodes : named) {
+      for (const OrderedJson& node : nodes) {
+        if (heard.contains(node.value("node_id", std::uint64_t{0}))) continue;
+        const auto address = client::parse_endpoints(node.value("client_address", std::string()));
+        if (address) next.insert(next.end(), address->begin(), address->end());
+      }
+    }
+  }
+  return answers;
+}
+
+/// The node whose metadata is the newest speaks for the cluster.
+const OrderedJson* newest(const std::vector<OrderedJson>& nodes) {
+  const OrderedJson* best = nullptr;
+  for (const OrderedJson& node : nodes) {
+    const auto version = [](const OrderedJson& of) { return of.value("metadata_version", std::uint64_t{0}); };
+    if (best == nullptr || version(node) > version(*best)) best = &node;
+  }
+  return best;
+}
+
+void add_count(OrderedJson& problems, const OrderedJson& cluster, const char* field, const char* what) {
+  const auto count = cluster.value(field, std::uint64_t{0});
+  if (count > 0) problems.push_back(fmt::format("{}: {}", what, count));
+}
+
+std::string size_text(std::uint64_t bytes) {
+  const double gigabytes = static_cast<double>(bytes) / 1e9;
+  return gigabytes < 1 ? fmt::format("{:.0f} MB", gigabytes * 1'000) : fmt::format("{:.1f} GB", gigabytes);
+}
+
+}  // namespace
+
+OrderedJson judge_cluster(const std::vector<NodeAnswer>& answers) {
+  OrderedJson problems = OrderedJson::array();
+  OrderedJson rows = OrderedJson::array();
+  std::vector<OrderedJson> metrics;
+  std::set<std::string> versions;
+  for (const NodeAnswer& answer : answers) {
+    const OrderedJson node = OrderedJson::parse(answer.metrics, nullptr, false);
+    if (!node.is_object()) {
+      problems.push_back(fmt::format("{} does not answer: {}", answer.address, answer.failure));
+      rows.push_back({{"address", answer.address}, {"answers", false}});
+      continue;
+    }
+    const auto id = node.value("node_id", std::uint64_t{0});
+    const bool has_leader = !node.value("leader_id", OrderedJson()).is_null();
+    if (!has_leader) problems.push_back(fmt::format("node {} knows no Raft leader", id));
+    if (std::abs(answer.ahead_ms) > kClockToleranceMs) {
+      problems.push_back(fmt::format("the clock of node {} is {:.1f} s {} that of this machine", id,
+                                     static_cast<double>(std::abs(answer.ahead_ms)) / 1'000,
+                                     answer.ahead_ms > 0 ? "ahead of" : "behind"));
+    }
+    versions.insert(node.value("version", std::string()));
+    rows.push_back({{"node_id", id},
+                    {"address", answer.address},
+                    {"answers", true},
+                    {"raft", node.value("state", std::string())},
+                    {"version", node.value("version", std::string())},
+                    {"disk_free_bytes", node.value("disk_free_bytes", std::uint64_t{0})},
+                    {"clock_ahead_ms", answer.ahead_ms}});
+    metrics.push_back(node);
+  }
+  OrderedJson status{{"well", false}, {"problems", OrderedJson::array()}, {"nodes", std::move(rows)}};
+  if (const OrderedJson* const cluster = newest(metrics)) {
+    for (const OrderedJson& node : cluster->value("nodes", OrderedJson::array())) {
+      const auto id = node.value("node_id", std::uint64_t{0});
+      const std::string trouble = node.value("trouble", std::string());
+      if (!node.value("up", true)) problems.push_back(fmt::format("node {} is down", id));
+      if (!trouble.empty()) problems.push_back(fmt::format("node {} leads no topics: {}", id, trouble));
+    }
+    add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
+    add_count(problems, *cluster, "partitions_short_of_copies", "partitions with fewer copies than they want");
+    add_count(problems, *cluster, "lost_segments", "lost segments, which no node has any more");
+    for (const char* field : {"cluster_id", "topics", "metadata_level", "groups_behind"}) {
+      status[field] = cluster->value(field, OrderedJson());
+    }
+  }
+  status["versions"] = versions;
+  status["well"] = problems.empty();
+  status["problems"] = std::move(problems);
+  return status;
+}
+
+std::string status_text(const OrderedJson& status) {
+  std::vector<TableRow> rows{{"NODE", "ADDRESS", "RAFT", "VERSION", "DISK FREE", "CLOCK"}};
+  for (const OrderedJson& node : status.at("nodes")) {
+    if (!node.at("answers").get<bool>()) {
+      rows.push_back({"?", node.at("address"), "-", "-", "-", "-"});
+      continue;
+    }
+    rows.push_back(
+        {node.at("node_id").dump(), node.at("address"), node.at("raft"), node.at("version"),
+         size_text(node.at("disk_free_bytes")),
+         fmt::format("{:+.1f} s", static_cast<double>(node.at("clock_ahead_ms").get<std::int64_t>()) / 1'000)});
+  }
+  std::string text = table_text(rows);
+  if (status.contains("topics")) {
+    text += fmt::format("\n{} topics; {} groups have not come to the newest segment\n", status.at("topics").dump(),
+                        status.at("groups_behind").dump());
+  }
+  if (status.at("versions").size() > 1) text += "The nodes run different versions.\n";
+  if (status.at("well").get<bool>()) return text + "All is well.\n";
+  for (const OrderedJson& problem : status.at("problems")) text += "! " + problem.get<std::string>() + "\n";
+  return text;
+}
+
+ExitStatus run_status(const client::Options& connection, const StatusOptions& options) {
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(options.wait_seconds);
+  for (;;) {
+    const std::vector<NodeAnswer> answers = ask_all(connection);
+    const OrderedJson status = judge_cluster(answers);
+    const bool well = status.at("well").get<bool>();
+    if (!well && std::chrono::steady_clock::now() < deadline) {
+      std::this_thread::sleep_for(kPause);
+      continue;
+    }
+    const ExitStatus printed = print_text(
+        options.json ? status.dump(-1, ' ', false, OrderedJson::error_handler_t::replace) + "\n" : status_text(status));
+    if (printed != ExitStatus::kOk || well) return printed;
+    const bool any = std::ranges::any_of(answers, [](const NodeAnswer& answer) { return answer.failure.empty(); });
+    return any ? ExitStatus::kRefused : ExitStatus::kUnreachable;
+  }
+}
+
+}  // namespace walrus::cli

@@ -1,0 +1,101 @@
+#include "cli/user_command.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include "base/limits.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+#include "cli/password.h"
+#include "cli/table.h"
+#include "client/answer.h"
+#include "security/base64.h"
+#include "security/scram.h"
+
+namespace walrus::cli {
+namespace {
+
+using Json = nlohmann::json;
+
+/// What the server is to keep of a password, which does not leave this program.
+std::string credentials_of(const std::string& password) {
+  std::string words;
+  for (const security::ScramHash hash : security::kScramHashes) {
+    const security::ScramCredential made =
+        security::make_credential(hash, password, security::random_bytes(limits::kSaltBytes), limits::kScramIterations);
+    words += fmt::format(" scram-sha-{}={}:{}:{}:{}", hash == security::ScramHash::kSha256 ? 256 : 512, made.iterations,
+                         security::to_base64(made.salt), security::to_base64(made.stored_key),
+                         security::to_base64(made.server_key));
+  }
+  return words;
+}
+
+ExitStatus carry_out(client::Connection& connection, const std::string& request) {
+  const auto done = ask(connection, request);
+  return done ? print_text("OK\n") : report(done.error(), RequestKind::kOther, {});
+}
+
+ExitStatus list_users(client::Connection& connection, bool as_json) {
+  const auto answer = ask(connection, "USERS");
+  if (!answer) return report(answer.error(), RequestKind::kOther, {});
+  const Json json = Json::parse(*answer, nullptr, false);
+  if (as_json || !json.is_object()) return print_text(*answer + "\n");
+  std::vector<TableRow> rows{{"USER", "ADMINISTRATOR", "BYTES PER SECOND"}};
+  for (const Json& user : json.value("users", Json::array())) {
+    const auto rate = user.value("bytes_per_second", std::uint64_t{0});
+    rows.push_back({user.value("user", std::string()), user.value("administrator", false) ? "yes" : "no",
+                    rate == 0 ? "no limit" : fmt::format("{}", rate)});
+  }
+  if (json.value("open_to_all", false)) {
+    print_error("clients without a login have rights, too; to take them away: walrus-cli acl remove ANONYMOUS");
+  }
+  return print_text(table_text(rows));
+}
+
+ExitStatus list_rights(client::Connection& connection, bool as_json) {
+  const auto answer = ask(connection, "RIGHTS");
+  if (!answer) return report(answer.error(), RequestKind::kOther, {});
+  const Json json = Json::parse(*answer, nullptr, false);
+  if (as_json || !json.is_array()) return print_text(*answer + "\n");
+  std::vector<TableRow> rows{{"USER", "MAY", "OPERATION", "RESOURCE", "NAME", "FROM"}};
+  for (const Json& right : json) {
+    const bool prefixed = right.value("prefixed", false);
+    const std::string kind = right.value("resource", std::string());
+    const std::string name = kind == "cluster" ? "" : right.value("name", std::string());
+    rows.push_back({right.value("user", std::string()), right.value("deny", false) ? "no" : "yes",
+                    right.value("operation", std::string()), prefixed ? kind + "s" : kind, prefixed ? name + "…" : name,
+                    right.value("host", std::string())});
+  }
+  return print_text(table_text(rows));
+}
+
+}  // namespace
+
+ExitStatus run_user(client::Connection& connection, const UserCommandOptions& options) {
+  using Action = UserCommandOptions::Action;
+  if (options.action == Action::kList) return list_users(connection, options.json);
+  if (options.action == Action::kDelete) return carry_out(connection, "DELUSER " + options.user);
+  std::string request = fmt::format("SETUSER {} new={}", options.user, options.action == Action::kAdd ? 1 : 0);
+  if (options.administrator) request += " admin=1";
+  if (options.rate) request += fmt::format(" rate={}", *options.rate);
+  if (options.action != Action::kRate) {
+    const auto password = new_password(options.user);
+    if (!password) return report(password.error(), RequestKind::kOther, {});
+    request += credentials_of(*password);
+  }
+  return carry_out(connection, request);
+}
+
+ExitStatus run_acl(client::Connection& connection, const AclCommandOptions& options) {
+  using Action = AclCommandOptions::Action;
+  if (options.action == Action::kList) return list_rights(connection, options.json);
+  std::string request = fmt::format("{} {}", options.action == Action::kAdd ? "GRANT" : "REVOKE", options.user);
+  if (options.deny) request += " deny=1";
+  if (!options.host.empty()) request += " host=" + options.host;
+  if (!options.operations.empty()) request += " " + options.operations;
+  if (!options.resource.empty()) request += " " + options.resource.front();
+  if (options.resource.size() > 1) request += "=" + options.resource[1];
+  return carry_out(connection, request);
+}
+
+}  // namespace walrus::cli

@@ -1,0 +1,148 @@
+#include "access/login.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/log.h"
+
+namespace walrus::access {
+
+using security::ScramHash;
+
+namespace {
+
+std::unexpected<Error> wrong_password() { return fail(ErrorCode::kLoginFailed, "wrong user or password"); }
+
+}  // namespace
+
+// Who has to wait.
+
+io::Duration Suspects::enter(const std::string& who, io::TimePoint now) {
+  const auto found = known_.find(who);
+  if (found == known_.end()) return {};
+  Suspect& suspect = found->second;
+  const io::Duration wait = std::max(suspect.free_at - now, io::Duration(0));
+  suspect.free_at = std::max(suspect.free_at, now) + suspect.last_delay;
+  return wait;
+}
+
+void Suspects::on_failure(const std::string& who, io::TimePoint now) {
+  if (known_.size() >= limits::kMaxSuspects) {
+    std::erase_if(known_, [now](const auto& one) { return one.second.free_at <= now; });
+    if (known_.size() >= limits::kMaxSuspects) known_.clear();
+  }
+  Suspect& suspect = known_[who];
+  suspect.last_delay = suspect.delay.next();
+  suspect.free_at = std::max(suspect.free_at, now + suspect.last_delay);
+}
+
+// One login.
+
+Status Login::choose(std::string_view mechanism) {
+  scram_.reset();
+  hash_ = security::scram_hash(mechanism);
+  plain_ = mechanism == kPlain;
+  if (plain_ && !caller_->encrypted) {
+    plain_ = false;
+    return fail(ErrorCode::kLoginFailed, "PLAIN shows the password to the network: use TLS, or SCRAM-SHA-256");
+  }
+  if (plain_ || hash_) return {};
+  return fail(ErrorCode::kLoginFailed, "the mechanisms are SCRAM-SHA-256, SCRAM-SHA-512 and, with TLS, PLAIN");
+}
+
+void Login::on_message(std::string_view message, Done done) {
+  if (message.size() > limits::kMaxStrangerFrameBytes) return done(fail(ErrorCode::kLoginFailed, "message too long"));
+  if (plain_) return on_plain(message, std::move(done));
+  if (hash_) return on_scram(message, std::move(done));
+  done(fail(ErrorCode::kLoginFailed, "say a mechanism first"));
+}
+
+security::ScramCredential Login::credential(ScramHash hash, const std::string& user) const {
+  const metadata::AccessPtr& access = desk_.gate.access();
+  if (access) {
+    const auto known = access->users.find(user);
+    if (known != access->users.end() && known->second.credentials.contains(hash)) {
+      return known->second.credentials.at(hash);
+    }
+  }
+  return security::decoy_credential(hash, access ? access->secret : std::string(), user, limits::kScramIterations);
+}
+
+void Login::on_plain(std::string_view message, Done done) {
+  plain_ = false;
+  // "[<whom to act for>]\0<user>\0<password>"
+  const auto first = message.find('\0');
+  const auto second = first == std::string_view::npos ? first : message.find('\0', first + 1);
+  if (second == std::string_view::npos) return done(fail(ErrorCode::kLoginFailed, "not a message of PLAIN"));
+  const std::string user(message.substr(first + 1, second - first - 1));
+  std::string password(message.substr(second + 1));
+  const bool for_itself = first == 0 || message.substr(0, first) == user;
+  if (!for_itself || password.empty() || password.size() > limits::kMaxPasswordBytes) return done(wrong_password());
+  const metadata::AccessPtr& access = desk_.gate.access();
+  const auto known = access ? access->users.find(user) : decltype(access->users.find(user)){};
+  const bool has_short =
+      !access || known == access->users.end() || known->second.credentials.contains(ScramHash::kSha256);
+  const ScramHash hash = has_short ? ScramHash::kSha256 : ScramHash::kSha512;
+  auto check = [self = shared_from_this(), user, hash, password = std::move(password)](Done then) mutable {
+    auto shared = std::make_shared<Done>(std::move(then));
+    const Status begun = self->desk_.passwords.check(
+        hash, self->credential(hash, user), std::move(password),
+        [self, user, shared, &loop = self->desk_.loop](bool right) mutable {
+          loop.post([self = std::move(self), user, shared = std::move(shared), right] {
+            self->end(user, right ? Result<std::string>(std::string()) : wrong_password(), std::move(*shared));
+          });
+        });
+    if (!begun) (*shared)(fail(begun.error()));
+  };
+  in_turn(user, std::move(check), std::move(done));
+}
+
+void Login::on_scram(std::string_view message, Done done) {
+  if (!scram_) {
+    auto begun = security::ScramServer::begin(*hash_, message);
+    if (!begun) {
+      hash_.reset();
+      return done(fail(begun.error()));
+    }
+    scram_ = *std::move(begun);
+    return done(Answer{.message = scram_->first(credential(*hash_, scram_->user()))});
+  }
+  hash_.reset();
+  const std::string user = scram_->user();
+  auto check = [self = shared_from_this(), user, last = std::string(message),
+                scram = *std::exchange(scram_, std::nullopt)](Done then) {
+    self->end(user, scram.finish(last), std::move(then));
+  };
+  in_turn(user, std::move(check), std::move(done));
+}
+
+void Login::in_turn(const std::string& user, std::move_only_function<void(Done)> check, Done done) {
+  const io::Duration wait = desk_.suspects.enter(user + ' ' + caller_->address, desk_.loop.now());
+  if (wait == io::Duration(0)) return check(std::move(done));
+  if (wait > limits::kLoginTimeout) {
+    return done(fail(ErrorCode::kLoginFailed, "too many wrong passwords; try again later"));
+  }
+  turn_ =
+      desk_.loop.after(wait, [check = std::move(check), done = std::move(done)]() mutable { check(std::move(done)); });
+}
+
+void Login::end(const std::string& user, Result<std::string> last, Done done) {
+  const std::string who = user + ' ' + caller_->address;
+  if (!last) {
+    desk_.suspects.on_failure(who, desk_.loop.now());
+    desk_.counters.failed.fetch_add(1, std::memory_order_relaxed);
+    log::debug("login of {} from {}: {}", user, caller_->address, last.error().detail);
+    return done(fail(last.error()));
+  }
+  desk_.suspects.on_success(who);
+  desk_.counters.succeeded.fetch_add(1, std::memory_order_relaxed);
+  caller_->user = user;
+  caller_->by_password = true;
+  caller_->known = {};
+  done(Answer{.message = *std::move(last), .last = true});
+}
+
+}  // namespace walrus::access

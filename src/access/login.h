@@ -1,0 +1,97 @@
+// A client's way to its user's name: SASL (RFC 4422) with SCRAM or, where the connection is encrypted, PLAIN.
+//
+// Happy path: choose() a mechanism, then on_message() for each message of the client, until the answer is the last one;
+// the caller then has the user's name.
+//
+// Failure: kLoginFailed. After a wrong password the next try of the same user from the same address waits, longer each
+// time; other clients are not held up. What is told of an unknown user is what is told of a known one. kOverloaded when
+// too many passwords are to be checked. Loop thread of the connection only.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "access/caller.h"
+#include "access/gate.h"
+#include "base/retry_delay.h"
+#include "io/loop.h"
+#include "security/password_checker.h"
+#include "security/scram.h"
+
+namespace walrus::access {
+
+/// Of all shards of a node; any thread.
+struct LoginCounters {
+  std::atomic<std::uint64_t> succeeded = 0;
+  std::atomic<std::uint64_t> failed = 0;
+};
+
+/// Users, each with an address, from which wrong passwords came. Pure; one thread.
+class Suspects {
+ public:
+  /// How long the next try has to wait; it takes its place in the row.
+  io::Duration enter(const std::string& who, io::TimePoint now);
+  void on_failure(const std::string& who, io::TimePoint now);
+  void on_success(const std::string& who) { known_.erase(who); }
+  std::size_t size() const { return known_.size(); }
+
+ private:
+  struct Suspect {
+    RetryDelay delay{limits::kFirstLoginDelay, limits::kMaxLoginDelay};
+    io::Duration last_delay{};
+    io::TimePoint free_at{};
+  };
+  std::map<std::string, Suspect> known_;
+};
+
+/// What the logins of one loop share.
+struct LoginDesk {
+  io::Loop& loop;
+  const Gate& gate;
+  security::PasswordChecker& passwords;
+  LoginCounters& counters;
+  Suspects suspects = {};
+};
+
+class Login : public std::enable_shared_from_this<Login> {
+ public:
+  struct Answer {
+    std::string message;
+    bool last = false;  ///< the client has logged in
+  };
+  using Done = std::move_only_function<void(Result<Answer>)>;
+
+  /// `desk` outlives the login.
+  Login(LoginDesk& desk, std::shared_ptr<Caller> caller) : desk_(desk), caller_(std::move(caller)) {}
+
+  /// Begins anew. kLoginFailed names the mechanisms that there are.
+  Status choose(std::string_view mechanism);
+  void on_message(std::string_view message, Done done);
+  bool under_way() const { return plain_ || hash_; }
+
+ private:
+  void on_plain(std::string_view message, Done done);
+  void on_scram(std::string_view message, Done done);
+  security::ScramCredential credential(security::ScramHash hash, const std::string& user) const;
+  /// Runs `check` when it is the client's turn.
+  void in_turn(const std::string& user, std::move_only_function<void(Done)> check, Done done);
+  void end(const std::string& user, Result<std::string> last, Done done);
+
+  LoginDesk& desk_;
+  std::shared_ptr<Caller> caller_;
+  bool plain_ = false;
+  std::optional<security::ScramHash> hash_;
+  std::optional<security::ScramServer> scram_;
+  io::Timer turn_;
+};
+
+/// As clients of SASL are told.
+inline constexpr std::string_view kPlain = "PLAIN";
+
+}  // namespace walrus::access

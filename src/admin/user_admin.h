@@ -1,0 +1,46 @@
+// Carries out USERS, SETUSER, DELUSER, RIGHTS, GRANT and REVOKE, with which operators see and change who may use the
+// cluster (docs/security.md). Any node can be asked.
+//
+// Failure: kInvalidArgument, and what is expected; the errors of the metadata. Loop thread only.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "metadata/metadata_client.h"
+#include "metadata/state/access.h"
+#include "protocol/text.h"
+
+namespace walrus::admin {
+
+class UserAdmin {
+ public:
+  /// An empty text is a plain OK.
+  using Done = std::move_only_function<void(Result<std::string>)>;
+
+  /// `metadata` outlives the object.
+  explicit UserAdmin(metadata::MetadataClient& metadata) : metadata_(metadata) {}
+
+  static bool is_ours(protocol::Verb verb) {
+    using enum protocol::Verb;
+    return verb == kUsers || verb == kSetUser || verb == kDelUser || verb == kRights || verb == kGrant ||
+           verb == kRevoke;
+  }
+  void carry_out(const protocol::Request& request, Done done);
+
+ private:
+  void propose(metadata::Command command, Done done);
+
+  metadata::MetadataClient& metadata_;
+};
+
+/// What SETUSER says after the user: "[new=1|0] [admin=1] [rate=N] [scram-sha-256=…] [scram-sha-512=…]".
+Result<metadata::SetUser> parse_user_change(std::string_view user, std::string_view text);
+/// What GRANT and REVOKE say after the user: "[deny=1] [host=address] <operation>[,<operation>…] <resource>", where a
+/// resource is `cluster`, `topic=<name>`, `topics=<beginning of names>`, `group=…` or `groups=…`.
+Result<std::vector<metadata::AccessRight>> parse_rights(std::string_view user, std::string_view text);
+
+std::string users_json(const metadata::AccessPtr& access);
+std::string rights_json(const metadata::AccessPtr& access);
+
+}  // namespace walrus::admin

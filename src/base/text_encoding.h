@@ -1,0 +1,17 @@
+// Text files as editors and shells save them. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace walrus {
+
+/// As UTF-8 without a byte-order mark, lines ended by \n or \r\n. Bytes that are in no encoding which marks itself are
+/// left alone. kInvalidArgument for UTF-32 and broken UTF-16.
+Result<std::string> to_utf8(std::string_view bytes);
+
+bool is_utf8(std::string_view bytes);
+
+}  // namespace walrus

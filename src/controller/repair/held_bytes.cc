@@ -1,0 +1,58 @@
+#include "controller/repair/held_bytes.h"
+
+#include "base/limits.h"
+
+namespace walrus::controller {
+
+HeldBytes::HeldBytes(const metadata::View& view) {
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.stays()) bytes_[id] = 0;
+  }
+  std::uint64_t total = 0;
+  const auto count = [&](const metadata::SegmentInfo& segment) {
+    for (const NodeId holder : segment.replicas) {
+      if (const auto held = bytes_.find(holder); held != bytes_.end()) {
+        held->second += segment.bytes;
+        total += segment.bytes;
+      }
+    }
+  };
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
+      for (const metadata::SegmentInfo& segment : topic->segments) count(segment);
+    }
+  }
+  if (!bytes_.empty()) average_ = total / bytes_.size();
+}
+
+std::uint64_t HeldBytes::of(NodeId node) const {
+  const auto held = bytes_.find(node);
+  return held == bytes_.end() ? 0 : held->second;
+}
+
+bool HeldBytes::lacks_share(NodeId node) const {
+  return bytes_.contains(node) && of(node) < average_ - average_ / 10 &&
+         average_ - of(node) > limits::kBalanceSlackBytes;
+}
+
+std::optional<NodeId> HeldBytes::fullest(const metadata::SegmentInfo& segment) const {
+  std::optional<NodeId> found;
+  for (const NodeId holder : segment.replicas) {
+    if (bytes_.contains(holder) && (!found || of(holder) >= of(*found))) found = holder;
+  }
+  return found;
+}
+
+bool HeldBytes::should_move(const metadata::SegmentInfo& segment, NodeId node) const {
+  if (!segment.sealed() || segment.bytes == 0 || segment.has_replica(node) || !segment.discards.empty()) return false;
+  const std::optional<NodeId> from = fullest(segment);
+  return from && of(*from) > average_ && of(*from) >= of(node) + 2 * segment.bytes;
+}
+
+std::optional<NodeId> HeldBytes::relieve_fullest(const metadata::SegmentInfo& segment) {
+  const std::optional<NodeId> found = fullest(segment);
+  if (found) bytes_[*found] -= segment.bytes;
+  return found;
+}
+
+}  // namespace walrus::controller

@@ -1,0 +1,35 @@
+// How much each node holds of sealed segments, and which copies should move so that all hold about the same. Pure.
+//
+// A copy moves in two steps: a node with less than its share makes one copy too many, and the controller drops the
+// fullest holder.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+
+#include "metadata/state/view.h"
+
+namespace walrus::controller {
+
+class HeldBytes {
+ public:
+  /// Looks at every segment of the cluster. Only nodes that are up and not draining count.
+  explicit HeldBytes(const metadata::View& view);
+
+  std::uint64_t of(NodeId node) const;
+  /// The node holds less than nine tenths of the average, and lacks more than limits::kBalanceSlackBytes of it.
+  bool lacks_share(NodeId node) const;
+  /// The segment's fullest holder has more than the average, and would still have as much as `node` after the move.
+  bool should_move(const metadata::SegmentInfo& segment, NodeId node) const;
+  /// The segment's fullest holder, the last among equals; it counts without the segment from now on.
+  std::optional<NodeId> relieve_fullest(const metadata::SegmentInfo& segment);
+
+ private:
+  std::optional<NodeId> fullest(const metadata::SegmentInfo& segment) const;
+
+  std::map<NodeId, std::uint64_t> bytes_;
+  std::uint64_t average_ = 0;
+};
+
+}  // namespace walrus::controller

@@ -1,0 +1,16 @@
+// Answers the requests about rights: what Kafka calls ACLs are the rights of the cluster (metadata/state/access.h).
+#pragma once
+
+#include "kafka/api.h"
+#include "kafka/messages/security.h"
+
+namespace walrus::kafka {
+
+void answer_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
+                          Responder responder);
+void answer_create_acls(const Context& context, const Caller& caller, const CreateAclsRequest& request,
+                        Responder responder);
+void answer_delete_acls(const Context& context, const Caller& caller, const DeleteAclsRequest& request,
+                        Responder responder);
+
+}  // namespace walrus::kafka

@@ -1,0 +1,33 @@
+#include "kafka/handlers/logins.h"
+
+#include <string>
+#include <utility>
+
+#include "access/login.h"
+
+namespace walrus::kafka {
+
+void answer_sasl_handshake(const Context&, const Caller& caller, const SaslHandshakeRequest& request,
+                           Responder responder) {
+  SaslHandshakeResponse response;
+  for (const security::ScramHash hash : security::kScramHashes) {
+    response.mechanisms.emplace_back(security::mechanism_name(hash));
+  }
+  if (caller.user && caller.user->encrypted) response.mechanisms.emplace_back(access::kPlain);
+  if (!caller.login || !caller.login->choose(request.mechanism)) response.error = KafkaError::kUnsupportedSaslMechanism;
+  responder.send(response);
+}
+
+void answer_sasl_authenticate(const Context&, const Caller& caller, const SaslAuthenticateRequest& request,
+                              Responder responder) {
+  if (!caller.login || !caller.login->under_way()) {
+    return responder.send(SaslAuthenticateResponse{.error = KafkaError::kIllegalSaslState, .why = "no handshake"});
+  }
+  caller.login->on_message(request.message.view, [responder = std::move(responder)](const auto& answer) mutable {
+    if (answer) return responder.send(SaslAuthenticateResponse{.message = {answer->message}});
+    responder.send(
+        SaslAuthenticateResponse{.error = KafkaError::kSaslAuthenticationFailed, .why = answer.error().message()});
+  });
+}
+
+}  // namespace walrus::kafka

@@ -1,0 +1,14 @@
+// Answers the requests about users that log in with SCRAM.
+#pragma once
+
+#include "kafka/api.h"
+#include "kafka/messages/security.h"
+
+namespace walrus::kafka {
+
+void answer_describe_scram_users(const Context& context, const Caller& caller,
+                                 const DescribeUserScramCredentialsRequest& request, Responder responder);
+void answer_alter_scram_users(const Context& context, const Caller& caller,
+                              const AlterUserScramCredentialsRequest& request, Responder responder);
+
+}  // namespace walrus::kafka

@@ -1,0 +1,77 @@
+#include "metadata/service/new_cluster.h"
+
+#include <fmt/core.h>
+
+#include "metadata/service/stored_view.h"
+#include "metadata/state/cluster_state.h"
+#include "metadata/state/sealing.h"
+#include "metadata/state/uuid_bytes.h"
+#include "raft/snapshot.h"
+#include "raft/vote.h"
+
+namespace walrus::metadata {
+namespace {
+
+/// The lost nodes may have been ahead. Their indexes live on as epochs and as ids of producers, and must not be given
+/// again; their terms must not win if one of them comes back.
+constexpr std::uint64_t kSkippedIndexes = 100'000'000;
+constexpr std::uint64_t kSkippedTerms = 1'000'000;
+
+Command state_change(const NodeInfo& node, NodeState state) {
+  Command command;
+  SetNodeState& change = *command.mutable_set_node_state();
+  change.set_node_id(node.id.value());
+  change.set_disk_id(uuid_bytes(node.disk_id));
+  change.set_state(static_cast<std::uint32_t>(state));
+  change.set_lose_data(true);
+  return command;
+}
+
+Status keep_only(ClusterState& state, const NodeInfo& self) {
+  const auto apply = [&state](const Command& command) { return state.apply(state.version() + 1, command); };
+  WALRUS_TRY(apply(state_change(self, NodeState::kUp)));
+  Command stay;
+  stay.mutable_set_draining()->set_node_id(self.id.value());
+  stay.mutable_set_draining()->set_disk_id(uuid_bytes(self.disk_id));
+  WALRUS_TRY(apply(stay));
+  const ViewPtr all = state.view();
+  for (const auto& [id, node] : all->nodes()) {
+    if (id != self.id) WALRUS_TRY(apply(state_change(node, NodeState::kRemoved)));
+  }
+  const ViewPtr alone = state.view();
+  for (const auto& bucket : alone->buckets()) {
+    for (const auto& [name, topic] : bucket.topics) {
+      if (!end_can_be_found(*alone, topic->last())) WALRUS_TRY(apply(begin_seal_losing_data(*alone, *topic)));
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, NodeId self) {
+  ClusterState state;
+  WALRUS_TRY(read_stored_state(disk, directory, state));
+  const ViewPtr before = state.view();
+  const NodeInfo* node = before->find_node(self);
+  WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
+  if (node == nullptr || node->state == NodeState::kRemoved || !vote) {
+    return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
+  }
+  const raft::Members members{{.raft_id = node->raft_id, .node_id = self, .address = node->peer_address}};
+  state.advance(state.version() + kSkippedIndexes);
+  state.set_members(members);
+  WALRUS_TRY(keep_only(state, *node));
+
+  const std::uint64_t term = vote->term + kSkippedTerms;
+  WALRUS_TRY(raft::save_vote(disk, directory, {.term = term, .voted_for = node->raft_id}));
+  WALRUS_TRY(raft::save_snapshot(disk, directory,
+                                 {.index = state.version(),
+                                  .term = term,
+                                  .members_index = state.version(),
+                                  .members = members,
+                                  .data = state.snapshot()}));
+  return before;
+}
+
+}  // namespace walrus::metadata

@@ -1,0 +1,104 @@
+#include "metadata/state/access.h"
+
+#include <algorithm>
+
+namespace walrus::metadata {
+namespace {
+
+/// Whether a right to do `given` is one to do `wanted`.
+bool covers(Operation given, Operation wanted) {
+  if (given == wanted || given == Operation::kAll) return true;
+  if (wanted == Operation::kDescribe) {
+    return given == Operation::kRead || given == Operation::kWrite || given == Operation::kDelete ||
+           given == Operation::kAlter;
+  }
+  return wanted == Operation::kDescribeConfigs && given == Operation::kAlterConfigs;
+}
+
+bool concerns(const AccessRight& right, const Access::Client& client) {
+  return (right.user == kAny || right.user == client.user) && (right.host == kAny || right.host == client.address);
+}
+
+/// What the rights say that were looked at so far.
+struct Verdict {
+  bool allowed = false;
+  bool denied = false;
+
+  void add(const AccessRight& right, const Access::Client& client, Operation operation) {
+    if (!concerns(right, client)) return;
+    if (right.deny) denied |= right.operation == operation || right.operation == Operation::kAll;
+    if (!right.deny) allowed |= covers(right.operation, operation);
+  }
+};
+
+/// Runs `visit` for each right on exactly this name, or this beginning of names.
+template <class Visit>
+void each_of(const std::set<AccessRight>& rights, Resource resource, bool prefixed, std::string_view name,
+             Visit visit) {
+  const AccessRight first{.resource = resource, .prefixed = prefixed, .name = std::string(name), .host = {}};
+  for (auto right = rights.lower_bound(first); right != rights.end(); ++right) {
+    if (right->resource != resource || right->prefixed != prefixed || right->name != name) return;
+    visit(*right);
+  }
+}
+
+std::size_t common_length(std::string_view one, std::string_view other) {
+  return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+}
+
+}  // namespace
+
+bool Access::allows(const Client& client, Operation operation, Resource resource, std::string_view name) const {
+  Verdict verdict;
+  const auto add = [&](const AccessRight& right) { verdict.add(right, client, operation); };
+  each_of(rights, resource, false, name, add);
+  each_of(rights, resource, false, kAny, add);
+  // Of the beginnings of `name` the longest first: each stands before all names that begin with it.
+  for (std::string_view rest = name;;) {
+    const AccessRight after{.resource = resource,
+                            .prefixed = true,
+                            .name = std::string(rest) + '\0',  // the next name in their order
+                            .host = {}};
+    auto found = rights.lower_bound(after);
+    if (found == rights.begin()) break;
+    --found;
+    if (found->resource != resource || !found->prefixed) break;
+    const std::size_t common = common_length(found->name, rest);
+    if (common == found->name.size()) {
+      each_of(rights, resource, true, found->name, add);
+      if (common == 0) break;
+      rest = rest.substr(0, common - 1);
+    } else {
+      rest = rest.substr(0, common);
+    }
+  }
+  return verdict.allowed && !verdict.denied;
+}
+
+bool Access::allows_any(const Client& client, Operation operation, Resource resource) const {
+  return std::ranges::any_of(rights, [&](const AccessRight& right) {
+    return right.resource == resource && !right.deny && concerns(right, client) && covers(right.operation, operation);
+  });
+}
+
+bool Access::admits(const Client& client) const {
+  return std::ranges::any_of(rights, [&](const AccessRight& right) { return !right.deny && concerns(right, client); });
+}
+
+bool Access::has_administrator(std::string_view except) const {
+  return std::ranges::any_of(rights, [&](const AccessRight& right) {
+    return right.resource == Resource::kCluster && !right.deny && right.user != except && right.host == kAny &&
+           covers(right.operation, Operation::kAlter);
+  });
+}
+
+std::set<AccessRight> all_rights(std::string_view user) {
+  std::set<AccessRight> rights;
+  for (const Resource resource : {Resource::kTopic, Resource::kGroup, Resource::kCluster}) {
+    const std::string_view name = resource == Resource::kCluster ? kClusterName : kAny;
+    rights.insert({.resource = resource, .name = std::string(name), .user = std::string(user)});
+  }
+  return rights;
+}
+
+}  // namespace walrus::metadata

@@ -1,0 +1,87 @@
+// Who may use the cluster: its users, and their rights. Immutable once it is part of a view.
+//
+// While a cluster has none of this (View::access() is null) everybody may do everything. Its first user makes it.
+// Clients without a login keep their rights then, as a right of kAnonymous that can be taken away, unless the cluster
+// has no topic yet and the first user is an administrator: then they have none.
+//
+// Rights are those of Kafka, with its numbers: a right allows or denies one operation on resources of one name, or of
+// all names that begin alike. Nothing is allowed that no right allows, and one that denies wins.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "security/scram_credential.h"
+
+namespace walrus::metadata {
+
+enum class Operation : std::uint8_t {
+  kAll = 2,
+  kRead = 3,
+  kWrite = 4,
+  kCreate = 5,
+  kDelete = 6,
+  kAlter = 7,
+  kDescribe = 8,  ///< everybody may who reads, writes, deletes or alters
+  kClusterAction = 9,
+  kDescribeConfigs = 10,  ///< likewise who alters them
+  kAlterConfigs = 11,
+  kIdempotentWrite = 12,
+};
+
+enum class Resource : std::uint8_t { kTopic = 2, kGroup = 3, kCluster = 4 };
+/// The name of the only resource of the kind kCluster.
+inline constexpr std::string_view kClusterName = "kafka-cluster";
+
+/// In the place of a user's, a host's or a resource's name: any.
+inline constexpr std::string_view kAny = "*";
+/// The user of a connection without a login.
+inline constexpr std::string_view kAnonymous = "ANONYMOUS";
+
+struct AccessRight {
+  Resource resource = Resource::kTopic;
+  bool prefixed = false;  ///< of all resources whose names begin with `name`
+  std::string name;
+  std::string user;
+  std::string host = std::string(kAny);  ///< address that the client must have
+  Operation operation = Operation::kAll;
+  bool deny = false;
+
+  friend auto operator<=>(const AccessRight&, const AccessRight&) = default;
+};
+
+struct UserInfo {
+  std::map<security::ScramHash, security::ScramCredential> credentials;
+  std::uint64_t bytes_per_second = 0;  ///< of all connections to a node together; 0: no bound
+};
+
+class Access {
+ public:
+  std::map<std::string, UserInfo, std::less<>> users;
+  std::set<AccessRight> rights;
+  std::string secret;  ///< random; makes up what strangers are told of users that do not exist
+
+  struct Client {
+    std::string_view user;
+    std::string_view address;
+  };
+  bool allows(const Client& client, Operation operation, Resource resource, std::string_view name) const;
+  /// Whether there may be a resource of the kind on which the client may do so.
+  bool allows_any(const Client& client, Operation operation, Resource resource) const;
+  /// Whether the client may do anything at all.
+  bool admits(const Client& client) const;
+  /// Somebody may administer the cluster, other than `except`.
+  bool has_administrator(std::string_view except = {}) const;
+};
+using AccessPtr = std::shared_ptr<const Access>;
+
+/// Rights to do everything.
+std::set<AccessRight> all_rights(std::string_view user);
+
+}  // namespace walrus::metadata

@@ -1,0 +1,26 @@
+// The commands about users and rights, as functions from one Access to the next, and its part of a snapshot. Pure.
+//
+// Failure: kExists, kNotFound; kInvalidArgument for what no program of ours sends; kRefused when nobody could
+// administer the cluster any more; kOverloaded at a bound. Nothing has changed then.
+#pragma once
+
+#include "base/result.h"
+#include "metadata.pb.h"
+#include "metadata/state/access.h"
+
+namespace walrus::metadata {
+
+/// `before` may be null. `in_use`: the cluster has topics.
+Result<AccessPtr> set_user(const AccessPtr& before, const SetUser& command, bool in_use);
+Result<AccessPtr> delete_user(const AccessPtr& before, const DeleteUser& command);
+Result<AccessPtr> change_rights(const AccessPtr& before, const ChangeRights& command);
+
+void write_right(const AccessRight& from, Right& to);
+Result<AccessRight> read_right(const Right& from);
+void write_credential(security::ScramHash hash, const security::ScramCredential& from, ScramCredential& to);
+
+void write_access(const Access& from, Snapshot::Access& to);
+/// kCorrupt when it is none.
+Result<AccessPtr> read_access(const Snapshot::Access& from);
+
+}  // namespace walrus::metadata

@@ -1,0 +1,26 @@
+// How well nodes and topics are, as far as the metadata shows. Pure.
+#pragma once
+
+#include <cstdint>
+
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+/// Nothing that `from` sends is likely to reach `to`: that is down, or both are cut off and other nodes take over.
+bool out_of_reach(const View& view, NodeId from, NodeId to);
+
+/// The fewest copies that a segment of the log has on nodes that are up.
+std::uint32_t copies_up(const View& view, const TopicInfo& log);
+
+/// Numbers of partitions, but for the last.
+struct TopicHealth {
+  std::uint64_t unavailable = 0;      ///< too few replicas are up to write to them
+  std::uint64_t short_of_copies = 0;  ///< with fewer copies of a segment on nodes that are up than the topic wants
+  std::uint64_t groups_behind = 0;    ///< groups that have not come to the newest segment
+};
+
+/// Looks at every segment of the cluster.
+TopicHealth judge_topics(const View& view);
+
+}  // namespace walrus::metadata

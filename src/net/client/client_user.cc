@@ -1,0 +1,28 @@
+#include "net/client/client_user.h"
+
+#include <utility>
+
+#include "net/client/session_group.h"
+
+namespace walrus::net {
+
+ClientUser::ClientUser(access::Front* front, ClientSession& session) : front_(front), session_(session) {
+  if (front != nullptr) login_ = std::make_shared<access::Login>(front->desk, caller_);
+}
+
+void ClientUser::introduce(const Introduction& introduction) {
+  caller_->address = session_.client_address();
+  caller_->encrypted = introduction.encrypted;
+  if (introduction.certificate_name.empty()) return;
+  caller_->user = introduction.certificate_name;
+  take_rate();
+}
+
+void ClientUser::take_rate() {
+  UserRates* const rates = session_.user_rates();
+  if (front_ == nullptr || rates == nullptr) return;
+  session_.charge_to(rates->of(caller_->user),
+                     [gate = &front_->gate, caller = caller_] { return gate->bytes_per_second(*caller); });
+}
+
+}  // namespace walrus::net

@@ -1,0 +1,53 @@
+// Holds users to their bytes a second on this node, whatever the number of their connections.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "io/loop.h"
+
+namespace walrus::net {
+
+/// What one user has moved. Any thread.
+class UserRate {
+ public:
+  /// `bytes` were moved. How long to wait before the next ones.
+  io::Duration charge(std::size_t bytes, std::uint64_t bytes_per_second, io::TimePoint now) {
+    const auto cost = static_cast<std::int64_t>(bytes * 1e9 / static_cast<double>(bytes_per_second));
+    const std::int64_t since = now.time_since_epoch().count();
+    std::int64_t before = free_at_.load(std::memory_order_relaxed);
+    std::int64_t after = 0;
+    do {
+      after = std::max(before, since) + cost;
+    } while (!free_at_.compare_exchange_weak(before, after, std::memory_order_relaxed));
+    return io::Duration(after - since);
+  }
+
+ private:
+  std::atomic<std::int64_t> free_at_ = 0;
+};
+
+/// Finds the rate of a user; it lasts as long as one of the user's connections has it. Any thread.
+class UserRates {
+ public:
+  std::shared_ptr<UserRate> of(const std::string& user) {
+    const std::lock_guard lock(mutex_);
+    std::erase_if(rates_, [](const auto& one) { return one.second.expired(); });
+    auto& place = rates_[user];
+    auto rate = place.lock();
+    if (!rate) place = rate = std::make_shared<UserRate>();
+    return rate;
+  }
+
+ private:
+  std::mutex mutex_;
+  std::map<std::string, std::weak_ptr<UserRate>> rates_;
+};
+
+}  // namespace walrus::net

@@ -1,0 +1,169 @@
+#include "net/socket.h"
+
+#include <boost/asio/buffer.hpp>
+#include <boost/asio/error.hpp>
+#include <linux/sockios.h>
+#include <netinet/tcp.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <poll.h>
+
+namespace walrus::net {
+
+namespace asio = boost::asio;
+using security::Moved;
+using security::TlsSession;
+
+namespace {
+
+constexpr int kReadsBeforeClose = 8;
+
+void set_option(int descriptor, int level, int option, int value) {
+  ::setsockopt(descriptor, level, option, &value, sizeof value);
+}
+
+}  // namespace
+
+Socket::Socket(AcceptedSocket accepted, asio::io_context& context) : socket_(context), tls_(std::move(accepted.tls)) {
+  socket_ = std::move(accepted).take(context);
+}
+
+AcceptedSocket Socket::release() {
+  descriptor_ = -1;
+  Error error;
+  AcceptedSocket released(socket_.release(error));
+  released.tls = std::move(tls_);
+  return released;
+}
+
+void Socket::start() {
+  Error ignored;  // a socket that refuses these works without them
+  socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
+  socket_.set_option(asio::socket_base::keep_alive(true), ignored);
+  socket_.non_blocking(true, ignored);
+  descriptor_ = socket_.native_handle();
+}
+
+void Socket::close() {
+  descriptor_ = -1;
+  Error ignored;
+  socket_.close(ignored);
+}
+
+void Socket::shut_down() {
+  if (tls_) tls_->finish();
+  Error ignored;
+  socket_.shutdown(asio::socket_base::shutdown_send, ignored);
+}
+
+// TLS.
+
+TlsSession::Start Socket::look_at_start() {
+  std::array<char, TlsSession::kStartBytes> bytes{};
+  const ssize_t got = ::recv(descriptor_, bytes.data(), bytes.size(), MSG_PEEK | MSG_DONTWAIT);
+  if (got <= 0) return TlsSession::Start::kPlain;  // which finds out what is wrong
+  const auto start = TlsSession::judge_start({bytes.data(), static_cast<std::size_t>(got)});
+  const bool waits = start == TlsSession::Start::kTooShort && !other_side_has_ended();
+  set_option(descriptor_, SOL_SOCKET, SO_RCVLOWAT, waits ? static_cast<int>(got) + 1 : 1);
+  return start == TlsSession::Start::kTooShort && !waits ? TlsSession::Start::kPlain : start;
+}
+
+Socket::Opening Socket::open_as(const TlsPort& port) {
+  switch (look_at_start()) {
+    case TlsSession::Start::kTls:
+      secure(*port.context());
+      return Opening::kTls;
+    case TlsSession::Start::kPlain:
+      return port.takes_plain() ? Opening::kPlain : Opening::kPlainRefused;
+    case TlsSession::Start::kTooShort:
+      break;
+  }
+  return Opening::kTooShort;
+}
+
+void Socket::secure(const security::TlsContext& context, const std::string& host) {
+  tls_ = std::make_unique<TlsSession>(context, socket_.native_handle(), host);
+}
+
+void Socket::shake_hands(std::function<void(Status)> done) {
+  const Moved moved = tls_->shake_hands();
+  if (moved.end == Moved::End::kMore) return done({});
+  if (moved.end == Moved::End::kNotNow) {
+    await_readable([this, done = std::move(done)]() mutable {
+      if (descriptor_ >= 0) shake_hands(std::move(done));
+    });
+    return;
+  }
+  done(fail(tls_->untrusted() ? ErrorCode::kNotAllowed : ErrorCode::kUnavailable, tls_->why()));
+}
+
+std::size_t Socket::take(const Moved& moved, Error& error) {
+  error.clear();
+  if (moved.bytes > 0) return moved.bytes;  // the next call says the rest
+  if (moved.end == Moved::End::kNotNow) error = asio::error::would_block;
+  if (moved.end == Moved::End::kFinished) error = asio::error::eof;
+  if (moved.end == Moved::End::kBroken) error = asio::error::connection_aborted;
+  return 0;
+}
+
+std::string Socket::why(const Error& error) const {
+  if (error == asio::error::eof) return "closed by the other side";
+  return tls_ && !tls_->why().empty() ? tls_->why() : error.message();
+}
+
+// Bytes.
+
+std::size_t Socket::read(std::span<char> buffer, Error& error) {
+  return tls_ ? take(tls_->read(buffer), error) : socket_.read_some(asio::buffer(buffer.data(), buffer.size()), error);
+}
+
+std::size_t Socket::write(std::span<const std::string_view> pieces, Error& error) {
+  std::size_t written = 0;
+  if (tls_) {
+    written = take(tls_->write(pieces), error);
+  } else if (pieces.size() == 1) {
+    written = socket_.write_some(asio::buffer(pieces.front()), error);
+  } else {
+    std::array<asio::const_buffer, kMostPieces> buffers;
+    std::ranges::transform(pieces, buffers.begin(), [](std::string_view piece) { return asio::buffer(piece); });
+    written = socket_.write_some(std::span<const asio::const_buffer>(buffers).first(pieces.size()), error);
+  }
+  written_bytes_ += written;
+  return written;
+}
+
+void Socket::discard_input(std::span<char> buffer) {
+  Error error;
+  for (int reads = 0; reads < kReadsBeforeClose && !error; ++reads) {
+    socket_.read_some(asio::buffer(buffer.data(), buffer.size()), error);
+  }
+}
+
+void Socket::acknowledge_now() { set_option(descriptor_, IPPROTO_TCP, TCP_QUICKACK, 1); }
+
+bool Socket::has_unread_bytes() const {
+  Error ignored;
+  return (tls_ && tls_->holds_input()) || socket_.available(ignored) > 0;
+}
+
+std::string Socket::other_address() const {
+  Error error;
+  const auto other = socket_.remote_endpoint(error);
+  return error ? "" : other.address().to_string();
+}
+
+int Socket::unacknowledged() const {
+  int bytes = 0;
+  return ::ioctl(descriptor_, SIOCOUTQ, &bytes) == 0 ? bytes : 0;
+}
+
+/// Should the descriptor belong to another connection by now, a reader hears too early that there is nothing for it.
+bool Socket::other_side_has_ended() const {
+  pollfd socket{.fd = descriptor_, .events = POLLRDHUP, .revents = 0};
+  return ::poll(&socket, 1, 0) > 0 && (socket.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
+}
+
+}  // namespace walrus::net

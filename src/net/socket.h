@@ -1,0 +1,132 @@
+// A connected TCP socket, with TLS or without. Reads and writes do what is possible at once; await_…() tells when more
+// is.
+//
+// Happy path with TLS: secure() before anything else, then read() until it would block; the handshake happens within
+// that. Who has to write first calls shake_hands().
+//
+// Loop thread only, but for other_side_has_ended().
+#pragma once
+
+#include <boost/asio/error.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/post.hpp>
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/result.h"
+#include "net/tcp_acceptor.h"
+#include "net/tls_port.h"
+#include "security/tls_session.h"
+
+namespace walrus::net {
+
+class Socket {
+ public:
+  using Error = boost::system::error_code;
+
+  /// The most that one write() takes.
+  static constexpr std::size_t kMostPieces = 64;
+
+  explicit Socket(boost::asio::ip::tcp::socket socket) : socket_(std::move(socket)) {}
+  Socket(AcceptedSocket accepted, boost::asio::io_context& context);
+  Socket(const Socket&) = delete;
+  Socket& operator=(const Socket&) = delete;
+
+  /// Before anything else.
+  void start();
+  void close();
+  /// Ends our direction; the other side sees the end of the stream.
+  void shut_down();
+  /// For another loop, with its TLS. Nothing is awaited.
+  AcceptedSocket release();
+
+  /// For who was called: the first bytes of the other side tell whether it uses TLS, which is then on.
+  enum class Opening : std::uint8_t {
+    kTls,
+    kPlain,
+    kPlainRefused,  ///< the port takes TLS alone
+    kTooShort,      ///< when the socket is readable again, there is more
+  };
+  Opening open_as(const TlsPort& port);
+  /// From now on with TLS; `host` is whom a client wants to reach.
+  void secure(const security::TlsContext& context, const std::string& host = {});
+  bool secured() const { return tls_ != nullptr; }
+  /// `done` runs once, with kNotAllowed when a certificate is at fault, else kUnavailable. It keeps the socket alive.
+  void shake_hands(std::function<void(Status)> done);
+  /// In the certificate of the other side; empty without one.
+  std::string other_name() const { return tls_ ? tls_->other_name() : std::string(); }
+
+  /// Nothing to read now, or no room to write, is an error that would_block() knows. A read that gives less than
+  /// `buffer` has room for has left nothing.
+  std::size_t read(std::span<char> buffer, Error& error);
+  std::size_t write(std::span<const std::string_view> pieces, Error& error);
+  static bool would_block(const Error& error) { return error && error == boost::asio::error::would_block; }
+  /// What an error of read() or write() was, for people.
+  std::string why(const Error& error) const;
+  /// The same, when it was a certificate; else empty.
+  std::string distrust() const { return tls_ && tls_->untrusted() ? tls_->why() : std::string(); }
+  /// Bytes of a write() that the socket did not take: some of them may have left.
+  std::size_t committed_bytes() const { return tls_ ? tls_->committed_bytes() : 0; }
+  /// Reads and drops what has come. A close with bytes unread would reset the connection, and with it the replies on
+  /// their way.
+  void discard_input(std::span<char> buffer);
+
+  /// `resume` runs once, when a read or a write may do something. It keeps the socket alive. REQUIRES: not awaited yet.
+  template <class Resume>
+  void await_readable(Resume resume) {
+    awaiting_readable_ = true;
+    auto ready = [this, resume = std::move(resume)](Error) mutable {
+      awaiting_readable_ = false;
+      resume();
+    };
+    if (tls_ && tls_->holds_input()) {
+      boost::asio::post(socket_.get_executor(), [ready = std::move(ready)]() mutable { ready({}); });
+    } else {
+      socket_.async_wait(boost::asio::socket_base::wait_read, std::move(ready));
+    }
+  }
+  template <class Resume>
+  void await_writable(Resume resume) {
+    awaiting_writable_ = true;
+    socket_.async_wait(boost::asio::socket_base::wait_write, [this, resume = std::move(resume)](Error) {
+      awaiting_writable_ = false;
+      resume();
+    });
+  }
+  bool awaiting_readable() const { return awaiting_readable_; }
+  bool awaiting_writable() const { return awaiting_writable_; }
+
+  /// Has the kernel acknowledge now what it received, see docs/protocol/text.md.
+  void acknowledge_now();
+  /// Bytes that have come and were not read.
+  bool has_unread_bytes() const;
+  /// Of the bytes written, those that the other side's machine has not confirmed: a close may lose them.
+  int unacknowledged() const;
+  std::size_t written_bytes() const { return written_bytes_; }
+  /// The other side's IP address; empty when the connection is gone.
+  std::string other_address() const;
+
+  /// The other side has closed its direction, or the connection. Who is not reading has not seen that. Any thread.
+  bool other_side_has_ended() const;
+
+ private:
+  security::TlsSession::Start look_at_start();
+  std::size_t take(const security::Moved& moved, Error& error);
+
+  boost::asio::ip::tcp::socket socket_;
+  std::unique_ptr<security::TlsSession> tls_;
+  std::atomic<int> descriptor_ = -1;  // of socket_ from start() to close(), for other threads
+  bool awaiting_readable_ = false;
+  bool awaiting_writable_ = false;
+  std::size_t written_bytes_ = 0;
+};
+
+}  // namespace walrus::net

@@ -1,0 +1,1 @@
+walrus_room(security PUBLIC walrus_base PRIVATE OpenSSL::SSL)

@@ -1,0 +1,58 @@
+// What one side of TLS connections (1.2 and 1.3) has: its certificate and key, and whose certificates it accepts. Made
+// from PEM files, and never changed: who reads the files again makes a new one, and connections keep theirs.
+//
+// Failure: kInvalidArgument names the file and what is wrong with it. Files may have a byte-order mark, be in UTF-16,
+// and end their lines in any way. Any thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "base/result.h"
+
+struct ssl_ctx_st;
+
+namespace walrus::security {
+
+enum class OtherSide : std::uint8_t {
+  kUnknown,  ///< needs no certificate
+  kMayShow,  ///< needs none, but one that it shows must be good
+  kMustShow,
+};
+
+struct TlsFiles {
+  std::string certificate;  ///< with the certificates between it and its CA; a client may have none
+  std::string key;          ///< empty: in the file of the certificate
+  std::string ca;           ///< who signs the other side's certificate; empty: whom this machine trusts
+};
+
+class TlsContext {
+ public:
+  static Result<std::shared_ptr<const TlsContext>> for_server(const TlsFiles& files, OtherSide clients);
+  /// The server must show a certificate that was made for its name.
+  static Result<std::shared_ptr<const TlsContext>> for_client(const TlsFiles& files);
+  ~TlsContext();
+  TlsContext(const TlsContext&) = delete;
+  TlsContext& operator=(const TlsContext&) = delete;
+
+  bool is_server() const { return is_server_; }
+  /// When the own certificate ends; the largest time when there is none.
+  std::chrono::sys_seconds expires() const { return expires_; }
+
+  ssl_ctx_st* get() const { return context_; }
+
+ private:
+  TlsContext(ssl_ctx_st* context, bool is_server) : context_(context), is_server_(is_server) {}
+  static Result<std::shared_ptr<const TlsContext>> load(const TlsFiles& files, bool is_server, OtherSide other);
+  Status use_certificate(const TlsFiles& files);
+  Status use_key(const std::string& path);
+  Status trust(const std::string& ca);
+
+  ssl_ctx_st* context_;
+  bool is_server_;
+  std::chrono::sys_seconds expires_ = std::chrono::sys_seconds::max();
+};
+
+}  // namespace walrus::security

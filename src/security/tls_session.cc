@@ -1,0 +1,332 @@
+#include "security/tls_session.h"
+
+#include <arpa/inet.h>
+#include <fmt/ranges.h>
+#include <openssl/x509v3.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <limits>
+#include <system_error>
+#include <utility>
+#include <vector>
+
+#include "base/assert.h"
+#include "security/openssl.h"
+#include "security/tls_context.h"
+
+namespace walrus::security {
+namespace {
+
+constexpr std::size_t kRecordBytes = 16 << 10;  // the most that TLS puts into one record
+constexpr std::size_t kSealAtOnce = 4 * kRecordBytes;
+
+std::string text_of(const ASN1_STRING* string) {
+  unsigned char* utf8 = nullptr;
+  const int size = string == nullptr ? -1 : ASN1_STRING_to_UTF8(&utf8, string);
+  if (size < 0) return {};
+  std::string text(reinterpret_cast<const char*>(utf8), static_cast<std::size_t>(size));
+  OPENSSL_free(utf8);
+  return text;
+}
+
+std::string common_name(const X509* certificate) {
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+  return at < 0 ? std::string() : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
+}
+
+/// The names and addresses that a certificate is for.
+std::vector<std::string> alternative_names(const X509* certificate) {
+  std::vector<std::string> names;
+  auto* const all = static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
+  for (int i = 0; i < sk_GENERAL_NAME_num(all); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(all, i);
+    if (name->type == GEN_DNS) names.push_back(text_of(name->d.dNSName));
+    if (name->type != GEN_IPADD) continue;
+    std::array<char, INET6_ADDRSTRLEN> text{};
+    const int family = ASN1_STRING_length(name->d.iPAddress) == 4 ? AF_INET : AF_INET6;
+    ::inet_ntop(family, ASN1_STRING_get0_data(name->d.iPAddress), text.data(), text.size());
+    names.emplace_back(text.data());
+  }
+  GENERAL_NAMES_free(all);
+  return names;
+}
+
+/// `cause` is one of X509_V_ERR_….
+std::string explain_fault(int cause, const X509* certificate, const std::string& host) {
+  const std::string whose = certificate == nullptr ? std::string("the other side's certificate")
+                                                   : fmt::format("the certificate of '{}'", common_name(certificate));
+  switch (cause) {
+    case X509_V_ERR_HOSTNAME_MISMATCH:
+    case X509_V_ERR_IP_ADDRESS_MISMATCH:
+      if (certificate == nullptr) return whose + " is not for " + host;
+      return fmt::format("{} is for {}, not for {}", whose, fmt::join(alternative_names(certificate), ", "), host);
+    case X509_V_ERR_CERT_HAS_EXPIRED:
+      return whose + " has expired";
+    case X509_V_ERR_CERT_NOT_YET_VALID:
+      return whose + " is not valid yet; is the clock right?";
+    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+      return whose + " is signed by a CA that is not trusted here";
+    default:
+      return whose + " is refused: " + X509_verify_cert_error_string(cause);
+  }
+}
+
+bool is_address(const std::string& host) {
+  std::array<unsigned char, sizeof(in6_addr)> ignored{};
+  return ::inet_pton(AF_INET, host.c_str(), ignored.data()) == 1 ||
+         ::inet_pton(AF_INET6, host.c_str(), ignored.data()) == 1;
+}
+
+/// The other side has told us what it thinks of our certificate.
+const char* explain_alert(int reason) {
+  switch (reason) {
+    case SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED:
+      return "the other side asks for a certificate";
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
+      return "the other side refuses our certificate: it has expired";
+    case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
+    case SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN:
+    case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
+      return "the other side refuses our certificate";
+    case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
+      return "the other side does not know the CA of our certificate";
+    default:
+      return nullptr;
+  }
+}
+
+}  // namespace
+
+/// OpenSSL's way to the socket: reads from it, and gathers what is to be sent.
+struct TlsSession::Transport {
+  static TlsSession& session(BIO* bio) { return *static_cast<TlsSession*>(BIO_get_data(bio)); }
+
+  static int read(BIO* bio, char* into, int size) {
+    BIO_clear_retry_flags(bio);
+    ssize_t got = 0;
+    do {
+      got = ::recv(session(bio).socket_, into, static_cast<std::size_t>(size), 0);
+    } while (got < 0 && errno == EINTR);
+    if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) BIO_set_retry_read(bio);
+    session(bio).socket_error_ = got < 0 ? errno : 0;
+    session(bio).ended_ = got == 0;
+    return static_cast<int>(got);
+  }
+
+  static int write(BIO* bio, const char* from, int size) {
+    session(bio).sealed_.append(from, static_cast<std::size_t>(size));
+    return size;
+  }
+
+  static long control(BIO* bio, int command, long, void*) {
+    if (command == BIO_CTRL_EOF) return session(bio).ended_ ? 1 : 0;
+    return command == BIO_CTRL_FLUSH ? 1 : 0;
+  }
+
+  /// Each certificate of the other side's chain was checked.
+  static int on_checked(int good, X509_STORE_CTX* store) {
+    const auto* const tls = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
+    TlsSession& session = *static_cast<TlsSession*>(SSL_get_app_data(tls));
+    if (good == 0) {
+      session.certificate_fault_ =
+          explain_fault(X509_STORE_CTX_get_error(store), X509_STORE_CTX_get_current_cert(store), session.host_);
+    }
+    return good;
+  }
+
+  static BIO_METHOD* method() {
+    static BIO_METHOD* const shared = [] {
+      BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "walrus socket");
+      BIO_meth_set_read(made, read);
+      BIO_meth_set_write(made, write);
+      BIO_meth_set_ctrl(made, control);
+      return made;
+    }();
+    return shared;
+  }
+};
+
+TlsSession::TlsSession(const TlsContext& context, int socket, const std::string& host)
+    : tls_(SSL_new(context.get())), socket_(socket), host_(host) {
+  BIO* const bio = BIO_new(Transport::method());
+  WALRUS_ASSERT(tls_ != nullptr && bio != nullptr, take_openssl_error());
+  BIO_set_data(bio, this);
+  BIO_set_init(bio, 1);
+  SSL_set_bio(tls_, bio, bio);
+  SSL_set_app_data(tls_, this);
+  SSL_set_verify(tls_, SSL_get_verify_mode(tls_), Transport::on_checked);
+  context.is_server() ? SSL_set_accept_state(tls_) : SSL_set_connect_state(tls_);
+  if (host.empty()) return;
+  if (is_address(host)) {
+    X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_), host.c_str());
+  } else {
+    SSL_set1_host(tls_, host.c_str());
+    SSL_set_tlsext_host_name(tls_, host.c_str());
+  }
+}
+
+TlsSession::~TlsSession() { SSL_free(tls_); }
+
+TlsSession::Start TlsSession::judge_start(std::string_view start) {
+  // A record of a handshake (22), version 3.x, its length, and in it a ClientHello (1).
+  constexpr std::array<int, kStartBytes> kHello = {0x16, 0x03, -1, -1, -1, 0x01};
+  for (std::size_t i = 0; i < kHello.size(); ++i) {
+    if (i == start.size()) return Start::kTooShort;
+    if (kHello[i] >= 0 && static_cast<unsigned char>(start[i]) != kHello[i]) return Start::kPlain;
+  }
+  return Start::kTls;
+}
+
+bool TlsSession::established() const { return SSL_is_init_finished(tls_) == 1; }
+
+bool TlsSession::holds_input() const {
+  return broken_ || SSL_has_pending(tls_) == 1 || (SSL_get_shutdown(tls_) & SSL_RECEIVED_SHUTDOWN) != 0;
+}
+
+Moved TlsSession::read(std::span<char> buffer) {
+  Moved moved;
+  while (moved.bytes < buffer.size()) {
+    if (broken_) {
+      moved.end = Moved::End::kBroken;
+      break;
+    }
+    ERR_clear_error();
+    const std::size_t room = std::min<std::size_t>(buffer.size() - moved.bytes, std::numeric_limits<int>::max());
+    const int got = SSL_read(tls_, buffer.data() + moved.bytes, static_cast<int>(room));
+    if (got <= 0) {
+      moved.end = judge(got);
+      break;
+    }
+    moved.bytes += static_cast<std::size_t>(got);
+  }
+  flush();  // of the handshake; the socket of a new connection takes all of it
+  return moved;
+}
+
+Moved TlsSession::shake_hands() {
+  if (broken_) return {.end = Moved::End::kBroken};
+  ERR_clear_error();
+  const int done = SSL_do_handshake(tls_);
+  const Moved moved{.end = done == 1 ? Moved::End::kMore : judge(done)};
+  flush();
+  return moved;
+}
+
+Moved TlsSession::write(std::span<const std::string_view> pieces) {
+  if (broken_) return {.end = Moved::End::kBroken};
+  if (!flush()) return {.end = broken_ ? Moved::End::kBroken : Moved::End::kNotNow};
+  if (committed_ > 0) return {.bytes = std::exchange(committed_, 0)};
+  WALRUS_ASSERT(established(), "the handshake comes first");
+  // Short pieces go into one record together.
+  std::array<char, kRecordBytes> record;  // NOLINT(cppcoreguidelines-pro-type-member-init): filled before it is read
+  std::size_t filled = 0;
+  const auto seal = [&](const char* from, std::size_t size) {
+    ERR_clear_error();
+    const int sealed = size == 0 ? 1 : SSL_write(tls_, from, static_cast<int>(size));
+    if (sealed <= 0) judge(sealed);
+    committed_ += size;
+  };
+  for (std::string_view piece : pieces) {
+    while (!piece.empty() && committed_ < kSealAtOnce && !broken_) {
+      if (filled == 0 && piece.size() >= record.size()) {
+        seal(piece.data(), record.size());
+        piece.remove_prefix(record.size());
+        continue;
+      }
+      const std::size_t size = std::min(piece.size(), record.size() - filled);
+      std::ranges::copy(piece.substr(0, size), record.data() + filled);
+      filled += size;
+      piece.remove_prefix(size);
+      if (filled == record.size()) seal(record.data(), std::exchange(filled, 0));
+    }
+  }
+  seal(record.data(), filled);
+  if (!flush()) return {.end = broken_ ? Moved::End::kBroken : Moved::End::kNotNow};
+  return {.bytes = std::exchange(committed_, 0)};
+}
+
+bool TlsSession::flush() {
+  std::size_t sent = 0;
+  while (sent < sealed_.size()) {
+    const ssize_t taken = ::send(socket_, sealed_.data() + sent, sealed_.size() - sent, MSG_NOSIGNAL);
+    if (taken < 0 && errno == EINTR) continue;
+    if (taken < 0 && errno != EAGAIN && errno != EWOULDBLOCK) {
+      fail_with(std::generic_category().message(errno), false);
+    }
+    if (taken < 0) break;
+    sent += static_cast<std::size_t>(taken);
+  }
+  if (sent == sealed_.size()) {
+    std::string().swap(sealed_);
+    return true;
+  }
+  sealed_.erase(0, sent);
+  return false;
+}
+
+void TlsSession::finish() {
+  if (broken_ || !established()) return;
+  ERR_clear_error();
+  SSL_shutdown(tls_);
+  ERR_clear_error();
+  flush();
+}
+
+Moved::End TlsSession::judge(int result) {
+  const int error = SSL_get_error(tls_, result);
+  switch (error) {
+    case SSL_ERROR_WANT_READ:
+    case SSL_ERROR_WANT_WRITE:
+      return Moved::End::kNotNow;
+    case SSL_ERROR_ZERO_RETURN:
+      if (established()) return Moved::End::kFinished;
+      fail_with("closed during the TLS handshake", false);
+      return Moved::End::kBroken;
+    case SSL_ERROR_SYSCALL:
+      fail_with(socket_error_ == 0 ? "closed by the other side" : std::generic_category().message(socket_error_),
+                false);
+      return Moved::End::kBroken;
+    default:
+      break;
+  }
+  const int reason = ERR_GET_REASON(ERR_peek_error());
+  if (const char* const alert = explain_alert(reason)) {
+    fail_with(alert, true);
+  } else if (reason == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+    fail_with(certificate_fault_, true);
+  } else if (reason == SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE) {
+    fail_with("the other side shows no certificate", true);
+  } else if (reason == SSL_R_WRONG_VERSION_NUMBER || reason == SSL_R_HTTP_REQUEST) {
+    fail_with("the other side speaks no TLS", false);
+  } else {
+    fail_with("TLS: " + take_openssl_error(), false);
+  }
+  ERR_clear_error();
+  return Moved::End::kBroken;
+}
+
+void TlsSession::fail_with(std::string why, bool untrusted) {
+  if (std::exchange(broken_, true)) return;
+  why_ = std::move(why);
+  untrusted_ = untrusted;
+}
+
+std::string TlsSession::other_name() const {
+  const CertificatePtr certificate(SSL_get1_peer_certificate(tls_));
+  if (!certificate) return {};
+  std::string name = common_name(certificate.get());
+  if (!name.empty()) return name;
+  std::vector<std::string> names = alternative_names(certificate.get());
+  return names.empty() ? std::string() : std::move(names.front());
+}
+
+}  // namespace walrus::security

@@ -1,0 +1,41 @@
+#include "server/first_user.h"
+
+#include <chrono>
+#include <utility>
+
+#include "base/log.h"
+#include "metadata/state/access.h"
+
+namespace walrus::server {
+namespace {
+
+/// Of the metadata. In a cluster below it there are nodes that know of no users.
+constexpr std::uint32_t kUsersLevel = 2;
+constexpr auto kUserRetry = std::chrono::seconds(1);
+
+}  // namespace
+
+FirstUser::FirstUser(io::Loop& loop, metadata::MetadataClient& metadata, metadata::Command command)
+    : loop_(loop), metadata_(metadata), command_(std::move(command)) {
+  changes_ = metadata.subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr&) { make(); });
+}
+
+void FirstUser::make() {
+  const metadata::ViewPtr view = metadata_.view();
+  const bool has_users = view->access() && !view->access()->users.empty();
+  const bool only_first = command_.set_user().must() == metadata::SetUser::BE_FIRST;
+  if (begun_ || view->level() < kUsersLevel || (has_users && only_first)) return;
+  begun_ = true;
+  metadata_.propose(command_, [this](const Result<metadata::Applied>& applied) {
+    const Status outcome = metadata::outcome_of(applied);
+    const std::string& name = command_.set_user().name();
+    if (outcome) return log::info("user {} administers the cluster", name);
+    log::warn("user {} is not made yet: {}", name, outcome.error().message());
+    retry_ = loop_.after(kUserRetry, [this] {
+      begun_ = false;
+      make();
+    });
+  });
+}
+
+}  // namespace walrus::server

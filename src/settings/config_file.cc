@@ -1,0 +1,169 @@
+#include "settings/config_file.h"
+
+// toml++ 3.3 asserts, or with NDEBUG assumes, that some broken files (`[=`) are not so; without either it refuses them.
+#undef NDEBUG
+#define TOML_ASSERT(condition) static_assert(true)
+#define TOML_EXCEPTIONS 0
+#define TOML_HEADER_ONLY 1
+#define TOML_ENABLE_FORMATTERS 0
+#include <fmt/core.h>
+#include <toml++/toml.h>
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <optional>
+#include <set>
+#include <utility>
+
+#include "base/text_encoding.h"
+#include "settings/plain_line.h"
+
+namespace walrus::settings {
+namespace {
+
+std::unexpected<Error> refuse_line(std::size_t number, const std::string& why) {
+  return fail(ErrorCode::kInvalidArgument, fmt::format("line {}: {}", number, why));
+}
+
+/// In ASCII alone: each other byte, and ~, as ~ and two hexadecimal digits. Where toml++ 3.3 looks for blanks, what it
+/// does with some characters beyond ASCII is undefined.
+std::string as_ascii(std::string_view text) {
+  std::string ascii;
+  for (const char c : text) {
+    if (c == '~' || static_cast<unsigned char>(c) >= 0x80) {
+      ascii += fmt::format("~{:02X}", static_cast<unsigned char>(c));
+    } else {
+      ascii += c;
+    }
+  }
+  return ascii;
+}
+
+std::string from_ascii(std::string_view ascii) {
+  std::string text;
+  for (std::size_t i = 0; i < ascii.size(); ++i) {
+    unsigned byte = 0;
+    const char* const digits = ascii.data() + i + 1;
+    const bool coded =
+        ascii[i] == '~' && i + 2 < ascii.size() && std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2;
+    text += coded ? static_cast<char>(byte) : ascii[i];
+    if (coded) i += 2;
+  }
+  return text;
+}
+
+/// The file as the TOML library gets it. Where a plain line stood it finds a name with a number, and the values stand
+/// here: what the library would refuse or take for something else (`level = info`, `data-dir = 1_0`) keeps its meaning.
+struct Prepared {
+  std::string toml;
+  std::map<std::size_t, std::vector<std::string>> plain;   // values by line
+  std::map<std::size_t, std::vector<std::string>> former;  // of lines whose escapes are TOML's
+};
+
+Result<Prepared> prepare(std::string_view text) {
+  Prepared prepared;
+  std::set<std::string, std::less<>> names;  // of the section
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    std::string_view line = text.substr(0, text.find('\n'));
+    text.remove_prefix(std::min(line.size() + 1, text.size()));
+    line = line.substr(0, line.find_last_not_of('\r') + 1);
+    if (line.substr(std::min(line.find_first_not_of(" \t"), line.size())).starts_with('[')) names.clear();
+    if (auto plain = parse_plain_line(line)) {
+      if (!names.insert(plain->name).second) return refuse_line(number, plain->name + ": given twice");
+      if (line.contains('\\') && toml::parse(as_ascii(line))) {
+        prepared.toml += as_ascii(line);
+        prepared.former[number] = std::move(plain->values);
+      } else {
+        prepared.toml += plain->name.contains('+') ? '"' + plain->name + "\" = 0" : plain->name + " = 0";
+        prepared.plain[number] = std::move(plain->values);
+      }
+    } else if (!is_blank_line(line)) {
+      prepared.toml += as_ascii(line);
+    }
+    prepared.toml += '\n';
+  }
+  return prepared;
+}
+
+/// One value as the text that a flag would have; none for what no setting can be.
+std::optional<std::string> text_of(const toml::node& node) {
+  const toml::source_region& place = node.source();
+  if (const auto* text = node.as_string()) {
+    return place.begin.line == place.end.line ? std::optional(from_ascii(**text)) : std::nullopt;
+  }
+  if (const auto* number = node.as_integer()) return std::to_string(**number);
+  if (const auto* yes = node.as_boolean()) return **yes ? "true" : "false";
+  return std::nullopt;
+}
+
+class SettingReader {
+ public:
+  explicit SettingReader(Prepared& prepared) : prepared_(prepared) {}
+
+  Status read(const toml::table& table, const std::string& section) {
+    for (const auto& [key, node] : table) {
+      const std::string last = from_ascii(key.str());
+      const std::string name = section.empty() ? last : fmt::format("{}-{}", section, last);
+      if (const toml::table* inner = node.as_table()) {
+        const bool all_ours = name == "walrus" || name == "walrusd";
+        WALRUS_TRY(read(*inner, all_ours ? std::string() : name));
+      } else {
+        WALRUS_TRY(add(node, name));
+      }
+    }
+    return {};
+  }
+  std::vector<ConfigLine> take() {
+    std::ranges::sort(lines_, {}, &ConfigLine::number);
+    return std::move(lines_);
+  }
+
+ private:
+  Status add(const toml::node& node, const std::string& name) {
+    ConfigLine line{.number = node.source().begin.line, .name = name};
+    if (const auto plain = prepared_.plain.find(line.number); plain != prepared_.plain.end()) {
+      line.values = std::move(plain->second);
+    } else {
+      WALRUS_ASSIGN(line.values, values_of(node, name));
+      const auto former = prepared_.former.find(line.number);
+      if (former != prepared_.former.end() && former->second != line.values) line.former = former->second;
+    }
+    lines_.push_back(std::move(line));
+    return {};
+  }
+
+  static Result<std::vector<std::string>> values_of(const toml::node& node, const std::string& name) {
+    std::vector<std::string> values;
+    const auto take = [&](const toml::node& one) {
+      auto text = text_of(one);
+      if (text) values.push_back(std::move(*text));
+      return text.has_value();
+    };
+    const toml::array* const list = node.as_array();
+    const bool understood = list != nullptr ? std::ranges::all_of(*list, take) : take(node);
+    if (understood) return values;
+    return refuse_line(node.source().begin.line, name + ": a setting is a text of one line, a whole number, or a list");
+  }
+
+  Prepared& prepared_;
+  std::vector<ConfigLine> lines_;
+};
+
+}  // namespace
+
+Result<std::vector<ConfigLine>> parse_config_file(std::string_view text) {
+  WALRUS_ASSIGN(const std::string decoded, to_utf8(text));
+  WALRUS_ASSIGN(Prepared prepared, prepare(decoded));
+  const toml::parse_result parsed = toml::parse(prepared.toml);
+  if (!parsed) {
+    const toml::parse_error& error = parsed.error();
+    return refuse_line(error.source().begin.line,
+                       fmt::format("expected `name = value` as in TOML: {}", from_ascii(error.description())));
+  }
+  SettingReader reader(prepared);
+  WALRUS_TRY(reader.read(parsed.table(), ""));
+  return reader.take();
+}
+
+}  // namespace walrus::settings

@@ -1,0 +1,30 @@
+// Certificates for tests, made by the openssl program as docs/security.md shows it.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+namespace walrus::test {
+
+class Certificates {
+ public:
+  /// Everything lies in `folder`, which is there: <name>.crt and <name>.key.
+  explicit Certificates(std::filesystem::path folder) : folder_(std::move(folder)) {}
+
+  void make_ca(const std::string& name) const;
+  struct Wanted {
+    std::string name;  ///< common name, and that of the files
+    std::string ca = "ca";
+    std::string hosts = "DNS:localhost,IP:127.0.0.1";  ///< empty: none
+    int days = 30;                                     ///< how long it holds, from yesterday on; -1: it has ended
+  };
+  void make(const Wanted& wanted) const;
+
+  std::string certificate(const std::string& name) const { return folder_ / (name + ".crt"); }
+  std::string key(const std::string& name) const { return folder_ / (name + ".key"); }
+
+ private:
+  std::filesystem::path folder_;
+};
+
+}  // namespace walrus::test

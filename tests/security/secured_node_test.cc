@@ -1,0 +1,118 @@
+// What operators do with a secured node, and what others cannot do.
+#include "tests/security/secured_node.h"
+
+#include <gmock/gmock.h>
+
+#include <csignal>
+
+namespace walrus::test {
+namespace {
+
+using ::testing::HasSubstr;
+
+TEST_F(SecuredNode, ServesItsUsersWhatTheirRightsAllow) {
+  expect_done(cli({"user", "add", "alice"}, "secret\n"));
+  expect_done(cli({"topic", "create", "orders"}));
+  expect_done(cli({"acl", "add", "alice", "read,write", "topic", "orders"}));
+  expect_done(cli_as("alice", "secret", {"put", "orders", "one"}));
+  EXPECT_EQ(cli_as("alice", "secret", {"get", "orders"}).output, "one\n");
+  const Finished refused = cli_as("alice", "secret", {"topic", "delete", "orders", "--yes"});
+  EXPECT_EQ(refused.ended.code, 1);
+  EXPECT_THAT(refused.errors, HasSubstr("not allowed: user alice has no right to delete topic orders"));
+  EXPECT_THAT(cli_as("alice", "wrong", {"put", "orders", "two"}).errors, HasSubstr("wrong user or password"));
+  EXPECT_THAT(cli_as("", "", {"put", "orders", "two"}).errors, HasSubstr("log in first"));
+  expect_done(cli_as("alice", "secret", {"user", "password", "alice"}, "changed"));
+  expect_done(cli_as("alice", "changed", {"put", "orders", "two"}));
+  expect_done(cli({"user", "delete", "alice"}));
+  EXPECT_EQ(cli_as("alice", "changed", {"put", "orders", "three"}).ended.code, 1);
+  EXPECT_THAT(node_.errors(), HasSubstr(R"("change":"DELUSER alice","outcome":"OK")"));
+  EXPECT_THAT(node_.errors(), testing::Not(testing::AnyOf(HasSubstr("secret"), HasSubstr("changed"))));
+}
+
+TEST_F(SecuredNode, TakesTheNameInACertificateForTheUser) {
+  certificates_.make({.name = "shop", .ca = "clients", .hosts = ""});
+  expect_done(cli({"topic", "create", "orders"}));
+  const std::vector<std::string> put = {
+      "--tls-cert", certificates_.certificate("shop"), "--tls-key", certificates_.key("shop"), "put", "orders", "one"};
+  EXPECT_THAT(cli_as("", "", put).errors, HasSubstr("user shop has no right to write topic orders"));
+  expect_done(cli({"acl", "add", "shop", "write", "topic", "orders"}));
+  expect_done(cli_as("", "", put));
+}
+
+TEST_F(SecuredNode, TellsAPlainClientWhatItLacks) {
+  EXPECT_EQ(node_.request("GET orders"), "ERR not allowed: this port takes TLS connections only");
+}
+
+TEST_F(SecuredNode, EndsWhoAsksForTooMuchBeforeTheLogin) {
+  const Finished finished = cli_as("", "", {"put", "orders", std::string(10'000, 'x')});
+  EXPECT_THAT(finished.errors, HasSubstr("log in first"));
+}
+
+TEST_F(SecuredNode, ShowsItsPagesToWhoMaySeeTheCluster) {
+  const auto curl = [this](std::vector<std::string> arguments, const std::string& page) {
+    arguments.insert(arguments.begin(), {"/usr/bin/curl", "-sS", "--cacert", certificates_.certificate("ca")});
+    arguments.push_back("https://localhost:" + std::to_string(admin_port_) + page);
+    return run(arguments).output;
+  };
+  EXPECT_EQ(curl({}, "/healthz"), "ok\n");
+  EXPECT_THAT(curl({"-i"}, "/metrics"), HasSubstr("401 Unauthorized"));
+  EXPECT_THAT(curl({"-u", "root:wrong", "-i"}, "/metrics"), HasSubstr("401 Unauthorized"));
+  EXPECT_THAT(curl({"-u", std::string("root:") + kRootPassword}, "/metrics"), HasSubstr("walrus_open_to_all 0"));
+  expect_done(cli({"user", "add", "bob"}, "secret"));
+  EXPECT_THAT(curl({"-u", "bob:secret", "-i"}, "/metrics"), HasSubstr("403 Forbidden"));
+}
+
+TEST_F(SecuredNode, TakesNewCertificatesWithoutBreakingAConnection) {
+  expect_done(cli({"topic", "create", "orders"}));
+  // `tail --follow` holds its connection; what comes later must reach it.
+  const auto output = folder_ / "followed";
+  Process follower = Process::start(
+      {.arguments = {walrus_cli_path(), "--addr", "localhost:" + std::to_string(node_.client_port()), "--tls-ca",
+                     certificates_.certificate("ca"), "--user", "root", "tail", "orders", "--follow"},
+       .environment = {{"WALRUS_PASSWORD", kRootPassword}},
+       .output = output,
+       .errors = folder_ / "follower"});
+  expect_done(cli({"put", "orders", "before"}));
+  ASSERT_TRUE(eventually([&] { return read_file(output) == "before\n"; })) << read_file(folder_ / "follower");
+  certificates_.make({.name = "node", .hosts = "DNS:elsewhere.example"});
+  ::kill(node_.pid(), SIGHUP);
+  ASSERT_TRUE(eventually([&] { return node_.errors().contains("certificates read again"); }));
+  EXPECT_THAT(cli({"put", "orders", "lost"}).errors, HasSubstr("is for elsewhere.example, not for localhost"));
+  std::ofstream(certificates_.certificate("node")) << "broken";
+  ::kill(node_.pid(), SIGHUP);
+  ASSERT_TRUE(eventually([&] { return node_.errors().contains("certificates are not read again"); }));
+  certificates_.make({.name = "node"});
+  ::kill(node_.pid(), SIGHUP);
+  ASSERT_TRUE(eventually([&] { return cli({"put", "orders", "after"}).ended.code == 0; }));
+  EXPECT_TRUE(eventually([&] { return read_file(output) == "before\nafter\n"; })) << read_file(folder_ / "follower");
+  EXPECT_EQ(read_file(folder_ / "follower"), "");
+}
+
+TEST_F(SecuredNode, GivesAnAdministratorBackWhoForgotThePassword) {
+  node_.stop();
+  std::ofstream(folder_ / "first-admin", std::ios::trunc) << "root:another";
+  node_.start();
+  ASSERT_TRUE(
+      eventually([this] { return cli({"user", "list"}).ended.code == 0; }));  // the file was for the first start
+  node_.stop();
+  node_.options().flags.emplace_back("--reset-admin");
+  node_.start();
+  EXPECT_TRUE(eventually([this] { return cli_as("root", "another", {"user", "list"}).ended.code == 0; }));
+}
+
+TEST_F(SecuredNode, HoldsAUserToItsBytesASecond) {
+  expect_done(cli({"topic", "create", "orders"}));
+  std::string lines;
+  for (int i = 0; i < 3'000; ++i) lines += std::string(99, 'x') + "\n";  // 300 kB
+  const auto seconds = [&](const std::string& rate) {
+    expect_done(cli({"user", "rate", "root", rate}));
+    const auto begin = std::chrono::steady_clock::now();
+    expect_done(cli({"produce", "orders"}, lines));
+    return std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
+  };
+  EXPECT_GT(seconds("200000"), 0.5);
+  expect_done(cli({"user", "rate", "root", "0"}));
+}
+
+}  // namespace
+}  // namespace walrus::test

@@ -1,0 +1,164 @@
+// L3: while a majority of the nodes is of use, every topic is writable again within 2 s. One node is up and of no use;
+// each seed makes it another one, the Raft leader among them.
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "metadata/state/health.h"
+#include "tests/sim/text_client.h"
+
+namespace walrus::sim {
+namespace {
+
+using namespace std::chrono_literals;
+using metadata::Trouble;
+
+class UselessNode : public testing::TestWithParam<std::uint64_t> {
+ protected:
+  struct Writer {
+    NodeId node;
+    std::string topic;
+    io::TimePoint acknowledged_at;
+    std::shared_ptr<Sink> reply;
+    std::string value;
+    std::set<std::string> acknowledged;
+  };
+
+  void SetUp() override {
+    ASSERT_TRUE(cluster_.form());
+    cluster_.network().set_delays(100us, 300us);
+    for (const std::string& topic : topics_) ASSERT_EQ(ask(cluster_, NodeId(1), "REGISTER " + topic), "OK");
+    for (const std::string& topic : topics_) {
+      for (const NodeId node : cluster_.ids()) {
+        if (node != victim_)
+          writers_.push_back({.node = node, .topic = topic, .acknowledged_at = cluster_.world().now()});
+      }
+    }
+    write_for(1500ms);
+    ASSERT_TRUE(leads(victim_));
+  }
+
+  void write_for(io::Duration duration) {
+    for (io::Duration passed{}; passed < duration; passed += 20ms) {
+      for (Writer& writer : writers_) {
+        longest_pause_ = std::max(longest_pause_, cluster_.world().now() - writer.acknowledged_at);
+        if (writer.reply && !writer.reply->text) continue;
+        if (writer.reply && writer.reply->text == "OK") {
+          writer.acknowledged.insert(writer.value);
+          writer.acknowledged_at = cluster_.world().now();
+        }
+        writer.value = std::to_string(++sent_);
+        writer.reply = submit(cluster_, writer.node, "PUT " + writer.topic + " " + writer.value);
+      }
+      cluster_.world().run_for(20ms);
+    }
+  }
+
+  bool leads(NodeId node) const {
+    return std::ranges::any_of(topics_, [&](const std::string& topic) { return leader_of(cluster_, topic) == node; });
+  }
+  Trouble trouble_of(NodeId node) const { return cluster_.newest_view()->find_node(node)->trouble; }
+
+  /// No writer has waited too long, the node takes part again, and every acknowledged record is there once.
+  void TearDown() override {
+    write_for(1s);
+    EXPECT_LE(longest_pause_ / 1ms, 2'000) << "L3";
+    const auto whole = [&] {
+      return leads(victim_) && metadata::judge_topics(*cluster_.newest_view()).short_of_copies == 0;
+    };
+    for (int second = 0; second < 40 && !whole(); ++second) cluster_.world().run_for(1s);
+    EXPECT_TRUE(whole()) << cluster_.open_segments();
+    for (const Writer& writer : writers_) {
+      std::multiset<std::string> found;
+      for (bool more = true; more;) {
+        const auto values = values_of(ask(cluster_, victim_, fmt::format("FETCH {} {}", writer.topic, found.size())));
+        found.insert(values.begin(), values.end());
+        more = !values.empty();
+      }
+      for (const std::string& value : writer.acknowledged)
+        ASSERT_EQ(found.count(value), 1u) << writer.topic << " " << value;
+    }
+  }
+
+  SimCluster cluster_{{.seed = GetParam(), .shards = 1, .segment_entries = 1'000'000}};
+  const NodeId victim_{GetParam() % 3 + 1};
+  const NodeId neighbour_{(GetParam() + 1) % 3 + 1};
+  const std::vector<std::string> topics_{"a", "b", "c"};
+  std::vector<Writer> writers_;
+  std::uint64_t sent_ = 0;
+  io::Duration longest_pause_{};
+};
+
+TEST_P(UselessNode, WithAFullDisk) {
+  cluster_.disk(victim_).set_capacity(1);
+  write_for(2s);
+  EXPECT_FALSE(leads(victim_));
+  EXPECT_FALSE(cluster_.newest_view()->find_node(victim_)->serves());
+  cluster_.disk(victim_).set_capacity(UINT64_MAX);
+}
+
+TEST_P(UselessNode, WithASlowDisk) {
+  cluster_.disk(victim_).set_latency(25ms, 30ms);
+  write_for(2s);
+  EXPECT_FALSE(leads(victim_));
+  EXPECT_EQ(trouble_of(victim_), Trouble::kDiskSlow);
+  cluster_.disk(victim_).set_latency(50us, 500us);
+}
+
+TEST_P(UselessNode, WithASlowProcessor) {
+  for (int period = 0; period < 19; ++period) {
+    cluster_.pause(victim_);
+    write_for(100ms);
+    cluster_.resume(victim_);
+    cluster_.world().run_for(3ms);
+  }
+  EXPECT_FALSE(leads(victim_));
+  EXPECT_EQ(trouble_of(victim_), Trouble::kStarved);
+}
+
+TEST_P(UselessNode, ThatHearsNoOther) {
+  for (const NodeId other : cluster_.ids()) cluster_.network().cut(other, victim_);
+  write_for(3s);
+  EXPECT_FALSE(leads(victim_));
+  cluster_.network().heal_all();
+}
+
+TEST_P(UselessNode, ThatNoOtherHears) {
+  for (const NodeId other : cluster_.ids()) cluster_.network().cut(victim_, other);
+  write_for(3s);
+  EXPECT_FALSE(leads(victim_));
+  cluster_.network().heal_all();
+}
+
+TEST_P(UselessNode, WithOneBrokenLink) {
+  // Who does not hear the Raft leader is the one of no use.
+  const bool neighbour_is_out = cluster_.raft_leader() == victim_;
+  std::erase_if(writers_, [&](const Writer& writer) { return neighbour_is_out && writer.node == neighbour_; });
+  cluster_.network().cut(victim_, neighbour_);
+  write_for(6s);
+  EXPECT_FALSE(leads(neighbour_is_out ? neighbour_ : victim_));
+  cluster_.network().heal_all();
+}
+
+// The neighbour lags, so the last records of the victim's topic are on the third node alone.
+TEST_P(UselessNode, WithAnOlderDirectory) {
+  auto image = cluster_.disk(victim_).image_after_power_cut(cluster_.world(), io::CrashModel::kLoseUnsynced, 1);
+  ASSERT_EQ(ask(cluster_, neighbour_, "COMMIT a group 1"), "OK1");  // its Raft log is old, too
+  write_for(300ms);
+  cluster_.network().cut(victim_, neighbour_);
+  write_for(200ms);
+  cluster_.network().break_connections(victim_, neighbour_);
+  cluster_.put_back(victim_, std::move(image));
+  cluster_.network().heal_all();
+  cluster_.network().set_delays(NodeId(6 - victim_.value() - neighbour_.value()), victim_, 10ms, 10ms);
+  cluster_.restart(victim_);
+  write_for(3s);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, UselessNode, testing::Range<std::uint64_t>(1, 7));
+
+}  // namespace
+}  // namespace walrus::sim

@@ -1,0 +1,89 @@
+#include "access/login.h"
+
+#include <gmock/gmock.h>
+
+#include "tests/unit/access/access_fixture.h"
+
+namespace walrus::access {
+namespace {
+
+using namespace std::chrono_literals;
+
+class LoginTest : public AccessTest {
+ protected:
+  /// The outcome of one login with SCRAM-SHA-256, and how long it took.
+  std::pair<Status, io::Duration> log_in(const std::shared_ptr<Caller>& caller, const std::string& user,
+                                         const std::string& password) {
+    const io::TimePoint begin = loop_.now();
+    const auto login = std::make_shared<Login>(front_.desk, caller);
+    security::ScramClient client(security::ScramHash::kSha256, user, password);
+    Status outcome = fail(ErrorCode::kTimedOut);
+    EXPECT_TRUE(login->choose("SCRAM-SHA-256"));
+    login->on_message(client.first(), [&](Result<Login::Answer> first) {
+      EXPECT_TRUE(first && !first->last);
+      login->on_message(client.reply(first->message).value(), [&](Result<Login::Answer> last) {
+        outcome = last ? client.check(last->message) : fail(last.error());
+        if (last) EXPECT_TRUE(last->last);
+      });
+    });
+    world_.run_until([&] { return outcome || outcome.error().code != ErrorCode::kTimedOut; }, 1min);
+    return {outcome, loop_.now() - begin};
+  }
+  static std::shared_ptr<Caller> stranger(const std::string& address = "10.0.0.1") {
+    return std::make_shared<Caller>(Caller{.address = address});
+  }
+};
+
+TEST_F(LoginTest, GivesAConnectionItsUser) {
+  const auto caller = stranger();
+  EXPECT_FALSE(caller->logged_in());
+  EXPECT_TRUE(log_in(caller, "root", kPassword).first);
+  EXPECT_EQ(caller->user, "root");
+  EXPECT_EQ(counters_.succeeded, 1U);
+}
+
+TEST_F(LoginTest, SlowsDownWhoGuessesAndNobodyElse) {
+  const auto guesser = stranger();
+  io::Duration before{};
+  for (int guess = 0; guess < 8; ++guess) {
+    const auto [outcome, took] = log_in(guesser, "root", "guess");
+    EXPECT_EQ(outcome.error().code, ErrorCode::kLoginFailed);
+    EXPECT_GE(took, before);
+    before = took;
+  }
+  EXPECT_GT(before, 2s);
+  EXPECT_EQ(counters_.failed, 8U);
+  EXPECT_FALSE(guesser->logged_in());
+  EXPECT_LT(log_in(stranger("10.0.0.2"), "root", kPassword).second, 1ms);
+  const auto [outcome, took] = log_in(stranger(), "root", kPassword);  // the right one comes in its turn
+  EXPECT_TRUE(outcome);
+  EXPECT_GT(took, 1s);
+  EXPECT_LT(log_in(stranger(), "root", kPassword).second, 1ms);
+}
+
+TEST_F(LoginTest, AnswersAllUnknownUsersAsIfTheyWereKnown) {
+  const auto of_known = log_in(stranger(), "root", "wrong").first.error().message();
+  EXPECT_EQ(log_in(stranger(), "nobody", "wrong").first.error().message(), of_known);
+}
+
+TEST_F(LoginTest, TakesNoPasswordOverAnOpenNetwork) {
+  const auto caller = stranger();
+  const auto login = std::make_shared<Login>(front_.desk, caller);
+  EXPECT_THAT(login->choose("PLAIN").error().detail, testing::HasSubstr("use TLS"));
+  EXPECT_FALSE(login->choose("GSSAPI"));
+  caller->encrypted = true;
+  EXPECT_TRUE(login->choose("PLAIN"));
+}
+
+TEST(Suspects, AreForgottenBeforeThereAreTooMany) {
+  Suspects suspects;
+  io::TimePoint now{};
+  for (std::size_t i = 0; i < 3 * limits::kMaxSuspects; ++i) {
+    suspects.on_failure(std::to_string(i), now);
+    now += 1ms;
+    ASSERT_LE(suspects.size(), limits::kMaxSuspects);
+  }
+}
+
+}  // namespace
+}  // namespace walrus::access
