@@ -1,0 +1,105 @@
+#include "walrus/client/consumer.h"
+
+#include <algorithm>
+#include <deque>
+#include <optional>
+
+#include "base/error.h"
+#include "run_loop.h"
+#include "walrus/client/partitions.h"
+
+namespace walrus::client {
+namespace {
+
+class Consuming {
+ public:
+  Consuming(Client& client, const ConsumerOptions& options, const std::stop_token& stop,
+            const Consumer::Handler& handle)
+      : client_(client), options_(options), handle_(handle), loop_(stop, options.on_retry) {}
+
+  Result<void> run() {
+    loop_.find_partitions(client_, options_.topic, [this](std::uint32_t number, bool added) { begin(number, added); });
+    return loop_.run([this] {
+      for (Partition& partition : partitions_) commit(partition);
+      return std::ranges::none_of(partitions_, &Partition::committing);
+    });
+  }
+
+ private:
+  struct Partition {
+    std::uint32_t number = 0;
+    std::string name;
+    std::optional<std::uint64_t> done;  // the records before it are; nothing once its commit has begun
+    bool committing = false;
+  };
+
+  void begin(std::uint32_t number, bool added) {
+    partitions_.push_back({.number = number, .name = partition_name(options_.topic, number)});
+    Partition& partition = partitions_.back();
+    const auto given = options_.positions.find(number);
+    if (given != options_.positions.end()) return fetch(partition, std::to_string(given->second));
+    if (!options_.group.empty()) return fetch_from_group(partition, {});
+    // Without waiting, so that "latest" becomes an offset now, and not at some later try.
+    fetch(partition, added ? "earliest" : options_.from, {});
+  }
+
+  /// A commit never moves a group back, and tells where it stands. `gone`: the topic does not have this place.
+  void fetch_from_group(Partition& partition, const std::optional<std::pair<std::string, Error>>& gone) {
+    loop_.call([this, &partition] { return client_.commit(partition.name, options_.group, 0); },
+               [this, &partition, gone](const Result<std::uint64_t>& offset) {
+                 if (!offset) return loop_.fail_unless_ending(offset.error());
+                 if (gone && *offset <= std::stoull(gone->first)) return loop_.fail(gone->second);
+                 fetch(partition, std::to_string(*offset));
+               });
+  }
+
+  void fetch(Partition& partition, const std::string& place, std::chrono::milliseconds wait = RunLoop::kWait) {
+    if (loop_.ending()) return;
+    const FetchOptions bounds{.max_bytes = options_.max_bytes, .wait = wait};
+    loop_.call([this, &partition, place, bounds] { return client_.fetch(partition.name, place, bounds); },
+               [this, &partition, place](const Result<Records>& records) {
+                 if (records) return deliver(partition, *records);
+                 // Retention moves a group past the records that it deletes.
+                 const bool gone = records.error().text.starts_with(error_text(ErrorCode::kOffsetOutOfRange));
+                 if (gone && !options_.group.empty()) return fetch_from_group(partition, {{place, records.error()}});
+                 loop_.fail_unless_ending(records.error());
+               });
+  }
+
+  void deliver(Partition& partition, const Records& records) {
+    fetch(partition, std::to_string(records.next_offset()));
+    for (const Record& record : records) {
+      if (loop_.ending()) break;
+      handle_(record, partition.number);
+      partition.done = record.offset + 1;
+    }
+    commit(partition);
+  }
+
+  /// One at a time; the next one covers all that is done meanwhile.
+  void commit(Partition& partition) {
+    if (options_.group.empty() || !partition.done || partition.committing) return;
+    partition.committing = true;
+    const std::uint64_t next = *std::exchange(partition.done, std::nullopt);
+    loop_.call([this, &partition, next] { return client_.commit(partition.name, options_.group, next); },
+               [this, &partition](const Result<std::uint64_t>& committed) {
+                 partition.committing = false;
+                 if (!committed) return loop_.fail(committed.error());
+                 commit(partition);
+               });
+  }
+
+  Client& client_;
+  const ConsumerOptions& options_;
+  const Consumer::Handler& handle_;
+  RunLoop loop_;
+  std::deque<Partition> partitions_;
+};
+
+}  // namespace
+
+Result<void> Consumer::run(const std::stop_token& stop, const Handler& handle) {
+  return Consuming(*client_, options_, stop, handle).run();
+}
+
+}  // namespace walrus::client

@@ -1,0 +1,83 @@
+// What one run() of a Consumer or Worker stands on: the caller's thread takes the answers of a Client one by one,
+// repeats calls whose errors may pass, and knows when and why to end. Answers that come after its end are dropped.
+//
+// The caller's thread only, but for post().
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <exception>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <stop_token>
+#include <string>
+#include <utility>
+
+#include "walrus/client/client.h"
+
+namespace walrus::client {
+
+class RunLoop {
+ public:
+  using Task = std::move_only_function<void()>;
+  /// How long one call asks the server to wait for records.
+  static constexpr std::chrono::milliseconds kWait{1'000};
+
+  RunLoop(std::stop_token stop, std::function<void(const Error&)> on_retry)
+      : stop_(std::move(stop)), on_retry_(std::move(on_retry)) {}
+
+  void post(Task task, std::chrono::milliseconds delay = {}) { mailbox_->post(std::move(task), delay); }
+
+  /// `make` makes a call that may be carried out twice. `done` gets its value, an error that does not pass, or, once
+  /// the loop is ending, any error.
+  template <class Make, class Done>
+  void call(Make make, Done done) {
+    make().then([this, mailbox = mailbox_, make, done](auto result) {
+      mailbox->post(
+          [this, make, done, result = std::move(result)]() mutable {
+            if (result || ending() || !passes(result.error())) return done(std::move(result));
+            post([this, make, done] { call(make, done); }, kRetryPause);
+            if (on_retry_) on_retry_(result.error());
+          },
+          {});
+    });
+  }
+
+  /// `found` gets each partition of the topic once; `added`: the topic has got it since the run began.
+  using Found = std::function<void(std::uint32_t partition, bool added)>;
+  void find_partitions(Client& client, const std::string& topic, const Found& found, std::uint32_t known = 0);
+
+  bool ending() const { return stop_.stop_requested() || !outcome_ || thrown_; }
+  /// Ends the loop. The first error is its outcome.
+  void fail(const Error& error);
+  /// The same for a call whose answer nobody needs once the loop is ending.
+  void fail_unless_ending(const Error& error);
+  /// Runs tasks until the loop is ending and `finished` holds. An exception of a task ends it, and is thrown then.
+  Result<void> run(const std::function<bool()>& finished);
+
+ private:
+  static constexpr std::chrono::milliseconds kRetryPause{200};
+
+  class Mailbox {
+   public:
+    void post(Task task, std::chrono::milliseconds delay);
+    Task take();
+
+   private:
+    std::mutex mutex_;
+    std::condition_variable changed_;
+    std::multimap<std::chrono::steady_clock::time_point, Task> tasks_;
+  };
+
+  static bool passes(const Error& error) { return error.may_retry() || error.kind == ErrorKind::kOutcomeUnknown; }
+
+  const std::stop_token stop_;
+  const std::function<void(const Error&)> on_retry_;
+  const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();
+  Result<void> outcome_;
+  std::exception_ptr thrown_;
+};
+
+}  // namespace walrus::client

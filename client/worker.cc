@@ -1,0 +1,136 @@
+#include "walrus/client/worker.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <condition_variable>
+#include <deque>
+#include <map>
+#include <thread>
+#include <vector>
+
+#include "answer.h"
+#include "run_loop.h"
+#include "walrus/client/partitions.h"
+
+namespace walrus::client {
+namespace {
+
+constexpr std::uint32_t kMostThreads = 1'000;
+
+/// The caller's thread talks to the cluster; the others only call the handler.
+class Working {
+ public:
+  Working(Client& client, const WorkerOptions& options, const std::stop_token& stop, const Worker::Handler& handle)
+      : client_(client), options_(options), handle_(handle), loop_(stop, options.on_retry) {}
+
+  Result<void> run() {
+    std::vector<std::jthread> threads(options_.threads);
+    for (std::jthread& thread : threads) thread = std::jthread([this](const std::stop_token& over) { work(over); });
+    loop_.find_partitions(client_, options_.topic, [this](std::uint32_t number, bool /*added*/) {
+      unasked_.push_back(partition_name(options_.topic, number));
+      lease_more();
+    });
+    extend_leases();
+    return loop_.run([this] { return held_.empty() && calls_ == 0; });
+  }
+
+ private:
+  using Key = std::pair<std::string, std::uint64_t>;  // partition and offset
+  struct Job {
+    std::string partition;
+    std::shared_ptr<const Record> record;
+  };
+
+  void lease_more() {
+    if (loop_.ending() || held_.size() > options_.threads) return;
+    const LeaseOptions bounds{.max_records = options_.threads, .wait = RunLoop::kWait, .visible = options_.visible};
+    for (const std::string& partition : std::exchange(unasked_, {})) {
+      ++calls_;
+      loop_.call([this, partition, bounds] { return client_.lease(partition, options_.group, bounds); },
+                 [this, partition](Result<Records> records) {
+                   --calls_;
+                   if (!records) return loop_.fail_unless_ending(records.error());
+                   hand_out(partition, std::make_shared<const Records>(std::move(*records)));
+                   unasked_.push_back(partition);
+                   lease_more();
+                 });
+    }
+  }
+
+  void hand_out(const std::string& partition, const std::shared_ptr<const Records>& records) {
+    const std::scoped_lock lock(mutex_);
+    for (const Record& record : *records) {
+      // A new leader gives out again what is being worked on here.
+      const bool is_new = held_.insert_or_assign({partition, record.offset}, record.tries).second;
+      if (is_new) jobs_.push_back({partition, {records, &record}});
+    }
+    more_jobs_.notify_all();
+  }
+
+  void work(const std::stop_token& over) {
+    for (std::unique_lock lock(mutex_); more_jobs_.wait(lock, over, [this] { return !jobs_.empty(); }); lock.lock()) {
+      const Job job = std::move(jobs_.front());
+      jobs_.pop_front();
+      lock.unlock();
+      bool done = false;
+      try {
+        done = handle_(*job.record);
+      } catch (...) {
+        loop_.post([thrown = std::current_exception()] { std::rethrow_exception(thrown); });
+      }
+      loop_.post(
+          [this, key = Key(job.partition, job.record->offset), done] { done ? acknowledge(key) : give_back(key); });
+    }
+  }
+
+  void acknowledge(const Key& key) {
+    loop_.call([this, key] { return client_.ack(key.first, options_.group, {&key.second, 1}); },
+               [this, key](const Result<void>& acknowledged) {
+                 if (!acknowledged) loop_.fail(acknowledged.error());
+                 held_.erase(key);
+                 lease_more();
+               });
+  }
+
+  /// If that fails the lease runs out, with the same effect.
+  void give_back(const Key& key) {
+    const Record lease{.offset = key.second, .tries = held_.extract(key).mapped()};
+    ++calls_;
+    loop_.call([this, key, lease] { return client_.nack(key.first, options_.group, lease); },
+               [this](const Result<void>&) {
+                 --calls_;
+                 lease_more();
+               });
+  }
+
+  void extend_leases() {
+    for (const auto& [key, tries] : held_) {
+      client_.extend(key.first, options_.group, {.offset = key.second, .tries = tries}, options_.visible);
+    }
+    loop_.post([this] { extend_leases(); }, std::max(options_.visible / 3, std::chrono::milliseconds(10)));
+  }
+
+  Client& client_;
+  const WorkerOptions& options_;
+  const Worker::Handler& handle_;
+  RunLoop loop_;
+  std::vector<std::string> unasked_;   // partitions without a LEASE under way
+  std::map<Key, std::uint32_t> held_;  // with the tries of each lease; until its ACK is answered
+  std::size_t calls_ = 0;              // LEASEs and NACKs under way
+  // Shared with the threads:
+  std::mutex mutex_;
+  std::condition_variable_any more_jobs_;
+  std::deque<Job> jobs_;
+};
+
+}  // namespace
+
+Result<void> Worker::run(const std::stop_token& stop, const Handler& handle) {
+  if (options_.threads == 0 || options_.threads > kMostThreads) {
+    return invalid_request(fmt::format("threads is {}: a Worker has 1 to {}", options_.threads, kMostThreads));
+  }
+  return Working(*client_, options_, stop, handle).run();
+}
+
+}  // namespace walrus::client

@@ -1,0 +1,100 @@
+"""Real nodes of any version of walrusd, and a client of the text protocol."""
+
+import json
+import socket
+import struct
+import subprocess
+import time
+
+
+def hold_port():
+    """The kernel gives the port to nobody else, but a server can listen on it by its number."""
+    held = socket.socket()
+    held.bind(("127.0.0.1", 0))
+    held.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    return held
+
+
+def until(condition, what):
+    deadline = time.monotonic() + 90
+    while not (found := condition()):
+        assert time.monotonic() < deadline, f"in vain: {what}"
+        time.sleep(0.02)
+    return found
+
+
+class Node:
+    def __init__(self, number, folder):
+        self.number, self.folder, self.process = number, folder, None
+        self.held = hold_port(), hold_port()
+        self.port, self.raft_port = (held.getsockname()[1] for held in self.held)
+
+    def start(self, program, first):
+        join = [] if first is self else ["--join", f"127.0.0.1:{first.raft_port}"]
+        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, "--node-id", str(self.number), "--log-level", "warn",
+                                         "--data-dir", self.folder, "--client-port", str(self.port), "--raft-port", str(self.raft_port),
+                                         "--monitor-check-ms", "500", "--shards", "2", *join])
+
+    def metrics(self):
+        reply = Client([self]).once("METRICS")
+        return json.loads(reply[3:]) if reply.startswith(b"OK") else {}
+
+    def wait_until_ready(self):
+        until(lambda: (told := self.metrics()).get("leader_id") and told["voters"] == 3, f"node {self.number} is ready")
+
+
+def start_all(nodes, program):
+    for node in nodes:
+        node.start(program, nodes[0])
+    for node in nodes:
+        node.wait_until_ready()
+
+
+def stop_all(nodes, signal):
+    for node in nodes:
+        node.process.send_signal(signal)
+    return [node.process.wait() for node in nodes]
+
+
+class Client:
+    def __init__(self, nodes):
+        self.ports, self.stream = [node.port for node in nodes], None
+
+    def once(self, text, body=b""):
+        """The reply; after an error the next node is asked."""
+        try:
+            self.stream = self.stream or socket.create_connection(("127.0.0.1", self.ports[0]), 20).makefile("rwb")
+            request = text.encode() + body
+            self.stream.write(struct.pack("<I", len(request)) + request)
+            self.stream.flush()
+            reply = self.stream.read(*struct.unpack("<I", self.stream.read(4)))
+        except (OSError, struct.error):
+            reply = b"ERR no answer"
+        if reply.startswith(b"ERR"):
+            self.ports, self.stream = self.ports[1:] + self.ports[:1], None
+        return reply
+
+    def ask(self, text, body=b""):
+        """What follows OK; asks until there is one."""
+        return until(lambda: (reply := self.once(text, body)).startswith(b"OK") and reply, text)[3:]
+
+    def write_once(self, topic, producer, sequence):
+        """The record is its sequence number. Returns its offset."""
+        value = str(sequence).encode()
+        return int(self.ask(f"MPUT {topic} 1 producer={producer}:{sequence}\n", struct.pack("<IB", len(value) + 1, 0) + value))
+
+    def records(self, text):
+        """Offsets and values, which are numbers, of a FETCH, READ or LEASE."""
+        body, at, found = self.ask(text).partition(b"\n")[2], 0, []
+        while at < len(body):
+            at += 4 if text.startswith("LEASE") else 0
+            size, _, offset = struct.unpack_from("<IBQ", body, at)
+            found.append((offset, int(body[at + 21:at + 4 + size])))
+            at += 4 + size
+        return found
+
+    def values(self, topic, start=0):
+        found = []
+        while more := self.records(f"FETCH {topic} {start + len(found)}"):
+            found += [value for _, value in more]
+        return found
