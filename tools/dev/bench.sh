@@ -3,8 +3,8 @@
 # build (a disk, not a tmpfs) and is removed afterwards. `engine` and `restart` measure the storage engine without a node.
 #
 # Other measurements: `budget` compares the cost of a request with tests/budget/budget.txt. `cluster` prints a table of three
-# nodes. `compare` (other systems and the machine's limits), `curves` (growth of cost) and `flame` (processor time of a node)
-# write into docs/.
+# nodes. `kafka` prints walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
+# cost) and `flame` (processor time of a node) write into docs/.
 
 program() { find "$(build_dir release)" -type f -name "$1" -perm -u+x | head -n 1; }
 
@@ -67,7 +67,13 @@ bench_script() {
   local name=$1
   shift
   local each programs=(walrusd walrus-bench) paths=()
-  if [ "$name" = curves ]; then programs+=(metadata_benchmark); fi
+  case $name in
+    curves) programs+=(metadata_benchmark) ;;
+    kafka)
+      [ -e /usr/include/librdkafka/rdkafka.h ] || fail "./dev bench kafka needs librdkafka-dev" "./dev deps installs it"
+      programs+=(kafka-load)
+      ;;
+  esac
   build release "${programs[@]}"
   for each in "${programs[@]}"; do paths+=("$(program "$each")"); done
   "$ROOT/tools/dev/bench_$name.py" "$@" --directory "$BUILD_ROOT" --programs "${paths[@]}"
@@ -75,7 +81,7 @@ bench_script() {
 
 dev_bench() {
   case ${1:-} in
-    compare | curves | flame)
+    compare | curves | flame | kafka)
       bench_script "$@"
       return
       ;;

@@ -13,6 +13,11 @@ dev_chaos() {
         arguments+=(--seconds $(($2 * 60)))
         shift
         ;;
+      --exercises)
+        shift
+        "$ROOT/dev" failover --how all --trials 1 "$@"
+        return
+        ;;
       *) arguments+=("$1") ;;
     esac
     shift

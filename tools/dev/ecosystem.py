@@ -47,20 +47,40 @@ class KafkaNode:
 class WalrusCluster:
     """Three nodes. One that was killed stays away until heal()."""
 
-    def __init__(self, directory: pathlib.Path, walrusd: str) -> None:
+    def __init__(self, directory: pathlib.Path, walrusd: str, login: str | None) -> None:
         self.kafka_ports = free_ports(3)
+        self.login = login
+        self.walrus_cli = pathlib.Path(walrusd).parents[2] / "cli" / "walrus-cli"
+        if login:
+            make_certificates(directory)
         self.servers: list[Walrus] = []
         for index, port in enumerate(self.kafka_ports):
             flags = ["--node-id", str(index + 1), "--kafka-port", str(port)]
             if index > 0:
                 flags += ["--join", f"127.0.0.1:{self.servers[0].raft_port}"]
+            if login:
+                flags += ["--tls-cert", f"{directory}/node.crt", "--tls-key", f"{directory}/node.key", "--tls-ca",
+                          f"{directory}/ca.crt", "--tls-clients", "optional"]
             self.servers.append(Walrus(str(directory), {"walrusd": walrusd}, *flags))
 
     def start(self) -> str:
         for server in self.servers:
             server.start()
         self.wait_until_complete()
+        if self.login:
+            # Without a login one may only see how the cluster is, which this program does.
+            self.ask("user", "add", "checks", "--admin", password="")
+            self.ask("acl", "add", "ANONYMOUS", "describe", "cluster")
+            self.ask("acl", "add", "ANONYMOUS", "describe", "topics", "")
         return ",".join(f"127.0.0.1:{port}" for port in self.kafka_ports)
+
+    def ask(self, *command: str, password: str = "secret") -> None:
+        user = ["--user", "checks"] if password else []
+        done = subprocess.run([self.walrus_cli, "--addr", f"127.0.0.1:{self.servers[0].port}", *user, *command],
+                              input="secret", env=os.environ | {"WALRUS_PASSWORD": password}, capture_output=True, text=True,
+                              check=False)
+        if done.returncode != 0:
+            raise Trouble(f"walrus-cli {' '.join(command)}: {done.stderr}")
 
     def wait_until_complete(self) -> None:
         deadline = time.monotonic() + 60
@@ -80,6 +100,17 @@ class WalrusCluster:
         self.wait_until_complete()
 
 
+def make_certificates(directory: pathlib.Path) -> None:
+    """ca.crt, and node.crt with its key, for nodes on this machine."""
+    new = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
+    for command in (["req", "-x509", *new, "-keyout", "ca.key", "-out", "ca.crt", "-days", "2", "-subj", "/CN=ca"],
+                    ["req", "-new", *new, "-keyout", "node.key", "-out", "node.csr", "-subj", "/CN=node", "-addext",
+                     "subjectAltName=IP:127.0.0.1"],
+                    ["x509", "-req", "-in", "node.csr", "-CA", "ca.crt", "-CAkey", "ca.key", "-copy_extensions", "copy",
+                     "-days", "2", "-out", "node.crt"]):
+        subprocess.run(["openssl", *command], cwd=directory, check=True, capture_output=True)
+
+
 @dataclass(frozen=True)
 class Language:
     """How the programs in a folder get their packages and are built, in a copy of it."""
@@ -88,11 +119,14 @@ class Language:
     jars: tuple[str, ...] = ()
     fetch: tuple[str, ...] = ()
     build: str = "true"
+    folder: str = ""  # below tests/ecosystem, if it has another name
 
 
 LANGUAGES = {
     "java": Language(("java", "javac", "mvn"),
                      jars=(f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}", "org.slf4j:slf4j-nop:1.7.36")),
+    "java-3": Language(("java", "javac", "mvn"), folder="java",
+                       jars=("org.apache.kafka:kafka-clients:3.9.1", "org.slf4j:slf4j-nop:1.7.36")),
     "go": Language(("go",), fetch=("go mod tidy",), build="go build -o bin/ ./..."),
     "node": Language(("node", "npm"), fetch=("npm install --no-audit --no-fund --ignore-scripts",)),
     "python": Language((), fetch=(f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet -r requirements.txt")),
@@ -102,6 +136,7 @@ LANGUAGES = {
 # Each client with its folder and its command there.
 CLIENTS = {
     "java": ("java", "java -cp jars/* Checks.java"),
+    "java-3": ("java-3", "java -cp jars/* Checks.java"),
     "franz-go": ("go", "bin/franz"),
     "sarama": ("go", "bin/sarama"),
     "kafka-go": ("go", "bin/segmentio"),
@@ -120,7 +155,7 @@ def prepare(name: str, directory: pathlib.Path) -> pathlib.Path:
         if shutil.which(tool) is None:
             raise Trouble(f"`{tool}` is not installed")
     folder = directory / name
-    shutil.copytree(SOURCES / name, folder, dirs_exist_ok=True)
+    shutil.copytree(SOURCES / (language.folder or name), folder, dirs_exist_ok=True)
     if language.jars:
         apache_kafka.fetch_jars(folder / "jars", list(language.jars))
     for command in language.fetch:
@@ -130,13 +165,20 @@ def prepare(name: str, directory: pathlib.Path) -> pathlib.Path:
     return folder
 
 
+# Those whose programs can log in.
+WITH_LOGIN = ("java", "java-3", "kafkajs", "confluent-kafka", "aiokafka")
+
+
 def run(name: str, folder: pathlib.Path, checks: list[str], cluster: KafkaNode | WalrusCluster, bootstrap: str) -> bool:
     """Whether all checks have passed. Kills a leader when the program asks for it."""
     language, command = CLIENTS[name]
     if subprocess.run(LANGUAGES[language].build.split(), cwd=folder, check=False).returncode != 0:
         return False
+    environment = {**os.environ, "BOOTSTRAP": bootstrap, "CLIENT": name}
+    if isinstance(cluster, WalrusCluster) and cluster.login:
+        environment |= {"LOGIN": cluster.login, "CA": str(folder.parent / "ca.crt")}
     with subprocess.Popen([*command.split(), *checks], cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                          text=True, env={**os.environ, "BOOTSTRAP": bootstrap}) as program:
+                          text=True, env=environment) as program:
         late = threading.Timer(PATIENCE, program.kill)
         late.start()
         try:
@@ -181,6 +223,8 @@ def main() -> int:
     parser.add_argument("--client", action="append", choices=list(CLIENTS), help="only this one; may be repeated")
     parser.add_argument("--check", action="append", choices=["codecs", "time", "group", "admin", "outage"],
                         help="only this one; may be repeated")
+    parser.add_argument("--login", choices=["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"],
+                        help="over TLS, with this mechanism; only of clients whose programs can")
     parser.add_argument("--directory", type=pathlib.Path, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--walrusd", help=argparse.SUPPRESS)
     chosen = parser.parse_args()
@@ -190,10 +234,11 @@ def main() -> int:
     cluster = None
     failed = 1
     try:
-        cluster = KafkaNode(directory) if chosen.against == "kafka" else WalrusCluster(directory, chosen.walrusd)
+        cluster = (KafkaNode(directory) if chosen.against == "kafka" else
+                   WalrusCluster(directory, chosen.walrusd, chosen.login))
         for server in cluster.servers:
             server.keep = True  # until all has passed
-        failed = run_all(chosen.client or list(CLIENTS), chosen.check or [], directory, cluster)
+        failed = run_all(chosen.client or list(WITH_LOGIN if chosen.login else CLIENTS), chosen.check or [], directory, cluster)
     except Trouble as trouble:
         print(f"error: {trouble}", file=sys.stderr)
     finally:

@@ -7,7 +7,7 @@ dev_ecosystem() {
   case " $* " in
     *" --against kafka "* | *" --help "* | *" -h "*) ;;
     *)
-      build release walrusd
+      build release walrusd walrus-cli
       programs=(--walrusd "$(find "$(build_dir release)" -type f -name walrusd -perm -u+x | head -n 1)")
       ;;
   esac

@@ -36,7 +36,24 @@ public class Checks {
 
   static final long PATIENCE_MS = 60_000;
   static final String BOOTSTRAP = System.getenv("BOOTSTRAP");
-  static final Admin admin = Admin.create(Map.of("bootstrap.servers", BOOTSTRAP));
+  /** Two versions of the library run this program, each with topics of its own. */
+  static final String CLIENT = System.getenv("CLIENT");
+  static final Admin admin = Admin.create(settings(Map.of()));
+
+  /** With the cluster's addresses, and the login that the environment names. */
+  static Map<String, Object> settings(Map<String, Object> own) {
+    Map<String, Object> all = new HashMap<>(own);
+    all.put("bootstrap.servers", BOOTSTRAP);
+    String mechanism = System.getenv("LOGIN");
+    if (mechanism == null) return all;
+    String module = mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
+    all.put("security.protocol", "SASL_SSL");
+    all.put("sasl.mechanism", mechanism);
+    all.put("sasl.jaas.config", "org.apache.kafka.common.security." + module + " required username=\"checks\" password=\"secret\";");
+    all.put("ssl.truststore.type", "PEM");
+    all.put("ssl.truststore.location", System.getenv("CA"));
+    return all;
+  }
 
   static void same(String what, Object found, Object wanted) {
     if (!Objects.equals(found, wanted)) throw new AssertionError(what + ": found " + found + ", wanted " + wanted);
@@ -56,12 +73,11 @@ public class Checks {
   }
 
   static KafkaProducer<String, String> producer(String codec) {
-    Map<String, Object> settings = Map.of("bootstrap.servers", BOOTSTRAP, "compression.type", codec, "linger.ms", 5);
-    return new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer());
+    return new KafkaProducer<>(settings(Map.of("compression.type", codec, "linger.ms", 5)), new StringSerializer(), new StringSerializer());
   }
 
   static KafkaConsumer<String, String> consumer(String group) {
-    Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", BOOTSTRAP, "auto.offset.reset", "earliest"));
+    Map<String, Object> settings = settings(Map.of("auto.offset.reset", "earliest"));
     if (group != null) settings.put("group.id", group);
     return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
   }
@@ -91,13 +107,13 @@ public class Checks {
 
   /** By default the Java producer is idempotent. */
   static void codecs() throws Exception {
-    create("java-codecs", 1, Map.of());
+    create(CLIENT + "-codecs", 1, Map.of());
     List<String> wanted = new ArrayList<>();
     for (String codec : List.of("none", "gzip", "snappy", "lz4", "zstd")) {
       try (var producer = producer(codec)) {
         for (int number = 0; number < 100; ++number) {
           String value = number == 0 ? null : codec + " " + number + " " + "x".repeat(100);
-          var record = new ProducerRecord<>("java-codecs", codec, value);
+          var record = new ProducerRecord<>(CLIENT + "-codecs", codec, value);
           record.headers().add("number", String.valueOf(number).getBytes()).add("empty", null);
           producer.send(record);
           wanted.add(codec + "=" + value + " " + number);
@@ -105,7 +121,7 @@ public class Checks {
       }
     }
     List<String> found = new ArrayList<>();
-    for (var each : readAll("java-codecs", null)) {
+    for (var each : readAll(CLIENT + "-codecs", null)) {
       same("header without a value", each.headers().lastHeader("empty").value(), null);
       found.add(each.key() + "=" + each.value() + " " + new String(each.headers().lastHeader("number").value()));
     }
@@ -113,14 +129,14 @@ public class Checks {
   }
 
   static void readByTime() throws Exception {
-    create("java-time", 1, Map.of());
+    create(CLIENT + "-time", 1, Map.of());
     long start = System.currentTimeMillis() - 10_000;
     try (var producer = producer("none")) {
       for (int number = 0; number < 10; ++number) {
-        producer.send(new ProducerRecord<>("java-time", 0, start + number * 1000, null, String.valueOf(number)));
+        producer.send(new ProducerRecord<>(CLIENT + "-time", 0, start + number * 1000, null, String.valueOf(number)));
       }
     }
-    same("records", readAll("java-time", start + 6500).stream().map(ConsumerRecord::value).toList(), List.of("7", "8", "9"));
+    same("records", readAll(CLIENT + "-time", start + 6500).stream().map(ConsumerRecord::value).toList(), List.of("7", "8", "9"));
   }
 
   static void pollUntil(List<KafkaConsumer<String, String>> members, BooleanSupplier isTrue, String what) {
@@ -136,7 +152,7 @@ public class Checks {
     try (var producer = producer("none")) {
       for (int number = 0; number < 100; ++number) {
         wanted.add(prefix + number);
-        producer.send(new ProducerRecord<>("java-group", number % 4, null, prefix + number));
+        producer.send(new ProducerRecord<>(CLIENT + "-group", number % 4, null, prefix + number));
       }
     }
     List<String> found = new ArrayList<>();
@@ -149,13 +165,13 @@ public class Checks {
   }
 
   static void group() throws Exception {
-    create("java-group", 4, Map.of());
-    try (var first = consumer("java")) {
-      first.subscribe(List.of("java-group"));
+    create(CLIENT + "-group", 4, Map.of());
+    try (var first = consumer(CLIENT)) {
+      first.subscribe(List.of(CLIENT + "-group"));
       pollUntil(List.of(first), () -> first.assignment().size() == 4, "the only member has all partitions");
       produceAndRead(List.of(first), "alone ");
-      try (var second = consumer("java")) {
-        second.subscribe(List.of("java-group"));
+      try (var second = consumer(CLIENT)) {
+        second.subscribe(List.of(CLIENT + "-group"));
         pollUntil(List.of(first, second), () -> first.assignment().size() == 2 && second.assignment().size() == 2,
                   "two members share the partitions");
         produceAndRead(List.of(first, second), "together ");
@@ -195,7 +211,7 @@ public class Checks {
   }
 
   static boolean isListed(String group) throws Exception {
-    return admin.listGroups().all().get().stream().anyMatch(each -> each.groupId().equals(group));
+    return admin.listConsumerGroups().all().get().stream().anyMatch(each -> each.groupId().equals(group));
   }
 
   static void administerGroup(String group, String topic) throws Exception {
@@ -211,16 +227,16 @@ public class Checks {
   }
 
   static void administer() throws Exception {
-    administerTopic("java-admin");
-    administerGroup("java-admin", "java-admin");
-    admin.deleteTopics(List.of("java-admin")).all().get();
+    administerTopic(CLIENT + "-admin");
+    administerGroup(CLIENT + "-admin", CLIENT + "-admin");
+    admin.deleteTopics(List.of(CLIENT + "-admin")).all().get();
   }
 
   static void produceSlowly(KafkaProducer<String, String> producer, int first, int end, List<String> acknowledged)
       throws InterruptedException {
     for (int number = first; number < end; ++number) {
       String value = String.valueOf(number);
-      producer.send(new ProducerRecord<>("java-outage", value), (place, error) -> {
+      producer.send(new ProducerRecord<>(CLIENT + "-outage", value), (place, error) -> {
         if (error == null) acknowledged.add(value);
       });
       Thread.sleep(10);
@@ -228,7 +244,7 @@ public class Checks {
   }
 
   static void outage() throws Exception {
-    create("java-outage", 1, Map.of());
+    create(CLIENT + "-outage", 1, Map.of());
     List<String> acknowledged = new ArrayList<>();
     try (var producer = producer("none")) {
       produceSlowly(producer, 0, 100, acknowledged);
@@ -240,7 +256,7 @@ public class Checks {
     same("acknowledged records", acknowledged.size(), 500);
     // Records without an acknowledgement may be there or not.
     Set<String> known = new HashSet<>(acknowledged);
-    var found = readAll("java-outage", null).stream().map(ConsumerRecord::value).filter(known::contains).toList();
+    var found = readAll(CLIENT + "-outage", null).stream().map(ConsumerRecord::value).filter(known::contains).toList();
     same("acknowledged records that were read", found, acknowledged);
   }
 

@@ -1,6 +1,7 @@
 // kafkajs against $BOOTSTRAP: the checks that the command line names, or all (../README.md).
 import { deepStrictEqual as same } from 'node:assert'
 import { once } from 'node:events'
+import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import { setTimeout as sleep } from 'node:timers/promises'
 import * as zstd from '@bokuweb/zstd-wasm'
@@ -25,7 +26,12 @@ CompressionCodecs[CompressionTypes.ZSTD] = () => ({
 })
 
 const retry = { retries: 100, maxRetryTime: 1000 } // by default it gives up some ten seconds after a leader is lost
-const kafka = new Kafka({ brokers: process.env.BOOTSTRAP.split(','), logLevel: logLevel.NOTHING, retry })
+const { BOOTSTRAP, CA, LOGIN } = process.env
+const login = LOGIN && {
+  ssl: { ca: [readFileSync(CA, 'utf8')] },
+  sasl: { mechanism: LOGIN.toLowerCase(), username: 'checks', password: 'secret' },
+}
+const kafka = new Kafka({ brokers: BOOTSTRAP.split(','), logLevel: logLevel.NOTHING, retry, ...login })
 const admin = kafka.admin()
 
 async function eventually(what, isTrue) {

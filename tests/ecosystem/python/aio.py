@@ -3,15 +3,20 @@
 import asyncio
 import contextlib
 import os
+import ssl
 import time
 from collections.abc import AsyncIterator, Callable
+from typing import Any
 
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRecord, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic, RecordsToDelete
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
 from checks import CODECS, PATIENCE, ask_to_kill_leader, read_once_in_order, run, same, wait_until_killed
 
-BOOTSTRAP = os.environ["BOOTSTRAP"]
+SERVER: dict[str, Any] = {"bootstrap_servers": os.environ["BOOTSTRAP"]}
+if "LOGIN" in os.environ:
+    SERVER |= {"security_protocol": "SASL_SSL", "sasl_mechanism": os.environ["LOGIN"], "sasl_plain_username": "checks",
+               "sasl_plain_password": "secret", "ssl_context": ssl.create_default_context(cafile=os.environ["CA"])}
 
 
 async def eventually(what: str, is_true: Callable[[], bool]) -> None:
@@ -24,7 +29,7 @@ async def eventually(what: str, is_true: Callable[[], bool]) -> None:
 
 @contextlib.asynccontextmanager
 async def administrator() -> AsyncIterator[AIOKafkaAdminClient]:
-    admin = AIOKafkaAdminClient(bootstrap_servers=BOOTSTRAP)
+    admin = AIOKafkaAdminClient(**SERVER)
     await admin.start()
     try:
         yield admin
@@ -41,7 +46,7 @@ async def create(topic: str, partitions: int, **configs: str) -> None:
 
 
 def producer(codec: str = "none") -> AIOKafkaProducer:
-    return AIOKafkaProducer(bootstrap_servers=BOOTSTRAP, enable_idempotence=True, linger_ms=5,
+    return AIOKafkaProducer(**SERVER, enable_idempotence=True, linger_ms=5,
                             compression_type=None if codec == "none" else codec)
 
 
@@ -49,7 +54,7 @@ async def read_all(topic: str, from_time: int | None = None) -> list[ConsumerRec
     """Partition 0 from its first record, or from a time, to its end."""
     place = TopicPartition(topic, 0)
     found: list[ConsumerRecord] = []
-    async with AIOKafkaConsumer(bootstrap_servers=BOOTSTRAP, auto_offset_reset="earliest") as consumer:
+    async with AIOKafkaConsumer(**SERVER, auto_offset_reset="earliest") as consumer:
         consumer.assign([place])
         end = (await consumer.end_offsets([place]))[place]
         if from_time is not None:
@@ -96,7 +101,7 @@ async def group() -> None:
     wanted: list[str] = []
 
     async def join() -> tuple[AIOKafkaConsumer, asyncio.Task[None]]:
-        consumer = AIOKafkaConsumer("aiokafka-group", bootstrap_servers=BOOTSTRAP, group_id="aiokafka",
+        consumer = AIOKafkaConsumer("aiokafka-group", **SERVER, group_id="aiokafka",
                                     auto_offset_reset="earliest")
 
         async def read() -> None:
@@ -134,7 +139,7 @@ async def administer() -> None:
             for number in range(10):
                 await sender.send(topic, str(number).encode(), partition=0)
         await admin.delete_records({TopicPartition(topic, 0): RecordsToDelete(4)})
-        async with AIOKafkaConsumer(bootstrap_servers=BOOTSTRAP, group_id=topic) as consumer:
+        async with AIOKafkaConsumer(**SERVER, group_id=topic) as consumer:
             place = TopicPartition(topic, 0)
             same("first offset", await consumer.beginning_offsets([place]), {place: 4})
             consumer.assign([place])

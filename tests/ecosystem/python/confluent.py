@@ -10,6 +10,9 @@ from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, 
                                    OffsetSpec)
 
 SERVER = {"bootstrap.servers": os.environ["BOOTSTRAP"]}
+if "LOGIN" in os.environ:
+    SERVER |= {"security.protocol": "SASL_SSL", "sasl.mechanism": os.environ["LOGIN"], "sasl.username": "checks",
+               "sasl.password": "secret", "ssl.ca.location": os.environ["CA"]}
 
 admin = AdminClient(SERVER)
 
