@@ -3,7 +3,7 @@
 
 # Lines "name[|name…] version" of tools/dependencies.txt; version is "-" if any version will do.
 wanted_packages() {
-  awk '/^[^#]/ { split($1, p, ">="); print p[1], (p[2] ? p[2] : "-") }' "$ROOT/tools/dependencies.txt"
+  awk '/^[^#]/ { split($1, p, ">="); print p[1], (p[2] ? p[2] : "-") }' "${DEPENDENCIES:-$ROOT/tools/dependencies.txt}"
 }
 
 # Prints the lines of wanted_packages() that are not installed (or too old).

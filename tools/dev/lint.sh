@@ -53,7 +53,7 @@ tidy_all() {
 }
 
 lint_scripts() {
-  git grep -lE '^(#!.*bash|# shellcheck shell=bash)$' | xargs shellcheck --severity=warning &&
+  git grep -lE '^(#!.*bash|#!/bin/sh|# shellcheck shell=bash)$' | xargs shellcheck --severity=warning &&
     { git ls-files '*.py' && git grep -l '^#!.*python3$'; } | sort -u | xargs flake8 --max-line-length=140
 }
 

@@ -1,0 +1,14 @@
+# ./dev package && docker build -t walrus:0.1.0 -f packaging/container/Dockerfile build/dist
+FROM debian:13-slim AS archive
+COPY walrus-*-linux-*.tar.gz /walrus.tar.gz
+RUN mkdir /opt/walrus && tar -xzf /walrus.tar.gz -C /opt/walrus --strip-components=1 --exclude=share
+
+FROM debian:13-slim
+COPY --from=archive /opt/walrus /opt/walrus
+RUN install -d -o 10001 -g 10001 /var/lib/walrus
+ENV PATH=/opt/walrus/bin:$PATH
+USER 10001:10001
+VOLUME /var/lib/walrus
+# Text clients, Kafka clients, /healthz and /metrics, other nodes.
+EXPOSE 9091 9092 9190 6000
+ENTRYPOINT ["/opt/walrus/bin/walrus-start"]

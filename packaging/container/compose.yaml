@@ -1,0 +1,37 @@
+# Three nodes. Text clients of this machine reach them at 127.0.0.1:9091 to 9093, other services at walrus-0:9091,
+# and those with a Kafka client at walrus-0:9092.
+name: walrus
+
+x-node: &node
+  image: walrus:0.1.0
+  read_only: true
+  cap_drop: [ALL]
+  restart: unless-stopped
+  stop_grace_period: 30s
+  environment:
+    WALRUS_JOIN: walrus-0:6000,walrus-1:6000,walrus-2:6000
+  healthcheck:
+    test: [CMD, walrus-cli, node, list]
+    interval: 10s
+
+services:
+  walrus-0:
+    <<: *node
+    hostname: walrus-0
+    ports: ["127.0.0.1:9091:9091"]
+    volumes: ["data-0:/var/lib/walrus"]
+  walrus-1:
+    <<: *node
+    hostname: walrus-1
+    ports: ["127.0.0.1:9092:9091"]
+    volumes: ["data-1:/var/lib/walrus"]
+  walrus-2:
+    <<: *node
+    hostname: walrus-2
+    ports: ["127.0.0.1:9093:9091"]
+    volumes: ["data-2:/var/lib/walrus"]
+
+volumes:
+  data-0:
+  data-1:
+  data-2:

@@ -1,0 +1,38 @@
+# shellcheck shell=bash
+# Bare roots of Debian for the tests beside this file. Their first argument is the build directory. As root.
+set -euo pipefail
+here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
+source=$(realpath "$here/../..")
+build=$(realpath "$1")
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
+
+# bare_root <suite>: sets $root to a fresh one, which goes when the script ends. The mirror is that of this machine.
+bare_root() {
+  local kept=$build/roots/$1 mirror
+  if [ ! -d "$kept" ]; then
+    mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
+    mkdir -p "$build/roots"
+    rm -rf --one-file-system "$kept.new"
+    unshare --mount debootstrap --variant=minbase "$1" "$kept.new" "$mirror" >"$kept.log"
+    cp /etc/hosts "$kept.new/etc/hosts"
+    mv "$kept.new" "$kept"
+  fi
+  root=$(mktemp -d "$build/roots/try.XXXXXX")
+  trap 'rm -rf --one-file-system "$root"' EXIT
+  cp -a "$kept/." "$root"
+}
+
+inside() { unshare --mount --pid --fork --mount-proc="$root/proc" chroot "$root" "$@"; }
+
+# quietly <command…>: its output is shown when it fails.
+quietly() {
+  local said
+  said=$("$@" 2>&1) || { tail -n 40 <<<"$said" >&2; return 1; }
+}
+
+apt_install() {
+  quietly inside apt-get update
+  quietly inside apt-get install -y --no-install-recommends "$@"
+}
+
+copy_examples() { cp -r "$source/examples" "$root/examples"; }
