@@ -39,12 +39,12 @@ TEST(WantOfMemory, LeavesNothingOfAnAppend) {
     Staging staging(16 << 20);
     TopicStaging topic;
     if (before == 1) {
-      ASSERT_TRUE(staging.add(nullptr, topic, small, true));
+      ASSERT_TRUE(staging.add(nullptr, topic, small, true, Staging::WhenFull::kWait));
     }
     refused_from = value.size();
-    EXPECT_THROW((void)staging.add(nullptr, topic, records, true), std::bad_alloc);
+    EXPECT_THROW((void)staging.add(nullptr, topic, records, true, Staging::WhenFull::kWait), std::bad_alloc);
     refused_from = SIZE_MAX;
-    const auto added = staging.add(nullptr, topic, small, true);
+    const auto added = staging.add(nullptr, topic, small, true, Staging::WhenFull::kWait);
     ASSERT_TRUE(added);
     EXPECT_EQ(added->offset, Offset(before));
     const RoundPtr round = staging.take();
