@@ -10,7 +10,7 @@ namespace walrus::server {
 namespace {
 
 /// Of the metadata. In a cluster below it there are nodes that know of no users.
-constexpr std::uint32_t kUsersLevel = 2;
+constexpr std::uint32_t kUsersLevel = 3;
 constexpr auto kUserRetry = std::chrono::seconds(1);
 
 }  // namespace
