@@ -168,6 +168,7 @@ inline constexpr auto kPeerReconnectMin = 20ms;                ///< doubles with
 inline constexpr auto kPeerReconnectMax = 500ms;
 inline constexpr auto kPeerPingInterval = 500ms;  ///< something is sent at least this often
 inline constexpr auto kPeerSilenceLimit = 2s;     ///< a connection without a byte for so long is closed
+inline constexpr std::size_t kPeerLeastProgressBytes = 128 * kKiB;  ///< fewer bytes that end no frame count as silence
 inline constexpr auto kPeerConflictLimit =
     3s;  ///< two processes that answer under one node id for so long: a copied directory
 inline constexpr std::size_t kMaxPeerHandshakes = 256;    ///< connections that have not said hello yet

@@ -92,7 +92,8 @@ bool PeerConnection::receive() {
     fail_with(ErrorCode::kUnavailable, socket_->why(error));
     return false;
   }
-  silent_ticks_ = 0;
+  // Not every byte counts: after a damaged length, pings would fill the frame for hours, and hide all replies.
+  if ((frame_progress_ += size) >= limits::kPeerLeastProgressBytes) note_progress();
   (large_ ? large_filled_ : input_end_) += size;
   if (const Status taken = take_frames(); !taken) {
     fail_with(taken.error().code, taken.error().detail);
@@ -135,6 +136,7 @@ void PeerConnection::begin_large_frame(std::size_t size) {
 
 Status PeerConnection::take_frame(std::string_view whole, std::shared_ptr<const void> owner) {
   WALRUS_ASSIGN(const protocol::PeerFrame frame, protocol::decode_peer_frame(whole));
+  note_progress();
   if (frame.type == peer::PING) return {};
   io::Message message{.type = frame.type, .header = std::string(frame.header)};
   if (owner) {
@@ -225,10 +227,16 @@ void PeerConnection::arm_tick() {
   });
 }
 
+void PeerConnection::note_progress() {
+  silent_ticks_ = 0;
+  frame_progress_ = 0;
+}
+
 void PeerConnection::tick() {
   // Counted in our own ticks, not in time: after a pause of this process the bytes that have arrived are read first.
   if (++silent_ticks_ * options_.ping_interval > options_.silence_limit) {
-    fail_with(ErrorCode::kUnavailable, "nothing heard from the other side");
+    fail_with(ErrorCode::kUnavailable, frame_progress_ == 0 ? "nothing heard from the other side"
+                                                            : "a message from the other side does not end");
     return;
   }
   if (!std::exchange(sent_since_tick_, false) && queue_.empty()) {

@@ -4,8 +4,9 @@
 // cut into frames and handed to `on_frame`, in order. Each side sends something at least every kPeerPingInterval.
 //
 // Failure: the first error closes the connection, and `on_closed` gets the reason, once: broken by the other side, a
-// malformed frame, or nothing heard for kPeerSilenceLimit (a half-open connection). A full queue is only an error of
-// send(). It does not concern replies, whose senders have asked has_room() before, or have no choice.
+// malformed frame, or for kPeerSilenceLimit neither a whole frame nor kPeerLeastProgressBytes of one (a half-open
+// connection, a damaged length). A full queue is only an error of send(). It does not concern replies, whose senders
+// have asked has_room() before, or have no choice.
 //
 // Loop thread only. No callback runs inside send(), or after close().
 #pragma once
@@ -84,6 +85,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   void consume(std::size_t written);
 
   void arm_tick();
+  void note_progress();
   void tick();
   void fail_with(ErrorCode code, std::string why);
 
@@ -111,6 +113,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   io::Timer tick_;
   bool sent_since_tick_ = false;
   std::int64_t silent_ticks_ = 0;
+  std::size_t frame_progress_ = 0;  // bytes read since silent_ticks_ began
 };
 
 }  // namespace walrus::net

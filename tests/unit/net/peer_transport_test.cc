@@ -312,6 +312,18 @@ TEST(PeerTransport, AHalfOpenConnectionIsNoticed) {
   EXPECT_FALSE(one.connected(2));
 }
 
+TEST(PeerTransport, AFrameWithADamagedLengthEndsItsConnectionThoughPingsGoOn) {
+  PeerNode one(identity(1), quick_pings());
+  RawClient other(one.port());
+  ASSERT_TRUE(other.send(hello_bytes(identity(2), 1)));
+  ASSERT_EQ(other.take(1).size(), 1U) << "the answer to the hello";
+  const std::string ping = protocol::encode_peer_frame({.type = peer::PING}).value();
+  std::string damaged = ping;
+  damaged[3] ^= 1;  // 16 MiB more
+  ASSERT_TRUE(other.send(damaged));
+  EXPECT_TRUE(eventually([&] { return !other.send(ping); }));
+}
+
 TEST(PeerTransport, AnIdleConnectionStaysOpen) {
   PeerNode one(identity(1), quick_pings());
   PeerNode two(identity(2), quick_pings());
