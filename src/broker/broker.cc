@@ -271,6 +271,8 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   std::vector<Topic*> waiting;  // a copy: answers may bring new requests
   std::ranges::copy_if(active_, std::back_inserter(waiting),
                        [&](const Topic* entry) { return entry->known && change.concerns(entry->bucket); });
+  // Not in the order of their addresses: a simulated run must repeat itself.
+  std::ranges::sort(waiting, {}, [](const Topic* entry) -> std::string_view { return entry->queues.topic(); });
   for (Topic* entry : waiting) entry->queues.on_change();
   log_tails_.on_change(change);
   if (change.topics()) replicas_.prepare_all();

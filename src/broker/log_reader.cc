@@ -37,6 +37,7 @@ void add(Result<LogReader::Part> news, Result<LogReader::Part>& to) {
 }  // namespace
 
 struct LogReader::Read {
+  std::uint64_t number = 0;
   std::vector<Result<Part>> parts;
   std::vector<std::shared_ptr<ShardRead>> shards;
   std::size_t first_answers = 0;  // of shards that have not given any
@@ -72,6 +73,7 @@ void LogReader::read(std::vector<Place> places, const Bounds& bounds, std::weak_
     return loop_.post([refused = std::move(refused), done = std::move(done)]() mutable { done(std::move(refused)); });
   }
   const auto read = std::make_shared<Read>();
+  read->number = next_number_++;
   read->parts.assign(places.size(), fail(ErrorCode::kNotLeader, "no node that has the records answers"));
   const io::TimePoint now = loop_.now();
   read->wait_until = now + (stopped_ ? io::Duration(0) : std::min<io::Duration>(bounds.max_wait, limits::kMaxReadWait));
@@ -156,7 +158,8 @@ void LogReader::drop_abandoned() {
 
 void LogReader::stop_waiting() {
   stopped_ = true;
-  const std::vector<ReadPtr> waiting(reads_.begin(), reads_.end());
+  std::vector<ReadPtr> waiting(reads_.begin(), reads_.end());
+  std::ranges::sort(waiting, {}, &Read::number);
   for (const ReadPtr& read : waiting) {
     read->wait_until = loop_.now();
     answer_when_ready(read);

@@ -91,6 +91,7 @@ class LogReader {
   io::Loop& loop_;
   const ShardDirectory& directory_;
   std::unordered_set<ReadPtr> reads_;
+  std::uint64_t next_number_ = 0;
   std::size_t places_ = 0;
   bool stopped_ = false;
   io::Timer drop_abandoned_;

@@ -35,7 +35,8 @@ void Proposer::propose(const Command& command, ProposeDone done) { start(command
 void Proposer::propose_before_ready(const Command& command, ProposeDone done) { start(command, std::move(done), true); }
 
 void Proposer::start(const Command& command, ProposeDone done, bool before_ready) {
-  auto attempt = std::make_shared<Attempt>(Attempt{.command = command.SerializeAsString(),
+  auto attempt = std::make_shared<Attempt>(Attempt{.number = next_number_++,
+                                                   .command = command.SerializeAsString(),
                                                    .done = std::move(done),
                                                    .deadline = loop_.now() + limits::kCallTimeout,
                                                    .before_ready = before_ready,
@@ -82,10 +83,10 @@ void Proposer::propose_here(AttemptPtr attempt) {
 
 void Proposer::forward(AttemptPtr attempt, NodeId leader) {
   io::Message message{.type = peer::PROPOSE, .body = SharedBytes(attempt->command)};
-  forwarded_.insert(attempt);
+  forwarded_.emplace(attempt->number, attempt);
   transport_.call(leader, std::move(message), attempt->deadline - loop_.now(),
                   guard_.wrap([this, attempt](Result<io::Message> reply) {
-                    if (forwarded_.erase(attempt) == 0) return;  // stopped
+                    if (forwarded_.erase(attempt->number) == 0) return;  // stopped
                     if (reply) return on_reply(attempt, *reply);
                     const ErrorCode code = reply.error().code;
                     if (code == ErrorCode::kUnsupported) return finish(attempt, fail(reply.error()));
@@ -110,9 +111,9 @@ void Proposer::on_reply(AttemptPtr attempt, const io::Message& message) {
   if (reply->error() != 0) {
     applied.status = fail(error_from_number(static_cast<std::uint16_t>(reply->error())), reply->detail());
   }
-  forwarded_.insert(attempt);
+  forwarded_.emplace(attempt->number, attempt);
   feed_.wait_for(applied.version, limits::kCallTimeout, guard_.wrap([this, attempt, applied](Status visible) {
-    if (forwarded_.erase(attempt) == 0) return;  // stopped
+    if (forwarded_.erase(attempt->number) == 0) return;  // stopped
     if (visible) return finish(attempt, applied);
     finish(attempt, fail(ErrorCode::kOutcomeUnknown, "carried out, but not visible here in time"));
   }));
@@ -166,7 +167,9 @@ void Proposer::stop() {
   stopped_ = true;
   retry_.cancel();
   retry_waiting();
-  for (const AttemptPtr& attempt : std::exchange(forwarded_, {})) finish(attempt, fail(ErrorCode::kOutcomeUnknown));
+  for (const auto& [number, attempt] : std::exchange(forwarded_, {})) {
+    finish(attempt, fail(ErrorCode::kOutcomeUnknown));
+  }
 }
 
 }  // namespace walrus::metadata

@@ -8,9 +8,9 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
-#include <unordered_set>
 #include <vector>
 
 #include "io/callback_guard.h"
@@ -42,6 +42,7 @@ class Proposer {
 
  private:
   struct Attempt {
+    std::uint64_t number;
     std::string command;
     ProposeDone done;
     io::TimePoint deadline;
@@ -68,9 +69,10 @@ class Proposer {
   raft::Consensus& member_;
   ViewFeed& feed_;
   const Take take_;
-  std::vector<AttemptPtr> waiting_;           // for a leader
-  std::unordered_set<AttemptPtr> forwarded_;  // to another node
+  std::vector<AttemptPtr> waiting_;                // for a leader
+  std::map<std::uint64_t, AttemptPtr> forwarded_;  // to another node, by number
   io::Timer retry_;
+  std::uint64_t next_number_ = 0;
   std::size_t attempts_ = 0;
   std::size_t bytes_ = 0;
   std::vector<io::Done> next_barrier_;
