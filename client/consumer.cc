@@ -40,7 +40,7 @@ class Consuming {
     if (given != options_.positions.end()) return fetch(partition, std::to_string(given->second));
     if (!options_.group.empty()) return fetch_from_group(partition, {});
     // Without waiting, so that "latest" becomes an offset now, and not at some later try.
-    fetch(partition, added ? "earliest" : options_.from, {});
+    fetch(partition, added ? "earliest" : options_.from, false);
   }
 
   /// A commit never moves a group back, and tells where it stands. `gone`: the topic does not have this place.
@@ -53,9 +53,10 @@ class Consuming {
                });
   }
 
-  void fetch(Partition& partition, const std::string& place, std::chrono::milliseconds wait = RunLoop::kWait) {
+  void fetch(Partition& partition, const std::string& place, bool may_wait = true) {
     if (loop_.ending()) return;
-    const FetchOptions bounds{.max_bytes = options_.max_bytes, .wait = wait};
+    const FetchOptions bounds{.max_bytes = options_.max_bytes,
+                              .wait = may_wait ? loop_.server_wait() : std::chrono::milliseconds(0)};
     loop_.call([this, &partition, place, bounds] { return client_.fetch(partition.name, place, bounds); },
                [this, &partition, place](const Result<Records>& records) {
                  if (records) return deliver(partition, *records);
@@ -67,7 +68,9 @@ class Consuming {
   }
 
   void deliver(Partition& partition, const Records& records) {
-    fetch(partition, std::to_string(records.next_offset()));
+    auto next = [this, &partition, place = std::to_string(records.next_offset())] { fetch(partition, place); };
+    if (records.empty()) return loop_.post(std::move(next), loop_.idle_pause());
+    next();
     for (const Record& record : records) {
       if (loop_.ending()) break;
       handle_(record, partition.number);

@@ -28,6 +28,7 @@ RunLoop::Task RunLoop::Mailbox::take() {
 void RunLoop::find_partitions(Client& client, const std::string& topic, const Found& found, std::uint32_t known) {
   const auto on_count = [this, &client, topic, found, known](const Result<std::uint32_t>& count) {
     if (!count) return fail_unless_ending(count.error());
+    partitions_ = *count;
     for (std::uint32_t partition = known; partition < *count && !ending(); ++partition) found(partition, known > 0);
     post([this, &client, topic, found, now = std::max(known, *count)] { find_partitions(client, topic, found, now); },
          kPartitionsInterval);

@@ -4,6 +4,7 @@
 // The caller's thread only, but for post().
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <exception>
@@ -22,9 +23,6 @@ namespace walrus::client {
 class RunLoop {
  public:
   using Task = std::move_only_function<void()>;
-  /// How long one call asks the server to wait for records.
-  static constexpr std::chrono::milliseconds kWait{1'000};
-
   RunLoop(std::stop_token stop, std::function<void(const Error&)> on_retry)
       : stop_(std::move(stop)), on_retry_(std::move(on_retry)) {}
 
@@ -49,6 +47,14 @@ class RunLoop {
   using Found = std::function<void(std::uint32_t partition, bool added)>;
   void find_partitions(Client& client, const std::string& topic, const Found& found, std::uint32_t known = 0);
 
+  /// A call that waits needs a connection and a thread. So with few partitions the server waits for records, and with
+  /// many the loop pauses after an empty answer.
+  std::chrono::milliseconds server_wait() const { return partitions_ <= kMostWaiting ? kWait : kNoWait; }
+  std::chrono::milliseconds idle_pause() const {
+    return partitions_ <= kMostWaiting ? kNoWait
+                                       : std::max(kLeastIdlePause, std::chrono::milliseconds(partitions_ / 2));
+  }
+
   bool ending() const { return stop_.stop_requested() || !outcome_ || thrown_; }
   /// Ends the loop. The first error is its outcome.
   void fail(const Error& error);
@@ -59,6 +65,10 @@ class RunLoop {
 
  private:
   static constexpr std::chrono::milliseconds kRetryPause{200};
+  static constexpr std::chrono::milliseconds kWait{1'000};
+  static constexpr std::chrono::milliseconds kNoWait{0};
+  static constexpr std::chrono::milliseconds kLeastIdlePause{50};
+  static constexpr std::uint32_t kMostWaiting = 32;
 
   class Mailbox {
    public:
@@ -76,6 +86,7 @@ class RunLoop {
   const std::stop_token stop_;
   const std::function<void(const Error&)> on_retry_;
   const std::shared_ptr<Mailbox> mailbox_ = std::make_shared<Mailbox>();
+  std::uint32_t partitions_ = 0;
   Result<void> outcome_;
   std::exception_ptr thrown_;
 };

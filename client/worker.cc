@@ -28,8 +28,7 @@ class Working {
     std::vector<std::jthread> threads(options_.threads);
     for (std::jthread& thread : threads) thread = std::jthread([this](const std::stop_token& over) { work(over); });
     loop_.find_partitions(client_, options_.topic, [this](std::uint32_t number, bool /*added*/) {
-      unasked_.push_back(partition_name(options_.topic, number));
-      lease_more();
+      ask_again(partition_name(options_.topic, number));
     });
     extend_leases();
     return loop_.run([this] { return held_.empty() && calls_ == 0; });
@@ -44,18 +43,24 @@ class Working {
 
   void lease_more() {
     if (loop_.ending() || held_.size() > options_.threads) return;
-    const LeaseOptions bounds{.max_records = options_.threads, .wait = RunLoop::kWait, .visible = options_.visible};
+    const LeaseOptions bounds{
+        .max_records = options_.threads, .wait = loop_.server_wait(), .visible = options_.visible};
     for (const std::string& partition : std::exchange(unasked_, {})) {
       ++calls_;
       loop_.call([this, partition, bounds] { return client_.lease(partition, options_.group, bounds); },
                  [this, partition](Result<Records> records) {
                    --calls_;
                    if (!records) return loop_.fail_unless_ending(records.error());
+                   if (records->empty()) return loop_.post([=, this] { ask_again(partition); }, loop_.idle_pause());
                    hand_out(partition, std::make_shared<const Records>(std::move(*records)));
-                   unasked_.push_back(partition);
-                   lease_more();
+                   ask_again(partition);
                  });
     }
+  }
+
+  void ask_again(const std::string& partition) {
+    unasked_.push_back(partition);
+    lease_more();
   }
 
   void hand_out(const std::string& partition, const std::shared_ptr<const Records>& records) {

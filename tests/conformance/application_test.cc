@@ -100,6 +100,21 @@ TEST_F(Application, AConsumerCommitsWhatIsDoneWhenItStopsOrThrows) {
             "topic none: topic not found");
 }
 
+TEST_F(Application, LoopsOverManyPartitionsLeaveTheConnectionsThatWaitToOthers) {
+  ASSERT_TRUE(client_.register_topic("wide", "partitions=200").get());
+  ASSERT_TRUE(client_.put("wide#199", "last").get());
+  const auto stop_at_a_record = [this](const client::Record& record) {
+    EXPECT_EQ(record.value, "last");
+    EXPECT_LT(node_.metrics().at("connections"), 10);
+    return stop_.request_stop();
+  };
+  EXPECT_TRUE(
+      client::Consumer(client_, {.topic = "wide", .group = "billing"})
+          .run(stop_.get_token(), [&](const client::Record& record, std::uint32_t) { stop_at_a_record(record); }));
+  stop_ = {};
+  EXPECT_TRUE(client::Worker(client_, {.topic = "wide", .group = "mail"}).run(stop_.get_token(), stop_at_a_record));
+}
+
 TEST_F(Application, AWorkerKeepsItsLeasesAndFinishesThemAtAStop) {
   ASSERT_TRUE(client_.queue("logs", "mail", "inflight=1").get());
   std::string seen;
