@@ -27,8 +27,8 @@ enum class ErrorKind : std::uint8_t {
   kProtocol,        ///< what came back is not the Walrus protocol
   kFenced,          ///< a newer producer has the name, or a higher token; a Producer's records only
   kOverloaded,      ///< too much is queued in this client, and this thread must not wait: not carried out
-  kDenied,          ///< the server refuses the login or certificate, or shows a wrong one: not carried out
   kClosed,          ///< asked of a client or producer that is being destroyed: not carried out, and never will be
+  kDenied,          ///< the server refuses the login or certificate, or shows a wrong one: not carried out
 };
 
 /// Requests of a broken connection that had no answer yet.
