@@ -49,17 +49,13 @@ ExitStatus seek(client::Connection& connection, const GroupCommandOptions& optio
   return print_text(table_text(rows));
 }
 
-/// The group may have read only some of the partitions.
 ExitStatus forget(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
-  std::optional<client::Error> refusal;
-  bool deleted = false;
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
-    const auto answer =
-        ask(connection, fmt::format("FORGET {} {}", client::partition_name(options.topic, partition), options.group));
-    deleted = deleted || answer;
-    if (!answer && !refusal) refusal = answer.error();
+    const std::string topic = client::partition_name(options.topic, partition);
+    const auto answer = ask(connection, fmt::format("FORGET {} {}", topic, options.group));
+    if (!answer) return report(answer.error(), RequestKind::kOther, topic);
   }
-  return deleted ? print_text("OK\n") : report(*refusal, RequestKind::kOther, options.topic);
+  return print_text("OK\n");
 }
 
 }  // namespace
