@@ -30,6 +30,8 @@ std::int64_t now_ms() {
 }
 
 NodeAnswer ask_node(client::Options options, const client::Endpoint& node) {
+  // The addresses that nodes name have no tls:// in front.
+  if (std::ranges::any_of(options.endpoints, &client::Endpoint::tls)) options.security.tls = true;
   options.endpoints = {node};
   options.connect_timeout = std::min(options.connect_timeout, kPatience);
   options.reply_timeout = std::min(options.reply_timeout, kPatience);
