@@ -21,7 +21,9 @@ namespace {
 std::vector<std::string> child_environment(const std::map<std::string, std::string>& added) {
   std::vector<std::string> all;
   for (char** variable = environ; *variable != nullptr; ++variable) {
-    if (!std::string_view(*variable).starts_with("WALRUS")) all.emplace_back(*variable);
+    const std::string_view text = *variable;
+    if (!text.starts_with("WALRUS") && !added.contains(std::string(text.substr(0, text.find('=')))))
+      all.emplace_back(text);
   }
   for (const auto& [name, value] : added) all.push_back(name + "=" + value);
   return all;

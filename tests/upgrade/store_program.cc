@@ -23,7 +23,9 @@ bool check(walrus::store::Topic& topic) {
     const auto records = topic.read(next, 1000);
     if (!records || records->empty()) return false;
     for (const auto& [offset, time, key, value] : *records) {
-      if (offset != next++ || time != static_cast<std::int64_t>(offset) || key != "key" || value != std::to_string(offset)) return false;
+      if (offset != next++ || time != static_cast<std::int64_t>(offset) || key != "key" ||
+          value != std::to_string(offset))
+        return false;
     }
   }
   return topic.stats()->start == kStart && topic.cursor("billing")->position() == 120 &&
