@@ -72,6 +72,11 @@ struct Caller {
            std::string_view name = metadata::kClusterName) const {
     return gate == nullptr || gate->may(*user, operation, resource, name);
   }
+  /// The error names the right that is missing.
+  Status check(metadata::Operation operation, metadata::Resource resource,
+               std::string_view name = metadata::kClusterName) const {
+    return gate == nullptr ? Status() : gate->check(*user, operation, resource, name);
+  }
 };
 
 struct Api {

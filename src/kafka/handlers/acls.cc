@@ -89,8 +89,8 @@ std::string text_of(const AccessRight& right) {
 void answer_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
                           Responder responder) {
   DescribeAclsResponse response;
-  if (!caller.may(Operation::kDescribe, Resource::kCluster)) {
-    response.error = KafkaError::kClusterAuthorizationFailed;
+  if (const Status allowed = caller.check(Operation::kDescribe, Resource::kCluster); !allowed) {
+    refuse(response, allowed.error());
     return responder.send(response);
   }
   for (const AccessRight& right : find_rights(*context.metadata.view(), request.filter)) {
@@ -109,16 +109,14 @@ void answer_describe_acls(const Context& context, const Caller& caller, const De
 
 void answer_create_acls(const Context& context, const Caller& caller, const CreateAclsRequest& request,
                         Responder responder) {
-  const bool allowed = caller.may(Operation::kAlter, Resource::kCluster);
   CreateAclsResponse outline;
   outline.results.resize(request.acls.size());
   answer_jointly(std::move(outline), std::move(responder), [&](CreateAclsResponse& response, auto end) {
     for (std::size_t i = 0; i < request.acls.size(); ++i) {
       CreateAclsResponse::Result& place = response.results[i];
       const auto right = right_of(request.acls[i]);
-      if (!allowed) {
-        refuse(place, KafkaError::kClusterAuthorizationFailed, {});
-      } else if (!right) {
+      if (!may_administer(caller, right ? "grant " + text_of(*right) : "grant", place)) continue;
+      if (!right) {
         refuse(place, KafkaError::kInvalidRequest, right.error().message());
       } else {
         metadata::Command command;
@@ -137,16 +135,12 @@ void answer_create_acls(const Context& context, const Caller& caller, const Crea
 
 void answer_delete_acls(const Context& context, const Caller& caller, const DeleteAclsRequest& request,
                         Responder responder) {
-  const bool allowed = caller.may(Operation::kAlter, Resource::kCluster);
   DeleteAclsResponse outline;
   outline.results.resize(request.filters.size());
   answer_jointly(std::move(outline), std::move(responder), [&](DeleteAclsResponse& response, auto end) {
     for (std::size_t i = 0; i < request.filters.size(); ++i) {
       DeleteAclsResponse::Result& place = response.results[i];
-      if (!allowed) {
-        refuse(place, KafkaError::kClusterAuthorizationFailed, {});
-        continue;
-      }
+      if (!may_administer(caller, "revoke", place)) continue;
       auto found = find_rights(*context.metadata.view(), request.filters[i]);
       if (found.empty()) continue;
       metadata::Command command;

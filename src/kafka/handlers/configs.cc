@@ -13,6 +13,9 @@
 namespace walrus::kafka {
 namespace {
 
+using metadata::Operation;
+using metadata::Resource;
+
 DescribeConfigsResponse::Config describe(const admin::TopicConfig& config, bool wants_synonyms) {
   const ConfigSource source = config.is_default ? ConfigSource::kDefault : ConfigSource::kTopic;
   DescribeConfigsResponse::Config described{
@@ -61,10 +64,8 @@ void alter(const Context& context, const Caller& caller, const Request& request,
         refuse(place, KafkaError::kInvalidRequest, "only topics have configs; a node has settings of walrusd");
         continue;
       }
-      if (!caller.may(metadata::Operation::kAlterConfigs, metadata::Resource::kTopic, place.name)) {
-        refuse(place, KafkaError::kTopicAuthorizationFailed, {});
-        continue;
-      }
+      const std::string what = "alter configs of topic " + place.name;
+      if (!may_change(caller, Operation::kAlterConfigs, Resource::kTopic, place.name, what, place)) continue;
       auto change = change_of(request.resources[i]);
       if (!change) {
         refuse(place, config_error(change.error().code), change.error().message());
@@ -74,8 +75,8 @@ void alter(const Context& context, const Caller& caller, const Request& request,
         if (!plan) refuse(place, config_error(plan.error().code), plan.error().message());
       } else {
         admin::configure_topic(context.metadata, place.name, *std::move(change),
-                               [&place, user = caller.user, done = end()](const Result<metadata::TopicPtr>& changed) {
-                                 audit(user, "alter configs of topic " + place.name, changed);
+                               [&place, what, user = caller.user, done = end()](const auto& changed) {
+                                 audit(user, what, changed);
                                  if (!changed) {
                                    refuse(place, config_error(changed.error().code), changed.error().message());
                                  }
@@ -97,10 +98,11 @@ void answer_describe_configs(const Context& context, const Caller& caller, const
     place.type = asked.type;
     place.name = asked.name;
     const bool of_node = asked.type == ResourceType::kNode;
-    if (!caller.may(metadata::Operation::kDescribeConfigs,
-                    of_node ? metadata::Resource::kCluster : metadata::Resource::kTopic,
-                    of_node ? metadata::kClusterName : asked.name)) {
-      refuse(place, of_node ? KafkaError::kClusterAuthorizationFailed : KafkaError::kTopicAuthorizationFailed, {});
+    const Status allowed = of_node ? caller.check(Operation::kDescribeConfigs, Resource::kCluster)
+                                   : caller.check(Operation::kDescribeConfigs, Resource::kTopic, asked.name);
+    if (!allowed) {
+      refuse(place, of_node ? KafkaError::kClusterAuthorizationFailed : KafkaError::kTopicAuthorizationFailed,
+             allowed.error().message());
       continue;
     }
     if (of_node) continue;

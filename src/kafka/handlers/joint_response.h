@@ -16,7 +16,9 @@ namespace walrus::kafka {
 /// Fills in why a part of a request was refused.
 void refuse(auto& place, KafkaError error, std::string message) {
   place.error = error;
-  if (!message.empty()) place.message = std::move(message);
+  if constexpr (requires { place.message; }) {
+    if (!message.empty()) place.message = std::move(message);
+  }
 }
 
 void refuse(auto& place, const Error& error) { refuse(place, write_error(error.code), error.message()); }

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "admin/topics.h"
+#include "kafka/handlers/audited.h"
 #include "kafka/node_address.h"
 #include "kafka/partitions.h"
 
@@ -132,7 +133,10 @@ void answer_metadata(const Context& context, const Caller& caller, const Metadat
   std::vector<std::string_view> missing;
   for (const MetadataRequest::Topic& topic : *request.topics) {
     asked->names.emplace_back(topic.name);
-    if (valid_topic(topic.name) && !view->find_topic(topic.name)) missing.push_back(topic.name);
+    // A stranger costs no round of Raft, and cannot tell by the time of the answer whether there is such a topic.
+    const bool concerned = caller.may(metadata::Operation::kDescribe, metadata::Resource::kTopic, topic.name) ||
+                           caller.may(metadata::Operation::kCreate, metadata::Resource::kTopic, topic.name);
+    if (concerned && valid_topic(topic.name) && !view->find_topic(topic.name)) missing.push_back(topic.name);
   }
   asked->under_way = 1;  // until all have begun
   if (request.may_create_topics && context.options.creates_topics) {
@@ -140,7 +144,10 @@ void answer_metadata(const Context& context, const Caller& caller, const Metadat
       if (!caller.may(metadata::Operation::kCreate, metadata::Resource::kTopic, name)) continue;
       ++asked->under_way;
       admin::create_topic(context.metadata, {.name = std::string(name)}, context.options.topic_defaults,
-                          [asked](const auto&) { asked->on_done(); });
+                          [asked, change = "create topic " + std::string(name)](const auto& created) {
+                            if (created) audit(asked->caller.user, change, created);
+                            asked->on_done();
+                          });
     }
   } else if (!missing.empty()) {
     ++asked->under_way;  // another node may have created it a moment ago

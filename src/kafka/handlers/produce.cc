@@ -75,7 +75,10 @@ void answer_produce(const Context& context, const Caller& caller, const ProduceR
   each_partition(request, writing->response, [&](std::string_view topic, const auto& asked, auto& place) {
     if (error != KafkaError::kNone) return writing->refuse_part(place, error);
     const FoundLog log = find_log(caller, metadata::Operation::kWrite, *view, topic, asked.index);
-    if (!log) return writing->refuse_part(place, log.error);
+    if (!log) {
+      const Status allowed = caller.check(metadata::Operation::kWrite, metadata::Resource::kTopic, topic);
+      return writing->refuse_part(place, log.error, allowed ? "" : allowed.error().message());
+    }
     const std::string_view records = asked.records.value_or(Bytes{}).view;
     if (log->options.max_message_bytes != 0 && records.size() > log->options.max_message_bytes) {
       return writing->refuse_part(place, KafkaError::kMessageTooLarge);

@@ -61,8 +61,8 @@ void add(UserChange& change, const AlterUserScramCredentialsRequest::Upsertion& 
 void answer_describe_scram_users(const Context& context, const Caller& caller,
                                  const DescribeUserScramCredentialsRequest& request, Responder responder) {
   DescribeUserScramCredentialsResponse response;
-  if (!caller.may(Operation::kDescribe, Resource::kCluster)) {
-    response.error = KafkaError::kClusterAuthorizationFailed;
+  if (const Status allowed = caller.check(Operation::kDescribe, Resource::kCluster); !allowed) {
+    refuse(response, allowed.error());
     return responder.send(response);
   }
   const metadata::AccessPtr access = context.metadata.view()->access();
@@ -87,13 +87,12 @@ void answer_alter_scram_users(const Context& context, const Caller& caller,
   std::map<std::string, UserChange> changes;
   for (const auto& deletion : request.deletions) add(changes[std::string(deletion.name)], deletion);
   for (const auto& upsertion : request.upsertions) add(changes[std::string(upsertion.name)], upsertion);
-  const bool allowed = caller.may(Operation::kAlter, Resource::kCluster);
   AlterUserScramCredentialsResponse outline;
   for (const auto& [name, change] : changes) outline.results.push_back({.user = name, .error = change.error});
   answer_jointly(std::move(outline), std::move(responder), [&](AlterUserScramCredentialsResponse& response, auto end) {
     for (AlterUserScramCredentialsResponse::Result& place : response.results) {
-      if (!allowed) place.error = KafkaError::kClusterAuthorizationFailed;
-      if (allowed && !protocol::valid_topic_name(place.user)) place.error = KafkaError::kUnacceptableCredential;
+      if (!may_administer(caller, "change passwords of user " + place.user, place)) continue;
+      if (!protocol::valid_topic_name(place.user)) place.error = KafkaError::kUnacceptableCredential;
       if (place.error != KafkaError::kNone) continue;
       metadata::Command command;
       *command.mutable_set_user() = std::move(changes[place.user].command);

@@ -50,10 +50,8 @@ void answer_create_topics(const Context& context, const Caller& caller, const Cr
   answer_jointly(std::move(outline), std::move(responder), [&](CreateTopicsResponse& response, auto end) {
     for (std::size_t i = 0; i < request.topics.size(); ++i) {
       CreateTopicsResponse::Topic& place = response.topics[i];
-      if (!caller.may(Operation::kCreate, Resource::kTopic, place.name)) {
-        refuse(place, KafkaError::kTopicAuthorizationFailed, {});
-        continue;
-      }
+      const std::string change = "create topic " + place.name;
+      if (!may_change(caller, Operation::kCreate, Resource::kTopic, place.name, change, place)) continue;
       auto topic = new_topic(request.topics[i], place);
       if (!topic) continue;
       const admin::TopicDefaults& defaults = context.options.topic_defaults;
@@ -63,9 +61,9 @@ void answer_create_topics(const Context& context, const Caller& caller, const Cr
         continue;
       }
       admin::create_topic(context.metadata, *std::move(topic), defaults,
-                          [&place, user = caller.user, done = end()](const Result<metadata::TopicPtr>& created) {
+                          [&place, change, user = caller.user, done = end()](const auto& created) {
                             if (!created) refuse(place, created.error());
-                            audit(user, "create topic " + place.name, created);
+                            audit(user, change, created);
                             done();
                           });
     }
@@ -78,15 +76,16 @@ void answer_delete_topics(const Context& context, const Caller& caller, const De
   for (const std::string_view name : request.names) outline.topics.push_back({.name = std::string(name)});
   answer_jointly(std::move(outline), std::move(responder), [&](DeleteTopicsResponse& response, auto end) {
     for (DeleteTopicsResponse::Topic& place : response.topics) {
-      const bool allowed = caller.may(Operation::kDelete, Resource::kTopic, place.name);
-      if (!allowed || !valid_topic(place.name)) {
-        place.error = allowed ? KafkaError::kUnknownTopicOrPartition : KafkaError::kTopicAuthorizationFailed;
+      const std::string change = "delete topic " + place.name;
+      if (!may_change(caller, Operation::kDelete, Resource::kTopic, place.name, change, place)) continue;
+      if (!valid_topic(place.name)) {
+        place.error = KafkaError::kUnknownTopicOrPartition;
         continue;
       }
       admin::delete_topic(context.metadata, place.name,
-                          [&place, user = caller.user, done = end()](const Status& deleted) {
+                          [&place, change, user = caller.user, done = end()](const Status& deleted) {
                             if (!deleted) place.error = write_error(deleted.error().code);
-                            audit(user, "delete topic " + place.name, deleted);
+                            audit(user, change, deleted);
                             done();
                           });
     }
@@ -103,9 +102,9 @@ void answer_create_partitions(const Context& context, const Caller& caller, cons
       const CreatePartitionsRequest::Topic& asked = request.topics[i];
       CreatePartitionsResponse::Topic& place = response.topics[i];
       const metadata::TopicPtr topic = find_log(*view, asked.name, 0);
-      if (!caller.may(Operation::kAlter, Resource::kTopic, asked.name)) {
-        refuse(place, KafkaError::kTopicAuthorizationFailed, {});
-      } else if (asked.assignments) {
+      const std::string change = "add partitions to topic " + place.name;
+      if (!may_change(caller, Operation::kAlter, Resource::kTopic, asked.name, change, place)) continue;
+      if (asked.assignments) {
         refuse(place, KafkaError::kInvalidReplicaAssignment, kNodesAreChosen);
       } else if (asked.count < 1 || (topic && std::cmp_less_equal(asked.count, topic->partitions))) {
         refuse(place, KafkaError::kInvalidPartitions,
@@ -114,9 +113,9 @@ void answer_create_partitions(const Context& context, const Caller& caller, cons
         refuse(place, Error{ErrorCode::kTopicNotFound, {}});
       } else if (!request.only_validate) {
         admin::add_partitions(context.metadata, place.name, static_cast<std::uint32_t>(asked.count),
-                              [&place, user = caller.user, done = end()](const Result<metadata::TopicPtr>& grown) {
+                              [&place, change, user = caller.user, done = end()](const auto& grown) {
                                 if (!grown) refuse(place, grown.error());
-                                audit(user, "add partitions to topic " + place.name, grown);
+                                audit(user, change, grown);
                                 done();
                               });
       }
@@ -129,13 +128,15 @@ void answer_delete_records(const Context& context, const Caller& caller, const D
   const metadata::ViewPtr view = context.metadata.view();
   answer_partitions<DeleteRecordsResponse>(
       request, std::move(responder), [&](std::string_view topic, const auto& asked, auto& place, auto end) {
-        const FoundLog log = find_log(caller, Operation::kDelete, *view, topic, asked.index);
+        const std::string change = fmt::format("delete records of topic {} partition {}", topic, asked.index);
+        if (!may_change(caller, Operation::kDelete, Resource::kTopic, topic, change, place)) return end();
+        const metadata::TopicPtr log = find_log(*view, topic, asked.index);
         if (!log) {
-          place.error = log.error;
+          place.error = KafkaError::kUnknownTopicOrPartition;
           return end();
         }
-        auto on_deleted = [&place, user = caller.user, name = log->name, end](const Result<Offset>& start) {
-          audit(user, "delete records of topic " + name, start);
+        auto on_deleted = [&place, change, user = caller.user, end](const Result<Offset>& start) {
+          audit(user, change, start);
           if (start) place.start_offset = static_cast<std::int64_t>(start->value());
           if (!start) place.error = write_error(start.error().code);
           end();

@@ -11,6 +11,7 @@
 #include "access/audit.h"
 #include "broker/request_sink.h"
 #include "protocol/request_parsers.h"
+#include "protocol/words.h"
 
 namespace walrus::net {
 
@@ -44,6 +45,12 @@ inline std::string change_of(const protocol::Request& request) {
   }
   const bool tells = request.verb == protocol::Verb::kGrant || request.verb == protocol::Verb::kRevoke;
   if (tells) text.append(" ").append(request.payload);
+  if (request.verb == protocol::Verb::kSetUser) {
+    std::string_view options = request.payload;
+    for (auto word = protocol::take_word(options); !word.empty(); word = protocol::take_word(options)) {
+      if (word.starts_with("admin=") || word.starts_with("rate=")) text.append(" ").append(word);
+    }
+  }
   if (const auto node = request.get<protocol::NodeOptions>().node; node != NodeId()) text += fmt::format(" {}", node);
   return text;
 }
