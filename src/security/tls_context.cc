@@ -60,6 +60,18 @@ int verify_mode(bool is_server, OtherSide other) {
 
 }  // namespace
 
+Result<bool> share_a_key(const std::string& one, const std::string& other) {
+  WALRUS_ASSIGN(const auto ones, read_certificates(one));
+  WALRUS_ASSIGN(const auto others, read_certificates(other));
+  for (const CertificatePtr& first : ones) {
+    for (const CertificatePtr& second : others) {
+      if (EVP_PKEY_eq(X509_get0_pubkey(first.get()), X509_get0_pubkey(second.get())) == 1) return true;
+    }
+  }
+  ERR_clear_error();
+  return false;
+}
+
 TlsContext::~TlsContext() { SSL_CTX_free(context_); }
 
 Result<std::shared_ptr<const TlsContext>> TlsContext::for_server(const TlsFiles& files, OtherSide clients) {

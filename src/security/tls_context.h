@@ -28,6 +28,9 @@ struct TlsFiles {
   std::string ca;           ///< who signs the other side's certificate; empty: whom this machine trusts
 };
 
+/// Whether two files of CAs have a key in common: whom the one signs, the other would accept.
+Result<bool> share_a_key(const std::string& one, const std::string& other);
+
 class TlsContext {
  public:
   static Result<std::shared_ptr<const TlsContext>> for_server(const TlsFiles& files, OtherSide clients);

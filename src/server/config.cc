@@ -209,7 +209,8 @@ Status check_security(const Config& config) {
   if (config.tls_clients == TlsClients::kCertificate && config.tls_client_ca.empty()) {
     return needs("--tls-clients certificate", "--tls-client-ca");
   }
-  if (config.reset_admin && config.admin_user_file.empty()) return needs("--reset-admin", "--admin-user-file");
+  const bool names_admin = !config.admin_user_file.empty() || !config.admin_user.empty();
+  if (config.reset_admin && !names_admin) return needs("--reset-admin", "--admin-user-file");
   return {};
 }
 
@@ -256,6 +257,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   Config config;
   config.force_new_cluster = line.force_new_cluster;
   config.check_only = line.check_only;
+  config.admin_user = environment(kAdminUserVariable).value_or("");
   GivenSettings file;
   if (line.config_file) {
     WALRUS_ASSIGN(file, read_file(*line.config_file, config.warnings));

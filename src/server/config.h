@@ -21,6 +21,9 @@
 
 namespace walrus::server {
 
+/// It has a password, so it is no setting: no flag has it, and nothing prints it.
+inline constexpr const char* kAdminUserVariable = "WALRUS_ADMIN_USER";
+
 enum class TlsClients : std::uint8_t {
   kOptional,  ///< those without TLS are served, too
   kRequired,
@@ -73,6 +76,7 @@ struct Config {
   TlsClients tls_clients = TlsClients::kRequired;
   bool tls_nodes_optional = false;
   std::string admin_user_file;
+  std::string admin_user;  ///< NAME:PASSWORD, from kAdminUserVariable
   bool reset_admin = false;
   std::string audit_file;
   bool force_new_cluster = false;  ///< a flag alone: no file or variable can repeat it at each start

@@ -21,9 +21,8 @@ namespace {
 
 constexpr std::chrono::days kExpiryWarning{30};
 
-/// The file's first line with text: NAME:PASSWORD.
-Result<metadata::Command> make_first_user(const std::string& path, bool again) {
-  WALRUS_ASSIGN(const std::string text, read_text_file(path, 64 << 10));
+/// The first line with text is NAME:PASSWORD. `source`: where that stands, for errors.
+Result<metadata::Command> make_first_user(const std::string& text, const std::string& source, bool again) {
   const auto begin = text.find_first_not_of(" \t\r\n");
   const std::string line =
       begin == std::string::npos ? std::string() : text.substr(begin, text.find_first_of("\r\n", begin) - begin);
@@ -31,7 +30,7 @@ Result<metadata::Command> make_first_user(const std::string& path, bool again) {
   const std::string name = line.substr(0, colon);
   const std::string password = colon == std::string::npos ? std::string() : line.substr(colon + 1);
   if (!protocol::valid_topic_name(name) || password.empty() || password.size() > limits::kMaxPasswordBytes) {
-    return fail(ErrorCode::kInvalidArgument, path + ": must have one line NAME:PASSWORD, with no blank in the name");
+    return fail(ErrorCode::kInvalidArgument, source + ": must have one line NAME:PASSWORD, with no blank in the name");
   }
   metadata::Command command;
   metadata::SetUser& user = *command.mutable_set_user();
@@ -49,11 +48,10 @@ Result<metadata::Command> make_first_user(const std::string& path, bool again) {
 }
 
 Status check_authorities(const std::string& of_nodes, const std::string& of_clients) {
-  WALRUS_ASSIGN(const std::string nodes, read_text_file(of_nodes));
-  WALRUS_ASSIGN(const std::string clients, read_text_file(of_clients));
-  if (nodes != clients) return {};
+  WALRUS_ASSIGN(const bool shared, security::share_a_key(of_nodes, of_clients));
+  if (!shared) return {};
   return fail(ErrorCode::kInvalidArgument,
-              "--tls-client-ca is the CA of --tls-ca: with a client's certificate one could pass for a node");
+              "--tls-client-ca has a CA of --tls-ca: with a client's certificate one could pass for a node");
 }
 
 void warn_of_expiry(const TlsContext& context, const std::string& file) {
@@ -68,7 +66,10 @@ void warn_of_expiry(const TlsContext& context, const std::string& file) {
 Result<std::unique_ptr<NodeSecurity>> NodeSecurity::open(const Config& config) {
   std::unique_ptr<NodeSecurity> self(new NodeSecurity(config));
   if (!config.admin_user_file.empty()) {
-    WALRUS_ASSIGN(self->first_user_, make_first_user(config.admin_user_file, config.reset_admin));
+    WALRUS_ASSIGN(const std::string text, read_text_file(config.admin_user_file, 64 << 10));
+    WALRUS_ASSIGN(self->first_user_, make_first_user(text, config.admin_user_file, config.reset_admin));
+  } else if (!config.admin_user.empty()) {
+    WALRUS_ASSIGN(self->first_user_, make_first_user(config.admin_user, kAdminUserVariable, config.reset_admin));
   }
   if (config.tls_certificate.empty()) return self;
   WALRUS_ASSIGN(Contexts contexts, self->load());

@@ -69,6 +69,7 @@ std::vector<std::string> misspelt_variables(const std::vector<std::string>& name
   for (const std::string& name : names) {
     const std::string variable = as_variable(name);
     if (variable.size() == name.size()) continue;  // without the prefix: another program's
+    if (name == kAdminUserVariable) continue;
     const auto meant = nearest_name(variable);
     if (!meant || meant->variable == name) continue;
     warnings.push_back(fmt::format("{} has no effect; did you mean {}?", name, meant->variable));
