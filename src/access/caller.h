@@ -12,6 +12,8 @@ struct Caller {
   std::string user = std::string(metadata::kAnonymous);
   bool by_password = false;  ///< then the user must still be there
   bool encrypted = false;
+  /// Of a login before the node had heard from its cluster: the password may have changed while the node was down.
+  std::string unconfirmed_key = {};
 
   bool logged_in() const { return user != metadata::kAnonymous; }
 

@@ -11,8 +11,8 @@ struct Front {
   LoginDesk desk;
 
   Front(io::Loop& loop, metadata::MetadataClient& metadata, security::PasswordChecker& passwords,
-        LoginCounters& counters, bool awaits_user)
-      : gate(metadata, awaits_user), desk{.loop = loop, .gate = gate, .passwords = passwords, .counters = counters} {}
+        LoginCounters& counters, const AtStart& start = {})
+      : gate(metadata, start), desk{.loop = loop, .gate = gate, .passwords = passwords, .counters = counters} {}
   Front(const Front&) = delete;
   Front& operator=(const Front&) = delete;
 };

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+#include <ranges>
 #include <utility>
 
 #include "access/verb_needs.h"
@@ -14,8 +16,6 @@ using metadata::Resource;
 using protocol::Verb;
 
 namespace {
-
-constexpr std::string_view kMakingUser = "the cluster's first user is being made";
 
 /// A user may change the own password, and nothing else about itself. "new=0" is of a user that is still there.
 bool sets_own_password(const Caller& caller, const protocol::Request& request) {
@@ -77,19 +77,41 @@ std::string_view word_for(Resource resource) {
   return "";
 }
 
-Gate::Gate(metadata::MetadataClient& metadata, bool awaits_user)
-    : metadata_(metadata), nobody_(awaits_user ? std::make_shared<const metadata::Access>() : nullptr) {
-  const auto take = [this](const metadata::View& view) { access_ = view.access() ? view.access() : nobody_; };
-  take(*metadata.view());
-  changes_ = metadata.subscribe([take](const metadata::ViewPtr&, const metadata::ViewPtr& now) { take(*now); });
+Gate::Gate(metadata::MetadataClient& metadata, AtStart start)
+    : metadata_(metadata),
+      nobody_(start.awaits_user ? std::make_shared<const metadata::Access>() : nullptr),
+      access_(start.stored ? std::move(start.stored) : nobody_) {
+  follow(*metadata.view());
+  changes_ = metadata.subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) { follow(*now); });
 }
 
-bool Gate::knows_user(const Caller& caller) const {
-  return !caller.by_password || access_->users.contains(caller.user);
+void Gate::follow(const metadata::View& view) {
+  if (view.version() == 0) return;
+  in_cluster_ = true;
+  access_ = view.access() ? view.access() : nobody_;
+  open_ = access_ == nullptr;
+}
+
+Status Gate::check_current() const {
+  if (!in_cluster_) return fail(ErrorCode::kRaftNotInitialized);
+  if (nobody_ && access_ == nobody_) return fail(ErrorCode::kUnavailable, "the cluster's first user is being made");
+  return {};
+}
+
+bool Gate::knows_user(Caller& caller) const {
+  if (!caller.by_password) return true;
+  const auto user = access_->users.find(caller.user);
+  if (user == access_->users.end()) return false;
+  if (caller.unconfirmed_key.empty() || !in_cluster_) return true;
+  const auto credentials = std::views::values(user->second.credentials);
+  if (std::ranges::count(credentials, caller.unconfirmed_key, &security::ScramCredential::stored_key) == 0)
+    return false;
+  caller.unconfirmed_key.clear();
+  return true;
 }
 
 bool Gate::may(Caller& caller, Operation operation, Resource resource, std::string_view name) const {
-  if (open()) return true;
+  if (!access_) return true;
   Caller::Known& known = caller.known;
   if (known.access == access_ && known.operation == operation && known.resource == resource && known.name == name) {
     return true;
@@ -109,19 +131,30 @@ Status Gate::check(Caller& caller, Operation operation, Resource resource, std::
 }
 
 Status Gate::refuse(const Caller& caller, std::string_view what) const {
-  if (access_ == nobody_) return fail(ErrorCode::kUnavailable, std::string(kMakingUser));
+  if (access_ == nobody_) return check_current();
   if (!caller.logged_in()) return fail(ErrorCode::kNotAllowed, fmt::format("log in first, to {}", what));
-  if (!knows_user(caller)) return fail(ErrorCode::kNotAllowed, fmt::format("user {} was deleted", caller.user));
+  if (caller.by_password && !access_->users.contains(caller.user)) {
+    return fail(ErrorCode::kNotAllowed, fmt::format("user {} was deleted", caller.user));
+  }
+  if (in_cluster_ && !caller.unconfirmed_key.empty()) {
+    return fail(ErrorCode::kNotAllowed, fmt::format("user {} has another password now: log in again", caller.user));
+  }
   return fail(ErrorCode::kNotAllowed, fmt::format("user {} has no right to {}", caller.user, what));
 }
 
-Status Gate::check_writer(const Caller& caller) const {
-  if (open()) return {};
+Status Gate::check_writer(Caller& caller) const {
+  if (!access_) return {};
   const metadata::Access::Client client{.user = caller.user, .address = caller.address};
   const bool writes = access_->allows_any(client, Operation::kWrite, Resource::kTopic) ||
                       access_->allows_any(client, Operation::kIdempotentWrite, Resource::kCluster);
   if (knows_user(caller) && writes) return {};
   return refuse(caller, "write any topic");
+}
+
+bool Gate::may_see_topic(Caller& caller, std::string_view name) const {
+  if (!access_ || name != metadata::kAny) return may(caller, Operation::kDescribe, Resource::kTopic, name);
+  const metadata::Access::Client client{.user = caller.user, .address = caller.address};
+  return knows_user(caller) && access_->allows_all(client, Operation::kDescribe, Resource::kTopic);
 }
 
 std::string Gate::topic_of(std::string_view log) const {
@@ -134,9 +167,12 @@ std::string Gate::topic_of(std::string_view log) const {
 }
 
 Status Gate::check(Caller& caller, const protocol::Request& request) const {
-  if (open()) return {};
+  // Another shard may have the metadata already, and would carry the request out.
+  if (!in_cluster_ && request.verb != Verb::kMetrics) return check_current();
+  if (!access_) return {};
   if (request.verb == Verb::kProducer) return check_writer(caller);
-  if (sets_own_password(caller, request)) return {};
+  if (sets_own_password(caller, request) && knows_user(caller)) return {};
+  if (request.verb == Verb::kTopics && is_stranger(caller)) return refuse(caller, "list topics");
   const VerbNeeds& needs = needs_of(request.verb);
   if (needs.topic) {
     const std::string topic = topic_of(request.topic);
@@ -153,13 +189,13 @@ Status Gate::check(Caller& caller, const protocol::Request& request) const {
 }
 
 bool Gate::is_stranger(const Caller& caller) const {
-  if (open() || caller.logged_in()) return false;
+  if (!access_ || caller.logged_in()) return false;
   const metadata::Access::Client client{.user = caller.user, .address = caller.address};
   return !access_->admits(client);
 }
 
 std::uint64_t Gate::bytes_per_second(const Caller& caller) const {
-  if (open()) return 0;
+  if (!access_) return 0;
   const auto user = access_->users.find(caller.user);
   return user == access_->users.end() ? 0 : user->second.bytes_per_second;
 }

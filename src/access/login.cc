@@ -55,16 +55,24 @@ Status Login::choose(std::string_view mechanism) {
 
 void Login::on_message(std::string_view message, Done done) {
   if (message.size() > limits::kMaxStrangerFrameBytes) return done(fail(ErrorCode::kLoginFailed, "message too long"));
+  const metadata::AccessPtr& access = desk_.gate.access();
+  if (const Status current = desk_.gate.check_current(); !current && (!access || access->users.empty())) {
+    plain_ = false;
+    hash_.reset();
+    return done(fail(current.error()));
+  }
   if (plain_) return on_plain(message, std::move(done));
   if (hash_) return on_scram(message, std::move(done));
   done(fail(ErrorCode::kLoginFailed, "say a mechanism first"));
 }
 
-security::ScramCredential Login::credential(ScramHash hash, const std::string& user) const {
+security::ScramCredential Login::take_credential(ScramHash hash, const std::string& user) {
   const metadata::AccessPtr& access = desk_.gate.access();
+  current_ = desk_.gate.check_current();
   if (access) {
     const auto known = access->users.find(user);
     if (known != access->users.end() && known->second.credentials.contains(hash)) {
+      stored_key_ = known->second.credentials.at(hash).stored_key;
       return known->second.credentials.at(hash);
     }
   }
@@ -89,7 +97,7 @@ void Login::on_plain(std::string_view message, Done done) {
   auto check = [self = shared_from_this(), user, hash, password = std::move(password)](Done then) mutable {
     auto shared = std::make_shared<Done>(std::move(then));
     const Status begun = self->desk_.passwords.check(
-        hash, self->credential(hash, user), std::move(password),
+        hash, self->take_credential(hash, user), std::move(password),
         [self, user, shared, &loop = self->desk_.loop](bool right) mutable {
           loop.post([self = std::move(self), user, shared = std::move(shared), right] {
             self->end(user, right ? Result<std::string>(std::string()) : wrong_password(), std::move(*shared));
@@ -108,7 +116,7 @@ void Login::on_scram(std::string_view message, Done done) {
       return done(fail(begun.error()));
     }
     scram_ = *std::move(begun);
-    return done(Answer{.message = scram_->first(credential(*hash_, scram_->user()))});
+    return done(Answer{.message = scram_->first(take_credential(*hash_, scram_->user()))});
   }
   hash_.reset();
   const std::string user = scram_->user();
@@ -135,12 +143,13 @@ void Login::end(const std::string& user, Result<std::string> last, Done done) {
     desk_.suspects.on_failure(who, desk_.loop.now());
     desk_.counters.failed.fetch_add(1, std::memory_order_relaxed);
     log::debug("login of {} from {}: {}", user, caller_->address, last.error().detail);
-    return done(fail(last.error()));
+    return done(fail(current_ ? last.error() : current_.error()));  // the cluster may know a newer password
   }
   desk_.suspects.on_success(who);
   desk_.counters.succeeded.fetch_add(1, std::memory_order_relaxed);
   caller_->user = user;
   caller_->by_password = true;
+  caller_->unconfirmed_key = current_ ? std::string() : stored_key_;
   caller_->known = {};
   done(Answer{.message = *std::move(last), .last = true});
 }

@@ -5,7 +5,8 @@
 //
 // Failure: kLoginFailed. After a wrong password the next try of the same user from the same address waits, longer each
 // time; other clients are not held up. What is told of an unknown user is what is told of a known one. kOverloaded when
-// too many passwords are to be checked. Loop thread of the connection only.
+// too many passwords are to be checked. A node that has not heard from its cluster refuses with an error that passes.
+// Loop thread of the connection only.
 #pragma once
 
 #include <atomic>
@@ -78,7 +79,8 @@ class Login : public std::enable_shared_from_this<Login> {
  private:
   void on_plain(std::string_view message, Done done);
   void on_scram(std::string_view message, Done done);
-  security::ScramCredential credential(security::ScramHash hash, const std::string& user) const;
+  /// What the client's password is checked against.
+  security::ScramCredential take_credential(security::ScramHash hash, const std::string& user);
   /// Runs `check` when it is the client's turn.
   void in_turn(const std::string& user, std::move_only_function<void(Done)> check, Done done);
   void end(const std::string& user, Result<std::string> last, Done done);
@@ -88,6 +90,8 @@ class Login : public std::enable_shared_from_this<Login> {
   bool plain_ = false;
   std::optional<security::ScramHash> hash_;
   std::optional<security::ScramServer> scram_;
+  std::string stored_key_;  // of the credential that was taken
+  Status current_;          // whether that was the cluster's
   io::Timer turn_;
 };
 

@@ -29,8 +29,7 @@ constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
 /// For the whole of a clean stop. Acknowledged records are on disk in any case.
 constexpr auto kStopPatience = std::chrono::seconds(15);
 
-bool is_open_to_all(const metadata::View& view) {
-  const metadata::AccessPtr& access = view.access();
+bool is_open_to_all(const metadata::AccessPtr& access) {
   return !access || access->admits({.user = metadata::kAnonymous, .address = metadata::kAny});
 }
 
@@ -63,7 +62,9 @@ void Node::run(std::function<Result<Config>()> read_again) {
   }
   readiness_ = metadata_->client().subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) {
     log_when_ready();
-    if (kafka_listener_ && !serves_kafka_ && now->level() >= kKafkaLevel) serve_kafka();
+    // Kafka's clients give up when their login is refused.
+    const bool lacks_user = shard_context_->access_at_start.awaits_user && !now->access();
+    if (kafka_listener_ && !serves_kafka_ && now->level() >= kKafkaLevel && !lacks_user) serve_kafka();
   });
   remind_until_ready();
   loop_.run();
@@ -144,7 +145,7 @@ void Node::log_when_ready() {
   log::info("node {} is ready: clients {}, peers {}, data {}, cluster {}", config_.node_id, client_address_,
             peer_address_, config_.node_directory(), metadata_->client().view()->cluster_id());
   judge_foreign_join();
-  const bool open = is_open_to_all(*metadata_->client().view()) && !security_->first_user();
+  const bool open = is_open_to_all(metadata_->client().view()->access()) && !security_->first_user();
   if (open) warn_if_reachable(config_, client_address_, kafka_address_);
 }
 
@@ -193,7 +194,7 @@ NodeMetrics Node::metrics() {
           .clock_ms = loop_.wall_ms(),
           .connections = connections_->open.load(std::memory_order_relaxed),
           .shards = config_.shards,
-          .open_to_all = is_open_to_all(*view),
+          .open_to_all = is_open_to_all(view->version() == 0 ? shard_context_->access_at_start.stored : view->access()),
           .logins = security_->logins().succeeded,
           .failed_logins = security_->logins().failed,
           .certificate_expires = security_->certificate_expires(),

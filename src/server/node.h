@@ -67,7 +67,7 @@ class Node {
   Status open_shards();
   void open_ports();
   std::size_t most_clients(std::size_t wanted) const;
-  bool awaits_user() const;
+  access::AtStart access_at_start();
 
   void on_cluster_id(const Uuid& cluster_id);
   void on_message(NodeId from, io::Message message, io::Reply reply);

@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "metadata/service/stored_view.h"
 #include "server/node.h"
 #include "server/node_table.h"
 #include "storage/shard_store.h"
@@ -78,8 +79,13 @@ Status Node::recover_logs() {
   return {};
 }
 
-/// A directory that is new, and whose configuration names an administrator, is that of a cluster which begins closed.
-bool Node::awaits_user() const { return security_->first_user() && identity_.cluster_id.is_nil(); }
+/// A directory without users whose configuration names an administrator is closed until that one is made. So is one
+/// whose users cannot be read.
+access::AtStart Node::access_at_start() {
+  const auto stored = metadata::read_stored_view(disk_, config_.node_directory() + "/raft");
+  if (!stored) return {.stored = std::make_shared<const metadata::Access>()};
+  return {.stored = (*stored)->access(), .awaits_user = security_->first_user() && (*stored)->log_count() == 0};
+}
 
 Status Node::open_metadata() {
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
@@ -129,7 +135,7 @@ Status Node::open_metadata() {
       .kafka_address = kafka_address_,
       .repair_counters = repair_counters_,
       .security = *security_,
-      .awaits_user = awaits_user(),
+      .access_at_start = access_at_start(),
       .may_have_lost = may_have_lost_,
       .disk_lags = std::make_shared<std::atomic<bool>>(false),
       .volume = std::make_shared<storage::Volume>(disk_, config_.node_directory(), limits::kNodeReserveBytes),
@@ -182,7 +188,7 @@ void Node::open_ports() {
                                .tls = security_->called_by_nodes()});
   if (admin_port_) {
     admin_access_ = std::make_unique<access::Front>(loop_, metadata_->client(), security_->passwords(),
-                                                    security_->logins(), shard_context_->awaits_user);
+                                                    security_->logins(), shard_context_->access_at_start);
     admin_ = std::make_unique<net::AdminHttp>(
         loop_.context(), std::move(admin_port_), [this](std::string_view path) { return admin_page(path); },
         security_->admin(), admin_access_.get());

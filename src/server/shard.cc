@@ -58,7 +58,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
   self->topic_admin_ = std::make_unique<admin::TopicAdmin>(*metadata);
   self->user_admin_ = std::make_unique<admin::UserAdmin>(*metadata);
   self->access_ = std::make_unique<access::Front>(loop, *metadata, context.security.passwords(),
-                                                  context.security.logins(), context.awaits_user);
+                                                  context.security.logins(), context.access_at_start);
   self->router_ = std::make_unique<broker::Router>(
       number, context.directory,
       [&context, &loop](std::move_only_function<void(Result<std::string>)> done) {

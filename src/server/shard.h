@@ -49,7 +49,7 @@ struct ShardContext {
   std::string kafka_address;  ///< host:port that Kafka clients are told
   controller::RepairCounters& repair_counters;
   NodeSecurity& security;
-  bool awaits_user = false;                           ///< as in access::Gate
+  access::AtStart access_at_start;
   bool may_have_lost = false;                         ///< as in leader::LeaderOptions
   std::shared_ptr<std::atomic<bool>> disk_lags = {};  ///< likewise
   std::shared_ptr<storage::Volume> volume;

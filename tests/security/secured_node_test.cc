@@ -100,6 +100,53 @@ TEST_F(SecuredNode, GivesAnAdministratorBackWhoForgotThePassword) {
   EXPECT_TRUE(eventually([this] { return cli_as("root", "another", {"user", "list"}).ended.code == 0; }));
 }
 
+TEST_F(SecuredNode, ShowsItsStatusAtAnAddressThatAsksForTls) {
+  const std::string address = "tls://localhost:" + std::to_string(node_.client_port());
+  expect_done(run({walrus_cli_path(), "--addr", address, "--user", "root", "status"}, {},
+                  {{"WALRUS_PASSWORD", kRootPassword}, {"SSL_CERT_FILE", certificates_.certificate("ca")}}));
+}
+
+TEST_F(SecuredNode, DoesNotStartWithTheCaOfNodesAmongThoseOfClients) {
+  const std::string both = folder_ / "both.crt";
+  std::ofstream(both) << read_file(certificates_.certificate("clients")) << read_file(certificates_.certificate("ca"));
+  const Finished checked =
+      run({walrusd_path(), "--check-config", "--tls-cert", certificates_.certificate("node"), "--tls-key",
+           certificates_.key("node"), "--tls-ca", certificates_.certificate("ca"), "--tls-client-ca", both});
+  EXPECT_EQ(checked.ended.code, 2);
+  EXPECT_THAT(checked.errors, HasSubstr("one could pass for a node"));
+}
+
+TEST(SecuredCluster, StaysClosedWhileARestartedNodeWaitsForTheOthers) {
+  Cluster cluster(2, {{"WALRUS_ADMIN_USER", "root:right"}});
+  Node& node = cluster.node(1);
+  const auto cli = [&](const char* password, const std::vector<std::string>& arguments) {
+    std::vector<std::string> command = {
+        walrus_cli_path(), "--addr", "127.0.0.1:" + std::to_string(node.client_port()), "--timeout", "1",
+        "--user",          "root"};
+    command.insert(command.end(), arguments.begin(), arguments.end());
+    return run(command, {}, {{"WALRUS_PASSWORD", password}});
+  };
+  cluster.node(2).options().join = node.raft_address();
+  node.start();
+  cluster.node(2).start();
+  ASSERT_TRUE(eventually([&] { return cli("right", {"metrics"}).output.contains(R"("voters":2)"); })) << node.errors();
+  ASSERT_EQ(cli("right", {"register", "logs"}).ended.code, 0);
+  cluster.kill_hard();
+
+  node.options().environment.clear();
+  node.start();
+  ASSERT_TRUE(eventually([&] { return cli("right", {"metrics"}).ended.code == 0; })) << node.errors();
+  EXPECT_EQ(node.request("METRICS"), "ERR not allowed: log in first, to see the cluster");
+  EXPECT_EQ(node.request("PUT logs x"), "ERR raft cluster not initialized");
+  // It may be a password that this node has not heard of: the client is to try again.
+  EXPECT_THAT(cli("newer", {"metrics"}).errors, HasSubstr("raft cluster not initialized"));
+  cluster.node(2).start();
+  EXPECT_TRUE(eventually([&] { return cli("right", {"put", "logs", "x"}).ended.code == 0; }));
+  EXPECT_THAT(cli("newer", {"metrics"}).errors, HasSubstr("wrong user or password"));
+  EXPECT_THAT(node.errors(), testing::Not(HasSubstr("root:right")));
+  cluster.stop();
+}
+
 TEST_F(SecuredNode, HoldsAUserToItsBytesASecond) {
   expect_done(cli({"topic", "create", "orders"}));
   std::string lines;

@@ -81,6 +81,15 @@ bool Access::allows_any(const Client& client, Operation operation, Resource reso
   });
 }
 
+bool Access::allows_all(const Client& client, Operation operation, Resource resource) const {
+  Verdict verdict;
+  for (const AccessRight& right : rights) {
+    const bool of_all = right.name == (right.prefixed ? std::string_view() : kAny);
+    if (right.resource == resource && (of_all || right.deny)) verdict.add(right, client, operation);
+  }
+  return verdict.allowed && !verdict.denied;
+}
+
 bool Access::admits(const Client& client) const {
   return std::ranges::any_of(rights, [&](const AccessRight& right) { return !right.deny && concerns(right, client); });
 }

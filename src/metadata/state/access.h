@@ -74,6 +74,8 @@ class Access {
   bool allows(const Client& client, Operation operation, Resource resource, std::string_view name) const;
   /// Whether there may be a resource of the kind on which the client may do so.
   bool allows_any(const Client& client, Operation operation, Resource resource) const;
+  /// Whether it may do so on every resource of the kind, whatever its name.
+  bool allows_all(const Client& client, Operation operation, Resource resource) const;
   /// Whether the client may do anything at all.
   bool admits(const Client& client) const;
   /// Somebody may administer the cluster, other than `except`.

@@ -62,7 +62,7 @@ class AccessTest : public testing::Test {
   testing_fakes::FakeMetadataClient client_{metadata_, loop_};
   security::PasswordChecker passwords_;
   LoginCounters counters_;
-  Front front_{loop_, client_, passwords_, counters_, false};
+  Front front_{loop_, client_, passwords_, counters_};
 };
 
 }  // namespace walrus::access

@@ -143,6 +143,20 @@ TEST_F(GateTest, SaysTheSameOfTopicsThatAreThereAndOfOthers) {
   EXPECT_EQ(check("ANONYMOUS", "PUT logs x").error().message(), "not allowed: log in first, to write topic logs");
 }
 
+TEST_F(GateTest, ListsAllTopicsOnlyToAUserWhoIsDeniedNone) {
+  set_user("alice");
+  Caller alice = caller("alice");
+  grant("alice", "read topics=*");  // those whose names begin with a star
+  EXPECT_FALSE(front_.gate.may_see_topic(alice, metadata::kAny));
+  grant("alice", "read topic=*");
+  EXPECT_TRUE(front_.gate.may_see_topic(alice, metadata::kAny));
+  grant("alice", "deny=1 all topic=payroll");
+  EXPECT_FALSE(front_.gate.may_see_topic(alice, metadata::kAny));
+  EXPECT_FALSE(front_.gate.may_see_topic(alice, "payroll"));
+  EXPECT_TRUE(front_.gate.may_see_topic(alice, "logs"));
+  EXPECT_FALSE(allows("ANONYMOUS", "TOPICS"));
+}
+
 TEST_F(GateTest, TakesPartitionsForTheirTopic) {
   create_topic("logs");
   set_user("alice");
@@ -203,10 +217,43 @@ TEST_F(GateTest, KnowsWhoMayDoNothingBeforeALogin) {
   EXPECT_FALSE(front_.gate.is_stranger({.address = "10.0.0.1"}));
 }
 
+TEST_F(GateTest, LetsNoRequestInBeforeTheNodeHasHeardFromItsCluster) {
+  testing_fakes::FakeMetadata unheard;
+  testing_fakes::FakeMetadataClient client(unheard, loop_);
+  const Gate without_users(client);
+  const Gate with_users(client, {.stored = front_.gate.access()});
+  EXPECT_FALSE(without_users.open());
+  Caller root = caller("root");
+  Caller nobody{.address = "10.0.0.1"};
+  for (const auto& [verb, text] : requests()) {
+    if (verb == Verb::kMetrics) continue;
+    const protocol::Request request = protocol::parse_request(text).value();
+    EXPECT_EQ(without_users.check(nobody, request).error().code, ErrorCode::kRaftNotInitialized) << text;
+    EXPECT_EQ(with_users.check(root, request).error().code, ErrorCode::kRaftNotInitialized) << text;
+  }
+  const protocol::Request metrics = protocol::parse_request("METRICS").value();
+  EXPECT_TRUE(without_users.check(nobody, metrics));
+  EXPECT_TRUE(with_users.check(root, metrics));
+  EXPECT_EQ(with_users.check(nobody, metrics).error().code, ErrorCode::kNotAllowed);
+}
+
+TEST_F(GateTest, TakesALoginByAStoredPasswordOnlyIfTheClusterHasTheSame) {
+  const protocol::Request put = protocol::parse_request("PUT logs x").value();
+  Caller same = caller("root");
+  same.unconfirmed_key = front_.gate.access()->users.at("root").credentials.begin()->second.stored_key;
+  EXPECT_TRUE(front_.gate.check(same, put));
+  Caller earlier = caller("root");
+  earlier.unconfirmed_key = "of a password that was changed";
+  EXPECT_THAT(front_.gate.check(earlier, put).error().detail, HasSubstr("log in again"));
+  EXPECT_FALSE(front_.gate.check(earlier, *protocol::parse_request("SETUSER root new=0 scram-sha-256=4096:AA:AA:AA")));
+}
+
 TEST_F(GateTest, ShowsNobodyInWhileTheFirstUserIsMade) {
   testing_fakes::FakeMetadata fresh;
   testing_fakes::FakeMetadataClient client(fresh, loop_);
-  const Gate gate(client, true);
+  fresh.add_node(NodeId(1));
+  world_.run_for(std::chrono::milliseconds(1));
+  const Gate gate(client, {.awaits_user = true});
   Caller nobody{.address = "10.0.0.1"};
   const Status refused = gate.check(nobody, *protocol::parse_request("PUT logs x"));
   EXPECT_EQ(refused.error().code, ErrorCode::kUnavailable);

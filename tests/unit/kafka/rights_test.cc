@@ -7,6 +7,7 @@
 
 #include "access/front.h"
 #include "admin/user_admin.h"
+#include "base/log.h"
 #include "metadata/state/access_changes.h"
 #include "tests/unit/kafka/kafka_fixture.h"
 
@@ -63,7 +64,7 @@ class KafkaRights : public KafkaTest {
 
   security::PasswordChecker passwords_;
   access::LoginCounters counters_;
-  access::Front front_{loop_, node(1).metadata, passwords_, counters_, false};
+  access::Front front_{loop_, node(1).metadata, passwords_, counters_};
 };
 
 /// The error of an answer that has one for all of it.
@@ -237,6 +238,19 @@ TEST_F(KafkaRights, HideTopicsAndGroupsInLists) {
     return ask<MetadataResponse>(3, 8, request).topics.at(0).error;
   };
   EXPECT_EQ(named("secret"), named("nothing"));
+}
+
+TEST_F(KafkaRights, AreNamedWhenOneIsMissing) {
+  *caller_.user = {.address = "10.0.0.1", .user = "alice"};
+  std::string lines;
+  log::redirect([&lines](log::Level, std::string_view line) { lines += line; });
+  const auto created = ask<CreateTopicsResponse>(19, 4, CreateTopicsRequest{.topics = {{.name = "new"}}});
+  log::redirect(nullptr);
+  EXPECT_EQ(created.topics.at(0).message, "not allowed: user alice has no right to create topic new");
+  EXPECT_THAT(lines, testing::HasSubstr(R"("change":"create topic new","outcome":"not allowed)"));
+  const ProduceRequest request{.acks = 1, .topics = {{.name = "logs", .partitions = {{.records = Bytes{"x"}}}}}};
+  EXPECT_EQ(ask<ProduceResponse>(0, 8, request).topics.at(0).partitions.at(0).message,
+            "not allowed: user alice has no right to write topic logs");
 }
 
 TEST_F(KafkaRights, AreTheListThatKafkasCallsChange) {
