@@ -64,8 +64,9 @@ Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKe
 }
 
 Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const std::string& only) {
-  if (is_running(disk, directory))
+  if (is_running(disk, directory)) {
     return fail(ErrorCode::kLocked, directory + " is in use by a walrusd: stop it first");
+  }
   const auto stored = metadata::read_stored_view(disk, directory + "/raft");
   if (!stored) print_error("topics have ids in place of names: " + stored.error().message());
   const metadata::ViewPtr view = stored.value_or(metadata::View::empty());
@@ -84,8 +85,9 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
       return printed == ExitStatus::kOk ? Status() : fail(ErrorCode::kIo);
     });
     if (printed != ExitStatus::kOk) return printed;
-    if (!read)
+    if (!read) {
       print_error(fmt::format("topic with id {} segment {}: {}", key.topic, key.segment, read.error().message()));
+    }
     whole = whole && read;
   }
   for (const std::string& damage : reader.damage()) print_error("damaged, and passed over: " + damage);

@@ -59,8 +59,9 @@ class Client::Impl {
         gate_(options_.max_queued_bytes),
         waiting_(connection_options(options_), options_.waiting_connections, this) {
     if (usable_) usable_ = check_options(options_.endpoints, options_.max_frame_bytes);
-    if (usable_ && options_.connections == 0)
+    if (usable_ && options_.connections == 0) {
       usable_ = invalid_request("connections is 0: a client needs at least one");
+    }
     for (std::size_t index = 0; usable_ && index < options_.connections; ++index) {
       Options own = connection_options(options_);
       // Each connection starts with a different address.

@@ -129,8 +129,9 @@ Producer::Impl::~Impl() {
     if (!ended_) ended_ = Error{.kind = ErrorKind::kClosed, .text = kClosedText};
   }
   fail_all({.kind = ErrorKind::kNotSent, .text = kClosedText});
-  if (dropped_ > 0)
+  if (dropped_ > 0) {
     log::warn("a producer has ended without flush(): {} records are dropped, or their outcome is unknown", dropped_);
+  }
 }
 
 void Producer::Impl::send(std::string_view topic, const ProducerRecord& record, Done done) {

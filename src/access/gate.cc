@@ -77,10 +77,10 @@ std::string_view word_for(Resource resource) {
   return "";
 }
 
-Gate::Gate(metadata::MetadataClient& metadata, AtStart start)
+Gate::Gate(metadata::MetadataClient& metadata, const AtStart& start)
     : metadata_(metadata),
       nobody_(start.awaits_user ? std::make_shared<const metadata::Access>() : nullptr),
-      access_(start.stored ? std::move(start.stored) : nobody_) {
+      access_(start.stored ? start.stored : nobody_) {
   follow(*metadata.view());
   changes_ = metadata.subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) { follow(*now); });
 }
@@ -104,8 +104,9 @@ bool Gate::knows_user(Caller& caller) const {
   if (user == access_->users.end()) return false;
   if (caller.unconfirmed_key.empty() || !in_cluster_) return true;
   const auto credentials = std::views::values(user->second.credentials);
-  if (std::ranges::count(credentials, caller.unconfirmed_key, &security::ScramCredential::stored_key) == 0)
+  if (std::ranges::count(credentials, caller.unconfirmed_key, &security::ScramCredential::stored_key) == 0) {
     return false;
+  }
   caller.unconfirmed_key.clear();
   return true;
 }

@@ -24,7 +24,7 @@ struct AtStart {
 
 class Gate {
  public:
-  explicit Gate(metadata::MetadataClient& metadata, AtStart start = {});
+  explicit Gate(metadata::MetadataClient& metadata, const AtStart& start = {});
 
   /// Everybody may do everything: nothing has to be checked.
   bool open() const { return open_; }

@@ -81,8 +81,9 @@ bool Controller::handle(NodeId from, const io::Message& message) {
   if (!heartbeat || heartbeat->version() == 0) return true;
   heard_at_ = loop_.now();
   std::vector<NodeId> unheard;
-  for (const std::uint64_t node : heartbeat->unheard() | std::views::take(limits::kMaxNodes))
+  for (const std::uint64_t node : heartbeat->unheard() | std::views::take(limits::kMaxNodes)) {
     unheard.emplace_back(node);
+  }
   liveness_.heard(from, loop_.now(), known_trouble(heartbeat->trouble()), std::move(unheard));
   return true;
 }

@@ -191,8 +191,9 @@ void Takeover::cut_at_end(const metadata::TopicInfo& topic, const metadata::Segm
   const storage::SegmentKey key{topic.id, segment.id};
   replicas_.seal_at(key, segment.base, segment.end, topic.after(segment).epoch,
                     guard_.wrap([this, name = topic.name, key](const Result<bool>& whole) {
-                      if (!whole)
+                      if (!whole) {
                         return log::error("topic {} segment {}: {}", name, key.segment, whole.error().message());
+                      }
                       if (*whole) return;
                       log::error("topic {} segment {}: this replica lacks records", name, key.segment);
                       if (on_incomplete_) on_incomplete_(key);

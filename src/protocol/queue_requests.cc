@@ -51,8 +51,9 @@ Result<QueueArguments> parse_one_offset(std::string_view text, std::string_view 
 }  // namespace
 
 Result<QueueArguments> parse_queue_arguments(std::string_view text) {
-  if (std::string_view rest = text; take_word(rest) == "off" && take_word(rest).empty())
+  if (std::string_view rest = text; take_word(rest) == "off" && take_word(rest).empty()) {
     return QueueArguments{.off = true};
+  }
   QueueArguments arguments;
   while (true) {
     WALRUS_ASSIGN(const auto option, take_option(text));

@@ -6,6 +6,7 @@
 #include <cctype>
 #include <charconv>
 #include <cstdint>
+#include <iterator>
 #include <limits>
 #include <thread>
 #include <utility>
@@ -151,6 +152,28 @@ Status assign_tls_nodes(Config& config, const std::string& value) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of optional, required", value));
 }
 
+std::vector<Setting> security_settings() {
+  return {
+      {"tls-cert", "", "FILE", "", "this node's certificate: turns TLS on, on all ports",
+       text(&Config::tls_certificate, true)},
+      {"tls-key", "", "FILE", "the file of the certificate", "its private key", text(&Config::tls_key, true)},
+      {"tls-ca", "", "FILE", "", "the CA that signs the certificates of nodes, and of nobody else",
+       text(&Config::tls_ca, true)},
+      {"tls-client-ca", "", "FILE", "", "the CA that signs the certificates of clients; their name is the user's",
+       text(&Config::tls_client_ca, true)},
+      {"tls-clients", "", "MODE", "required",
+       "optional: clients without TLS are served, too; certificate: clients must have one", assign_tls_clients},
+      {"tls-nodes", "", "MODE", "required", "optional: nodes without TLS are taken, too, while a cluster changes to it",
+       assign_tls_nodes},
+      {"admin-user-file", "", "FILE", "", "NAME:PASSWORD of the first administrator, made if there are no users",
+       text(&Config::admin_user_file, true)},
+      {"reset-admin", "", "", "", "makes that administrator again, with this password, though there are users",
+       flag(&Config::reset_admin, true)},
+      {"audit-file", "", "FILE", "the log", "where it goes who has changed topics, nodes, users and rights",
+       text(&Config::audit_file, true)},
+  };
+}
+
 std::vector<Setting> make_settings() {
   using std::to_string;
   std::vector<Setting> all = {
@@ -208,24 +231,8 @@ std::vector<Setting> make_settings() {
        assign_kafka_advertise},
       {"disable-kafka-topic-creation", "", "", "", "topics that Kafka clients use are not created by that",
        flag(&Config::kafka_creates_topics, false)},
-      {"tls-cert", "", "FILE", "", "this node's certificate: turns TLS on, on all ports",
-       text(&Config::tls_certificate, true)},
-      {"tls-key", "", "FILE", "the file of the certificate", "its private key", text(&Config::tls_key, true)},
-      {"tls-ca", "", "FILE", "", "the CA that signs the certificates of nodes, and of nobody else",
-       text(&Config::tls_ca, true)},
-      {"tls-client-ca", "", "FILE", "", "the CA that signs the certificates of clients; their name is the user's",
-       text(&Config::tls_client_ca, true)},
-      {"tls-clients", "", "MODE", "required",
-       "optional: clients without TLS are served, too; certificate: clients must have one", assign_tls_clients},
-      {"tls-nodes", "", "MODE", "required", "optional: nodes without TLS are taken, too, while a cluster changes to it",
-       assign_tls_nodes},
-      {"admin-user-file", "", "FILE", "", "NAME:PASSWORD of the first administrator, made if there are no users",
-       text(&Config::admin_user_file, true)},
-      {"reset-admin", "", "", "", "makes that administrator again, with this password, though there are users",
-       flag(&Config::reset_admin, true)},
-      {"audit-file", "", "FILE", "the log", "where it goes who has changed topics, nodes, users and rights",
-       text(&Config::audit_file, true)},
   };
+  std::ranges::move(security_settings(), std::back_inserter(all));
   for (Setting& setting : all) {
     if (!setting.variable.empty()) continue;
     setting.variable = "WALRUS_" + setting.name;

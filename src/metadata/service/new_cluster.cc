@@ -52,7 +52,7 @@ Status keep_only(ClusterState& state, const NodeInfo& self) {
 Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, NodeId self) {
   ClusterState state;
   WALRUS_TRY(read_stored_state(disk, directory, state));
-  const ViewPtr before = state.view();
+  ViewPtr before = state.view();
   const NodeInfo* node = before->find_node(self);
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
   if (node == nullptr || node->state == NodeState::kRemoved || !vote) {

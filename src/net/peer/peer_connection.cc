@@ -93,7 +93,8 @@ bool PeerConnection::receive() {
     return false;
   }
   // Not every byte counts: after a damaged length, pings would fill the frame for hours, and hide all replies.
-  if ((frame_progress_ += size) >= limits::kPeerLeastProgressBytes) note_progress();
+  frame_progress_ += size;
+  if (frame_progress_ >= limits::kPeerLeastProgressBytes) note_progress();
   (large_ ? large_filled_ : input_end_) += size;
   if (const Status taken = take_frames(); !taken) {
     fail_with(taken.error().code, taken.error().detail);

@@ -266,8 +266,9 @@ void PeerLink::log_failure() {
   if (node_ == NodeId() || context_.channel != io::Channel::kNode) return;
   const io::TimePoint now = context_.loop.now();
   if (!failing_since_) failing_since_ = now;
-  if (now - *failing_since_ < limits::kSuspectAfter || (logged_at_ && now - *logged_at_ < io::Seldom::kInterval))
+  if (now - *failing_since_ < limits::kSuspectAfter || (logged_at_ && now - *logged_at_ < io::Seldom::kInterval)) {
     return;
+  }
   logged_at_ = now;
   log::warn("cannot reach {}", last_failure_);
 }
