@@ -85,13 +85,13 @@ TEST(Misuse, ACallbackThatWaitsForItsOwnThreadEndsTheProgram) {
 }
 
 TEST(Misuse, AProducerThatEndsWithRecordsCountsThem) {
-  testing::internal::CaptureStderr();
+  ::testing::internal::CaptureStderr();
   {
     Producer producer(kNobody);
     for (int i = 0; i < 3; ++i) producer.send("logs", {"x"});
     EXPECT_EQ(producer.flush(10ms).error().kind, ErrorKind::kOutcomeUnknown);
   }
-  EXPECT_THAT(testing::internal::GetCapturedStderr(), HasSubstr("3 records are dropped"));
+  EXPECT_THAT(::testing::internal::GetCapturedStderr(), HasSubstr("3 records are dropped"));
 }
 
 }  // namespace
