@@ -18,6 +18,7 @@ BEGIN, END = "<!-- compare: begin -->", "<!-- compare: end -->"
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 
 SYNCED = "echo that syncs"  # each round of requests is on the disk before it is answered: a limit of its own
+OTHER = "the other walrusd"
 
 # name, title, arguments of walrus-bench, who takes part beside walrusd, goal as (text, the other system, factor)
 ROWS = [
@@ -56,7 +57,7 @@ def systems(programs):
 
 
 def takes_part(label, who, workload, name):
-    if label == "walrusd":
+    if label in ("walrusd", OTHER):
         return True
     if label == SYNCED:
         return name.endswith("x1") and workload == "put"
@@ -172,10 +173,14 @@ def plots(programs, all_results, target):
     return "\n\n".join(written)
 
 
+def chosen_rows(arguments):
+    return [row for row in ROWS if not arguments.only or row[0] in arguments.only]
+
+
 def report(arguments, programs, found, missing, folder):
     about = machine(ROOT)
     versions = [text for text in (first_line("redis-server", "--version"), first_line("nats-server", "--version")) if text]
-    rows = [row for row in ROWS if not arguments.only or row[0] in arguments.only]
+    rows = chosen_rows(arguments)
     all_results = {}
     for row in rows:
         with tempfile.TemporaryDirectory(dir=folder) as of_row:
@@ -198,6 +203,24 @@ def report(arguments, programs, found, missing, folder):
     return "\n".join(part for part in parts if part)
 
 
+def against(arguments, programs, folder):
+    """This walrusd beside another build of it. They take turns in going first."""
+    other = {**programs, "walrusd": arguments.against}
+    found = [("walrusd", lambda place: Walrus(place, programs), "yes"), (OTHER, lambda place: Walrus(place, other), "yes")]
+    lines = ["| row | this walrusd, records/s | the other | ratio: median of the rounds (least – most) |", "|---|---|---|---|"]
+    for row in chosen_rows(arguments):
+        with tempfile.TemporaryDirectory(dir=folder) as of_row:
+            rounds = [measure_row(programs, found[::-1] if number % 2 else found, row, 1, arguments.duration, of_row)
+                      for number in range(arguments.rounds)]
+        if any(len(each) < len(found) for each in rounds):
+            sys.exit(f"{row[0]}: a server did not take part in every round")
+        own, others = ([rate(each[label]) for each in rounds] for label in ("walrusd", OTHER))
+        ratios = [mine / theirs for mine, theirs in zip(own, others)]
+        lines.append(f"| {row[0]} | {statistics.median(own):,.0f} | {statistics.median(others):,.0f} | "
+                     f"{statistics.median(ratios):.2f} ({min(ratios):.2f} – {max(ratios):.2f}) |")
+    return "\n".join(lines)
+
+
 def write_between_markers(path, text):
     before, begin, rest = path.read_text(encoding="utf-8").partition(BEGIN)
     _, end, after = rest.partition(END)
@@ -214,6 +237,7 @@ def main():
     parser.add_argument("--duration", type=float, default=4, help="measured seconds each (4)")
     parser.add_argument("--only", type=lambda text: text.split(","), help=f"rows: {', '.join(row[0] for row in ROWS)}")
     parser.add_argument("--print", action="store_true", help="on stdout, and no file is changed")
+    parser.add_argument("--against", metavar="WALRUSD", help="compare with this other walrusd alone, on stdout")
     arguments = parser.parse_args()
     unknown = set(arguments.only or []) - {row[0] for row in ROWS}
     if unknown:
@@ -222,9 +246,11 @@ def main():
     if busy_at_start:
         print("the machine is busy: the figures will not be its own", file=sys.stderr)
     with tempfile.TemporaryDirectory(dir=arguments.directory, prefix="bench-compare-") as folder:
-        found, missing = systems(programs)
-        text = report(arguments, programs, found, missing, folder)
-    if arguments.print:
+        if arguments.against:
+            text = against(arguments, programs, folder)
+        else:
+            text = report(arguments, programs, *systems(programs), folder)
+    if arguments.print or arguments.against:
         print(text)
     else:
         write_between_markers(ROOT / "docs/performance.md", text)
