@@ -248,7 +248,7 @@ public class Checks {
     List<String> acknowledged = new ArrayList<>();
     try (var producer = producer("none")) {
       produceSlowly(producer, 0, 100, acknowledged);
-      System.out.println("kill-leader java-outage");
+      System.out.println("kill-leader " + CLIENT + "-outage");
       produceSlowly(producer, 100, 400, acknowledged);
       same("the runner's answer", new Scanner(System.in).nextLine(), "killed");
       produceSlowly(producer, 400, 500, acknowledged);
