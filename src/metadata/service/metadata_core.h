@@ -75,6 +75,7 @@ class MetadataCore final : public raft::StateMachine, public raft::Host, public 
   void notify_removed_members();
   void know_address(NodeId node, const std::string& address);
   void hear_from_member(const peer::Join& join);
+  void tell_own_address();
   std::optional<UpsertNode> last_known_self();
 
   void later(void (MetadataCore::*work)());
@@ -89,6 +90,7 @@ class MetadataCore final : public raft::StateMachine, public raft::Host, public 
   void propose_listener();
   void follow_node_table();
   void raise_level();
+  bool answers(RaftId member) const;
   bool caught_up(RaftId member) const;
   void watch_leader();
   void housekeep();
@@ -96,6 +98,7 @@ class MetadataCore final : public raft::StateMachine, public raft::Host, public 
   void on_raft(NodeId from, const io::Message& message, io::Reply& reply);
   void on_propose(io::Message message, io::Reply reply);
   void on_join(const io::Message& message, io::Reply reply);
+  void on_address(NodeId from, const io::Message& message);
   void start_joining(std::vector<std::string> addresses, bool may_begin);
   void begin_cluster();
   void end_joining();

@@ -30,7 +30,7 @@ bool MetadataCore::handle(NodeId from, io::Message& message, io::Reply& reply) {
       if (reply) on_propose(std::move(message), std::move(reply));
       return true;
     case peer::JOIN:
-      if (reply) on_join(message, std::move(reply));
+      reply ? on_join(message, std::move(reply)) : on_address(from, message);
       return true;
     case peer::REMOVED:
       if (started_ && !stopped_ && is_member(from)) on_removed();
@@ -114,6 +114,14 @@ void MetadataCore::on_join(const io::Message& message, io::Reply reply) {
     }
     reply(io::make_message(peer::JOIN_REPLY, answer));
   });
+}
+
+/// A JOIN that wants no reply: see tell_own_address().
+void MetadataCore::on_address(NodeId from, const io::Message& message) {
+  const auto join = io::parse_header<peer::Join>(message, peer::JOIN);
+  if (!join || !started_ || stopped_ || NodeId(join->node_id()) != from) return;
+  const auto known = addresses_.find(from);
+  if (known == addresses_.end() || known->second != join->peer_address()) hear_from_member(*join);
 }
 
 void MetadataCore::start_joining(std::vector<std::string> addresses, bool may_begin) {

@@ -53,6 +53,16 @@ void MetadataCore::hear_from_member(const peer::Join& join) {
   }
 }
 
+/// A member that lacks the entry with this node's address hears this node but cannot answer, and without an answer it
+/// never gets that entry. So a leader tells its address to the members that are silent, and a candidate to all.
+void MetadataCore::tell_own_address() {
+  if (member_->leader() && !member_->leads()) return;
+  for (const raft::Member& member : member_->members()) {
+    if (member.raft_id == raft_id_ || (member_->leads() && answers(member.raft_id))) continue;
+    transport_.send(member.node_id, io::make_message(peer::JOIN, self_as_join()));
+  }
+}
+
 /// A later source overrides an earlier one: the addresses at the time of joining, then the applied node table, then,
 /// until a leader has told what is committed, the log.
 void MetadataCore::know_addresses() {
@@ -150,10 +160,13 @@ void MetadataCore::propose_self() {
   });
 }
 
-bool MetadataCore::caught_up(RaftId member) const {
+bool MetadataCore::answers(RaftId member) const {
   const auto heard = member_->heard(member);
-  const bool answers = heard && loop_.now() - *heard < options_.election_timeout;
-  return answers && member_->match_index(member).value_or(0) + kPromotionLag >= member_->last_index();
+  return heard && loop_.now() - *heard < options_.election_timeout;
+}
+
+bool MetadataCore::caught_up(RaftId member) const {
+  return answers(member) && member_->match_index(member).value_or(0) + kPromotionLag >= member_->last_index();
 }
 
 void MetadataCore::follow_node_table() {
@@ -215,6 +228,7 @@ void MetadataCore::watch_leader() {
 
 void MetadataCore::housekeep() {
   watch_leader();
+  tell_own_address();
   proposals_.expire(loop_.now());
   chores_due_ = true;
   state_changed();

@@ -28,6 +28,10 @@ class MetadataServiceTest : public testing::Test {
     cluster.network.make_transport(NodeId(99), io::Channel::kNode, node.address, *node.loop).reset();
     node.address = fmt::format("10.0.0.{}:6000", 100 + id);
   }
+  bool has_moved(std::uint64_t id) {
+    const ServiceNode& node = cluster.node(id);
+    return node.service->ready() && node.view()->find_node(node.id)->peer_address == node.address;
+  }
   /// All are ready, and know where all are.
   bool all_found() {
     const auto knows_all = [&](const ServiceNode& node) {
@@ -322,6 +326,31 @@ TEST_F(MetadataServiceTest, NodesThatHaveAllMovedFindEachOtherThroughOneOfThem) 
   for (const std::uint64_t id : {2, 3, 4, 5}) ASSERT_TRUE(cluster.start(id, {cluster.node(1).address}));
   ASSERT_TRUE(cluster.run_until([&] { return all_found(); }));
   EXPECT_NE(cluster.node(1).view()->find_topic("logs"), nullptr);
+}
+
+TEST_F(MetadataServiceTest, ANodeThatWasDownWhileTheLeaderMovedFindsIt) {
+  cluster.form(3);
+  cluster.crash(3);
+  crash_and_move(2);
+  ASSERT_TRUE(cluster.start(2));
+  ASSERT_TRUE(cluster.run_until([&] { return has_moved(2); }));
+  cluster.node(1).service->step_down(NodeId(2));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).service->is_leader(); }));
+  cluster.world.run_for(30s);  // node 2 has stopped calling the others
+  ASSERT_TRUE(cluster.start(3));
+  EXPECT_TRUE(cluster.run_until([&] { return all_found(); }));
+}
+
+TEST_F(MetadataServiceTest, ANodeThatWasDownWhileAnotherMovedVotesForIt) {
+  cluster.form(3);
+  cluster.crash(3);
+  crash_and_move(2);
+  ASSERT_TRUE(cluster.start(2));
+  ASSERT_TRUE(cluster.run_until([&] { return has_moved(2); }));
+  cluster.world.run_for(30s);
+  cluster.crash(1);
+  ASSERT_TRUE(cluster.start(3));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.node(3).service->ready(); }));
 }
 
 TEST_F(MetadataServiceTest, ANodeThatLostItsMetadataButNotItsIdentityIsRefused) {
