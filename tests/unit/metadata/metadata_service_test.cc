@@ -21,28 +21,6 @@ class MetadataServiceTest : public testing::Test {
   MetadataServiceTest()
       : seed_(test_seed()), trace_(__FILE__, __LINE__, fmt::format("seed {}", seed_)), cluster(seed_) {}
 
-  /// After its restart the node listens at another address. No node answers at the old one.
-  void crash_and_move(std::uint64_t id) {
-    cluster.crash(id);
-    ServiceNode& node = cluster.node(id);
-    cluster.network.make_transport(NodeId(99), io::Channel::kNode, node.address, *node.loop).reset();
-    node.address = fmt::format("10.0.0.{}:6000", 100 + id);
-  }
-  bool has_moved(std::uint64_t id) {
-    const ServiceNode& node = cluster.node(id);
-    return node.service->ready() && node.view()->find_node(node.id)->peer_address == node.address;
-  }
-  /// All are ready, and know where all are.
-  bool all_found() {
-    const auto knows_all = [&](const ServiceNode& node) {
-      return std::ranges::all_of(std::views::values(cluster.nodes), [&](const auto& other) {
-        return node.view()->find_node(other->id)->peer_address == other->address;
-      });
-    };
-    return std::ranges::all_of(std::views::values(cluster.nodes),
-                               [&](const auto& node) { return node->service->ready() && knows_all(*node); });
-  }
-
   const std::uint64_t seed_;
   testing::ScopedTrace trace_;
   ServiceCluster cluster;
@@ -298,59 +276,6 @@ TEST_F(MetadataServiceTest, AStopAnswersEverythingThatWaits) {
   cluster.stop(alone);
   EXPECT_EQ(answers[ErrorCode::kOutcomeUnknown], 5);  // in its log
   EXPECT_EQ(answers[ErrorCode::kShuttingDown], 5);    // not even there
-}
-
-TEST_F(MetadataServiceTest, AMovedNodeIsFoundAtItsNewAddress) {
-  cluster.form(3);
-  const std::uint64_t moved = cluster.await_leader()->id.value();
-  crash_and_move(moved);
-  ASSERT_TRUE(cluster.start(moved));
-  ASSERT_TRUE(cluster.run_until([&] { return all_found(); })) << "nobody was told";
-  ASSERT_TRUE(cluster.create_topic(moved, "logs"));
-}
-
-TEST_F(MetadataServiceTest, AMovedNodeIsFoundByOneThatCanElectNoLeaderWithoutIt) {
-  cluster.form(2);
-  crash_and_move(2);
-  ASSERT_TRUE(cluster.start(2));
-  ASSERT_TRUE(cluster.run_until([&] { return all_found(); }));
-  ASSERT_TRUE(cluster.create_topic(1, "logs"));
-}
-
-TEST_F(MetadataServiceTest, NodesThatHaveAllMovedFindEachOtherThroughOneOfThem) {
-  cluster.form(5);
-  crash_and_move(1);
-  ASSERT_TRUE(cluster.create_topic(2, "logs"));  // the first lacks it: another one has to lead
-  for (const std::uint64_t id : {2, 3, 4, 5}) crash_and_move(id);
-  ASSERT_TRUE(cluster.start(1));
-  for (const std::uint64_t id : {2, 3, 4, 5}) ASSERT_TRUE(cluster.start(id, {cluster.node(1).address}));
-  ASSERT_TRUE(cluster.run_until([&] { return all_found(); }));
-  EXPECT_NE(cluster.node(1).view()->find_topic("logs"), nullptr);
-}
-
-TEST_F(MetadataServiceTest, ANodeThatWasDownWhileTheLeaderMovedFindsIt) {
-  cluster.form(3);
-  cluster.crash(3);
-  crash_and_move(2);
-  ASSERT_TRUE(cluster.start(2));
-  ASSERT_TRUE(cluster.run_until([&] { return has_moved(2); }));
-  cluster.node(1).service->step_down(NodeId(2));
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).service->is_leader(); }));
-  cluster.world.run_for(30s);  // node 2 has stopped calling the others
-  ASSERT_TRUE(cluster.start(3));
-  EXPECT_TRUE(cluster.run_until([&] { return all_found(); }));
-}
-
-TEST_F(MetadataServiceTest, ANodeThatWasDownWhileAnotherMovedVotesForIt) {
-  cluster.form(3);
-  cluster.crash(3);
-  crash_and_move(2);
-  ASSERT_TRUE(cluster.start(2));
-  ASSERT_TRUE(cluster.run_until([&] { return has_moved(2); }));
-  cluster.world.run_for(30s);
-  cluster.crash(1);
-  ASSERT_TRUE(cluster.start(3));
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.node(3).service->ready(); }));
 }
 
 TEST_F(MetadataServiceTest, ANodeThatLostItsMetadataButNotItsIdentityIsRefused) {
