@@ -3,6 +3,8 @@
 #include <array>
 #include <cstddef>
 
+#include "base/unicode.h"
+
 namespace walrus::cli {
 namespace {
 
@@ -27,23 +29,6 @@ bool looks_like_utf16(std::string_view bytes) {
     if (i % 2 == zeros ? bytes[i] != 0 : !text) return false;
   }
   return true;
-}
-
-void append_utf8(std::string& to, std::uint32_t character) {
-  const auto add = [&to](std::uint32_t byte) { to.push_back(static_cast<char>(byte)); };
-  const auto add_rest = [&](int shift) { add(0x80U | ((character >> shift) & 0x3fU)); };
-  if (character < 0x80) return add(character);
-  if (character < 0x800) {
-    add(0xc0U | (character >> 6));
-  } else if (character < 0x10000) {
-    add(0xe0U | (character >> 12));
-    add_rest(6);
-  } else {
-    add(0xf0U | (character >> 18));
-    add_rest(12);
-    add_rest(6);
-  }
-  add_rest(0);
 }
 
 }  // namespace
@@ -73,24 +58,9 @@ bool TextDecoder::decide(bool at_end) {
 }
 
 bool TextDecoder::decode(std::string& to) {
-  const auto unit = [this](std::size_t at) {
-    const auto first = static_cast<unsigned char>(waiting_[at]);
-    const auto second = static_cast<unsigned char>(waiting_[at + 1]);
-    return static_cast<std::uint32_t>(form_ == Form::kUtf16Little ? first | second << 8 : first << 8 | second);
-  };
-  std::size_t at = 0;
-  for (; at + 2 <= waiting_.size(); at += 2) {
-    std::uint32_t character = unit(at);
-    if (character >= 0xd800 && character < 0xe000) {  // half of a pair
-      if (at + 4 > waiting_.size() && character < 0xdc00) break;
-      const std::uint32_t low = character < 0xdc00 ? unit(at + 2) : 0;
-      if (low < 0xdc00 || low >= 0xe000) return fail("broken UTF-16");
-      character = 0x10000 + ((character - 0xd800) << 10) + (low - 0xdc00);
-      at += 2;
-    }
-    append_utf8(to, character);
-  }
-  waiting_.erase(0, at);
+  const auto used = append_utf16(to, waiting_, form_ == Form::kUtf16Little ? std::endian::little : std::endian::big);
+  if (!used) return fail("broken UTF-16");
+  waiting_.erase(0, *used);
   return true;
 }
 
