@@ -22,9 +22,14 @@ class MovedNodeTest : public testing::Test {
     cluster.network.make_transport(NodeId(99), io::Channel::kNode, node.address, *node.loop).reset();
     node.address = fmt::format("10.0.0.{}:6000", 100 + id);
   }
-  bool has_moved(std::uint64_t id) {
-    const ServiceNode& node = cluster.node(id);
-    return node.service->ready() && node.view()->find_node(node.id)->peer_address == node.address;
+  void move_node_2_while_node_3_is_down() {
+    cluster.form(3);
+    cluster.crash(3);
+    crash_and_move(2);
+    ASSERT_TRUE(cluster.start(2));
+    const ServiceNode& node = cluster.node(2);
+    ASSERT_TRUE(cluster.run_until(
+        [&] { return node.service->ready() && node.view()->find_node(node.id)->peer_address == node.address; }));
   }
   /// All are ready, and know where all are.
   bool all_found() {
@@ -69,11 +74,7 @@ TEST_F(MovedNodeTest, NodesThatHaveAllMovedFindEachOtherThroughOneOfThem) {
 }
 
 TEST_F(MovedNodeTest, ANodeThatWasDownWhileTheLeaderMovedFindsIt) {
-  cluster.form(3);
-  cluster.crash(3);
-  crash_and_move(2);
-  ASSERT_TRUE(cluster.start(2));
-  ASSERT_TRUE(cluster.run_until([&] { return has_moved(2); }));
+  ASSERT_NO_FATAL_FAILURE(move_node_2_while_node_3_is_down());
   cluster.node(1).service->step_down(NodeId(2));
   ASSERT_TRUE(cluster.run_until([&] { return cluster.node(2).service->is_leader(); }));
   cluster.world.run_for(30s);  // node 2 has stopped calling the others
@@ -82,11 +83,7 @@ TEST_F(MovedNodeTest, ANodeThatWasDownWhileTheLeaderMovedFindsIt) {
 }
 
 TEST_F(MovedNodeTest, ANodeThatWasDownWhileAnotherMovedVotesForIt) {
-  cluster.form(3);
-  cluster.crash(3);
-  crash_and_move(2);
-  ASSERT_TRUE(cluster.start(2));
-  ASSERT_TRUE(cluster.run_until([&] { return has_moved(2); }));
+  ASSERT_NO_FATAL_FAILURE(move_node_2_while_node_3_is_down());
   cluster.world.run_for(30s);
   cluster.crash(1);
   ASSERT_TRUE(cluster.start(3));
