@@ -118,7 +118,7 @@ TEST_F(Load, AnOpenLoopShowsAStallInEveryRequestThatItDelayed) {
 
 TEST_F(Load, NobodyThereIsAnError) {
   auto wanted = plan(1);
-  wanted.endpoints = client::parse_endpoints(FakeServer().address()).value();
+  wanted.endpoints = client::parse_endpoints(testing::refusing_address()).value();
   const auto codec = make_walrus_codec({.topics = topics_, .payload = "x"});
   const auto result = run_load(wanted, *codec, [](const LoadStatus&) {});
   ASSERT_FALSE(result);

@@ -39,7 +39,7 @@ TEST(BenchProgram, WhatIsWrongIsSaidOnStderrWithStatusTwo) {
 }
 
 TEST(BenchProgram, NobodyThereIsStatusThree) {
-  const std::string address = FakeServer().address();
+  const std::string address = refusing_address();
   const Outcome outcome = run_program({"put", "--addr", address, "--requests", "1"});
   EXPECT_EQ(outcome.status, 3);
   EXPECT_THAT(outcome.err, HasSubstr("cannot connect to " + address + ": Connection refused"));

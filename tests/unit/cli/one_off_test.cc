@@ -113,7 +113,7 @@ TEST_F(OneOff, AnUnknownOutcomeHasAStatusOfItsOwn) {
 }
 
 TEST_F(OneOff, NoServerIsSaidWithTheAddressTheReasonAndTheRemedy) {
-  const std::string address = FakeServer().address();
+  const std::string address = refusing_address();
   const Outcome outcome = run_program({"--addr", address, "get", "logs"});
   EXPECT_EQ(outcome.status, 3);
   EXPECT_EQ(outcome.out, "");
@@ -134,7 +134,7 @@ TEST_F(OneOff, AnOptionOfATopicWithoutAValueIsNamed) {
 }
 
 TEST_F(OneOff, ASecondAddressServesWhenTheFirstDoesNot) {
-  const std::string refusing = FakeServer().address();
+  const std::string refusing = refusing_address();
   EXPECT_EQ(run_program({"--addr", refusing + "," + server_.address(), "register", "logs"}).out, "OK\n");
 }
 

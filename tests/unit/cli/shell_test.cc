@@ -55,7 +55,7 @@ TEST(Shell, ExitEndsTheScript) {
 }
 
 TEST(Shell, HelpNamesEveryVerbWithoutAskingAnyone) {
-  const Outcome outcome = run_program({"--addr", FakeServer().address()}, "help\n");
+  const Outcome outcome = run_program({"--addr", refusing_address()}, "help\n");
   for (const char* word : {"REGISTER", "PUT", "GET", "STATE", "METRICS", "exit"}) {
     EXPECT_THAT(outcome.out, HasSubstr(word));
   }

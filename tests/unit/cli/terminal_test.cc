@@ -97,7 +97,7 @@ TEST(ShellOnATerminal, WhatAStrangerStoredDoesNotDriveTheTerminal) {
 }
 
 TEST(ShellOnATerminal, NobodyThereIsSaidAtOnceAndTheShellStays) {
-  const std::string address = FakeServer().address();
+  const std::string address = refusing_address();
   CliOnATerminal terminal(address);
   EXPECT_TRUE(terminal.shows("cannot connect to " + address + ": Connection refused."));
   EXPECT_TRUE(terminal.shows(kPrompt));

@@ -228,9 +228,8 @@ TEST(Client, ACallThatWaitsForAConnectionEndsInItsTime) {
 }
 
 TEST(Client, AnotherAddressIsTriedWhenOneDoesNotAnswer) {
-  const std::string gone = FakeServer().address();  // its port was free a moment ago
   FakeServer server;
-  Client client(options_for(gone + "," + server.address()));
+  Client client(options_for(testing::refusing_address() + "," + server.address()));
   for (const char* topic : {"one", "two", "three", "four"}) EXPECT_TRUE(client.register_topic(topic).get());
 }
 

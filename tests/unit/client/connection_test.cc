@@ -16,6 +16,7 @@ using namespace std::string_literals;
 using ::testing::ElementsAre;
 using testing::FakeServer;
 using ::testing::HasSubstr;
+using testing::refusing_address;
 using Action = FakeServer::Action;
 
 Options reaching(const std::string& addresses) {
@@ -23,9 +24,6 @@ Options reaching(const std::string& addresses) {
   options.endpoints = parse_endpoints(addresses).value();
   return options;
 }
-
-/// An address that refuses connections: its port was free a moment ago.
-std::string refusing_address() { return FakeServer().address(); }
 
 TEST(Connection, RecordsComeBackAsTheyWereWritten) {
   FakeServer server;

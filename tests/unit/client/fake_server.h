@@ -21,6 +21,9 @@ namespace walrus::testing {
 /// How a null value is written among the records of a topic.
 inline constexpr std::string_view kNullRecord = "(null)";
 
+/// An address that refuses connections. Its port stays bound until the process ends, so no other test can get it.
+std::string refusing_address();
+
 class FakeServer {
  public:
   /// What the script makes of a request.
@@ -31,8 +34,7 @@ class FakeServer {
   };
   using Script = std::function<Action(std::string_view request)>;
 
-  /// `port` 0 picks a free one.
-  explicit FakeServer(std::uint16_t port = 0);
+  FakeServer();
   ~FakeServer();
   FakeServer(const FakeServer&) = delete;
   FakeServer& operator=(const FakeServer&) = delete;

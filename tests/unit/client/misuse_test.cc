@@ -6,6 +6,7 @@
 #include <stdexcept>
 #include <thread>
 
+#include "tests/unit/client/fake_server.h"
 #include "walrus/client/client.h"
 #include "walrus/client/connection.h"
 #include "walrus/client/producer.h"
@@ -16,7 +17,7 @@ namespace {
 using namespace std::chrono_literals;
 using ::testing::HasSubstr;
 
-constexpr std::string_view kNobody = "127.0.0.1:1";
+const std::string kNobody = testing::refusing_address();
 
 template <class T>
 std::string refusal_at_once(Pending<Result<T>> pending) {

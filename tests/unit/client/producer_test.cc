@@ -443,7 +443,7 @@ TEST_F(ProducerTest, ItsEndAnswersWhatIsLeft) {
 }
 
 TEST_F(ProducerTest, WithoutAServerEverythingFailsInTime) {
-  options_.endpoints = parse_endpoints(FakeServer().address()).value();
+  options_.endpoints = parse_endpoints(testing::refusing_address()).value();
   options_.delivery_timeout = 100ms;
   Producer producer(options_);
   const auto failed = producer.write("logs", {.value = "x"}).get();
