@@ -29,13 +29,6 @@ Options connection_options(const ClientOptions& options) {
 template <class T>
 using Decode = Result<T> (*)(const Result<Reply>&);
 
-template <class T>
-Pending<Result<T>> refused(std::string_view topic, Error error) {
-  const typename Pending<Result<T>>::Source source;
-  source.complete(about<T>(topic, std::unexpected(std::move(error))));
-  return source.pending();
-}
-
 Result<std::uint64_t> end_of(const Result<Reply>& reply) {
   const auto records = records_of(reply);
   if (!records) return std::unexpected(records.error());
@@ -54,7 +47,8 @@ class Client::Impl {
  public:
   /// Unless it is `usable` each call fails with that error.
   Impl(ClientOptions options, Result<void> usable)
-      : options_(std::move(options)),
+      : executor_(options.resume ? std::make_shared<const Resume>(std::move(options.resume)) : nullptr),
+        options_(std::move(options)),
         usable_(std::move(usable)),
         gate_(options_.max_queued_bytes),
         waiting_(connection_options(options_), options_.waiting_connections, this) {
@@ -81,6 +75,15 @@ class Client::Impl {
 
   const HomeProcess& home() const { return home_; }
 
+  /// The answer to a call that is not sent. The child of a fork() does not have the threads of the executor.
+  template <class T>
+  Pending<Result<T>> refused(std::string_view topic, Error error) const {
+    const typename Pending<Result<T>>::Source source;
+    if (!home_.left()) source.answered_by(this, executor_);
+    source.complete(about<T>(topic, std::unexpected(std::move(error))));
+    return source.pending();
+  }
+
   /// Sends the request over the connection of `topic`, and completes with what `decode` makes of the answer.
   template <class T>
   Pending<Result<T>> call(std::string_view topic, std::string request, bool repeatable, Decode<T> decode,
@@ -88,10 +91,11 @@ class Client::Impl {
     const std::size_t bytes = request.size();
     if (auto admitted = admit(bytes); !admitted) return refused<T>(topic, std::move(admitted.error()));
     const typename Pending<Result<T>>::Source source;
-    source.answered_by(this);
+    source.answered_by(this, executor_);
     auto complete = [this, source, bytes, topic = std::string(topic)](Result<T> result) {
       gate_.leave(bytes);
-      source.complete(about(topic, std::move(result)), options_.resume);
+      if (!executor_) return source.complete(about(topic, std::move(result)));
+      source.complete(about(topic, std::move(result)), *executor_);
     };
     Channel& channel = *channels_[std::hash<std::string_view>{}(topic) % channels_.size()];
     Call call{.request = std::move(request),
@@ -152,6 +156,7 @@ class Client::Impl {
   }
 
   const HomeProcess home_;
+  const std::shared_ptr<const Resume> executor_;  // ClientOptions::resume; null without one
   const ClientOptions options_;
   Result<void> usable_;
   ByteGate gate_;
@@ -215,7 +220,7 @@ Pending<Result<std::uint64_t>> Client::trim(std::string_view topic, std::uint64_
 
 Pending<Result<TopicPage>> Client::topics(std::string_view after) {
   if (after.empty()) return impl().call({}, "TOPICS", true, topics_of);
-  if (auto valid = check_topic(after); !valid) return refused<TopicPage>({}, std::move(valid.error()));
+  if (auto valid = check_topic(after); !valid) return impl().refused<TopicPage>({}, std::move(valid.error()));
   return impl().call({}, fmt::format("TOPICS after={}", after), true, topics_of);
 }
 

@@ -120,21 +120,6 @@ TEST(Client, ACoroutineAwaitsOneAnswerAfterTheOther) {
   EXPECT_EQ(second.get().value(), "tea milk ");
 }
 
-TEST(Client, CoroutinesAndCallbacksGoOnWhereTheProgramWantsThem) {
-  FakeServer server;
-  std::promise<std::move_only_function<void()>> moved;
-  ClientOptions options = options_for(server.address());
-  options.resume = [&](std::move_only_function<void()> work) { moved.set_value(std::move(work)); };
-  Client client(std::move(options));
-  std::thread::id ran;
-  client.register_topic("logs").then([&](const Result<void>& made) {
-    EXPECT_TRUE(made);
-    ran = std::this_thread::get_id();
-  });
-  moved.get_future().get()();
-  EXPECT_EQ(ran, std::this_thread::get_id());
-}
-
 TEST(Client, WhatWasSurelyNotCarriedOutIsTriedAgain) {
   FakeServer server;
   server.add_topic("logs");

@@ -64,6 +64,16 @@ TEST_F(Fork, WhatTheParentHasAskedIsOfUnknownOutcomeInTheChild) {
   EXPECT_FALSE(put.ready()) << "the parent still waits";
 }
 
+TEST_F(Fork, ACallbackInTheChildDoesNotWaitForTheExecutorOfTheParent) {
+  Client ours({.endpoints = endpoints(), .resume = [](auto /*work*/) {}});
+  EXPECT_EQ(in_child([&] {
+              std::string text;
+              ours.put("t", "x").then([&](const Result<void>& answer) { text = told(answer); });
+              return text;
+            }),
+            elsewhere_);
+}
+
 TEST_F(Fork, AClientOfTheParentCanBeDestroyedAndReplacedInTheChild) {
   std::optional<Client> ours = client();
   std::optional<Client> other = client();

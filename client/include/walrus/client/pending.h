@@ -8,8 +8,9 @@
 // a coroutine starts at once, on the caller's thread.
 //
 // Coroutines are resumed and callbacks called on the thread that completes the answer: the client's own, which must not
-// be blocked, or the one that asks when the answer is there already. ClientOptions::resume moves both elsewhere.
-// There a get() that would wait for the same client or producer ends the program, with a sentence that says so.
+// be blocked, or the one that asks when the answer is there already. On the client's thread a get() that would wait for
+// the same client or producer ends the program, with a sentence that says so. With ClientOptions::resume they run on
+// the program's executor in both cases, for as long as the client lives.
 //
 // As with std::future, an exception that leaves a coroutine is thrown again by get() and co_await, and a Pending that
 // was moved from throws std::future_error. then() has nobody to throw to: it calls std::terminate().
@@ -96,17 +97,21 @@ class Pending {
     if (!state->wait(deliver)) deliver();
   }
 
-  bool await_ready() const { return ready(); }
+  bool await_ready() const {
+    if (left_behind()) return true;
+    const std::scoped_lock lock(state_->mutex);
+    return state_->done() && state_->executor.expired();
+  }
   bool await_suspend(std::coroutine_handle<> waiting) {
     const auto state = state_;  // the coroutine may go on, and end this object, before this function returns
     std::move_only_function<void()> resume = [waiting] { waiting.resume(); };
     return state->wait(resume);
   }
-  /// Who waits for a coroutine that returns a Pending waits for the owner of this one.
+  /// A coroutine that returns a Pending takes on the owner and the executor of what it awaits.
   template <class Promise>
     requires requires(Promise& promise) { promise.source.answered_by(nullptr); }
   bool await_suspend(std::coroutine_handle<Promise> waiting) {
-    waiting.promise().source.answered_by(state_->owner);
+    waiting.promise().source.answered_by(state_->owner, state_->current_executor());
     return await_suspend(std::coroutine_handle<>(waiting));
   }
   T await_resume() {
@@ -123,18 +128,26 @@ class Pending {
     std::exception_ptr exception;
     std::move_only_function<void()> waiter;
     std::atomic<const void*> owner = nullptr;
+    std::weak_ptr<const Resume> executor;  // runs a waiter that comes after the answer
 
     bool done() const { return value.has_value() || exception != nullptr; }
     T take() {
       if (exception) std::rethrow_exception(exception);
       return std::move(*value);
     }
-    /// False when the answer is there: then `next` is not kept.
-    bool wait(std::move_only_function<void()>& next) {
+    std::shared_ptr<const Resume> current_executor() {
       const std::scoped_lock lock(mutex);
-      if (done()) return false;
-      waiter = std::move(next);
-      return true;
+      return executor.lock();
+    }
+    /// False when the answer is there and no executor takes `next`: then the caller runs it.
+    bool wait(std::move_only_function<void()>& next) {
+      if (const std::scoped_lock lock(mutex); !done()) {
+        waiter = std::move(next);
+        return true;
+      }
+      const auto resume = current_executor();
+      if (resume) (*resume)(std::move(next));
+      return resume != nullptr;
     }
   };
 
@@ -166,8 +179,12 @@ class Pending<T>::Source {
   Source() : state_(std::make_shared<State>()) {}
   Pending pending() const { return Pending(state_); }
 
-  /// For the library: the client or producer whose threads complete the answer.
-  void answered_by(const void* owner) const { state_->owner = owner; }
+  /// For the library: the client or producer whose threads complete the answer, and its executor if it has one.
+  void answered_by(const void* owner, const std::shared_ptr<const Resume>& executor = {}) const {
+    const std::scoped_lock lock(state_->mutex);
+    state_->owner = owner;
+    state_->executor = executor;
+  }
   /// Runs what waits, on this thread or by way of `resume`.
   void complete(T value, const Resume& resume = {}) const {
     end(std::optional<T>(std::in_place, std::move(value)), nullptr, resume);
