@@ -249,8 +249,8 @@ TEST(Client, ItsOwnThreadIsNeverHeldBack) {
   ClientOptions options = options_for(server.address());
   options.connections = 1;
   options.max_queued_bytes = 1000;
-  Client client(std::move(options));
   std::promise<Result<void>> inner;
+  Client client(std::move(options));
   client.state("logs").then([&](const Result<std::string>&) {
     auto first = client.put("logs", std::string(900, 'a'));
     client.put("logs", std::string(900, 'b')).then([&](Result<void> put) { inner.set_value(std::move(put)); });

@@ -400,11 +400,12 @@ TEST_F(ProducerTest, SendWaitsWhileTooMuchIsBuffered) {
 
 TEST_F(ProducerTest, FlushWaitsForWhatCameBeforeItAndForNothingElse) {
   constexpr int kMost = 20'000;
-  Producer producer(options_);
   std::atomic<int> sent = 0;
   std::atomic<bool> go_on = true;
+  std::function<void()> send_next;
+  Producer producer(options_);  // ends first: its end may still call send_next
   // Something is always under way: each record sends the next one before it counts as done.
-  std::function<void()> send_next = [&] {
+  send_next = [&] {
     if (++sent < kMost && go_on) producer.send("endless", {.value = "x"}, [&](const auto&) { send_next(); });
   };
   send_next();
