@@ -82,7 +82,8 @@ TEST_F(ClientWithAnExecutor, RunsACallbackThereWhoseAnswerComesLater) {
   });
   attach_callback(client_->register_topic("logs"));
   attached.set_value();
-  expect_callback_on_executor();
+  ASSERT_NO_FATAL_FAILURE(expect_callback_on_executor());
+  EXPECT_TRUE(*answer_);
 }
 
 TEST_F(ClientWithAnExecutor, RunsACallbackThereWhoseAnswerHasCome) {
