@@ -1,8 +1,12 @@
+# Raw connections and ports. Apart from the rest, since unit tests use them without building the server.
+add_library(walrus_harness_sockets STATIC connection.cc)
+target_link_libraries(walrus_harness_sockets PUBLIC walrus_options)
+target_include_directories(walrus_harness_sockets PUBLIC ${PROJECT_SOURCE_DIR})
+walrus_use_precompiled_tests(walrus_harness_sockets)
+
 # Real processes under test: used by tests/conformance and tests/cluster.
-add_library(walrus_harness STATIC temp_dir.cc process.cc connection.cc node.cc numbered_writer.cc
-  certificates.cc)
-target_link_libraries(walrus_harness PUBLIC walrus_options nlohmann_json::nlohmann_json)
-target_include_directories(walrus_harness PUBLIC ${PROJECT_SOURCE_DIR})
+add_library(walrus_harness STATIC temp_dir.cc process.cc node.cc numbered_writer.cc certificates.cc)
+target_link_libraries(walrus_harness PUBLIC walrus_harness_sockets nlohmann_json::nlohmann_json)
 walrus_use_precompiled_tests(walrus_harness)
 foreach(program walrusd walrus-cli)
   string(TOUPPER ${program} macro)

@@ -10,30 +10,22 @@
 #include "base/assert.h"
 #include "protocol/record.h"
 #include "protocol/text.h"
+#include "tests/harness/connection.h"
 
 namespace walrus::testing {
-namespace {
 
-std::uint16_t bind_to_a_free_port(int socket) {
+std::string refusing_address() { return "127.0.0.1:" + std::to_string(test::free_port()); }
+
+FakeServer::FakeServer() {
+  listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   socklen_t size = sizeof address;
-  WALRUS_ASSERT(::bind(socket, reinterpret_cast<sockaddr*>(&address), size) == 0);
-  WALRUS_ASSERT(::getsockname(socket, reinterpret_cast<sockaddr*>(&address), &size) == 0);
-  return ntohs(address.sin_port);
-}
-
-}  // namespace
-
-std::string refusing_address() {
-  return "127.0.0.1:" + std::to_string(bind_to_a_free_port(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)));
-}
-
-FakeServer::FakeServer() {
-  listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  port_ = bind_to_a_free_port(listener_);
+  WALRUS_ASSERT(::bind(listener_, reinterpret_cast<sockaddr*>(&address), size) == 0);
   WALRUS_ASSERT(::listen(listener_, 64) == 0);
+  WALRUS_ASSERT(::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size) == 0);
+  port_ = ntohs(address.sin_port);
   WALRUS_ASSERT(::pipe(wake_) == 0);
   thread_ = std::thread([this] { run(); });
 }
