@@ -64,8 +64,8 @@ class Socket {
   /// In the certificate of the other side; empty without one.
   std::string other_name() const { return tls_ ? tls_->other_name() : std::string(); }
 
-  /// Nothing to read now, or no room to write, is an error that would_block() knows. A read that gives less than
-  /// `buffer` has room for has left nothing.
+  /// Nothing to read now, or no room to write, is an error that would_block() knows. After a read that gives less
+  /// than `buffer` has room for, await_readable() tells when there is more.
   std::size_t read(std::span<char> buffer, Error& error);
   std::size_t write(std::span<const std::string_view> pieces, Error& error);
   static bool would_block(const Error& error) { return error && error == boost::asio::error::would_block; }

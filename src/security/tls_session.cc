@@ -22,6 +22,8 @@ namespace {
 
 constexpr std::size_t kRecordBytes = 16 << 10;  // the most that TLS puts into one record
 constexpr std::size_t kSealAtOnce = 4 * kRecordBytes;
+/// Above this, the other side asks for more of TLS's own messages (alerts, handshakes) than it reads.
+constexpr std::size_t kMaxUnsentBytes = 4 * kSealAtOnce;
 
 std::string text_of(const ASN1_STRING* string) {
   unsigned char* utf8 = nullptr;
@@ -112,6 +114,10 @@ struct TlsSession::Transport {
 
   static int read(BIO* bio, char* into, int size) {
     BIO_clear_retry_flags(bio);
+    if (session(bio).receivable_ == 0) {  // the socket stays readable
+      BIO_set_retry_read(bio);
+      return -1;
+    }
     ssize_t got = 0;
     do {
       got = ::recv(session(bio).socket_, into, static_cast<std::size_t>(size), 0);
@@ -119,6 +125,7 @@ struct TlsSession::Transport {
     if (got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK)) BIO_set_retry_read(bio);
     session(bio).socket_error_ = got < 0 ? errno : 0;
     session(bio).ended_ = got == 0;
+    if (got > 0) session(bio).receivable_ -= std::min(session(bio).receivable_, static_cast<std::size_t>(got));
     return static_cast<int>(got);
   }
 
@@ -189,11 +196,14 @@ TlsSession::Start TlsSession::judge_start(std::string_view start) {
 bool TlsSession::established() const { return SSL_is_init_finished(tls_) == 1; }
 
 bool TlsSession::holds_input() const {
-  return broken_ || SSL_has_pending(tls_) == 1 || (SSL_get_shutdown(tls_) & SSL_RECEIVED_SHUTDOWN) != 0;
+  // OpenSSL counts half a record as pending, too.
+  return broken_ || (!awaits_bytes_ && SSL_has_pending(tls_) == 1) ||
+         (SSL_get_shutdown(tls_) & SSL_RECEIVED_SHUTDOWN) != 0;
 }
 
 Moved TlsSession::read(std::span<char> buffer) {
   Moved moved;
+  receivable_ = 2 * std::max(buffer.size(), kRecordBytes);
   while (moved.bytes < buffer.size()) {
     if (broken_) {
       moved.end = Moved::End::kBroken;
@@ -208,15 +218,19 @@ Moved TlsSession::read(std::span<char> buffer) {
     }
     moved.bytes += static_cast<std::size_t>(got);
   }
-  flush();  // of the handshake; the socket of a new connection takes all of it
+  awaits_bytes_ = moved.end == Moved::End::kNotNow;
+  // Of the handshake; the socket of a new connection takes all of it.
+  if (!flush() && sealed_.size() > kMaxUnsentBytes) fail_with("the other side does not read its TLS messages", false);
   return moved;
 }
 
 Moved TlsSession::shake_hands() {
   if (broken_) return {.end = Moved::End::kBroken};
   ERR_clear_error();
+  receivable_ = kSealAtOnce;
   const int done = SSL_do_handshake(tls_);
   const Moved moved{.end = done == 1 ? Moved::End::kMore : judge(done)};
+  awaits_bytes_ = moved.end == Moved::End::kNotNow;
   flush();
   return moved;
 }
@@ -225,14 +239,15 @@ Moved TlsSession::write(std::span<const std::string_view> pieces) {
   if (broken_) return {.end = Moved::End::kBroken};
   if (!flush()) return {.end = broken_ ? Moved::End::kBroken : Moved::End::kNotNow};
   if (committed_ > 0) return {.bytes = std::exchange(committed_, 0)};
-  WALRUS_ASSERT(established(), "the handshake comes first");
+  // The first bytes of a KeyUpdate put OpenSSL back into a handshake, where it writes nothing until the rest has come.
+  if (!established()) fail_with("the other side has stopped in the middle of a TLS handshake message", false);
   // Short pieces go into one record together.
   std::array<char, kRecordBytes> record;  // NOLINT(cppcoreguidelines-pro-type-member-init): filled before it is read
   std::size_t filled = 0;
   const auto seal = [&](const char* from, std::size_t size) {
+    if (size == 0 || broken_) return;
     ERR_clear_error();
-    const int sealed = size == 0 ? 1 : SSL_write(tls_, from, static_cast<int>(size));
-    if (sealed <= 0) judge(sealed);
+    if (SSL_write(tls_, from, static_cast<int>(size)) <= 0) return fail_with("TLS: " + take_openssl_error(), false);
     committed_ += size;
   };
   for (std::string_view piece : pieces) {
@@ -250,6 +265,7 @@ Moved TlsSession::write(std::span<const std::string_view> pieces) {
     }
   }
   seal(record.data(), filled);
+  if (broken_) return {.end = Moved::End::kBroken};
   if (!flush()) return {.end = broken_ ? Moved::End::kBroken : Moved::End::kNotNow};
   return {.bytes = std::exchange(committed_, 0)};
 }

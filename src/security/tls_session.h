@@ -5,6 +5,9 @@
 // back: write() must be called again with the same bytes in front, and reports them once all have left. Until then
 // committed_bytes() tells how many they are.
 //
+// One read() takes about twice its buffer from the socket at most, whatever of that is data: a stream of empty records
+// or key updates does not hold the thread.
+//
 // Failure: kBroken, and why() says for people what is wrong: with the other side's certificate, with ours, or with the
 // connection. One thread at a time.
 #pragma once
@@ -59,6 +62,7 @@ class TlsSession {
   /// Tells the other side that nothing more comes. Does not wait.
   void finish();
 
+  /// No handshake is under way. The other side can begin a further one at any time, with a KeyUpdate.
   bool established() const;
   const std::string& why() const { return why_; }
   /// The other side has shown, or refuses, a certificate: trying again does not help.
@@ -79,10 +83,12 @@ class TlsSession {
   ssl_st* tls_;
   const int socket_;
   const std::string host_;
-  std::string sealed_;         // encrypted, to be sent
-  std::size_t committed_ = 0;  // bytes of the caller's in sealed_
-  int socket_error_ = 0;       // errno of the last read
-  bool ended_ = false;         // the socket has no more
+  std::string sealed_;          // encrypted, to be sent
+  std::size_t committed_ = 0;   // bytes of the caller's in sealed_
+  int socket_error_ = 0;        // errno of the last read
+  std::size_t receivable_ = 0;  // from the socket, in this call
+  bool awaits_bytes_ = false;   // the last call has used all that had come
+  bool ended_ = false;          // the socket has no more
   bool broken_ = false;
   bool untrusted_ = false;
   std::string certificate_fault_;  // of the other side's

@@ -12,6 +12,7 @@
 
 #include "security/tls_context.h"
 #include "tests/fakes/test_seed.h"
+#include "tests/fakes/tls_records.h"
 #include "tests/harness/certificates.h"
 #include "tests/harness/temp_dir.h"
 
@@ -187,6 +188,69 @@ TEST_F(TlsSessions, AreTakenFromFilesAsPeopleSaveThem) {
     ASSERT_FALSE(context) << cause;
     EXPECT_THAT(context.error().detail, testing::AllOf(HasSubstr(path), HasSubstr(cause)));
   }
+}
+
+/// A server whose client makes its records by hand.
+class TlsRecordsByHand : public TlsSessions {
+ protected:
+  void SetUp() override {
+    ASSERT_EQ(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, sockets_), 0);
+    server_ = std::make_unique<TlsSession>(*server("node"), sockets_[1]);
+    ASSERT_TRUE(records_.shake_hands(sockets_[0], [this] { server_->shake_hands(); }));
+  }
+  void send(std::string_view bytes) const { ASSERT_EQ(::write(sockets_[0], bytes.data(), bytes.size()), bytes.size()); }
+  std::string read() {
+    std::string buffer(100, '\0');
+    buffer.resize(server_->read(buffer).bytes);
+    return buffer;
+  }
+  Moved::End answer() {
+    const std::string_view reply = "OK";
+    return server_->write({&reply, 1}).end;
+  }
+
+  using Records = test::TlsRecords;
+  Records records_;
+};
+
+TEST_F(TlsRecordsByHand, HalfAKeyUpdateCostsItsConnectionAlone) {
+  send(records_.seal(Records::kData, "request"));
+  send(records_.seal(Records::kHandshake, Records::kKeyUpdate.substr(0, 4)));
+  EXPECT_EQ(read(), "request");
+  EXPECT_EQ(answer(), Moved::End::kBroken);
+  EXPECT_THAT(server_->why(), HasSubstr("in the middle of a TLS handshake message"));
+}
+
+TEST_F(TlsRecordsByHand, AKeyUpdateMayComeInTwoRecords) {
+  send(records_.seal(Records::kHandshake, Records::kKeyUpdate.substr(0, 4)));
+  EXPECT_EQ(read(), "");
+  send(records_.seal(Records::kHandshake, Records::kKeyUpdate.substr(4)));
+  records_.update_keys();
+  send(records_.seal(Records::kData, "request"));
+  EXPECT_EQ(read(), "request");
+  EXPECT_EQ(answer(), Moved::End::kMore);
+}
+
+TEST_F(TlsRecordsByHand, HalfARecordIsNoInput) {
+  const std::string record = records_.seal(Records::kData, "request");
+  for (const char byte : record.substr(0, record.size() - 1)) {
+    send({&byte, 1});
+    EXPECT_EQ(read(), "");
+    EXPECT_FALSE(server_->holds_input()) << "its loop would spin";
+  }
+  send(record.substr(record.size() - 1));
+  EXPECT_EQ(read(), "request");
+}
+
+TEST_F(TlsRecordsByHand, AStreamOfKeyUpdatesIsReadInSteps) {
+  std::string stream;
+  while (stream.size() < 100'000) {
+    stream += records_.seal(Records::kHandshake, Records::kKeyUpdate);
+    records_.update_keys();
+  }
+  send(stream + records_.seal(Records::kData, "request"));
+  EXPECT_EQ(read(), "");
+  EXPECT_EQ(read(), "request");
 }
 
 TEST(TlsStart, IsToldFromOtherProtocols) {
