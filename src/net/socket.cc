@@ -11,6 +11,8 @@
 #include <array>
 #include <poll.h>
 
+#include "base/ip_address.h"
+
 namespace walrus::net {
 
 namespace asio = boost::asio;
@@ -152,7 +154,7 @@ bool Socket::has_unread_bytes() const {
 std::string Socket::other_address() const {
   Error error;
   const auto other = socket_.remote_endpoint(error);
-  return error ? "" : other.address().to_string();
+  return error ? "" : canonical_address(other.address().to_string()).value_or("");
 }
 
 int Socket::unacknowledged() const {
