@@ -92,7 +92,7 @@ class AdminHttp::Exchange : public std::enable_shared_from_this<Exchange> {
     }
     const auto caller = std::make_shared<access::Caller>(
         access::Caller{.address = socket_.other_address(), .encrypted = socket_.secured()});
-    if (const std::string name = socket_.other_name(); !name.empty()) caller->user = name;
+    if (const std::string name = socket_.other_owner().name; !name.empty()) caller->user = name;
     const auto login = std::make_shared<access::Login>(shared_->access->desk, caller);
     const auto credentials = password_message();
     if (!credentials || !login->choose(access::kPlain)) return answer_caller(*caller, std::move(page));

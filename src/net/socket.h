@@ -61,8 +61,8 @@ class Socket {
   bool secured() const { return tls_ != nullptr; }
   /// `done` runs once, with kNotAllowed when a certificate is at fault, else kUnavailable. It keeps the socket alive.
   void shake_hands(std::function<void(Status)> done);
-  /// In the certificate of the other side; empty without one.
-  std::string other_name() const { return tls_ ? tls_->other_name() : std::string(); }
+  /// Of the other side's certificate; empty without one.
+  security::Owner other_owner() const { return tls_ ? tls_->other_owner() : security::Owner(); }
 
   /// Nothing to read now, or no room to write, is an error that would_block() knows. After a read that gives less
   /// than `buffer` has room for, await_readable() tells when there is more.
@@ -111,7 +111,7 @@ class Socket {
   /// Of the bytes written, those that the other side's machine has not confirmed: a close may lose them.
   int unacknowledged() const;
   std::size_t written_bytes() const { return written_bytes_; }
-  /// The other side's IP address; empty when the connection is gone.
+  /// The other side's IP address, as canonical_address() spells it; empty when the connection is gone.
   std::string other_address() const;
 
   /// The other side has closed its direction, or the connection. Who is not reading has not seen that. Any thread.

@@ -11,6 +11,9 @@
 #include <memory>
 #include <string>
 
+#include "base/result.h"
+#include "base/text_file.h"
+
 namespace walrus::security {
 
 template <auto Free>
@@ -21,10 +24,7 @@ struct Freed {
   }
 };
 using BioPtr = std::unique_ptr<BIO, Freed<BIO_free>>;
-using CertificatePtr = std::unique_ptr<X509, Freed<X509_free>>;
 using KeyPtr = std::unique_ptr<EVP_PKEY, Freed<EVP_PKEY_free>>;
-using ContextPtr = std::unique_ptr<SSL_CTX, Freed<SSL_CTX_free>>;
-using SslPtr = std::unique_ptr<SSL, Freed<SSL_free>>;
 
 /// The oldest error of this thread, and forgets all of them.
 inline std::string take_openssl_error() {
@@ -36,6 +36,20 @@ inline std::string take_openssl_error() {
   std::array<char, 256> text{};
   ERR_error_string_n(code, text.data(), text.size());
   return text.data();
+}
+
+inline std::unexpected<Error> refuse_file(const std::string& path, const std::string& why) {
+  ERR_clear_error();
+  return fail(ErrorCode::kInvalidArgument, path + ": " + why);
+}
+
+/// Reads the file into `text`, which outlives the result.
+inline Result<BioPtr> open_pem(const std::string& path, std::string& text) {
+  WALRUS_ASSIGN(text, read_text_file(path));
+  if (!text.contains("-----BEGIN")) {
+    return refuse_file(path, "is no PEM file, which has a line -----BEGIN …; openssl x509 and openssl pkcs12 convert");
+  }
+  return BioPtr(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
 }
 
 }  // namespace walrus::security

@@ -1,14 +1,10 @@
 #include "security/tls_context.h"
 
-#include <fmt/core.h>
 #include <openssl/pem.h>
 
-#include <ctime>
 #include <utility>
-#include <vector>
 
 #include "base/assert.h"
-#include "base/text_file.h"
 #include "security/openssl.h"
 
 namespace walrus::security {
@@ -16,41 +12,10 @@ namespace {
 
 constexpr std::size_t kReadBytes = 64 << 10;  // of ciphertext, with one system call
 
-std::unexpected<Error> refuse_file(const std::string& path, const std::string& why) {
-  ERR_clear_error();
-  return fail(ErrorCode::kInvalidArgument, path + ": " + why);
-}
-
-Result<BioPtr> open_pem(const std::string& path, std::string& text) {
-  WALRUS_ASSIGN(text, read_text_file(path));
-  if (!text.contains("-----BEGIN")) {
-    return refuse_file(path, "is no PEM file, which has a line -----BEGIN …; openssl x509 and openssl pkcs12 convert");
-  }
-  return BioPtr(BIO_new_mem_buf(text.data(), static_cast<int>(text.size())));
-}
-
-Result<std::vector<CertificatePtr>> read_certificates(const std::string& path) {
-  std::string text;
-  WALRUS_ASSIGN(const BioPtr file, open_pem(path, text));
-  std::vector<CertificatePtr> all;
-  while (X509* const next = PEM_read_bio_X509(file.get(), nullptr, nullptr, nullptr)) all.emplace_back(next);
-  const bool at_end = ERR_GET_REASON(ERR_peek_last_error()) == PEM_R_NO_START_LINE;
-  if (!at_end) return refuse_file(path, "has a damaged certificate: " + take_openssl_error());
-  ERR_clear_error();
-  if (all.empty()) return refuse_file(path, "has no certificate in it");
-  return all;
-}
-
 /// A node has nobody to ask for a pass phrase.
 int no_pass_phrase(char*, int, int, void* asked) {
   *static_cast<bool*>(asked) = true;
   return -1;
-}
-
-std::chrono::sys_seconds end_of(const X509* certificate) {
-  std::tm when{};
-  if (ASN1_TIME_to_tm(X509_get0_notAfter(certificate), &when) != 1) return std::chrono::sys_seconds::max();
-  return std::chrono::sys_seconds(std::chrono::seconds(::timegm(&when)));
 }
 
 int verify_mode(bool is_server, OtherSide other) {
@@ -59,18 +24,6 @@ int verify_mode(bool is_server, OtherSide other) {
 }
 
 }  // namespace
-
-Result<bool> share_a_key(const std::string& one, const std::string& other) {
-  WALRUS_ASSIGN(const auto ones, read_certificates(one));
-  WALRUS_ASSIGN(const auto others, read_certificates(other));
-  for (const CertificatePtr& first : ones) {
-    for (const CertificatePtr& second : others) {
-      if (EVP_PKEY_eq(X509_get0_pubkey(first.get()), X509_get0_pubkey(second.get())) == 1) return true;
-    }
-  }
-  ERR_clear_error();
-  return false;
-}
 
 TlsContext::~TlsContext() { SSL_CTX_free(context_); }
 
@@ -97,7 +50,7 @@ Result<std::shared_ptr<const TlsContext>> TlsContext::load(const TlsFiles& files
   SSL_CTX_set_default_read_buffer_len(context, kReadBytes);
   SSL_CTX_set_verify(context, verify_mode(is_server, other), nullptr);
   if (!files.certificate.empty()) WALRUS_TRY(self->use_certificate(files));
-  if (!is_server || other != OtherSide::kUnknown) WALRUS_TRY(self->trust(files.ca));
+  if (!is_server || other != OtherSide::kUnknown) WALRUS_TRY(self->use_trust(files));
   return self;
 }
 
@@ -107,9 +60,7 @@ Status TlsContext::use_certificate(const TlsFiles& files) {
     return refuse_file(files.certificate, "cannot be used: " + take_openssl_error());
   }
   expires_ = end_of(chain.front().get());
-  for (std::size_t i = 1; i < chain.size(); ++i) {
-    if (SSL_CTX_add0_chain_cert(context_, chain[i].get()) == 1) std::ignore = chain[i].release();
-  }
+  for (std::size_t i = 1; i < chain.size(); ++i) SSL_CTX_add1_chain_cert(context_, chain[i].get());
   WALRUS_TRY(use_key(files.key.empty() ? files.certificate : files.key));
   if (SSL_CTX_check_private_key(context_) == 1) return {};
   return refuse_file(files.certificate, "does not belong to the key" + (files.key.empty() ? "" : " in " + files.key));
@@ -129,13 +80,18 @@ Status TlsContext::use_key(const std::string& path) {
   return {};
 }
 
-Status TlsContext::trust(const std::string& ca) {
-  if (ca.empty()) {
+Status TlsContext::use_trust(const TlsFiles& files) {
+  if (!files.trust && files.ca.empty()) {
     SSL_CTX_set_default_verify_paths(context_);
     return {};
   }
-  WALRUS_ASSIGN(const auto trusted, read_certificates(ca));
-  for (const CertificatePtr& one : trusted) {
+  if (files.trust) {
+    *trust_ = *files.trust;
+  } else {
+    WALRUS_ASSIGN(trust_->anchors, read_certificates(files.ca));
+  }
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context_), X509_V_FLAG_PARTIAL_CHAIN);
+  for (const Certificate& one : trust_->anchors) {
     X509_STORE_add_cert(SSL_CTX_get_cert_store(context_), one.get());
     if (is_server_) SSL_CTX_add_client_CA(context_, one.get());
   }

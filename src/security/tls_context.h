@@ -8,9 +8,11 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "base/result.h"
+#include "security/certificates.h"
 
 struct ssl_ctx_st;
 
@@ -23,13 +25,11 @@ enum class OtherSide : std::uint8_t {
 };
 
 struct TlsFiles {
-  std::string certificate;  ///< with the certificates between it and its CA; a client may have none
-  std::string key;          ///< empty: in the file of the certificate
-  std::string ca;           ///< who signs the other side's certificate; empty: whom this machine trusts
+  std::string certificate;          ///< with the certificates between it and its CA; a client may have none
+  std::string key;                  ///< empty: in the file of the certificate
+  std::string ca;                   ///< who signs the other side's certificate; empty: whom this machine trusts
+  std::optional<Trust> trust = {};  ///< in place of `ca`
 };
-
-/// Whether two files of CAs have a key in common: whom the one signs, the other would accept.
-Result<bool> share_a_key(const std::string& one, const std::string& other);
 
 class TlsContext {
  public:
@@ -44,6 +44,7 @@ class TlsContext {
   /// When the own certificate ends; the largest time when there is none.
   std::chrono::sys_seconds expires() const { return expires_; }
 
+  std::shared_ptr<const Trust> trust() const { return trust_; }
   ssl_ctx_st* get() const { return context_; }
 
  private:
@@ -51,10 +52,11 @@ class TlsContext {
   static Result<std::shared_ptr<const TlsContext>> load(const TlsFiles& files, bool is_server, OtherSide other);
   Status use_certificate(const TlsFiles& files);
   Status use_key(const std::string& path);
-  Status trust(const std::string& ca);
+  Status use_trust(const TlsFiles& files);
 
   ssl_ctx_st* context_;
   bool is_server_;
+  std::shared_ptr<Trust> trust_ = std::make_shared<Trust>();
   std::chrono::sys_seconds expires_ = std::chrono::sys_seconds::max();
 };
 

@@ -1,7 +1,5 @@
 #include "security/tls_session.h"
 
-#include <arpa/inet.h>
-#include <fmt/ranges.h>
 #include <openssl/x509v3.h>
 #include <sys/socket.h>
 
@@ -14,6 +12,7 @@
 #include <vector>
 
 #include "base/assert.h"
+#include "base/ip_address.h"
 #include "security/openssl.h"
 #include "security/tls_context.h"
 
@@ -24,69 +23,6 @@ constexpr std::size_t kRecordBytes = 16 << 10;  // the most that TLS puts into o
 constexpr std::size_t kSealAtOnce = 4 * kRecordBytes;
 /// Above this, the other side asks for more of TLS's own messages (alerts, handshakes) than it reads.
 constexpr std::size_t kMaxUnsentBytes = 4 * kSealAtOnce;
-
-std::string text_of(const ASN1_STRING* string) {
-  unsigned char* utf8 = nullptr;
-  const int size = string == nullptr ? -1 : ASN1_STRING_to_UTF8(&utf8, string);
-  if (size < 0) return {};
-  std::string text(reinterpret_cast<const char*>(utf8), static_cast<std::size_t>(size));
-  OPENSSL_free(utf8);
-  return text;
-}
-
-std::string common_name(const X509* certificate) {
-  const X509_NAME* const subject = X509_get_subject_name(certificate);
-  const int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
-  return at < 0 ? std::string() : text_of(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at)));
-}
-
-/// The names and addresses that a certificate is for.
-std::vector<std::string> alternative_names(const X509* certificate) {
-  std::vector<std::string> names;
-  auto* const all = static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr));
-  for (int i = 0; i < sk_GENERAL_NAME_num(all); ++i) {
-    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(all, i);
-    if (name->type == GEN_DNS) names.push_back(text_of(name->d.dNSName));
-    if (name->type != GEN_IPADD) continue;
-    std::array<char, INET6_ADDRSTRLEN> text{};
-    const int family = ASN1_STRING_length(name->d.iPAddress) == 4 ? AF_INET : AF_INET6;
-    ::inet_ntop(family, ASN1_STRING_get0_data(name->d.iPAddress), text.data(), text.size());
-    names.emplace_back(text.data());
-  }
-  GENERAL_NAMES_free(all);
-  return names;
-}
-
-/// `cause` is one of X509_V_ERR_….
-std::string explain_fault(int cause, const X509* certificate, const std::string& host) {
-  const std::string whose = certificate == nullptr ? std::string("the other side's certificate")
-                                                   : fmt::format("the certificate of '{}'", common_name(certificate));
-  switch (cause) {
-    case X509_V_ERR_HOSTNAME_MISMATCH:
-    case X509_V_ERR_IP_ADDRESS_MISMATCH:
-      if (certificate == nullptr) return whose + " is not for " + host;
-      return fmt::format("{} is for {}, not for {}", whose, fmt::join(alternative_names(certificate), ", "), host);
-    case X509_V_ERR_CERT_HAS_EXPIRED:
-      return whose + " has expired";
-    case X509_V_ERR_CERT_NOT_YET_VALID:
-      return whose + " is not valid yet; is the clock right?";
-    case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-    case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-    case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-    case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-    case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return whose + " is signed by a CA that is not trusted here";
-    default:
-      return whose + " is refused: " + X509_verify_cert_error_string(cause);
-  }
-}
-
-bool is_address(const std::string& host) {
-  std::array<unsigned char, sizeof(in6_addr)> ignored{};
-  return ::inet_pton(AF_INET, host.c_str(), ignored.data()) == 1 ||
-         ::inet_pton(AF_INET6, host.c_str(), ignored.data()) == 1;
-}
 
 /// The other side has told us what it thinks of our certificate.
 const char* explain_alert(int reason) {
@@ -143,6 +79,10 @@ struct TlsSession::Transport {
   static int on_checked(int good, X509_STORE_CTX* store) {
     const auto* const tls = static_cast<SSL*>(X509_STORE_CTX_get_ex_data(store, SSL_get_ex_data_X509_STORE_CTX_idx()));
     TlsSession& session = *static_cast<TlsSession*>(SSL_get_app_data(tls));
+    if (good == 1 && session.trust_->excludes(X509_STORE_CTX_get_current_cert(store))) {
+      X509_STORE_CTX_set_error(store, X509_V_ERR_APPLICATION_VERIFICATION);
+      good = 0;
+    }
     if (good == 0) {
       session.certificate_fault_ =
           explain_fault(X509_STORE_CTX_get_error(store), X509_STORE_CTX_get_current_cert(store), session.host_);
@@ -163,7 +103,7 @@ struct TlsSession::Transport {
 };
 
 TlsSession::TlsSession(const TlsContext& context, int socket, const std::string& host)
-    : tls_(SSL_new(context.get())), socket_(socket), host_(host) {
+    : tls_(SSL_new(context.get())), socket_(socket), host_(host), trust_(context.trust()) {
   BIO* const bio = BIO_new(Transport::method());
   WALRUS_ASSERT(tls_ != nullptr && bio != nullptr, take_openssl_error());
   BIO_set_data(bio, this);
@@ -173,8 +113,8 @@ TlsSession::TlsSession(const TlsContext& context, int socket, const std::string&
   SSL_set_verify(tls_, SSL_get_verify_mode(tls_), Transport::on_checked);
   context.is_server() ? SSL_set_accept_state(tls_) : SSL_set_connect_state(tls_);
   if (host.empty()) return;
-  if (is_address(host)) {
-    X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_), host.c_str());
+  if (const auto address = canonical_address(host)) {
+    X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_), address->c_str());
   } else {
     SSL_set1_host(tls_, host.c_str());
     SSL_set_tlsext_host_name(tls_, host.c_str());
@@ -336,13 +276,14 @@ void TlsSession::fail_with(std::string why, bool untrusted) {
   untrusted_ = untrusted;
 }
 
-std::string TlsSession::other_name() const {
-  const CertificatePtr certificate(SSL_get1_peer_certificate(tls_));
-  if (!certificate) return {};
-  std::string name = common_name(certificate.get());
-  if (!name.empty()) return name;
-  std::vector<std::string> names = alternative_names(certificate.get());
-  return names.empty() ? std::string() : std::move(names.front());
+Owner TlsSession::other_owner() const {
+  const X509* const certificate = SSL_get0_peer_certificate(tls_);
+  if (certificate == nullptr) return {};
+  Owner owner{.name = common_name(certificate), .subject = subject_name(certificate)};
+  if (!owner.name.empty()) return owner;
+  std::vector<std::string> names = alternative_names(certificate);
+  if (!names.empty()) owner.name = std::move(names.front());
+  return owner;
 }
 
 }  // namespace walrus::security

@@ -19,11 +19,14 @@
 #include <string>
 #include <string_view>
 
+#include "security/owner.h"
+
 struct ssl_st;
 
 namespace walrus::security {
 
 class TlsContext;
+struct Trust;
 
 /// What a read or a write came to.
 struct Moved {
@@ -67,8 +70,8 @@ class TlsSession {
   const std::string& why() const { return why_; }
   /// The other side has shown, or refuses, a certificate: trying again does not help.
   bool untrusted() const { return untrusted_; }
-  /// The name in the certificate that the other side has shown; empty without one.
-  std::string other_name() const;
+  /// Of the certificate that the other side has shown; empty without one.
+  Owner other_owner() const;
 
  private:
   struct Transport;
@@ -83,6 +86,7 @@ class TlsSession {
   ssl_st* tls_;
   const int socket_;
   const std::string host_;
+  const std::shared_ptr<const Trust> trust_;
   std::string sealed_;          // encrypted, to be sent
   std::size_t committed_ = 0;   // bytes of the caller's in sealed_
   int socket_error_ = 0;        // errno of the last read

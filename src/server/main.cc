@@ -67,7 +67,8 @@ int main(int argc, char** argv) {
   for (const std::string& warning : server::misspelt_variables(variable_names())) config.warnings.push_back(warning);
   if (config.check_only) {
     const auto security = server::NodeSecurity::open(config);
-    return print(security ? Result<std::string>(describe_origins(config)) : fail(security.error()), ExitCode::kUsage);
+    const Status usable = security ? (*security)->certificates().check() : fail(security.error());
+    return print(usable ? Result<std::string>(describe_origins(config)) : fail(usable.error()), ExitCode::kUsage);
   }
   if (config.force_new_cluster) return print(server::force_new_cluster(config), ExitCode::kEnvironment);
   if (const Status logging = log::configure(config.log_level, config.log_file); !logging) {

@@ -56,6 +56,7 @@ void Node::run(std::function<Result<Config>()> read_again) {
   peer_acceptor_->start();
   listener_->start();
   if (admin_) admin_->start();
+  security_->certificates().watch(loop_);
   check_join_addresses();
   if (security_->first_user()) {
     first_user_ = std::make_unique<FirstUser>(loop_, metadata_->client(), *security_->first_user());
@@ -197,7 +198,7 @@ NodeMetrics Node::metrics() {
           .open_to_all = is_open_to_all(view->version() == 0 ? shard_context_->access_at_start.stored : view->access()),
           .logins = security_->logins().succeeded,
           .failed_logins = security_->logins().failed,
-          .certificate_expires = security_->certificate_expires(),
+          .certificate_expires = security_->certificates().expires(),
           .io_uring = disk_.uses_io_uring(),
           .lost_segments = view->lost_segments(),
           .repair = {.copies_made = repair_counters_.copies_made,
@@ -228,6 +229,8 @@ std::optional<net::AdminPage> Node::admin_page(std::string_view path) {
 
 std::string Node::health_fault() const {
   if (!metadata_->ready() || !metadata_->status().leader_id) return "no Raft leader known";
+  const std::int64_t expires = security_->certificates().expires();
+  if (expires != 0 && expires < loop_.wall_ms() / 1000) return "its certificate has expired";
   const metadata::NodeInfo* self = metadata_->client().view()->find_node(config_.node_id);
   return self != nullptr ? std::string(metadata::reason_of(self->trouble)) : std::string();
 }
@@ -262,7 +265,7 @@ void Node::await_signal() {
     if (error) return;
     if (number == SIGHUP) {
       reopen_log();
-      security_->reload();
+      security_->certificates().reload();
       reload_settings();
       return await_signal();
     }

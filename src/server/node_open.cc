@@ -102,7 +102,7 @@ Status Node::open_metadata() {
       net::PeerTransportOptions{.channel = io::Channel::kNode,
                                 .identity_check = check,
                                 .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
-                                .tls = security_->calls_nodes()});
+                                .tls = security_->certificates().calls_nodes()});
   metadata::MetadataServiceOptions options{
       .node_id = config_.node_id,
       .disk_id = identity_.disk_id,
@@ -185,13 +185,13 @@ void Node::open_ports() {
                                    [this](const net::PeerIdentity& member) {
                                      metadata_->on_member_calls(member.peer_address, member.cluster_id);
                                    },
-                               .tls = security_->called_by_nodes()});
+                               .tls = security_->certificates().called_by_nodes()});
   if (admin_port_) {
     admin_access_ = std::make_unique<access::Front>(loop_, metadata_->client(), security_->passwords(),
                                                     security_->logins(), shard_context_->access_at_start);
     admin_ = std::make_unique<net::AdminHttp>(
         loop_.context(), std::move(admin_port_), [this](std::string_view path) { return admin_page(path); },
-        security_->admin(), admin_access_.get());
+        security_->certificates().admin(), admin_access_.get());
   }
   const std::size_t most = most_clients(config_.max_connections);
   listener_ = std::make_unique<net::Listener>(std::move(client_port_), std::move(text), connections_, most);

@@ -1,7 +1,7 @@
-// The certificates of a node, the connections that they protect, and its first user: made from the configuration.
+// What a node needs to know its clients: its certificates, its first user, and what all logins share. Made from the
+// configuration.
 //
-// Failure: open() names the setting and the file that is wrong. A file that is wrong when it is read again is logged,
-// and the node goes on with what it had. Node loop thread only; the ports are shared.
+// Failure: open() names the setting and the file that is wrong. Node loop thread only.
 #pragma once
 
 #include <memory>
@@ -12,9 +12,9 @@
 #include "base/result.h"
 #include "metadata.pb.h"
 #include "net/client/user_rates.h"
-#include "net/tls_port.h"
 #include "security/password_checker.h"
 #include "server/config.h"
+#include "server/node_certificates.h"
 
 namespace walrus::server {
 
@@ -23,39 +23,18 @@ class NodeSecurity {
   /// `config` outlives the object.
   static Result<std::unique_ptr<NodeSecurity>> open(const Config& config);
 
-  /// Reads the certificates again.
-  void reload();
-
-  // Null without TLS.
-  const net::TlsPort* clients() const { return clients_.get(); }
-  const net::TlsPort* admin() const { return admin_.get(); }  ///< needs no certificate of the client
-  const net::TlsPort* called_by_nodes() const { return called_by_nodes_.get(); }
-  const net::TlsPort* calls_nodes() const { return calls_nodes_.get(); }
-
+  NodeCertificates& certificates() { return certificates_; }
   security::PasswordChecker& passwords() { return passwords_; }
   access::LoginCounters& logins() { return logins_; }
   net::UserRates& user_rates() { return user_rates_; }
 
   /// The command that makes the first administrator; none when the configuration names nobody.
   const std::optional<metadata::Command>& first_user() const { return first_user_; }
-  /// When the node's certificate ends, in seconds since 1970; 0 without TLS.
-  std::int64_t certificate_expires() const;
 
  private:
-  explicit NodeSecurity(const Config& config) : config_(config) {}
-  struct Contexts {
-    std::shared_ptr<const security::TlsContext> clients;
-    std::shared_ptr<const security::TlsContext> admin;
-    std::shared_ptr<const security::TlsContext> called_by_nodes;
-    std::shared_ptr<const security::TlsContext> calls_nodes;
-  };
-  Result<Contexts> load() const;
+  explicit NodeSecurity(const Config& config) : certificates_(config) {}
 
-  const Config& config_;
-  std::unique_ptr<net::TlsPort> clients_;
-  std::unique_ptr<net::TlsPort> admin_;
-  std::unique_ptr<net::TlsPort> called_by_nodes_;
-  std::unique_ptr<net::TlsPort> calls_nodes_;
+  NodeCertificates certificates_;
   security::PasswordChecker passwords_;
   access::LoginCounters logins_;
   net::UserRates user_rates_;

@@ -30,7 +30,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
                                       return check_against_node_table(*metadata->view(), node, disk_id, level);
                                     },
                                 .on_refused = context.on_refused,
-                                .tls = context.security.calls_nodes()});
+                                .tls = context.security.certificates().calls_nodes()});
   const storage::EngineOptions engine{.sync = config.fsync,
                                       .most_segment_files = storage::share_of_open_files(context.disk, config.shards),
                                       .volume = context.volume};
@@ -79,7 +79,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
                                                               .bytes_per_second = config.client_bytes_per_second,
                                                               .node = config.node_id,
                                                               .user_rates = &context.security.user_rates(),
-                                                              .tls = context.security.clients()},
+                                                              .tls = context.security.certificates().clients()},
                                           context.connections);
   self->transport_->set_handler(
       [broker = self->broker_.get(), kafka = self->kafka_.get()](NodeId from, io::Message message, io::Reply reply) {

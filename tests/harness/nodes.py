@@ -26,14 +26,14 @@ def until(condition, what):
 class Node:
     def __init__(self, number, folder):
         self.number, self.folder, self.process = number, folder, None
-        self.held = hold_port(), hold_port()
-        self.port, self.raft_port = (held.getsockname()[1] for held in self.held)
+        self.held = [hold_port() for _ in range(4)]
+        self.port, self.raft_port, self.kafka_port, self.admin_port = (held.getsockname()[1] for held in self.held)
 
-    def start(self, program, first):
+    def start(self, program, first, flags=("--log-level", "warn"), errors=None):
         join = [] if first is self else ["--join", f"127.0.0.1:{first.raft_port}"]
-        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, "--node-id", str(self.number), "--log-level", "warn",
+        self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, "--node-id", str(self.number),
                                          "--data-dir", self.folder, "--client-port", str(self.port), "--raft-port", str(self.raft_port),
-                                         "--monitor-check-ms", "500", "--shards", "2", *join])
+                                         "--monitor-check-ms", "500", "--shards", "2", *join, *flags], stderr=errors)
 
     def metrics(self):
         reply = Client([self]).once("METRICS")

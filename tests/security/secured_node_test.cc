@@ -76,14 +76,15 @@ TEST_F(SecuredNode, TakesNewCertificatesWithoutBreakingAConnection) {
   ASSERT_TRUE(eventually([&] { return read_file(output) == "before\n"; })) << read_file(folder_ / "follower");
   certificates_.make({.name = "node", .hosts = "DNS:elsewhere.example"});
   ::kill(node_.pid(), SIGHUP);
-  ASSERT_TRUE(eventually([&] { return node_.errors().contains("certificates read again"); }));
-  EXPECT_THAT(cli({"put", "orders", "lost"}).errors, HasSubstr("is for elsewhere.example, not for localhost"));
+  ASSERT_TRUE(eventually([&] { return node_.errors().contains("is for elsewhere.example, not for 127.0.0.1"); }));
+  expect_done(cli({"metrics"}));
   std::ofstream(certificates_.certificate("node")) << "broken";
   ::kill(node_.pid(), SIGHUP);
-  ASSERT_TRUE(eventually([&] { return node_.errors().contains("certificates are not read again"); }));
+  ASSERT_TRUE(eventually([&] { return node_.errors().contains("is no PEM file"); }));
   certificates_.make({.name = "node"});
   ::kill(node_.pid(), SIGHUP);
-  ASSERT_TRUE(eventually([&] { return cli({"put", "orders", "after"}).ended.code == 0; }));
+  ASSERT_TRUE(eventually([&] { return node_.errors().contains("certificates read again"); }));
+  expect_done(cli({"put", "orders", "after"}));
   EXPECT_TRUE(eventually([&] { return read_file(output) == "before\nafter\n"; })) << read_file(folder_ / "follower");
   EXPECT_EQ(read_file(folder_ / "follower"), "");
 }

@@ -14,6 +14,6 @@ dev_upgrade() {
   ninja -C "$old/build/release" -j "$JOBS" --quiet walrusd
   local before=$old/build/release/src/server/walrusd
   step "its examples, with today's libraries" "$ROOT/tests/package/packages_test" "$new" "$old" clang++-19 -fuse-ld=lld-19
-  step "node by node, under load" "$ROOT/tests/upgrade/rolling_test" "$before" "$new/src/server/walrusd"
+  PYTHONPATH=$ROOT/tests/harness step "node by node, under load" "$ROOT/tests/upgrade/rolling_test" "$before" "$new/src/server/walrusd"
   WALRUSD_BEFORE=$before step "from there to TLS and users" "$new/tests/security/secured_test" --gtest_filter='ChangeToTls.*'
 }

@@ -68,7 +68,7 @@ bool ClientSession::open_connection() {
 
 void ClientSession::introduce() {
   introduced_ = true;
-  protocol_->on_connected({.encrypted = socket_.secured(), .certificate_name = socket_.other_name()});
+  protocol_->on_connected({.encrypted = socket_.secured(), .certificate_name = socket_.other_owner().name});
 }
 
 void ClientSession::end() {

@@ -19,7 +19,6 @@
 namespace walrus::security {
 namespace {
 
-using test::Certificates;
 using ::testing::HasSubstr;
 
 /// What a pair of sides came to: why each of them broke, empty when it did not.
@@ -32,7 +31,7 @@ class TlsSessions : public ::testing::Test {
  protected:
   static void SetUpTestSuite() {
     folder = new test::TempDir;
-    certificates = new Certificates(folder->path());
+    certificates = new test::Certificates(folder->path());
     for (const char* ca : {"ca", "clients", "stranger"}) certificates->make_ca(ca);
     certificates->make({.name = "node"});
     certificates->make({.name = "elsewhere", .hosts = "DNS:elsewhere.example"});
@@ -85,7 +84,7 @@ class TlsSessions : public ::testing::Test {
   }
 
   static inline test::TempDir* folder = nullptr;
-  static inline Certificates* certificates = nullptr;
+  static inline test::Certificates* certificates = nullptr;
   int sockets_[2] = {-1, -1};
   std::unique_ptr<TlsSession> client_;
   std::unique_ptr<TlsSession> server_;
@@ -95,7 +94,7 @@ TEST_F(TlsSessions, CarryAnyBytesBothWays) {
   connect(*client("alice"), *server("node", OtherSide::kMustShow), "localhost");
   const Agreed agreed = agree();
   ASSERT_EQ(agreed.client + agreed.server, "");
-  EXPECT_EQ(server_->other_name(), "alice");
+  EXPECT_EQ(server_->other_owner().name, "alice");
   std::mt19937_64 random(test_seed());
   std::string sent(3 << 20, '\0');
   for (char& byte : sent) byte = static_cast<char>(random());

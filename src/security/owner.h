@@ -1,0 +1,13 @@
+// Whose a certificate is.
+#pragma once
+
+#include <string>
+
+namespace walrus::security {
+
+struct Owner {
+  std::string name = {};     ///< its common name; without one, its first alternative name
+  std::string subject = {};  ///< "CN=shop,O=Example"
+};
+
+}  // namespace walrus::security

@@ -1,0 +1,162 @@
+#include "server/node_certificates.h"
+
+#include <fmt/chrono.h>
+
+#include <utility>
+
+#include "base/log.h"
+#include "base/text_file.h"
+#include "net/tcp_acceptor.h"
+#include "security/scram.h"
+
+namespace walrus::server {
+
+using security::OtherSide;
+using security::TlsContext;
+
+namespace {
+
+constexpr std::chrono::days kExpiryWarning{30};
+constexpr std::chrono::seconds kFileCheckInterval{2};
+constexpr const char* kAboutTime = "time";
+
+}  // namespace
+
+Status NodeCertificates::open() {
+  if (config_.tls_certificate.empty()) return {};
+  std::string mark = mark_of_files();
+  WALRUS_ASSIGN(Loaded loaded, load());
+  note_in_use(loaded, std::move(mark));
+  const bool plain_too = config_.tls_clients == TlsClients::kOptional;
+  clients_ = std::make_unique<net::TlsPort>(std::move(loaded.clients), plain_too);
+  admin_ = std::make_unique<net::TlsPort>(std::move(loaded.admin), plain_too);
+  if (config_.tls_ca.empty()) {
+    log::warn("without --tls-ca nodes talk to each other without TLS");
+    return {};
+  }
+  called_by_nodes_ = std::make_unique<net::TlsPort>(std::move(loaded.called_by_nodes), config_.tls_nodes_optional);
+  calls_nodes_ = std::make_unique<net::TlsPort>(std::move(loaded.calls_nodes), config_.tls_nodes_optional);
+  return {};
+}
+
+Result<NodeCertificates::Loaded> NodeCertificates::load() const {
+  Loaded loaded;
+  WALRUS_ASSIGN(const security::Certificates chain, security::read_certificates(config_.tls_certificate));
+  security::TlsFiles for_clients{.certificate = config_.tls_certificate, .key = config_.tls_key};
+  security::TlsFiles for_nodes = for_clients;
+  if (!config_.tls_client_ca.empty()) {
+    WALRUS_ASSIGN(for_clients.trust.emplace().anchors, security::read_certificates(config_.tls_client_ca));
+  }
+  if (!config_.tls_ca.empty()) {
+    WALRUS_ASSIGN(const security::Certificates of_nodes, security::read_certificates(config_.tls_ca));
+    WALRUS_ASSIGN(security::SeparateTrust trust,
+                  security::separate_trust(of_nodes, for_clients.trust.value_or(security::Trust()).anchors, chain));
+    if (for_clients.trust) for_clients.trust = std::move(trust.clients);
+    for_nodes.trust = std::move(trust.nodes);
+    loaded.warning = std::move(trust.warning);
+    WALRUS_ASSIGN(loaded.called_by_nodes, TlsContext::for_server(for_nodes, OtherSide::kMustShow));
+    WALRUS_ASSIGN(loaded.calls_nodes, TlsContext::for_client(for_nodes));
+  }
+  const OtherSide may_show = for_clients.trust ? OtherSide::kMayShow : OtherSide::kUnknown;
+  const bool must_show = config_.tls_clients == TlsClients::kCertificate;
+  WALRUS_ASSIGN(loaded.clients, TlsContext::for_server(for_clients, must_show ? OtherSide::kMustShow : may_show));
+  WALRUS_ASSIGN(loaded.admin, TlsContext::for_server(for_clients, may_show));
+
+  if (std::string fault = security::time_fault(chain); !fault.empty()) {
+    loaded.faults[kAboutTime] = {std::move(fault)};
+  } else if (for_nodes.trust) {
+    fault = security::trust_fault(chain, *for_nodes.trust);
+    if (!fault.empty()) loaded.faults["CA"] = {"other nodes check it against --tls-ca: " + fault};
+  }
+  add_host_faults(chain, loaded);
+  return loaded;
+}
+
+void NodeCertificates::add_host_faults(const security::Certificates& chain, Loaded& loaded) const {
+  const auto add = [&](const std::string& host, const char* who, bool certain) {
+    const std::string fault = security::host_fault(chain, host);
+    if (fault.empty()) return;
+    loaded.faults.emplace("host " + host, Fault{fmt::format("{}, by which {} call this node", fault, who), certain});
+  };
+  if (!config_.tls_ca.empty()) add(config_.advertised_host(), "other nodes", true);
+  add(config_.advertised_client_host(), "clients", false);
+  if (const auto kafka = net::split_address(config_.advertised_kafka_address()); kafka && config_.kafka_port != 0) {
+    add(kafka->first, "Kafka clients", false);
+  }
+}
+
+Status NodeCertificates::check() const {
+  for (const auto& [about, fault] : faults_) {
+    if (fault.certain) return fail(ErrorCode::kInvalidArgument, config_.tls_certificate + ": " + fault.text);
+  }
+  return {};
+}
+
+void NodeCertificates::note_in_use(Loaded& loaded, std::string mark) {
+  in_use_ = std::move(mark);
+  faults_ = std::move(loaded.faults);
+  for (const auto& [about, fault] : faults_) log::warn("{}: {}", config_.tls_certificate, fault.text);
+  if (!loaded.warning.empty()) log::warn("{}", loaded.warning);
+  const std::chrono::sys_seconds end = loaded.clients->expires();
+  const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
+  if (end > now + kExpiryWarning || faults_.contains(kAboutTime)) return;
+  log::warn("{} ends on {:%Y-%m-%d}: nodes and clients refuse it from then on", config_.tls_certificate, end);
+}
+
+Status NodeCertificates::replace() {
+  std::string mark = mark_of_files();
+  WALRUS_ASSIGN(Loaded loaded, load());
+  for (const auto& [about, fault] : loaded.faults) {
+    // What is wrong with the certificate in use, too, does not stand in the way of its renewal.
+    if (about != kAboutTime && faults_.contains(about)) continue;
+    return fail(ErrorCode::kInvalidArgument, config_.tls_certificate + ": " + fault.text);
+  }
+  note_in_use(loaded, std::move(mark));
+  clients_->replace(std::move(loaded.clients));
+  admin_->replace(std::move(loaded.admin));
+  if (called_by_nodes_) called_by_nodes_->replace(std::move(loaded.called_by_nodes));
+  if (calls_nodes_) calls_nodes_->replace(std::move(loaded.calls_nodes));
+  log::info("certificates read again: new connections use {}", config_.tls_certificate);
+  return {};
+}
+
+void NodeCertificates::reload() {
+  if (!clients_) return;
+  if (const Status replaced = replace(); !replaced) {
+    refused_ = mark_of_files();
+    log::error("the certificates are not read again: {}", replaced.error().detail);
+  }
+}
+
+// Files that change.
+
+std::string NodeCertificates::mark_of_files() const {
+  std::string mark;
+  for (const std::string* path :
+       {&config_.tls_certificate, &config_.tls_key, &config_.tls_ca, &config_.tls_client_ca}) {
+    if (!path->empty()) mark = security::keyed_hash(mark, read_text_file(*path).value_or(""));
+  }
+  return mark;
+}
+
+void NodeCertificates::watch(io::Loop& loop) {
+  if (!clients_) return;
+  next_look_ = loop.after(kFileCheckInterval, [this, &loop] {
+    look_at_files();
+    watch(loop);
+  });
+}
+
+/// Files are taken once they are the same at two looks: certificate and key may be written one after the other.
+void NodeCertificates::look_at_files() {
+  const std::string mark = mark_of_files();
+  if (std::exchange(last_seen_, mark) != mark || mark == in_use_) return;
+  if (mark != refused_) return reload();
+  (void)replace();  // the reason was logged; a certificate that was not valid yet may be now
+}
+
+std::int64_t NodeCertificates::expires() const {
+  return clients_ ? clients_->context()->expires().time_since_epoch().count() : 0;
+}
+
+}  // namespace walrus::server

@@ -1,0 +1,78 @@
+// The certificate of a node, the CAs that it trusts, and the ports that they protect. The files are read again at
+// SIGHUP and when they have changed; connections that there are keep what they began with.
+//
+// Failure: open() names the setting and the file that is wrong. A certificate that can be read but cannot work does not
+// keep a node from starting, but it never replaces one that works. Node loop thread only; the ports are shared.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "io/loop.h"
+#include "net/tls_port.h"
+#include "server/config.h"
+
+namespace walrus::server {
+
+class NodeCertificates {
+ public:
+  /// `config` outlives the object.
+  explicit NodeCertificates(const Config& config) : config_(config) {}
+  /// Reads the files, if the configuration names any.
+  Status open();
+  /// Why the certificate in use cannot work, if it cannot.
+  Status check() const;
+
+  void reload();
+  /// From now on reloads when the files have changed.
+  void watch(io::Loop& loop);
+
+  // Null without TLS.
+  const net::TlsPort* clients() const { return clients_.get(); }
+  const net::TlsPort* admin() const { return admin_.get(); }  ///< the handshake needs no certificate of the client
+  const net::TlsPort* called_by_nodes() const { return called_by_nodes_.get(); }
+  const net::TlsPort* calls_nodes() const { return calls_nodes_.get(); }
+
+  /// When the certificate ends, in seconds since 1970; 0 without TLS.
+  std::int64_t expires() const;
+
+ private:
+  struct Fault {
+    std::string text;
+    bool certain = true;  // false: clients may call the node by another name, or check none
+  };
+  struct Loaded {
+    std::shared_ptr<const security::TlsContext> clients;
+    std::shared_ptr<const security::TlsContext> admin;
+    std::shared_ptr<const security::TlsContext> called_by_nodes;
+    std::shared_ptr<const security::TlsContext> calls_nodes;
+    std::map<std::string, Fault> faults;  // by what they are about: the time, the CA, a host
+    std::string warning;
+  };
+  Result<Loaded> load() const;
+  void add_host_faults(const security::Certificates& chain, Loaded& loaded) const;
+  /// Takes the files as they are now, unless they are worse than those in use.
+  Status replace();
+  void note_in_use(Loaded& loaded, std::string mark);
+  /// Changes with the content of any of the files.
+  std::string mark_of_files() const;
+  void look_at_files();
+
+  const Config& config_;
+  std::unique_ptr<net::TlsPort> clients_;
+  std::unique_ptr<net::TlsPort> admin_;
+  std::unique_ptr<net::TlsPort> called_by_nodes_;
+  std::unique_ptr<net::TlsPort> calls_nodes_;
+  std::map<std::string, Fault> faults_;  // of the certificate in use
+  std::string in_use_;                   // mark of the files
+  std::string last_seen_;                // likewise
+  std::string refused_;                  // likewise; was logged
+  io::Timer next_look_;
+};
+
+}  // namespace walrus::server

@@ -1,0 +1,109 @@
+"""A test case with real nodes, certificates and walrus-cli. The programs are those of WALRUSD and WALRUS_CLI."""
+
+import os
+import pathlib
+import signal
+import subprocess
+import tempfile
+import unittest
+
+from nodes import Node, until
+
+WALRUSD, WALRUS_CLI = os.environ["WALRUSD"], os.environ["WALRUS_CLI"]
+for variable in [name for name in os.environ if name.startswith("WALRUS_")]:
+    del os.environ[variable]
+ROOT_PASSWORD = "root's password"
+
+
+class NodeCase(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.login = []  # flags of each call of walrus-cli
+
+    # Nodes.
+
+    def node(self, number):
+        node = Node(number, self.folder)
+        for held in node.held:
+            self.addCleanup(held.close)
+        return node
+
+    def launch(self, node, *flags, first=None):
+        with open(self.folder / f"log{node.number}", "w") as log:
+            node.start(WALRUSD, first or node, ["--kafka-port", str(node.kafka_port), "--admin-port", str(node.admin_port), *flags], log)
+        self.addCleanup(self.end, node, node.process)
+        return node
+
+    def end(self, node, process):
+        ended = process.poll()
+        process.kill()
+        process.wait()
+        self.assertIn(ended, (None, 0, -signal.SIGKILL), self.log(node))
+
+    def log(self, node):
+        return (self.folder / f"log{node.number}").read_text(errors="replace")
+
+    def await_log(self, node, words, times=1):
+        until(lambda: self.log(node).count(words) >= times or node.process.poll() is not None, f"node {node.number} logs {words}")
+        self.assertIn(words, self.log(node))
+
+    def start(self, *flags, number=1, first=None):
+        node = self.launch(self.node(number), *flags, first=first)
+        self.await_log(node, "Kafka clients can connect")
+        return node
+
+    def start_secured(self, *flags):
+        """With the administrator `root`, as whom cli() logs in from now on."""
+        (self.folder / "first").write_text(f"root:{ROOT_PASSWORD}")
+        (self.folder / "password").write_text(ROOT_PASSWORD)
+        self.login += ["--user", "root", "--password-file", self.folder / "password"]
+        node = self.start("--admin-user-file", self.folder / "first", *flags)
+        until(lambda: self.try_cli(node, "user", "list").returncode == 0, "all shards know the user")
+        return node
+
+    def start_cluster(self, size, *flags):
+        nodes = [self.start(*flags)]
+        nodes += [self.start(*flags, number=number, first=nodes[0]) for number in range(2, size + 1)]
+        until(lambda: all(node.metrics().get("voters") == size for node in nodes), "all nodes vote")
+        return nodes
+
+    # walrus-cli.
+
+    def try_cli(self, node, *words, login=None, stdin="", host="127.0.0.1"):
+        command = [WALRUS_CLI, "--addr", f"{host}:{node.port}", *(self.login if login is None else login), *words]
+        return subprocess.run(command, input=stdin, text=True, capture_output=True, timeout=120, env={**os.environ, "HOME": self.folder})
+
+    def cli(self, node, *words, **how):
+        done = self.try_cli(node, *words, **how)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        return done.stdout
+
+    # Certificates.
+
+    def certificate(self, name, ca=None, subject=None, days=90, extensions=("subjectAltName=IP:127.0.0.1",)):
+        """Makes <name>.crt and <name>.key, and gives the first. Without `ca` it signs itself."""
+        path = self.folder / name
+        request = self.openssl("req", "-new", "-config", os.devnull, "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes",
+                               "-keyout", f"{path}.key", "-utf8", "-multivalue-rdn", "-subj", subject or f"/CN={name}",
+                               *(word for each in extensions for word in ("-addext", each)))
+        signer = ["-CA", self.folder / f"{ca}.crt", "-CAkey", self.folder / f"{ca}.key"] if ca else ["-key", f"{path}.key"]
+        self.openssl("x509", "-req", *signer, "-copy_extensions", "copy", "-days", str(days), "-out", f"{path}.crt", stdin=request)
+        return self.folder / f"{name}.crt"
+
+    def authority(self, name, ca=None):
+        return self.certificate(name, ca, extensions=["basicConstraints=critical,CA:TRUE"])
+
+    def own(self, name, *between):
+        """The flags with which a program shows this certificate."""
+        return ["--tls-cert", self.bundle(name, *between), "--tls-key", self.folder / f"{name}.key"]
+
+    def bundle(self, *names):
+        path = self.folder / ("+".join(names) + ".crt")
+        if len(names) > 1:
+            path.write_text("".join((self.folder / f"{name}.crt").read_text() for name in names))
+        return path
+
+    def openssl(self, *words, stdin=b""):
+        done = subprocess.run(["openssl", *words], input=stdin, capture_output=True)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return done.stdout

@@ -1,0 +1,8 @@
+# Real nodes, and what a client library would not send or an operator may get wrong. With Debian's Python, which has kafka-python.
+file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
+foreach(script ${scripts})
+  get_filename_component(name ${script} NAME_WE)
+  add_test(NAME wire.${name} COMMAND /usr/bin/python3 -B -m unittest --verbose ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(wire.${name} PROPERTIES TIMEOUT 600 COST 10 LABELS process ENVIRONMENT
+    "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>")
+endforeach()
