@@ -32,7 +32,7 @@ std::optional<Offset> LogTails::known_end(const metadata::TopicInfo& topic) cons
   return found == tails_.end() ? std::nullopt : found->second.end;
 }
 
-void LogTails::wait(TopicId id, const std::string& topic, Offset beyond, Waiting waiting) {
+void LogTails::wait(TopicId id, const std::string& topic, Offset beyond, bool at_end, Waiting waiting) {
   Tail& tail = tails_[id];
   if (!tail.watch) {
     tail.watch = std::make_shared<TailWatch>(context_, topic);
@@ -41,7 +41,7 @@ void LogTails::wait(TopicId id, const std::string& topic, Offset beyond, Waiting
   }
   const bool first = tail.waiting.empty() || beyond < tail.first;
   tail.waiting.push_back(std::move(waiting));
-  tail.end = std::max(tail.end.value_or(beyond), beyond);
+  if (at_end) tail.end = std::max(tail.end.value_or(beyond), beyond);
   if (first) {
     tail.first = beyond;
     tail.watch->wait_for_more(beyond, [this, id] { on_moved(id); });

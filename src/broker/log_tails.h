@@ -38,7 +38,8 @@ class LogTails {
   /// only while it is watched, and may have moved a moment ago: wait() tells.
   std::optional<Offset> known_end(const metadata::TopicInfo& topic) const;
   /// ShardRead::on_moved() runs once the log has records past `beyond`, or earlier; never before the call returns.
-  void wait(TopicId id, const std::string& topic, Offset beyond, Waiting waiting);
+  /// `at_end`: the leader has told that the log ends there.
+  void wait(TopicId id, const std::string& topic, Offset beyond, bool at_end, Waiting waiting);
   /// It runs after a pause.
   void retry(Waiting waiting);
 

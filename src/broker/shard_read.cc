@@ -13,6 +13,7 @@ namespace walrus::broker {
 namespace {
 
 constexpr std::size_t kReadsAtOnce = 16;
+constexpr std::size_t kQuestionsAtOnce = 256;
 constexpr std::size_t kLogsInTurn = 256;  // then other clients have their turn
 
 }  // namespace
@@ -56,13 +57,14 @@ void ShardRead::run() {
   state_ = State::kRunning;  // an answer that comes at once is taken by the loop below
   for (std::size_t turn = 0; !todo_.empty(); ++turn) {
     if (under_way_ > 0 && (under_way_ == kReadsAtOnce || bytes_left() == 0)) break;  // an answer calls run() again
+    if (asking_ == kQuestionsAtOnce) break;
     if (turn == kLogsInTurn) return run_later();
     const std::uint32_t log = todo_.front();
     todo_.pop_front();
     look_at(log);
   }
   state_ = State::kIdle;
-  if (todo_.empty() && under_way_ == 0) end_pass();
+  if (todo_.empty() && under_way_ == 0 && asking_ == 0) end_pass();
 }
 
 void ShardRead::look_at(std::uint32_t number) {
@@ -75,15 +77,31 @@ void ShardRead::look_at(std::uint32_t number) {
     return refuse(number, {ErrorCode::kOffsetOutOfRange, fmt::format("the topic begins at {}", start)});
   }
   const std::optional<Offset> end = tails_.known_end(*topic);
+  log.end = std::max(log.end, end);
   Result<LogReader::Part>& part = part_of(number);
   if (part) {
     part->start = start;
-    part->end = std::max({part->end, topic->last().base, end.value_or(log.next)});
+    part->end = std::max(part->end, topic->last().base);
   }
   const bool at_end = end && log.next == *end;
   if (at_end) log.failures = 0;
-  if (at_end || log.bytes == 0 || bytes_left() == 0) return;
-  read(number, topic);
+  const bool reads = !at_end && log.bytes > 0 && bytes_left() > 0;
+  const bool reads_from_leader = reads && log.next >= topic->last().base;
+  if (!log.end && !reads_from_leader) ask_for_end(number, *topic);
+  if (reads) read(number, topic);
+}
+
+void ShardRead::ask_for_end(std::uint32_t number, const metadata::TopicInfo& topic) {
+  if (std::exchange(logs_[number].end_asked, true)) return;
+  if (!tails_.context().metadata.view()->is_up(topic.last().leader)) return;
+  ++asking_;
+  tails_.context().leader.await_commit(topic, Offset(0), io::Duration(0),
+                                       [self = shared_from_this(), number](const Result<Offset>& commit) {
+                                         --self->asking_;
+                                         std::optional<Offset>& end = self->logs_[number].end;
+                                         if (commit) end = std::max(end, std::optional(*commit));
+                                         self->run();
+                                       });
 }
 
 /// A log that the view does not know may have been created a moment ago, through another node.
@@ -124,6 +142,7 @@ void ShardRead::on_read(std::uint32_t number, const metadata::SegmentInfo& segme
   if (!read && may_pass(read.error().code)) return fail_for_now(number, read.error());
   if (!read) return refuse(number, read.error());
   Log& log = logs_[number];
+  if (!segment.sealed()) log.end = std::max(log.end, std::optional(read->end));
   if (read->batches.empty()) {
     if (log.next > read->end) {
       return refuse(number, {ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", read->end)});
@@ -176,13 +195,18 @@ void ShardRead::end_pass() {
   const bool waits = terms_.waits && given_ < terms_.min_bytes;
   for (const std::uint32_t number : std::exchange(passed_, {})) {
     Log& log = logs_[number];
+    Result<LogReader::Part>& part = part_of(number);
+    const std::optional<Offset> end = std::exchange(log.end, std::nullopt);
+    if (part && end) part->end = std::max(part->end, *end);
+    if (part && !end && part->batches.empty()) fail_for_now(number, {ErrorCode::kUnavailable, "its end is not known"});
     log.news = kNone;
+    log.end_asked = false;
     if (!waits || log.ended || log.bytes == 0) continue;
     // After a first failure the next leader tells when it is ready.
     if (log.failures > 1 || log.id == TopicId()) {
       tails_.retry({.read = weak_from_this(), .log = number});
     } else {
-      tails_.wait(log.id, log.name, log.next, {.read = weak_from_this(), .log = number});
+      tails_.wait(log.id, log.name, log.next, end == log.next, {.read = weak_from_this(), .log = number});
     }
   }
   report_(std::exchange(news_, {}), std::exchange(first_, false));

@@ -1,6 +1,7 @@
 // The part of one LogReader::read() that concerns the logs of one shard.
 //
-// A pass reads its logs in their order until the bounds are reached, a few at a time, and reports once. When there was
+// A pass reads its logs in their order until the bounds are reached, a few at a time, and reports once. Only the leader
+// knows where a log ends, so it is asked also about a log of which nothing is read. When there was
 // too little, a Waiting is left at the tail of each log (log_tails.h). A log that has more then comes into the next
 // pass, alone or with others that moved at the same time.
 //
@@ -13,6 +14,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -30,9 +32,11 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
     Offset next;            ///< the first offset that was not given yet
     std::size_t bytes = 0;  ///< that it may still give
     TopicId id = {};
-    std::size_t news = kNone;    ///< its place in the report of this pass
-    std::uint32_t failures = 0;  ///< since it could be read
-    bool ended = false;          ///< it gives nothing any more
+    std::optional<Offset> end = {};  ///< as its leader has told in this pass
+    bool end_asked = false;          ///< in this pass
+    std::size_t news = kNone;        ///< its place in the report of this pass
+    std::uint32_t failures = 0;      ///< since it could be read
+    bool ended = false;              ///< it gives nothing any more
   };
   struct Terms {
     std::size_t min_bytes = 1;
@@ -58,6 +62,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   void run_later();
   void look_at(std::uint32_t log);
   void look_up(std::uint32_t log);
+  void ask_for_end(std::uint32_t log, const metadata::TopicInfo& topic);
   void read(std::uint32_t log, const metadata::TopicPtr& topic);
   void on_read(std::uint32_t log, const metadata::SegmentInfo& segment, Result<leader::TailRead> read);
   /// The error stays; the log is not looked at again.
@@ -81,6 +86,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   std::size_t given_ = 0;               // bytes
   std::size_t reserved_ = 0;            // bytes that reads under way may give
   std::size_t under_way_ = 0;           // reads and barriers
+  std::size_t asking_ = 0;              // questions for an end
   bool looked_up_ = false;              // a barrier was passed
   bool first_ = true;                   // nothing was reported yet
   enum class State : std::uint8_t { kIdle, kRunning, kPosted } state_ = State::kIdle;

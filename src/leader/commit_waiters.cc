@@ -7,7 +7,7 @@ namespace walrus::leader {
 
 void CommitWaiters::add(Offset beyond, io::Duration hold, Offset commit, CommitDone done) {
   commit_ = commit;
-  if (commit > beyond) return done(commit);
+  if (commit > beyond || hold <= io::Duration(0)) return done(commit);
   waiting_.push_back({.beyond = beyond, .until = loop_.now() + hold, .done = std::move(done)});
   arm();
 }

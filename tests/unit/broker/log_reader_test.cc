@@ -59,6 +59,33 @@ class LogReaderTest : public BrokerTest {
   std::vector<std::unique_ptr<LogReader>> readers_;
 };
 
+TEST_F(LogReaderTest, TellsTheTrueEndOfALogOfWhichItGivesLittleOrNothing) {
+  put_all("a", {"1", "2", "3", "4", "5", "6"});  // four of them in a sealed segment
+  put_all("b", {"7", "8"});
+  for (std::size_t at = 1; at <= 3; ++at) {
+    const auto parts = read(at, {place("a", 0), place("b", 0)}, {.max_bytes = 1});
+    settle();
+    ASSERT_EQ(values((*parts)[0]) + values((*parts)[1]), "1");
+    EXPECT_EQ((*parts)[0]->end, Offset(6)) << at;
+    EXPECT_EQ((*parts)[1]->end, Offset(2)) << at;
+  }
+}
+
+TEST_F(LogReaderTest, TellsNoEndThatItDoesNotKnow) {
+  put_all("a", {"1", "2"});
+  const NodeId leader = cluster_.view()->find_topic("a")->last().leader;
+  const std::size_t other = leader.value() % 3 + 1;
+  network_.cut(leader);
+  for (int again = 0; again < 3; ++again) {  // also while an earlier read waits there
+    const auto waiting = read(other, {place("a", 1)}, {.max_wait = 10s});
+    const auto parts = read(other, {place("a", 1)});
+    settle();
+    ASSERT_EQ(parts->size(), 1u);
+    ASSERT_FALSE((*parts)[0]) << (*parts)[0]->end.value();
+    EXPECT_EQ((*parts)[0].error().code, ErrorCode::kNotLeader);
+  }
+}
+
 TEST_F(LogReaderTest, GivesWhatIsThereInTheOrderOfThePlaces) {
   put_all("a", {"1", "2"});
   put_all("b", {"3"});
