@@ -14,25 +14,37 @@ namespace walrus::storage {
 namespace {
 
 constexpr std::size_t kWindowBytes = 64 * limits::kKiB;
-constexpr std::int64_t kMaxHeaders = 65'535;     // as many as the text protocol can show
-constexpr std::int64_t kMaxHeaderName = 65'535;  // bytes, likewise
+constexpr std::size_t kSetupBytes = 1 * limits::kKiB;  // what a batch counts for besides its bytes
+constexpr std::int64_t kMaxHeaders = 65'535;           // as many as the text protocol can show
+constexpr std::int64_t kMaxHeaderName = 65'535;        // bytes, likewise
 
 std::unexpected<Error> malformed(const char* what) { return fail(ErrorCode::kCorrupt, fmt::format("batch: {}", what)); }
 std::unexpected<Error> forbidden(const char* what) { return fail(ErrorCode::kInvalidArgument, what); }
+
+Status spend(std::uint64_t& budget, std::uint64_t bytes) {
+  budget -= std::min(budget, bytes);
+  return budget > 0 ? Status() : fail(ErrorCode::kOverloaded, "too many bytes are checked at once");
+}
 
 /// The bytes of a batch's records from front to back: where they lie, or through a window if they are compressed.
 class RecordBytes {
  public:
   explicit RecordBytes(std::string_view plain) : here_(plain), loaded_(plain.size()) {}
-  explicit RecordBytes(std::unique_ptr<Inflater> more)
-      : more_(std::move(more)), window_(std::make_unique_for_overwrite<char[]>(kWindowBytes)) {}
+  RecordBytes(std::unique_ptr<Inflater> more, std::uint64_t& budget)
+      : more_(std::move(more)), budget_(&budget), window_(std::make_unique_for_overwrite<char[]>(kWindowBytes)) {}
 
   /// Bytes taken and skipped so far.
   std::uint64_t position() const { return loaded_ - here_.size(); }
 
-  bool take(std::int64_t& value) {
+  bool take_long(std::int64_t& value) {
     if (here_.size() < kMaxVarintBytes) load();
     return take_varint(here_, value);
+  }
+
+  /// Java's consumers read no more than five bytes of a 32-bit number, even if the others are zeros.
+  bool take(std::int64_t& value) {
+    const std::uint64_t begin = position();
+    return take_long(value) && position() - begin <= 5;
   }
 
   bool skip(std::uint64_t count) {
@@ -60,7 +72,8 @@ class RecordBytes {
     if (!more_) return;
     const std::size_t left = here_.size();
     if (left > 0) std::memmove(window_.get(), here_.data(), left);
-    const auto count = more_->read({window_.get() + left, kWindowBytes - left});
+    auto count = more_->read({window_.get() + left, kWindowBytes - left});
+    if (Status spent = spend(*budget_, count.value_or(kWindowBytes)); !spent) count = fail(std::move(spent.error()));
     here_ = {window_.get(), left + count.value_or(0)};
     loaded_ += count.value_or(0);
     if (count && *count > 0) return;
@@ -69,6 +82,7 @@ class RecordBytes {
   }
 
   std::unique_ptr<Inflater> more_;  // null: nothing follows here_
+  std::uint64_t* budget_ = nullptr;
   std::unique_ptr<char[]> window_;
   std::string_view here_;
   std::uint64_t loaded_ = 0;
@@ -106,7 +120,8 @@ class RecordWalk {
     std::int64_t offset_delta = 0;
     std::int64_t key = 0;
     std::int64_t value = 0;
-    if (!bytes_.skip(1) || !bytes_.take(time_delta) || !bytes_.take(offset_delta)) return malformed("record cut off");
+    if (!bytes_.skip(1) || !bytes_.take_long(time_delta) || !bytes_.take(offset_delta))
+      return malformed("record cut off");
     if (offset_delta != index) return malformed("offsets are not dense");
     if (!skip_sized(key) || !skip_sized(value)) return malformed("key or value cut off");
     if (rules_.needs_keys && key < 0) return forbidden("each record of a compacted topic needs a key");
@@ -162,6 +177,7 @@ Status check_header(const BatchHeader& header) {
     return malformed("its record count does not fit its offsets");
   }
   if (header.control()) return forbidden("clients cannot write control batches");
+  if (header.producer_id >= 0 && header.base_sequence < 0) return forbidden("a batch with a producer needs a sequence");
   if (header.transactional()) return fail(ErrorCode::kUnsupported, "transactions are not supported");
   if (header.log_append_time()) return forbidden("a producer's batch has its own timestamps, not the log's");
   if (header.records > limits::kMaxWriteRecords || header.size > limits::kMaxInflatedBatchBytes) {
@@ -171,27 +187,44 @@ Status check_header(const BatchHeader& header) {
   return {};
 }
 
-/// A frame begins with four bytes that name it, then its flags.
-bool has_dependent_lz4_blocks(std::string_view frame) {
+/// Refuses what the library of a codec reads, but Java's consumers do not.
+Status check_framing(Codec codec, std::string_view frame) {
+  // An lz4 frame begins with four bytes that name it, then its flags. Snappy's framing has a version behind its name.
   constexpr char kIndependentBlocks = 0x20;
-  return frame.size() > 4 && (frame[4] & kIndependentBlocks) == 0;
+  constexpr char kDictionary = 0x01;
+  constexpr std::string_view kSnappyName{"\x82SNAPPY\0", 8};
+  if (codec == Codec::kLz4 && frame.size() > 4 &&
+      (frame[4] & (kIndependentBlocks | kDictionary)) != kIndependentBlocks) {
+    return forbidden(
+        "the blocks of an lz4 frame must be independent, without a dictionary: Java consumers read no others");
+  }
+  const bool framed =
+      codec == Codec::kSnappy && frame.starts_with(kSnappyName) && frame.size() >= kSnappyName.size() + 4;
+  if (framed && static_cast<std::int32_t>(load_big<std::uint32_t>(frame.data() + kSnappyName.size())) < 1) {
+    return forbidden("the framing of snappy must have a version of 1 or more: Java consumers read no other");
+  }
+  return {};
 }
 
-Result<RecordBytes> open_records(const BatchHeader& header, std::string_view records) {
+Result<RecordBytes> open_records(const BatchHeader& header, std::string_view records, std::uint64_t& budget) {
   if (header.codec() == Codec::kNone) return RecordBytes(records);
-  if (header.codec() == Codec::kLz4 && has_dependent_lz4_blocks(records)) {
-    return forbidden("the blocks of an lz4 frame must be independent: Java consumers read no others");
-  }
-  WALRUS_ASSIGN(auto inflater, Inflater::open(header.codec(), records));
-  return RecordBytes(std::move(inflater));
+  WALRUS_TRY(check_framing(header.codec(), records));
+  WALRUS_ASSIGN(auto inflater, Inflater::open(header.codec(), records, Inflater::Frames::kOne));
+  return RecordBytes(std::move(inflater), budget);
 }
 
 }  // namespace
 
 Result<CheckedBatch> CheckedBatch::check(std::string_view bytes, const BatchRules& rules) {
+  std::uint64_t budget = std::numeric_limits<std::uint64_t>::max();
+  return check(bytes, rules, budget);
+}
+
+Result<CheckedBatch> CheckedBatch::check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget) {
+  WALRUS_TRY(spend(budget, bytes.size() + kSetupBytes));
   WALRUS_ASSIGN(BatchHeader header, check_batch(bytes));
   WALRUS_TRY(check_header(header));
-  WALRUS_ASSIGN(RecordBytes records, open_records(header, bytes.substr(kBatchHeaderBytes)));
+  WALRUS_ASSIGN(RecordBytes records, open_records(header, bytes.substr(kBatchHeaderBytes), budget));
   WALRUS_ASSIGN(const std::int64_t latest_ms, RecordWalk(header, rules, std::move(records)).run());
 
   const bool right_time = header.max_timestamp_ms == latest_ms && !rules.append_time_ms;

@@ -30,8 +30,12 @@ class CheckedBatch {
   /// `bytes` must be one batch as a producer sends it, with the base offset 0. kCorrupt for a wrong CRC or shape.
   /// kTooLarge for too many records or bytes, also once inflated. kInvalidArgument for what a client must not write: a
   /// control batch, a record without a key where one is needed, a timestamp that is too late, headers that text clients
-  /// could not read. kUnsupported for an unknown codec, and for batches of a transaction.
+  /// could not read, framing that some consumers cannot. kUnsupported for an unknown codec, and for batches of a
+  /// transaction.
   static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules);
+  /// The same for at most `budget` bytes, as they came and inflated. Takes them off it; when it does not reach, it is 0
+  /// afterwards, and the error is kOverloaded.
+  static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget);
 
   const BatchHeader& header() const { return header_; }
   const std::string& bytes() const { return bytes_; }

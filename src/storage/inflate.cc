@@ -25,10 +25,15 @@ std::unexpected<Error> inflates_too_far() {
               fmt::format("a batch may have {} MiB once inflated", limits::kMaxInflatedBatchBytes / limits::kMiB));
 }
 
+std::unexpected<Error> second_frame(std::string_view codec) {
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("the records of a batch must be one {} frame: not all consumers read a second one", codec));
+}
+
 /// One or more gzip members.
 class GzipInflater final : public Inflater {
  public:
-  explicit GzipInflater(std::string_view from) {
+  GzipInflater(std::string_view from, Frames frames) : frames_(frames) {
     stream_.next_in = reinterpret_cast<Bytef*>(const_cast<char*>(from.data()));  // zlib does not write there
     stream_.avail_in = static_cast<uInt>(from.size());
     constexpr int kGzipOnly = 16;
@@ -42,6 +47,7 @@ class GzipInflater final : public Inflater {
     stream_.next_out = reinterpret_cast<Bytef*>(to.data());
     stream_.avail_out = static_cast<uInt>(to.size());
     while (stream_.avail_out > 0 && !(whole_ && stream_.avail_in == 0)) {
+      if (whole_ && frames_ == Frames::kOne) return second_frame("gzip");
       if (whole_) inflateReset(&stream_);
       const int result = ::inflate(&stream_, Z_NO_FLUSH);
       if (result != Z_OK && result != Z_STREAM_END) {
@@ -52,6 +58,7 @@ class GzipInflater final : public Inflater {
     return to.size() - stream_.avail_out;
   }
 
+  const Frames frames_;
   z_stream stream_ = {};
   bool ready_ = false;
   bool whole_ = false;  // the last member has ended
@@ -87,7 +94,7 @@ class ZstdInflater final : public Inflater {
 /// One or more lz4 frames.
 class Lz4Inflater final : public Inflater {
  public:
-  explicit Lz4Inflater(std::string_view from) : from_(from) {
+  Lz4Inflater(std::string_view from, Frames frames) : frames_(frames), from_(from) {
     ready_ = LZ4F_isError(LZ4F_createDecompressionContext(&context_, LZ4F_VERSION)) == 0;
   }
   ~Lz4Inflater() override { LZ4F_freeDecompressionContext(context_); }
@@ -97,6 +104,7 @@ class Lz4Inflater final : public Inflater {
     if (!ready_) return fail(ErrorCode::kOverloaded, "no memory to inflate a batch");
     std::size_t done = 0;
     while (done < to.size() && !(whole_ && from_.empty())) {
+      if (whole_ && frames_ == Frames::kOne) return second_frame("lz4");
       std::size_t taken = from_.size();
       std::size_t given = to.size() - done;
       const std::size_t left = LZ4F_decompress(context_, to.data() + done, &given, from_.data(), &taken, nullptr);
@@ -109,6 +117,7 @@ class Lz4Inflater final : public Inflater {
     return done;
   }
 
+  const Frames frames_;
   LZ4F_dctx* context_ = nullptr;
   std::string_view from_;
   bool ready_ = false;
@@ -174,14 +183,14 @@ class SnappyInflater final : public Inflater {
 
 }  // namespace
 
-Result<std::unique_ptr<Inflater>> Inflater::open(Codec codec, std::string_view compressed) {
+Result<std::unique_ptr<Inflater>> Inflater::open(Codec codec, std::string_view compressed, Frames frames) {
   switch (codec) {
     case Codec::kGzip:
-      return std::make_unique<GzipInflater>(compressed);
+      return std::make_unique<GzipInflater>(compressed, frames);
     case Codec::kSnappy:
       return std::make_unique<SnappyInflater>(compressed);
     case Codec::kLz4:
-      return std::make_unique<Lz4Inflater>(compressed);
+      return std::make_unique<Lz4Inflater>(compressed, frames);
     case Codec::kZstd:
       return std::make_unique<ZstdInflater>(compressed);
     case Codec::kNone:

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -16,8 +17,11 @@ namespace walrus::storage {
 
 class Inflater {
  public:
+  /// Of gzip and lz4. Kafka's clients read the first one only: Java's of lz4, librdkafka of gzip.
+  enum class Frames : std::uint8_t { kAny, kOne };
+
   /// `compressed` must outlive it. kUnsupported for a codec that is not in the list above.
-  static Result<std::unique_ptr<Inflater>> open(Codec codec, std::string_view compressed);
+  static Result<std::unique_ptr<Inflater>> open(Codec codec, std::string_view compressed, Frames frames);
   virtual ~Inflater() = default;
   Inflater(const Inflater&) = delete;
   Inflater& operator=(const Inflater&) = delete;

@@ -38,7 +38,7 @@ bool is_plain(const BatchHeader& header) { return header.codec() == Codec::kNone
 
 /// The inflated records, with room for a batch header before them.
 Result<std::string> inflate_records(Codec codec, std::string_view batch, const InflateBudget& budget) {
-  WALRUS_ASSIGN(const auto inflater, Inflater::open(codec, batch.substr(kBatchHeaderBytes)));
+  WALRUS_ASSIGN(const auto inflater, Inflater::open(codec, batch.substr(kBatchHeaderBytes), Inflater::Frames::kAny));
   constexpr std::size_t kMostRoom = kBatchHeaderBytes + limits::kMaxInflatedBatchBytes + 1;
   std::string bytes;
   std::size_t used = kBatchHeaderBytes;

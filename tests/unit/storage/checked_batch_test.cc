@@ -108,6 +108,55 @@ TEST(CheckedBatch, Lz4BlocksThatDependOnEachOtherAreRefused) {
   EXPECT_EQ(refusal(with_records(plain, Codec::kLz4, lz4(records, LZ4F_blockLinked))), ErrorCode::kInvalidArgument);
 }
 
+TEST(CheckedBatch, FramingThatSomeConsumersCannotReadIsRefusedButStaysReadableWhereItIsStored) {
+  const std::string whole = small_batch();
+  const std::string_view records = std::string_view(whole).substr(kBatchHeaderBytes);
+  const std::string skipped_frame("\x50\x2a\x4d\x18\x20\0\0\0", 8);
+  std::string old_snappy = framed_snappy(records);
+  old_snappy[11] = 0;
+  const auto in_two = [&](Codec codec) {
+    return compressed(records.substr(0, 9), codec) + compressed(records.substr(9), codec);
+  };
+  const std::pair<Codec, std::string> framings[] = {
+      {Codec::kLz4, in_two(Codec::kLz4)},
+      {Codec::kLz4, skipped_frame + std::string(0x20, 'x') + compressed(records, Codec::kLz4)},
+      {Codec::kGzip, in_two(Codec::kGzip)},
+      {Codec::kSnappy, old_snappy}};
+  InflateBudget budget;
+  for (const auto& [codec, bytes] : framings) {
+    const std::string batch = with_records(whole, codec, bytes);
+    EXPECT_EQ(refusal(batch), ErrorCode::kInvalidArgument) << static_cast<int>(codec);
+    EXPECT_TRUE(plain(SharedBytes(batch), budget)) << static_cast<int>(codec);
+  }
+}
+
+TEST(CheckedBatch, ALengthHasAtMostFiveBytes) {
+  const std::string whole = small_batch();
+  const auto padded = [&](std::size_t bytes) {
+    std::string records = whole.substr(kBatchHeaderBytes);
+    records[0] = static_cast<char>(records[0] | 0x80);
+    records.insert(1, std::string(bytes - 2, '\x80') + '\0');
+    return with_records(whole, Codec::kNone, records);
+  };
+  EXPECT_TRUE(CheckedBatch::check(padded(5), {}));
+  EXPECT_EQ(refusal(padded(6)), ErrorCode::kCorrupt);
+}
+
+TEST(CheckedBatch, AProducerNeedsASequence) {
+  const auto without = [](BatchHeader& header) { header.producer_id = header.producer_epoch = 1; };
+  EXPECT_EQ(refusal(with_header(small_batch(), without)), ErrorCode::kInvalidArgument);
+}
+
+TEST(CheckedBatch, IsGivenUpWhenItInflatesBeyondTheBudget) {
+  BatchBuilder builder;
+  builder.add(std::string(limits::kMiB, 'x'), kNow);
+  const std::string batch = compressed_batch(builder.finish(Offset(0)), Codec::kZstd);
+  std::uint64_t budget = limits::kMiB + limits::kMiB / 2;
+  EXPECT_TRUE(CheckedBatch::check(batch, {}, budget));
+  EXPECT_EQ(CheckedBatch::check(batch, {}, budget).error().code, ErrorCode::kOverloaded);
+  EXPECT_EQ(budget, 0u);
+}
+
 TEST(CheckedBatch, AWrongGreatestTimestampIsPutRight) {
   for (const Codec codec : kCodecs) {
     const std::string right = compressed_batch(small_batch(), codec);
