@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <limits>
 #include <utility>
 
 #include "admin/topic_admin.h"
@@ -72,6 +73,8 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
 Broker::~Broker() = default;
 
 void Broker::start() {
+  // Requests that wait for the first view run before on_view() hears of it.
+  if (metadata_.view()->version() == 0) leaders_.begin_at(std::numeric_limits<metadata::Version>::max());
   subscription_ = metadata_.subscribe(
       [this](const metadata::ViewPtr& before, const metadata::ViewPtr& now) { on_view(before, now); });
   waking_ = loop_.after(options_.monitor_interval, [this] { wake_leaders(); });
