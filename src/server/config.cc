@@ -111,12 +111,7 @@ GivenSettings read_environment(const Environment& environment) {
     if (!value) continue;
     const std::string meant = unquoted(*value);
     std::vector<std::string> values;
-    if (setting.many) {
-      std::istringstream parts(meant);
-      for (std::string part; std::getline(parts, part, ',');) values.push_back(trimmed(part));
-    } else {
-      values.push_back(meant);
-    }
+    if (!setting.many || !meant.empty()) values.push_back(meant);
     given[setting.name] = {std::move(values), setting.variable, meant == *value ? "" : *value};
   }
   return given;
@@ -152,8 +147,20 @@ std::string hint_for(const std::string& value, const std::string& source) {
   return link ? "; Kubernetes sets it for a Service of that name: say enableServiceLinks: false" : "";
 }
 
+/// A value of a setting that takes many may be a list with commas, wherever it comes from.
+std::vector<std::string> each_value(const Setting& setting, const Given& given) {
+  if (!setting.many) return given.values;
+  std::vector<std::string> values;
+  for (const std::string& list : given.values) {
+    if (list.empty()) values.emplace_back();  // to be refused
+    std::istringstream parts(list);
+    for (std::string part; std::getline(parts, part, ',');) values.push_back(trimmed(part));
+  }
+  return values;
+}
+
 Status assign_all(Config& config, const Setting& setting, const Given& given) {
-  for (const std::string& value : given.values) {
+  for (const std::string& value : each_value(setting, given)) {
     const Status assigned = setting.assign(config, value);
     if (assigned) continue;
     return fail(ErrorCode::kInvalidArgument,
@@ -272,7 +279,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
       if (given == source->end()) continue;
       WALRUS_TRY(assign_all(config, setting, given->second));
       const std::string& from = given->second.source;
-      config.origins.back() = {setting.name, fmt::to_string(fmt::join(given->second.values, ", ")),
+      config.origins.back() = {setting.name, fmt::to_string(fmt::join(each_value(setting, given->second), ", ")),
                                from.substr(0, from.rfind(": "))};
       if (setting.name == "data-dir") keep_former_directory(config, given->second);  // node-id stands before it
       break;

@@ -268,6 +268,7 @@ TEST(Config, TakesVariablesWithTheQuotesAndLineEndsOfTheirFile) {
 }
 
 TEST(Config, TakesAddressesThatWereCopiedWithTheirScheme) {
+  EXPECT_EQ(config({"--join", "a:1, b:2", "--join", "c:3"}).join, (std::vector<std::string>{"a:1", "b:2", "c:3"}));
   EXPECT_EQ(config({"--join", "http://host:6000/"}).join, std::vector<std::string>{"host:6000"});
   EXPECT_EQ(config({"--join", "TCP://[::1]:6000"}).join, std::vector<std::string>{"[::1]:6000"});
   EXPECT_EQ(config({"--raft-host", "[::1]"}).raft_host, "::1");
