@@ -134,6 +134,7 @@ void Node::check_join_addresses() {
   // the wrong one.
   if (identity_.cluster_id.is_nil()) return;
   for (const std::string& address : config_.join) {
+    if (address == peer_address_) continue;
     transport_->call_address(address, {.type = peer::PING}, limits::kPeerConnectTimeout,
                              [](const Result<io::Message>&) {});
   }

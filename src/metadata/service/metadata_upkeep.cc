@@ -126,6 +126,7 @@ void MetadataCore::make_cluster() {
 /// Keeps this node's entry in the node table up to date: its addresses and its level. The listener for Kafka clients
 /// has a command of its own, which the cluster takes from level 2 on.
 void MetadataCore::announce_self() {
+  if (joining_ && member_->leads()) end_joining();  // it has moved, and there is no other leader to tell
   if (!member_->ready() || proposing_self_ || joining_) return;
   const ViewPtr view = feed_.view();
   if (view->cluster_id().is_nil()) return;
