@@ -126,8 +126,13 @@ inline constexpr std::uint64_t kMostSegmentEntries = 1'000'000'000;  ///< the mo
 inline constexpr std::size_t kMaxKafkaFrameBytes = 64 * kMiB;     ///< of a request; a longer one closes the connection
 inline constexpr std::size_t kMaxInflatedBatchBytes = 32 * kMiB;  ///< of a compressed batch, once inflated
 inline constexpr std::size_t kMaxInflatedBytes = 64 * kMiB;       ///< of all batches that a shard inflates for readers
-inline constexpr std::uint32_t kMaxPartitions = 4'096;            ///< of a topic
-inline constexpr std::size_t kMaxLogs = 20'000;  ///< of a cluster, before a topic gets no more partitions
+inline constexpr std::size_t kMaxInflatedRequestBytes = 256 * kMiB;  ///< of all batches of one Produce
+inline constexpr std::size_t kMaxRequestItems = 20'000;  ///< topics, groups, users or ACLs that a request is about
+inline constexpr std::size_t kMaxRequestNameBytes =
+    1 * kKiB;                                           ///< of a topic with partitions, whether there is one or not
+inline constexpr auto kMaxProduceWait = 300s;           ///< the longest timeout_ms that is followed
+inline constexpr std::uint32_t kMaxPartitions = 4'096;  ///< of a topic
+inline constexpr std::size_t kMaxLogs = 20'000;         ///< of a cluster, before a topic gets no more partitions
 inline constexpr std::size_t kMaxTopicConfigBytes = 16 * kKiB;  ///< names and values of a topic's Kafka configs
 inline constexpr std::size_t kMaxConsumerPositions = 200'000;   ///< of all consumer groups, for each partition
 inline constexpr auto kConsumerPositionLife = 24h * 7;  ///< after a group's last member has left, and its last commit
@@ -136,7 +141,12 @@ inline constexpr auto kConsumerPositionLife = 24h * 7;  ///< after a group's las
 inline constexpr std::size_t kMaxProducerNameBytes = 249;
 inline constexpr std::size_t kMaxProducers =
     65'536;  ///< of a cluster; at this bound the one that was silent for longest is forgotten
-inline constexpr std::size_t kMaxTopicProducers = 1'024;  ///< the same for the leader of a topic
+inline constexpr std::size_t kMaxTopicProducers = 1'024;         ///< the same for the leader of a topic
+inline constexpr std::size_t kMaxKafkaProducers = 100'000;       ///< of a partition, in the Kafka protocol
+inline constexpr std::size_t kMaxShardKafkaProducers = 250'000;  ///< the same of all partitions that a shard leads
+inline constexpr std::size_t kMinKafkaProducers = 32;   ///< each partition may have so many, whatever the others have
+inline constexpr auto kKafkaProducerLife = 24h;         ///< after its last batch, as in Kafka
+inline constexpr auto kKafkaProducerRetryTime = 10min;  ///< the same at a bound; longer than clients retry by default
 inline constexpr std::size_t kProducerBatches =
     5;  ///< the last batches of a producer, whose repetition is recognized, as in Kafka
 inline constexpr std::uint64_t kProducerWindowRecords =
@@ -153,11 +163,14 @@ inline constexpr std::size_t kMaxPasswordBytes = 1 * kKiB;
 inline constexpr std::size_t kMaxUsers = 10'000;
 inline constexpr std::size_t kMaxRights = 20'000;
 inline constexpr std::size_t kMaxStrangerFrameBytes =
-    8 * kKiB;                                          ///< longest request of a client that must log in, and has not
-inline constexpr auto kLoginTimeout = 10s;             ///< from the connection on, for TLS and login together
-inline constexpr std::size_t kMaxPasswordChecks = 64;  ///< that wait for the thread which does them
-inline constexpr auto kFirstLoginDelay = 100ms;        ///< after a wrong password; doubles with each one
-inline constexpr auto kMaxLoginDelay = 5s;
+    8 * kKiB;                                             ///< longest request of a client that must log in, and has not
+inline constexpr auto kLoginTimeout = 10s;                ///< from the connection on, for TLS and login together
+inline constexpr std::size_t kMaxPasswordChecks = 4'096;  ///< that wait for the thread which does them
+inline constexpr std::size_t kMaxAddressPasswordChecks = 1'024;  ///< the same of one address
+inline constexpr auto kFirstLoginDelay = 100ms;  ///< before a wrong password is answered; doubles with each one
+inline constexpr auto kMaxLoginDelay = 2s;
+inline constexpr auto kSuspectLoginInterval = 5ms;   ///< between attempts of a user and address that has failed lately
+inline constexpr auto kSuspectTime = 1min;           ///< how long that is
 inline constexpr std::size_t kMaxSuspects = 10'000;  ///< users and addresses whose wrong passwords a shard remembers
 
 // Between nodes.

@@ -35,7 +35,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
       directory_(directory),
       options_(options),
       reader_(store, metadata, transport, options.self),
-      producers_(transport, metadata, options.self),
+      producers_(loop, transport, metadata, options.self),
       seals_(metadata, options.self),
       leaders_(leader::LeaderContext{
           .loop = loop,

@@ -45,6 +45,7 @@ KafkaError write_error(ErrorCode code) {
     case ErrorCode::kUnavailable:
     case ErrorCode::kOverloaded:
     case ErrorCode::kTimedOut:
+    case ErrorCode::kTooManyProducers:
       return KafkaError::kNotEnoughReplicas;
     case ErrorCode::kRaftNotInitialized:
       return KafkaError::kLeaderNotAvailable;

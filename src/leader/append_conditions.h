@@ -30,6 +30,7 @@ constexpr bool is_verdict(ErrorCode code) {
     case ErrorCode::kOutOfSequence:
     case ErrorCode::kDuplicate:
     case ErrorCode::kTooLarge:
+    case ErrorCode::kTooManyProducers:
       return true;
     default:
       return false;

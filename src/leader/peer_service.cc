@@ -209,12 +209,7 @@ void PeerService::producers(const io::Message& message, io::Reply reply) {
   const auto request = io::parse_header<peer::Producers>(message, peer::PRODUCERS);
   if (!request) return reply(fail(request.error()));
   leaders_.follow(*metadata_.view());  // a request that waited for this view may run before the subscribers to it
-  const producers::ProducerTable* table =
-      producers_.find(TopicId(request->topic_id()), SegmentId(request->segment_id()));
-  if (table == nullptr) return reply(fail(ErrorCode::kNotFound, "nothing is known of the segment's producers"));
-  peer::ProducersReply state;
-  table->write(state);
-  reply(io::make_message(peer::PRODUCERS_REPLY, state));
+  reply(producers_.tell(TopicId(request->topic_id()), SegmentId(request->segment_id())));
 }
 
 }  // namespace walrus::leader

@@ -108,7 +108,7 @@ TopicLeader::TopicLeader(const LeaderContext& context, const metadata::TopicInfo
                .nodes = topic.last().replicas,
                .self = context.options.self,
                .version = context.metadata.view()->version()}),
-      producers_(context.reader, context.producers, context.metadata, topic.id, segment.end(),
+      producers_(context.loop, context.reader, context.producers, context.metadata, topic.id, segment.end(),
                  [this](Offset from, storage::BatchesDone done) {
                    leader_.read(from, limits::kGroupReadBytes, std::move(done));
                  }),

@@ -24,6 +24,7 @@ std::uint64_t share_of(std::uint64_t bound, std::uint64_t least) { return std::m
 
 void TopicLeader::check(io::Duration regrow_delay) {
   groups_.drop_idle();
+  producers_.forget_silent();
   if (missing_records_ || state_ != State::kLeading || !may_roll()) return;
   const bool better_elsewhere = must_hand_over() || better_placement_exists(regrow_delay);
   if (entries() >= max_entries_ || due_for_retention() || better_elsewhere) start_roll();

@@ -25,6 +25,14 @@ const ProducerTable* ProducerHandover::find(TopicId topic, SegmentId segment) co
   return kept != kept_.end() && kept->second.segment == segment ? &kept->second.table : nullptr;
 }
 
+Result<io::Message> ProducerHandover::tell(TopicId topic, SegmentId segment) const {
+  const ProducerTable* table = find(topic, segment);
+  if (table == nullptr) return fail(ErrorCode::kNotFound, "nothing is known of the segment's producers");
+  peer::ProducersReply state;
+  table->write(state, loop_.now());
+  return io::make_message(peer::PRODUCERS_REPLY, state);
+}
+
 void ProducerHandover::ask(const metadata::TopicInfo& topic, Done done) {
   if (topic.segments.size() < 2) return done(fail(ErrorCode::kNotFound, "the topic has no earlier segment"));
   const metadata::SegmentInfo& before = topic.segments[topic.segments.size() - 2];
@@ -39,10 +47,10 @@ void ProducerHandover::ask(const metadata::TopicInfo& topic, Done done) {
   request.set_segment_id(before.id.value());
   request.set_version(view->version());
   transport_.call(before.leader, io::make_message(peer::PRODUCERS, request), limits::kQuorumPatience,
-                  [done = std::move(done)](const Result<io::Message>& reply) mutable {
+                  [&loop = loop_, done = std::move(done)](const Result<io::Message>& reply) mutable {
                     if (!reply) return done(fail(reply.error()));
                     const auto state = io::parse_header<peer::ProducersReply>(*reply, peer::PRODUCERS_REPLY);
-                    done(state ? ProducerTable::read(*state) : fail(state.error()));
+                    done(state ? ProducerTable::read(*state, loop.now()) : fail(state.error()));
                   });
 }
 

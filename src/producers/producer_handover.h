@@ -17,23 +17,19 @@ namespace walrus::producers {
 class ProducerHandover {
  public:
   using Done = std::move_only_function<void(Result<ProducerTable>)>;
-  /// The tables of a shard's leaders share this many producers of the Kafka protocol. Beyond that each keeps
-  /// kLeastKafkaProducers.
-  static constexpr std::size_t kMostKafkaProducers = 256 * limits::kMaxTopicProducers;
-  static constexpr std::size_t kLeastKafkaProducers = 16;
-  static constexpr std::size_t kMostProducers = 64 * limits::kMaxTopicProducers;
+  static constexpr std::size_t kMostProducers = limits::kMaxShardKafkaProducers;
 
-  ProducerHandover(io::Transport& transport, metadata::MetadataClient& metadata, NodeId self)
-      : transport_(transport), metadata_(metadata), self_(self) {}
+  ProducerHandover(io::Loop& loop, io::Transport& transport, metadata::MetadataClient& metadata, NodeId self)
+      : loop_(loop), transport_(transport), metadata_(metadata), self_(self) {}
 
   /// REQUIRES: the table fits the sealed content; the caller has compared end and hash.
   void keep(TopicId topic, SegmentId segment, ProducerTable table);
-  /// Null if the table of this segment is not here.
-  const ProducerTable* find(TopicId topic, SegmentId segment) const;
+  /// The reply to another node's ask(). kNotFound if the table of this segment is not here.
+  Result<io::Message> tell(TopicId topic, SegmentId segment) const;
   /// Gets the table of the topic's last sealed segment from the node that led it. An error if that node does not have
   /// it or does not answer. `done` may run before the call returns.
   void ask(const metadata::TopicInfo& topic, Done done);
-  /// In the tables of the shard's leaders.
+  /// Producers of the Kafka protocol in the tables of the shard's leaders.
   std::size_t& kafka_producers() { return kafka_producers_; }
 
  private:
@@ -42,6 +38,9 @@ class ProducerHandover {
     ProducerTable table;
   };
 
+  const ProducerTable* find(TopicId topic, SegmentId segment) const;
+
+  io::Loop& loop_;
   io::Transport& transport_;
   metadata::MetadataClient& metadata_;
   const NodeId self_;

@@ -1,5 +1,6 @@
 #include "producers/producer_history.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -9,7 +10,15 @@ namespace walrus::producers {
 
 namespace {
 constexpr std::size_t kReadBytes = limits::kMiB;
+
+/// The log has only the time that the producer gave, which may be any. So it never shortens a producer's life by much.
+io::TimePoint time_of(const storage::BatchHeader& batch, const io::Loop& loop) {
+  constexpr std::int64_t kMostMs = limits::kKafkaProducerRetryTime / std::chrono::milliseconds(1);
+  const std::int64_t now_ms = loop.wall_ms();
+  return loop.turn_time() -
+         std::chrono::milliseconds(now_ms - std::clamp(batch.max_timestamp_ms, now_ms - kMostMs, now_ms));
 }
+}  // namespace
 
 const metadata::SegmentInfo& producer_window(const metadata::TopicInfo& topic) {
   const auto& segments = topic.segments;
@@ -23,9 +32,10 @@ const metadata::SegmentInfo& producer_window(const metadata::TopicInfo& topic) {
   return segments[first];
 }
 
-ProducerHistory::ProducerHistory(sealed::TopicReader& reader, metadata::MetadataClient& metadata,
+ProducerHistory::ProducerHistory(io::Loop& loop, sealed::TopicReader& reader, metadata::MetadataClient& metadata,
                                  metadata::TopicPtr topic, Offset open_end, ReadOpen read_open)
-    : reader_(reader),
+    : loop_(loop),
+      reader_(reader),
       metadata_(metadata),
       topic_(std::move(topic)),
       open_end_(open_end),
@@ -91,7 +101,8 @@ Status ProducerHistory::note(std::string_view batch) {
   // A producer with an old epoch, or without a name by now, cannot write again, so its registration does not matter.
   const bool current = known != nullptr && known->epoch == stamp->epoch;
   // Of a batch from which records were removed, too, the sequences go on behind the last one that was there.
-  table_.note(*stamp, header.last_offset_delta + 1, header.base_offset, current ? known->registered : 0);
+  table_.note(*stamp, header.last_offset_delta + 1, header.base_offset, current ? known->registered : 0,
+              time_of(header, loop_));
   return {};
 }
 

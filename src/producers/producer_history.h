@@ -24,9 +24,10 @@ class ProducerHistory : public std::enable_shared_from_this<ProducerHistory> {
   /// Batches of the open segment from an offset on; see storage::Segment::read.
   using ReadOpen = std::function<void(Offset from, storage::BatchesDone done)>;
 
-  /// `reader` and `metadata` outlive the object. `read_open` reads the open segment of `topic`, up to `open_end`.
-  ProducerHistory(sealed::TopicReader& reader, metadata::MetadataClient& metadata, metadata::TopicPtr topic,
-                  Offset open_end, ReadOpen read_open);
+  /// `loop`, `reader` and `metadata` outlive the object. `read_open` reads the open segment of `topic`, up to
+  /// `open_end`.
+  ProducerHistory(io::Loop& loop, sealed::TopicReader& reader, metadata::MetadataClient& metadata,
+                  metadata::TopicPtr topic, Offset open_end, ReadOpen read_open);
 
   /// `known` is the table at the end of the last sealed segment. With it only the open segment is read.
   void read(Done done, std::optional<ProducerTable> known = {});
@@ -38,6 +39,7 @@ class ProducerHistory : public std::enable_shared_from_this<ProducerHistory> {
   Status skip_damaged(const Error& error);
   Status note(std::string_view batch);
 
+  io::Loop& loop_;
   sealed::TopicReader& reader_;
   metadata::MetadataClient& metadata_;
   const metadata::TopicPtr topic_;

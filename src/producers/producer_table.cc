@@ -26,7 +26,7 @@ std::unexpected<Error> out_of_sequence(std::uint32_t next) {
 Result<std::optional<Offset>> ProducerTable::check(const ProducerStamp& stamp, std::uint32_t records,
                                                    std::uint64_t registered) const {
   const bool kafka = is_kafka_producer(stamp.id);
-  const Producers& producers = all_like(stamp.id);
+  const auto& producers = all_like(stamp.id).by_id;
   const auto found = producers.find(stamp.id);
   if (found == producers.end()) {
     if (kafka) return std::nullopt;
@@ -52,32 +52,51 @@ Result<std::optional<Offset>> ProducerTable::check(const ProducerStamp& stamp, s
   return out_of_sequence(producer.next);
 }
 
-void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered) {
-  const bool kafka = is_kafka_producer(stamp.id);
-  const auto [at, fresh] = (kafka ? kafka_ : registered_).try_emplace(stamp.id);
+void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered,
+                         io::TimePoint when) {
+  Producers& producers = is_kafka_producer(stamp.id) ? kafka_ : registered_;
+  const auto [at, fresh] = producers.by_id.try_emplace(stamp.id);
   Producer& producer = at->second;
+  if (!fresh) producers.by_last_batch.erase(producer.last().first);
+  producers.by_last_batch.emplace_hint(producers.by_last_batch.end(), first, stamp.id);
   if (fresh || producer.epoch != stamp.epoch) producer = {.epoch = stamp.epoch, .registered = registered};
   producer.ring[producer.written % producer.ring.size()] = {
       .sequence = stamp.sequence, .records = records, .first = first};
   ++producer.written;
   producer.next = sequence_after(stamp.sequence, records);
-  if (registered_.size() > limits::kMaxTopicProducers) drop_registered();
-  if (kafka_.size() > limits::kMaxTopicProducers) drop_kafka_producer();
+  producer.last_time = when;
+  if (registered_.by_id.size() > limits::kMaxTopicProducers) {
+    horizon_ = std::max(horizon_, registered_.oldest().registered + 1);
+    registered_.drop_oldest();
+  }
+  if (kafka_producers() > limits::kMaxKafkaProducers) kafka_.drop_oldest();  // only while the log is read
+}
+
+bool ProducerTable::forget_one_silent_since(io::TimePoint time) {
+  if (kafka_.by_id.empty() || kafka_.oldest().last_time > time) return false;
+  kafka_.drop_oldest();
+  return true;
+}
+
+void ProducerTable::Producers::drop_oldest() {
+  by_id.erase(by_last_batch.begin()->second);
+  by_last_batch.erase(by_last_batch.begin());
 }
 
 const ProducerTable::Producers& ProducerTable::all_like(ProducerId id) const {
   return is_kafka_producer(id) ? kafka_ : registered_;
 }
 
-void ProducerTable::write(peer::ProducersReply& to) const {
+void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
   to.set_horizon(horizon_);
   for (const Producers* producers : {&registered_, &kafka_}) {
-    for (const auto& [id, producer] : *producers) {
+    for (const auto& [id, producer] : producers->by_id) {
       peer::ProducerState& state = *to.add_producers();
       state.set_id(id.value());
       state.set_epoch(producer.epoch);
       state.set_registered(producer.registered);
       state.set_next(producer.next);
+      state.set_silent_ms(static_cast<std::uint64_t>((now - producer.last_time) / std::chrono::milliseconds(1)));
       const std::size_t kept = std::min(producer.written, producer.ring.size());
       for (std::size_t i = producer.written - kept; i < producer.written; ++i) {
         const Batch& batch = producer.ring[i % producer.ring.size()];
@@ -89,36 +108,32 @@ void ProducerTable::write(peer::ProducersReply& to) const {
   }
 }
 
-Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from) {
+Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::TimePoint now) {
+  constexpr std::uint64_t kLifeMs = limits::kKafkaProducerLife / std::chrono::milliseconds(1);
   ProducerTable table(from.horizon());
   for (const peer::ProducerState& state : from.producers()) {
     const ProducerId id(state.id());
+    Producers& producers = is_kafka_producer(id) ? table.kafka_ : table.registered_;
+    const std::size_t most = is_kafka_producer(id) ? limits::kMaxKafkaProducers : limits::kMaxTopicProducers;
     const int batches = state.sequences_size();
     const bool sound = batches > 0 && batches <= static_cast<int>(limits::kProducerBatches) &&
                        state.records_size() == batches && state.offsets_size() == batches &&
-                       state.epoch() <= kMaxProducerEpoch && table.all_like(id).size() < limits::kMaxTopicProducers;
+                       state.epoch() <= kMaxProducerEpoch && producers.by_id.size() < most;
     if (!sound) return fail(ErrorCode::kCorrupt, "producers");
     Producer producer{.epoch = static_cast<std::uint16_t>(state.epoch()),
                       .registered = state.registered(),
                       .next = state.next(),
-                      .written = static_cast<std::size_t>(batches)};
+                      .written = static_cast<std::size_t>(batches),
+                      .last_time = now - std::chrono::milliseconds(std::min(state.silent_ms(), kLifeMs))};
     for (int i = 0; i < batches; ++i) {
       producer.ring[static_cast<std::size_t>(i)] = {
           .sequence = state.sequences(i), .records = state.records(i), .first = Offset(state.offsets(i))};
     }
-    (is_kafka_producer(id) ? table.kafka_ : table.registered_)[id] = producer;
+    const bool once = producers.by_id.emplace(id, producer).second &&
+                      producers.by_last_batch.emplace(producer.last().first, id).second;
+    if (!once) return fail(ErrorCode::kCorrupt, "producers");
   }
   return table;
-}
-
-ProducerTable::Producers::const_iterator ProducerTable::oldest(const Producers& producers) {
-  return std::ranges::min_element(producers, {}, [](const auto& entry) { return entry.second.last().first; });
-}
-
-void ProducerTable::drop_registered() {
-  const auto dropped = oldest(registered_);
-  horizon_ = std::max(horizon_, dropped->second.registered + 1);
-  registered_.erase(dropped);
 }
 
 }  // namespace walrus::producers

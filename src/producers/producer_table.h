@@ -9,20 +9,22 @@
 // horizon, a Raft index. Each dropped producer got its epoch before the horizon. A producer that is not in the table
 // may begin only if it got its epoch later; an earlier one has to ask for a new epoch.
 //
-// Producers of the Kafka protocol (kafka_producer_ids.h) are apart: they have the same bounds for themselves, and no
-// horizon. One that is not in the table may begin with any sequence, as in Kafka, so a batch that it sends again later
-// than that is stored twice.
+// Producers of the Kafka protocol (kafka_producer_ids.h) are apart, and have no horizon. One that is not in the table
+// may begin with any sequence, as in Kafka, so it must stay there for as long as it may send a batch again. The table
+// knows when each wrote last; TopicProducers decides who is forgotten, within limits::kMaxKafkaProducers.
 //
 // Pure. One thread.
 #pragma once
 
 #include <array>
+#include <map>
 #include <optional>
 #include <unordered_map>
 
 #include "base/limits.h"
 #include "base/producer.h"
 #include "base/result.h"
+#include "io/loop.h"
 
 namespace walrus::peer {
 class ProducersReply;
@@ -41,17 +43,19 @@ class ProducerTable {
   Result<std::optional<Offset>> check(const ProducerStamp& stamp, std::uint32_t records,
                                       std::uint64_t registered) const;
 
-  /// The batch was appended at `first`. REQUIRES: `first` is higher than in all earlier calls.
-  void note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered);
+  /// The batch was appended at `first`, at the time `when`. REQUIRES: `first` is higher than in all earlier calls.
+  void note(const ProducerStamp& stamp, std::uint32_t records, Offset first, std::uint64_t registered,
+            io::TimePoint when);
 
-  std::size_t size() const { return registered_.size() + kafka_.size(); }
-  std::size_t kafka_producers() const { return kafka_.size(); }
-  /// Makes room: forgets the one of them with the oldest last batch. REQUIRES: there is one.
-  void drop_kafka_producer() { kafka_.erase(oldest(kafka_)); }
+  std::size_t size() const { return registered_.by_id.size() + kafka_producers(); }
+  std::size_t kafka_producers() const { return kafka_.by_id.size(); }
+  bool knows(ProducerId id) const { return all_like(id).by_id.contains(id); }
+  /// Forgets the producer of the Kafka protocol with the oldest last batch, unless that was written after `time`.
+  bool forget_one_silent_since(io::TimePoint time);
 
-  /// For another node. read() returns kCorrupt if write() cannot have made the message.
-  void write(peer::ProducersReply& to) const;
-  static Result<ProducerTable> read(const peer::ProducersReply& from);
+  /// For another node, whose clock is another. read() returns kCorrupt if write() cannot have made the message.
+  void write(peer::ProducersReply& to, io::TimePoint now) const;
+  static Result<ProducerTable> read(const peer::ProducersReply& from, io::TimePoint now);
 
  private:
   struct Batch {
@@ -64,15 +68,20 @@ class ProducerTable {
     std::uint64_t registered = 0;
     std::uint32_t next = 0;   // sequence
     std::size_t written = 0;  // batches; the ring has the last of them
-    std::array<Batch, limits::kProducerBatches> ring;
+    io::TimePoint last_time = {};
+    std::array<Batch, limits::kProducerBatches> ring = {};
     const Batch& last() const { return ring[(written - 1) % ring.size()]; }
   };
 
-  using Producers = std::unordered_map<ProducerId, Producer>;
+  struct Producers {
+    std::unordered_map<ProducerId, Producer> by_id;
+    std::map<Offset, ProducerId> by_last_batch;
+
+    const Producer& oldest() const { return by_id.at(by_last_batch.begin()->second); }
+    void drop_oldest();
+  };
 
   const Producers& all_like(ProducerId id) const;
-  static Producers::const_iterator oldest(const Producers& producers);
-  void drop_registered();
 
   std::uint64_t horizon_;  // of registered_
   Producers registered_;

@@ -1,5 +1,7 @@
 #include "producers/topic_producers.h"
 
+#include <fmt/core.h>
+
 #include <utility>
 
 #include "base/assert.h"
@@ -22,23 +24,45 @@ Result<std::optional<Offset>> TopicProducers::check(const ProducerStamp& stamp, 
     read_history();
     if (!table_) return fail(ErrorCode::kUnavailable, "what its producers wrote is being read");
   }
+  if (is_kafka_producer(stamp.id) && !table_->knows(stamp.id)) WALRUS_TRY(make_room(stamp));
   return table_->check(stamp, records, registered);
+}
+
+Status TopicProducers::make_room(const ProducerStamp& stamp) {
+  const bool shard_full =
+      handover_.kafka_producers() >= limits::kMaxShardKafkaProducers && kafka_producers_ >= limits::kMinKafkaProducers;
+  if (!shard_full && kafka_producers_ < limits::kMaxKafkaProducers) return {};
+  // Its first batch may have been refused a moment ago. This one must not get ahead of it.
+  if (stamp.sequence != 0) return fail(ErrorCode::kUnknownProducer);
+  if (!table_->forget_one_silent_since(loop_.turn_time() - limits::kKafkaProducerRetryTime)) {
+    return fail(ErrorCode::kTooManyProducers, fmt::format("{} have written to the partition lately", kafka_producers_));
+  }
+  count_kafka_producers();
+  return {};
+}
+
+void TopicProducers::forget_silent() {
+  constexpr int kMostAtOnce = 4'096;
+  if (!table_) return;
+  // Near the bound of the shard, quiet topics give up what busy ones need.
+  const bool scarce = handover_.kafka_producers() > limits::kMaxShardKafkaProducers / 4 * 3;
+  const io::Duration life = scarce ? limits::kKafkaProducerRetryTime : limits::kKafkaProducerLife;
+  for (int i = 0; i < kMostAtOnce; ++i) {
+    if (!table_->forget_one_silent_since(loop_.turn_time() - life)) break;
+  }
+  count_kafka_producers();
 }
 
 void TopicProducers::note(const ProducerStamp& stamp, std::uint32_t records, Offset first) {
   WALRUS_ASSERT(table_, "check() comes first");
   const auto registered = registration(stamp);
   WALRUS_ASSERT(registered, "check() comes first");
-  table_->note(stamp, records, first, *registered);
-  count_kafka_producers(table_->kafka_producers());
-  const bool too_many = handover_.kafka_producers() > ProducerHandover::kMostKafkaProducers;
-  if (too_many && kafka_producers_ > ProducerHandover::kLeastKafkaProducers) {
-    table_->drop_kafka_producer();
-    count_kafka_producers(kafka_producers_ - 1);
-  }
+  table_->note(stamp, records, first, *registered, loop_.turn_time());
+  count_kafka_producers();
 }
 
-void TopicProducers::count_kafka_producers(std::size_t now) {
+void TopicProducers::count_kafka_producers() {
+  const std::size_t now = table_ ? table_->kafka_producers() : 0;
   handover_.kafka_producers() += now - std::exchange(kafka_producers_, now);
 }
 
@@ -56,7 +80,7 @@ void TopicProducers::read_history() {
 void TopicProducers::hand_over(SegmentId segment) {
   if (!table_) return;
   handover_.keep(topic_, segment, *std::exchange(table_, std::nullopt));
-  count_kafka_producers(0);
+  count_kafka_producers();
 }
 
 void TopicProducers::read_log(const metadata::TopicPtr& topic, std::optional<ProducerTable> known) {
@@ -64,12 +88,14 @@ void TopicProducers::read_log(const metadata::TopicPtr& topic, std::optional<Pro
     if (alive.expired()) return done(fail(ErrorCode::kNotLeader));
     read_open_(from, std::move(done));
   };
-  const auto history = std::make_shared<ProducerHistory>(reader_, metadata_, topic, open_end_, std::move(read_open));
+  const auto history =
+      std::make_shared<ProducerHistory>(loop_, reader_, metadata_, topic, open_end_, std::move(read_open));
   auto on_read = [this, alive = std::weak_ptr(alive_), name = topic->name](Result<ProducerTable> table) {
     if (alive.expired()) return;
     reading_ = false;
     if (table) {
       table_ = std::move(*table);
+      count_kafka_producers();
     } else {
       log::warn("topic {}: the last batches of its producers cannot be read: {}", name, table.error().message());
     }

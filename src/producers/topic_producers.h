@@ -2,7 +2,9 @@
 // epochs of producers, but not of those of the Kafka protocol. Their last batches come from the previous leader
 // (ProducerHandover) or from the log (ProducerHistory), when the first batch of a producer comes.
 //
-// Loop thread only.
+// A producer of the Kafka protocol is remembered for limits::kKafkaProducerLife. When the topic or the shard has as
+// many as it may, one that has been silent for limits::kKafkaProducerRetryTime makes room; without such a one the new
+// producer is refused. Loop thread only.
 #pragma once
 
 #include <memory>
@@ -16,24 +18,31 @@ namespace walrus::producers {
 class TopicProducers {
  public:
   /// See ProducerHistory.
-  TopicProducers(sealed::TopicReader& reader, ProducerHandover& handover, metadata::MetadataClient& metadata,
-                 TopicId topic, Offset open_end, ProducerHistory::ReadOpen read_open)
-      : reader_(reader),
+  TopicProducers(io::Loop& loop, sealed::TopicReader& reader, ProducerHandover& handover,
+                 metadata::MetadataClient& metadata, TopicId topic, Offset open_end,
+                 ProducerHistory::ReadOpen read_open)
+      : loop_(loop),
+        reader_(reader),
         handover_(handover),
         metadata_(metadata),
         topic_(topic),
         open_end_(open_end),
         read_open_(std::move(read_open)) {}
-  ~TopicProducers() { count_kafka_producers(0); }
+  ~TopicProducers() {
+    table_.reset();
+    count_kafka_producers();
+  }
   TopicProducers(const TopicProducers&) = delete;
   TopicProducers& operator=(const TopicProducers&) = delete;
 
-  /// As ProducerTable::check(); kUnavailable while the table is being filled.
+  /// As ProducerTable::check(); kUnavailable while the table is being filled; kTooManyProducers.
   Result<std::optional<Offset>> check(const ProducerStamp& stamp, std::uint32_t records);
   /// The batch was appended at `first`. REQUIRES: check() has accepted it in the same turn of the loop.
   void note(const ProducerStamp& stamp, std::uint32_t records, Offset first);
   /// Keeps the table for the next leader. REQUIRES: the segment was sealed with exactly the batches in the table.
   void hand_over(SegmentId segment);
+  /// Forgets producers of the Kafka protocol whose time is over. To be called now and then.
+  void forget_silent();
 
  private:
   /// The Raft index at which the producer got its epoch; 0 for one of the Kafka protocol. kUnknownProducer,
@@ -41,7 +50,12 @@ class TopicProducers {
   Result<std::uint64_t> registration(const ProducerStamp& stamp) const;
   void read_history();
   void read_log(const metadata::TopicPtr& topic, std::optional<ProducerTable> known);
+  /// For a producer of the Kafka protocol that the table lacks.
+  Status make_room(const ProducerStamp& stamp);
+  /// Tells the shard's leaders how many producers of the Kafka protocol the table has.
+  void count_kafka_producers();
 
+  io::Loop& loop_;
   sealed::TopicReader& reader_;
   ProducerHandover& handover_;
   metadata::MetadataClient& metadata_;
@@ -49,10 +63,7 @@ class TopicProducers {
   const Offset open_end_;
   ProducerHistory::ReadOpen read_open_;
   std::optional<ProducerTable> table_;  // empty until it is filled
-  /// Tells the shard's leaders how many producers of the Kafka protocol the table has.
-  void count_kafka_producers(std::size_t now);
-
-  std::size_t kafka_producers_ = 0;  // as counted last
+  std::size_t kafka_producers_ = 0;     // as counted last
   bool reading_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

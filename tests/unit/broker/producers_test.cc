@@ -218,9 +218,8 @@ TEST_F(RestartedTest, TheWindowBeginsAfterASegmentWhoseOnlyCopyIsDamaged) {
     segment(1, *topic, 1)->read(from, Offset(12), 1 << 20, std::move(done));
   };
   std::optional<Result<producers::ProducerTable>> table;
-  std::make_shared<producers::ProducerHistory>(reader, node(1).metadata, topic, Offset(12), open)->read([&](auto read) {
-    table = std::move(read);
-  });
+  std::make_shared<producers::ProducerHistory>(loop_, reader, node(1).metadata, topic, Offset(12), open)
+      ->read([&](auto read) { table = std::move(read); });
   settle();
   ASSERT_TRUE(table && *table);
   const std::uint64_t before = topic->last().epoch.value() - 1;

@@ -18,6 +18,8 @@
 namespace walrus::producers {
 namespace {
 
+using namespace std::chrono_literals;
+
 ProducerStamp stamp_of(std::uint64_t producer, std::uint16_t epoch, std::uint32_t sequence) {
   return {.id = ProducerId(kFirstKafkaProducerId + producer), .epoch = epoch, .sequence = sequence};
 }
@@ -26,7 +28,7 @@ class KafkaProducers : public testing::Test {
  protected:
   void write(const ProducerStamp& stamp, std::uint32_t records) {
     ASSERT_EQ(judge(stamp, records), "next");
-    table_.note(stamp, records, next_, 0);
+    table_.note(stamp, records, next_, 0, {});
     next_ += records;
   }
   std::string judge(const ProducerStamp& stamp, std::uint32_t records) const {
@@ -56,15 +58,30 @@ TEST_F(KafkaProducers, AreNotToldOfADuplicateThatNobodyRemembers) {
 
 TEST_F(KafkaProducers, TakeNoPlaceFromRegisteredOnes) {
   const ProducerStamp registered{.id = ProducerId(5), .epoch = 0, .sequence = 0};
-  table_.note(registered, 1, next_, 2000);
+  table_.note(registered, 1, next_, 2000, {});
   next_ += 1;
   for (std::uint64_t id = 0; id < 2 * limits::kMaxTopicProducers; ++id) write(stamp_of(id, 0, 0), 1);
-  EXPECT_EQ(table_.kafka_producers(), limits::kMaxTopicProducers);
-  EXPECT_EQ(table_.size(), limits::kMaxTopicProducers + 1);
+  EXPECT_EQ(table_.kafka_producers(), 2 * limits::kMaxTopicProducers);
+  EXPECT_EQ(table_.size(), 2 * limits::kMaxTopicProducers + 1);
   EXPECT_EQ(*table_.check(registered, 1, 2000), std::optional(Offset(100)));
   const ProducerStamp fresh{.id = ProducerId(6), .epoch = 0, .sequence = 0};
   EXPECT_TRUE(table_.check(fresh, 1, 1000)) << "the horizon has not moved";
-  EXPECT_EQ(judge(stamp_of(0, 0, 5), 1), "next") << "forgotten";
+  EXPECT_EQ(judge(stamp_of(0, 0, 0), 1), "101") << "a repetition";
+}
+
+TEST_F(KafkaProducers, KeepTheirAgeOnTheWayToANodeWithAnotherClock) {
+  const io::TimePoint here{100h};
+  const io::TimePoint there{7h};
+  table_.note(stamp_of(1, 0, 0), 1, Offset(0), 0, here - 3h);
+  table_.note(stamp_of(2, 0, 0), 1, Offset(1), 0, here - 2h);
+  table_.note(stamp_of(1, 0, 1), 1, Offset(2), 0, here - 1h);
+  peer::ProducersReply state;
+  table_.write(state, here);
+  table_ = *ProducerTable::read(state, there);
+  EXPECT_TRUE(table_.forget_one_silent_since(there - 90min));
+  EXPECT_FALSE(table_.forget_one_silent_since(there - 90min));
+  EXPECT_TRUE(table_.knows(stamp_of(1, 0, 0).id));
+  EXPECT_FALSE(table_.knows(stamp_of(2, 0, 0).id));
 }
 
 /// Against a model of what Kafka promises. The table goes to another node now and then.
@@ -114,47 +131,75 @@ TEST_F(KafkaProducers, AreJudgedAsKafkaDoes) {
     write(tried, records);
     if (random() % 100 != 0) continue;
     peer::ProducersReply state;
-    table_.write(state);
-    table_ = *ProducerTable::read(state);
+    table_.write(state, {});
+    table_ = *ProducerTable::read(state, {});
   }
   ASSERT_EQ(seen.size(), 4u);
   for (const auto& [verdict, times] : seen) EXPECT_GT(times, 50) << verdict;
 }
 
-/// The bound of a shard, which the tables of its leaders share.
-TEST(KafkaProducersOfAShard, HaveFewPlacesInEachTopicWhenThereAreTooMany) {
-  io::SimWorld world(1);
-  io::SimLoop& loop = world.make_loop("node");
-  testing_fakes::FakeMetadata cluster;
-  cluster.add_node(NodeId(1));
-  metadata::Command command;
-  command.mutable_create_topic()->set_name("logs");
-  ASSERT_TRUE(cluster.apply(command).status);
-  testing_fakes::FakeMetadataClient metadata(cluster, loop);
-  testing_fakes::FakeNetwork network;
-  testing_fakes::FakeTransport transport(network, NodeId(1), loop);
-  testing_fakes::FakeStore store;
-  sealed::TopicReader reader(store, metadata, transport, NodeId(1));
-  ProducerHandover handover(transport, metadata, NodeId(1));
-  {
-    TopicProducers topic(reader, handover, metadata, cluster.view()->find_topic("logs")->id, Offset(0), {});
-    const auto write = [&](std::uint64_t id) {
-      ASSERT_TRUE(topic.check(stamp_of(id, 0, 0), 1));
-      topic.note(stamp_of(id, 0, 0), 1, Offset(id));
-    };
-    for (std::uint64_t id = 0; id < 100; ++id) write(id);
-    EXPECT_EQ(handover.kafka_producers(), 100u);
-    handover.kafka_producers() += ProducerHandover::kMostKafkaProducers;  // of other topics
-    for (std::uint64_t id = 100; id < 200; ++id) write(id);
-    EXPECT_EQ(handover.kafka_producers(), ProducerHandover::kMostKafkaProducers + 100);
+class KafkaProducersOfALeader : public testing::Test {
+ protected:
+  static TopicId create_topic(testing_fakes::FakeMetadata& cluster) {
+    cluster.add_node(NodeId(1));
+    metadata::Command command;
+    command.mutable_create_topic()->set_name("logs");
+    EXPECT_TRUE(cluster.apply(command).status);
+    return cluster.view()->find_topic("logs")->id;
   }
-  EXPECT_EQ(handover.kafka_producers(), ProducerHandover::kMostKafkaProducers) << "the topic has left";
-  TopicProducers late(reader, handover, metadata, cluster.view()->find_topic("logs")->id, Offset(0), {});
-  for (std::uint64_t id = 0; id < 100; ++id) {
-    ASSERT_TRUE(late.check(stamp_of(id, 0, 0), 1));
-    late.note(stamp_of(id, 0, 0), 1, Offset(id));
+  /// "new", the offset of a repetition, or the refusal.
+  std::string write(std::uint64_t producer, std::uint32_t sequence = 0) {
+    const auto found = topic_->check(stamp_of(producer, 0, sequence), 1);
+    if (!found) return std::string(error_text(found.error().code));
+    if (*found) return std::to_string((*found)->value());
+    topic_->note(stamp_of(producer, 0, sequence), 1, Offset(next_++));
+    return "new";
   }
-  EXPECT_EQ(handover.kafka_producers(), ProducerHandover::kMostKafkaProducers + ProducerHandover::kLeastKafkaProducers);
+
+  io::SimWorld world_{1};
+  io::SimLoop& loop_ = world_.make_loop("node");
+  testing_fakes::FakeMetadata cluster_;
+  const TopicId id_ = create_topic(cluster_);
+  testing_fakes::FakeMetadataClient metadata_{cluster_, loop_};
+  testing_fakes::FakeNetwork network_;
+  testing_fakes::FakeTransport transport_{network_, NodeId(1), loop_};
+  testing_fakes::FakeStore store_;
+  sealed::TopicReader reader_{store_, metadata_, transport_, NodeId(1)};
+  ProducerHandover handover_{loop_, transport_, metadata_, NodeId(1)};
+  std::unique_ptr<TopicProducers> topic_ = std::make_unique<TopicProducers>(loop_, reader_, handover_, metadata_, id_,
+                                                                            Offset(0), ProducerHistory::ReadOpen());
+  std::uint64_t next_ = 0;
+};
+
+TEST_F(KafkaProducersOfALeader, AreRememberedForADay) {
+  ASSERT_EQ(write(1), "new");
+  world_.run_for(limits::kKafkaProducerLife - 1s);
+  topic_->forget_silent();
+  EXPECT_EQ(write(1), "0");
+  world_.run_for(2s);
+  topic_->forget_silent();
+  EXPECT_EQ(handover_.kafka_producers(), 0u);
+}
+
+TEST_F(KafkaProducersOfALeader, AreRefusedAtTheBoundUntilOneCannotRetryAnyMore) {
+  constexpr std::uint64_t kOneMore = limits::kMaxKafkaProducers;
+  for (std::uint64_t id = 0; id < limits::kMaxKafkaProducers; ++id) ASSERT_EQ(write(id), "new");
+  EXPECT_EQ(write(kOneMore), error_text(ErrorCode::kTooManyProducers));
+  EXPECT_EQ(write(0), "0");
+  world_.run_for(limits::kKafkaProducerRetryTime);
+  EXPECT_EQ(write(0, 1), "new");
+  EXPECT_EQ(write(kOneMore, 1), error_text(ErrorCode::kUnknownProducer)) << "its first batch was refused";
+  EXPECT_EQ(write(kOneMore), "new");
+  EXPECT_EQ(write(0), "0") << "another one has made room";
+  EXPECT_EQ(handover_.kafka_producers(), limits::kMaxKafkaProducers);
+}
+
+TEST_F(KafkaProducersOfALeader, HaveAFewPlacesWhenOtherTopicsFillTheShard) {
+  handover_.kafka_producers() = limits::kMaxShardKafkaProducers;
+  for (std::uint64_t id = 0; id < limits::kMinKafkaProducers; ++id) ASSERT_EQ(write(id), "new");
+  EXPECT_EQ(write(1000), error_text(ErrorCode::kTooManyProducers));
+  topic_.reset();
+  EXPECT_EQ(handover_.kafka_producers(), limits::kMaxShardKafkaProducers) << "the topic has left";
 }
 
 TEST(KafkaProducerIds, AreUniqueAcrossShardsAndNodes) {

@@ -20,7 +20,7 @@ class Producers : public testing::Test {
     const auto found = table_.check(stamp, records, registered_);
     ASSERT_TRUE(found) << found.error().message();
     ASSERT_FALSE(*found) << "is taken for a repetition";
-    table_.note(stamp, records, next_, registered_);
+    table_.note(stamp, records, next_, registered_, {});
     next_ += records;
   }
   ErrorCode refusal(const ProducerStamp& stamp, std::uint32_t records) {
@@ -45,8 +45,8 @@ TEST_F(Producers, SurviveTheWayToAnotherNode) {
   for (std::uint32_t i = 0; i < 8; ++i) write(stamp(7, 2, i), 1);
   write(stamp(9, 0, 0), 4);
   peer::ProducersReply state;
-  table_.write(state);
-  const auto read = ProducerTable::read(state);
+  table_.write(state, {});
+  const auto read = ProducerTable::read(state, {});
   ASSERT_TRUE(read) << read.error().message();
   for (const std::uint64_t id : {7u, 8u, 9u}) {
     for (std::uint32_t sequence = 0; sequence < 10; ++sequence) {
@@ -58,7 +58,7 @@ TEST_F(Producers, SurviveTheWayToAnotherNode) {
     }
   }
   state.mutable_producers(0)->add_offsets(1);
-  EXPECT_EQ(ProducerTable::read(state).error().code, ErrorCode::kCorrupt);
+  EXPECT_EQ(ProducerTable::read(state, {}).error().code, ErrorCode::kCorrupt);
 }
 
 TEST_F(Producers, AGapIsRefusedWithTheExpectedSequence) {
@@ -153,7 +153,7 @@ TEST_F(Producers, NoSequenceIsEverWrittenTwice) {
     }
     if (*found) continue;
     ASSERT_EQ(sequence, producer.next) << "producer " << id;
-    table_.note(tried, records, next_, producer.registered);
+    table_.note(tried, records, next_, producer.registered, {});
     next_ += records;
     producer.next += records;
     ++written;
