@@ -30,7 +30,9 @@ class ShardWrites : public std::enable_shared_from_this<ShardWrites> {
                                  .producer = storage::producer_of(header),
                                  .done = [self = shared_from_this(), number](
                                              Result<Offset> first) { self->on_written({number, std::move(first)}); },
-                                 .client = client});
+                                 .client = client,
+                                 .outcome_wait = write.outcome_wait,
+                                 .needs_min_insync = write.needs_min_insync});
     }
     broker.flush();
   }

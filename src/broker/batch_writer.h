@@ -29,6 +29,8 @@ class BatchWriter {
   struct Write {
     std::string topic;  ///< the log's name: "logs", or "logs#3" for its partition 3
     storage::CheckedBatch batch;
+    io::Duration outcome_wait{0};  ///< for so long an unknown outcome is not the answer; it may become known
+    bool needs_min_insync = true;  ///< refused while the topic has fewer replicas than its min.insync.replicas
   };
   /// The offset of each batch's first record, in the order of the writes.
   using Done = std::move_only_function<void(std::vector<Result<Offset>>)>;

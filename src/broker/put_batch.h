@@ -27,6 +27,8 @@ struct FinishedBatch {
   WriteDone done;
   /// When it is gone, a batch that waits for the limit of bytes of its topic is not written any more.
   std::optional<std::weak_ptr<const void>> client = {};
+  io::Duration outcome_wait{0};  ///< as in BatchWriter::Write
+  bool needs_min_insync = true;  ///< likewise
 };
 
 struct PutBatch {
@@ -40,6 +42,10 @@ struct PutBatch {
   std::uint64_t number = 0;  ///< in the order of arrival at its queue
   bool sent = false;         ///< at least once
   bool in_doubt = false;     ///< an earlier try may have been carried out
+  bool needs_min_insync = true;
+  /// Of a batch with an outcome_wait that is with another node, and was not asked for there yet.
+  std::optional<leader::SentTo> sent_to;
+  io::TimePoint outcome_deadline = {};
 
   void answer(const Result<Offset>& first) {
     if (done) return std::exchange(done, {})(first);
@@ -75,6 +81,7 @@ class PutBatchPool {
     batch->terms = {};
     batch->client.reset();
     batch->sent = batch->in_doubt = false;
+    batch->needs_min_insync = true;
     idle_.push_back(std::move(batch));
   }
 

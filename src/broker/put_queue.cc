@@ -1,11 +1,14 @@
 #include "broker/put_queue.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <optional>
 #include <set>
 #include <utility>
 
 #include "base/assert.h"
+#include "metadata/state/topic_settings.h"
 #include "producers/kafka_producer_ids.h"
 #include "protocol/record.h"
 
@@ -14,6 +17,7 @@ namespace walrus::broker {
 namespace {
 /// Batches under way to a leader on another node at most; with more of them each would only be smaller.
 constexpr std::size_t kRemoteBatchesInFlight = 4;
+constexpr auto kHeldCheckInterval = std::chrono::milliseconds(250);
 
 /// The records of an MPUT, which its parser has checked.
 void add_records(storage::BatchBuilder& to, std::string_view body, std::int64_t now_ms) {
@@ -73,7 +77,8 @@ void PutQueue::add(FinishedBatch finished) {
   if (open_batch_) close_open_batch();
   PutBatchPtr batch = fresh_batch();
   *batch->bytes = std::move(finished.bytes);
-  batch->terms = {.records = finished.records, .producer = finished.producer};
+  batch->terms = {.records = finished.records, .producer = finished.producer, .outcome_wait = finished.outcome_wait};
+  batch->needs_min_insync = finished.needs_min_insync;
   batch->done = std::move(finished.done);
   batch->client = std::move(finished.client);
   make_ready(std::move(batch));
@@ -133,6 +138,12 @@ void PutQueue::send_ready(const metadata::TopicInfo& topic) {
   while (!ready_.paused() && has_unsent() && may_send(topic)) {
     if (ready_.empty()) close_open_batch();
     if (ready_.empty()) continue;  // no client waited for it any more
+    if (min_insync_ > 1 && topic.last().replicas.size() < min_insync_ && ready_.front()->needs_min_insync) {
+      give_up(*ready_.take_first(),
+              {ErrorCode::kUnavailable, fmt::format("min.insync.replicas={}, but the partition has {} now", min_insync_,
+                                                    topic.last().replicas.size())});
+      continue;
+    }
     if (throttle_.blocks()) return;
     if (!knows_producer(*ready_.front())) return look_for_producers();
     send(topic, ready_.take_first());
@@ -142,6 +153,8 @@ void PutQueue::send_ready(const metadata::TopicInfo& topic) {
 void PutQueue::follow_options(const metadata::TopicInfo& topic) {
   segment_entries_ = topic.segment_entries != 0 ? topic.segment_entries : context_.segment_entries;
   throttle_.set_limit(topic.options.max_bytes_per_second);
+  if (std::exchange(options_version_, topic.options_version) == topic.options_version) return;
+  min_insync_ = metadata::min_insync_replicas(*context_.metadata.view(), topic);
 }
 
 /// Clients of a topic with a limit of bytes may give up, close the connection and send the same records over another
@@ -168,6 +181,12 @@ void PutQueue::send(const metadata::TopicInfo& topic, PutBatchPtr batch) {
   }
   const leader::StreamPosition position = next_;
   ++next_.sequence;
+  if (batch->terms.outcome_wait > io::Duration(0)) {
+    ++awaiting_outcome_;
+    batch->outcome_deadline = context_.loop.turn_time() + batch->terms.outcome_wait;
+    if (!context_.leader.local(topic)) batch->sent_to = {topic.id, topic.last().leader, topic.last().epoch, position};
+    watch_held();
+  }
   const PutBatch& sent = *batch;
   context_.leader.append(topic, sent.bytes, sent.terms, position,
                          [self = shared_from_this(), batch = std::move(batch)](Result<Offset> first) mutable {
@@ -176,8 +195,13 @@ void PutQueue::send(const metadata::TopicInfo& topic, PutBatchPtr batch) {
 }
 
 void PutQueue::on_answer(PutBatchPtr batch, Result<Offset> first) {
-  --in_flight_;
   const bool unknown = !first && first.error().code == ErrorCode::kOutcomeUnknown;
+  if (batch->terms.outcome_wait > io::Duration(0)) {
+    if (unknown && batch->sent_to) return ask_for_outcome(std::move(batch));
+    batch->sent_to.reset();
+    --awaiting_outcome_;
+  }
+  --in_flight_;
   if (first) {
     ready_.cancel_retry();
     stored_at_ = context_.loop.turn_time();
@@ -197,6 +221,26 @@ void PutQueue::on_answer(PutBatchPtr batch, Result<Offset> first) {
   } else if (has_unsent()) {
     pump();
   }
+}
+
+void PutQueue::ask_for_outcome(PutBatchPtr batch) {
+  ready_.pause();  // the leader remembers few batches
+  const leader::SentTo sent = *std::exchange(batch->sent_to, std::nullopt);
+  const io::TimePoint deadline = batch->outcome_deadline;
+  context_.leader.ask_for_outcome(context_.loop, sent, deadline,
+                                  [self = shared_from_this(), batch = std::move(batch)](Result<Offset> first) mutable {
+                                    self->on_answer(std::move(batch), std::move(first));
+                                  });
+}
+
+void PutQueue::watch_held() {
+  if (held_check_.armed()) return;
+  held_check_ = context_.loop.after(kHeldCheckInterval, [this] {
+    if (awaiting_outcome_ == 0) return;
+    if (open_batch_) close_open_batch();
+    drop_expired();
+    watch_held();
+  });
 }
 
 void PutQueue::start_stream() { next_ = {.stream = next_.stream + 1, .sequence = 0}; }
@@ -248,16 +292,21 @@ void PutQueue::drop_expired() {
   const io::TimePoint now = context_.loop.now();
   if (now < stored_at_ + limits::kHeldRequestTimeout) return;
   std::set<ProducerId> unordered;
-  for (const PutBatchPtr& expired : ready_.take_expired(now)) {
-    give_up(*expired, no_leader_in_time());
-    const std::optional<ProducerStamp>& producer = expired->terms.producer;
+  const auto expire = [&](PutBatch& batch) {
+    give_up(batch, no_leader_in_time());
+    const std::optional<ProducerStamp>& producer = batch.terms.producer;
     if (producer && producers::is_kafka_producer(producer->id)) unordered.insert(producer->id);
-  }
-  if (unordered.empty()) return;
+  };
   // A leader that does not know the producer would take a later batch as its first, and then refuse this one for ever.
-  const auto later = ready_.take_if(
-      [&](const PutBatchPtr& batch) { return batch->terms.producer && unordered.contains(batch->terms.producer->id); });
-  for (const PutBatchPtr& batch : later) give_up(*batch, no_leader_in_time());
+  const auto follows_expired = [&](const PutBatchPtr& batch) {
+    return batch->terms.producer && unordered.contains(batch->terms.producer->id);
+  };
+  for (PutBatchPtr& batch : std::exchange(refused_, {})) {
+    batch->deadline <= now || follows_expired(batch) ? expire(*batch) : refused_.push_back(std::move(batch));
+  }
+  for (const PutBatchPtr& batch : ready_.take_expired(now)) expire(*batch);
+  if (unordered.empty()) return;
+  for (const PutBatchPtr& batch : ready_.take_if(follows_expired)) expire(*batch);
 }
 
 void PutQueue::on_change() {

@@ -7,7 +7,9 @@
 // Batches go to the leader in order; several may be under way. They are numbered within a stream, and a leader on
 // another node takes them only without a gap: once a batch is refused, all later ones are refused, too. Then the queue
 // waits for the remaining answers and sends all refused batches again, in order, as a new stream to the leader of that
-// moment. A batch of an idempotent producer is also sent again after an unknown outcome: the leader recognizes it.
+// moment. A batch of an idempotent producer is also sent again after an unknown outcome: the leader recognizes it. For
+// a batch with an outcome_wait the leader finds out first whether it was stored, and is asked again if its reply gets
+// lost.
 //
 // If the topic has a limit of bytes a second the queue sends no faster. Clients get no answer meanwhile, reach their
 // own bounds of requests under way, and slow down.
@@ -54,6 +56,9 @@ class PutQueue : public TopicQueue, public std::enable_shared_from_this<PutQueue
   void send_ready(const metadata::TopicInfo& topic);
   void send(const metadata::TopicInfo& topic, PutBatchPtr batch);
   void on_answer(PutBatchPtr batch, Result<Offset> first);
+  void ask_for_outcome(PutBatchPtr batch);
+  /// While a batch waits for its outcome, those behind it are not held longer than otherwise.
+  void watch_held();
   void send_refused_again();
   void drop_expired();
   void follow_options(const metadata::TopicInfo& topic);
@@ -72,6 +77,10 @@ class PutQueue : public TopicQueue, public std::enable_shared_from_this<PutQueue
   HeldRequests<PutBatchPtr> ready_;   // complete, in order, not sent or to be sent again
   std::vector<PutBatchPtr> refused_;  // surely not carried out; sent again before ready_
   std::size_t in_flight_ = 0;
+  std::size_t awaiting_outcome_ = 0;  // of those, with an outcome_wait
+  io::Timer held_check_;
+  metadata::Version options_version_ = 0;
+  std::uint32_t min_insync_ = 1;
   leader::StreamPosition next_;  // of the next batch to send
   Epoch epoch_;                  // of the leader that the stream goes to
   bool pumping_ = false;

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/producer.h"
+#include "io/loop.h"
 
 namespace walrus::leader {
 
@@ -15,6 +16,8 @@ struct AppendConditions {
   std::optional<Offset> expected_end = {};     ///< the topic must end here
   std::optional<std::uint64_t> token = {};     ///< must not be lower than the topic's token
   std::optional<ProducerStamp> producer = {};  ///< as in the batch's header
+  /// How long to wait for an outcome that is unknown at first; see append_outcomes.h.
+  io::Duration outcome_wait{0};
 
   /// The leader may refuse the batch, or find it in the topic already.
   bool conditional() const { return expected_end || token || producer; }

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "io/message.h"
@@ -12,6 +13,8 @@
 namespace walrus::leader {
 
 namespace {
+
+constexpr auto kOutcomeRetryDelay = std::chrono::milliseconds(20);
 
 /// The payloads of a TAKE reply as views into its body.
 Result<groups::Taken> taken_from(const io::Message& message) {
@@ -31,6 +34,14 @@ Result<TailRead> tail_from(const io::Message& message) {
   auto batches = replication::split_batches(message.body);
   if (!header || !batches) return fail(ErrorCode::kUnavailable, "malformed answer from the topic's leader");
   return TailRead{.batches = std::move(*batches), .end = Offset(header->readable_end())};
+}
+
+Result<Offset> outcome_from(const Result<io::Message>& message) {
+  const auto reply =
+      message ? io::parse_header<peer::OutcomeReply>(*message, peer::OUTCOME_REPLY) : fail(message.error());
+  if (reply && reply->has_first_offset()) return Offset(reply->first_offset());
+  if (reply && reply->not_stored()) return fail(ErrorCode::kNotLeader, "its leader has not stored it");
+  return fail(ErrorCode::kOutcomeUnknown, "the topic's leader cannot tell");
 }
 
 /// Reads the reply whose header has nothing but one offset.
@@ -93,8 +104,9 @@ void LeaderClient::append(const metadata::TopicInfo& topic, const std::shared_pt
   if (local(topic)) {
     auto leader = leaders_.find(topic);
     if (!leader) return done(fail(leader.error()));
-    // The leader gets a copy if the message of an earlier attempt still holds the bytes, or if it may refuse them.
-    const bool keep = batch.use_count() > 1 || conditions.conditional();
+    // The leader gets a copy if the message of an earlier attempt still holds the bytes, or if it may refuse or lose
+    // them.
+    const bool keep = batch.use_count() > 1 || conditions.conditional() || conditions.outcome_wait > io::Duration(0);
     // A leader that ends within append() runs `done` at once, which may free or reuse `batch`.
     const std::shared_ptr<std::string> held = batch;  // NOLINT(performance-unnecessary-copy-initialization)
     std::string bytes = keep ? *held : std::move(*held);
@@ -116,8 +128,35 @@ void LeaderClient::append(const metadata::TopicInfo& topic, const std::shared_pt
   request.set_records(conditions.records);
   if (conditions.expected_end) request.set_expected_end(conditions.expected_end->value());
   if (conditions.token) request.set_token(*conditions.token);
+  request.set_outcome_wait_ms(static_cast<std::uint32_t>(conditions.outcome_wait / std::chrono::milliseconds(1)));
   transport_.call(topic.last().leader, io::make_message(peer::APPEND, request, SharedBytes(batch, *batch)),
-                  limits::kCallTimeout, std::move(on_reply));
+                  std::max<io::Duration>(conditions.outcome_wait, limits::kCallTimeout), std::move(on_reply));
+}
+
+void LeaderClient::ask_for_outcome(io::Loop& loop, const SentTo& sent, io::TimePoint deadline,
+                                   replication::SegmentLeader::AppendDone done) {
+  const metadata::ViewPtr view = metadata_.view();
+  if (loop.now() >= deadline || metadata::out_of_reach(*view, self_, sent.leader) || !view->find_topic(sent.topic)) {
+    return done(
+        fail(ErrorCode::kOutcomeUnknown, fmt::format("node {}, which led the topic, does not tell", sent.leader)));
+  }
+  peer::Outcome request;
+  request.set_topic_id(sent.topic.value());
+  request.set_epoch(sent.epoch.value());
+  request.set_version(view->version());
+  request.set_stream(sent.position.stream);
+  request.set_sequence(sent.position.sequence);
+  auto on_reply = [this, &loop, sent, deadline, done = std::move(done)](const Result<io::Message>& reply) mutable {
+    // A node of an earlier version does not know the question.
+    if (reply || reply.error().code == ErrorCode::kCorrupt) return done(outcome_from(reply));
+    const auto pause = std::make_shared<io::Timer>();
+    *pause = loop.after(kOutcomeRetryDelay,
+                        guard_.wrap([this, &loop, sent, deadline, pause, done = std::move(done)]() mutable {
+                          ask_for_outcome(loop, sent, deadline, std::move(done));
+                        }));
+  };
+  transport_.call(sent.leader, io::make_message(peer::OUTCOME, request), deadline - loop.now(),
+                  guard_.wrap(std::move(on_reply)));
 }
 
 void LeaderClient::take(const metadata::TopicInfo& topic, std::uint32_t max_records, std::size_t max_bytes,

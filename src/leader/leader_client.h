@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "io/callback_guard.h"
 #include "io/transport.h"
 #include "leader/leader_table.h"
 
@@ -17,6 +18,14 @@ namespace walrus::leader {
 struct StreamPosition {
   std::uint64_t stream = 0;
   std::uint64_t sequence = 0;
+};
+
+/// Where a batch was sent.
+struct SentTo {
+  TopicId topic;
+  NodeId leader;
+  Epoch epoch;
+  StreamPosition position;
 };
 
 class LeaderClient {
@@ -35,6 +44,12 @@ class LeaderClient {
   /// returns.
   void append(const metadata::TopicInfo& topic, const std::shared_ptr<std::string>& batch,
               const AppendConditions& conditions, StreamPosition position, replication::SegmentLeader::AppendDone done);
+
+  /// Asks another node what became of an append with an `outcome_wait`, which got kOutcomeUnknown: perhaps only the
+  /// connection broke. `done` gets the first offset, kNotLeader if the batch is surely not stored, or kOutcomeUnknown:
+  /// at the deadline, and when that node is lost.
+  void ask_for_outcome(io::Loop& loop, const SentTo& sent, io::TimePoint deadline,
+                       replication::SegmentLeader::AppendDone done);
 
   // These calls do what the methods of TopicLeader with the same names do.
   void take(const metadata::TopicInfo& topic, std::uint32_t max_records, std::size_t max_bytes, groups::TakeDone done);
@@ -62,6 +77,7 @@ class LeaderClient {
   io::Transport& transport_;
   metadata::MetadataClient& metadata_;
   const NodeId self_;
+  io::CallbackGuard guard_;
 };
 
 }  // namespace walrus::leader

@@ -9,7 +9,7 @@ namespace walrus::leader {
 
 /// A leader that ends runs the callbacks that wait in it, and these may call find() again.
 LeaderTable::~LeaderTable() {
-  ended_ = true;
+  give_up();
   leaders_.clear();
 }
 
@@ -22,7 +22,7 @@ Result<TopicLeader*> LeaderTable::find(const metadata::TopicInfo& topic) {
   if (const auto it = leaders_.find(topic.id); it != leaders_.end() && it->second->epoch() == last.epoch) {
     return it->second.get();
   }
-  WALRUS_ASSIGN(auto leader, TopicLeader::open(context_, topic, last.epoch.value() <= begun_at_));
+  WALRUS_ASSIGN(auto leader, TopicLeader::open(context_, topic, from_before(last.epoch)));
   return (leaders_[topic.id] = std::move(leader)).get();
 }
 
@@ -63,6 +63,7 @@ void LeaderTable::follow(const metadata::View& view) {
     context_.loop.post([retired = std::move(it->second)] {});
     it = leaders_.erase(it);
   }
+  context_.outcomes->check();
 }
 
 void LeaderTable::fence(storage::SegmentKey key, Epoch epoch) {

@@ -33,11 +33,16 @@ class LeaderTable {
 
   /// The node is about to stop: from now on find() returns kNotLeader, so that other nodes hold their requests until
   /// another node leads the topic.
-  void give_up() { ended_ = true; }
+  void give_up() {
+    ended_ = true;
+    context_.outcomes->stop();
+  }
 
   /// The first version of the metadata that has reached this process. Segments that it shows may have been led by an
   /// earlier one.
   void begin_at(metadata::Version version) { begun_at_ = version; }
+  /// An earlier process of this node may have led the segment with this epoch.
+  bool from_before(Epoch epoch) const { return epoch.value() <= begun_at_; }
 
   /// Retires every leader whose segment is no longer the last one of its topic.
   void follow(const metadata::View& view);

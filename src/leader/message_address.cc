@@ -18,6 +18,8 @@ Result<MessageAddress> address_of(const io::Message& message) {
   switch (message.type) {
     case peer::APPEND:
       return address_in<peer::Append>(message);
+    case peer::OUTCOME:
+      return address_in<peer::Outcome>(message);
     case peer::TAKE:
       return address_in<peer::Take>(message);
     case peer::FETCH:

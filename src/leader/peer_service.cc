@@ -6,7 +6,6 @@
 #include "io/message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
-#include "storage/record_batch.h"
 
 namespace walrus::leader {
 
@@ -70,7 +69,9 @@ void PeerService::handle(NodeId from, metadata::Version version, const io::Messa
     if (!caught_up) return reply(fail(ErrorCode::kNotLeader, "this node's metadata is behind"));
     switch (message.type) {
       case peer::APPEND:
-        return append(from, message, std::move(reply));
+        return streams_.append(from, message, std::move(reply));
+      case peer::OUTCOME:
+        return streams_.tell_outcome(from, message, std::move(reply));
       case peer::FETCH:
         return fetch(message, std::move(reply));
       case peer::LOCATE:
@@ -137,35 +138,6 @@ void PeerService::ask_leader(const io::Message& message, io::Reply reply) {
             return io::Message{.type = peer::STATE_REPLY, .body = SharedBytes(std::move(json))};
           });
   }
-}
-
-void PeerService::drop_deleted() {
-  const metadata::ViewPtr view = metadata_.view();
-  std::erase_if(streams_, [&view](const auto& stream) { return view->find_topic(stream.first.topic) == nullptr; });
-}
-
-void PeerService::append(NodeId from, const io::Message& message, io::Reply reply) {
-  const auto request = io::parse_header<peer::Append>(message, peer::APPEND);
-  if (!request) return reply(fail(request.error()));
-  auto header = storage::parse_batch_header(message.body.view());  // the segment checks the rest
-  if (!header) return reply(fail(header.error()));
-  Stream& stream = streams_[{TopicId(request->topic_id()), from}];
-  const bool continues = stream.number == request->stream() && stream.next == request->sequence();
-  const bool starts = stream.number != request->stream() && request->sequence() == 0;
-  if (!continues && !starts) return reply(fail(ErrorCode::kUnavailable, "a batch before this one was refused"));
-  auto leader = leaders_.find(TopicId(request->topic_id()), Epoch(request->epoch()));
-  if (!leader) return reply(fail(leader.error()));
-  AppendConditions conditions{.records = header->last_offset_delta + 1, .producer = storage::producer_of(*header)};
-  if (request->has_expected_end()) conditions.expected_end = Offset(request->expected_end());
-  if (request->has_token()) conditions.token = request->token();
-  std::string batch(message.body.view());
-  replication::SegmentLeader::AppendDone done =
-      replying<Offset>(std::move(reply), offset_message(peer::APPEND_REPLY, &peer::AppendReply::set_first_offset));
-  const Status appended = (*leader)->append(batch, conditions, done);
-  if (appended || is_verdict(appended.error().code)) {
-    stream = {.number = request->stream(), .next = request->sequence() + 1};
-  }
-  if (!appended) done(fail(appended.error()));
 }
 
 void PeerService::fetch(const io::Message& message, io::Reply reply) {

@@ -1,5 +1,5 @@
 // Answers the requests of other nodes about this shard's topics. It answers
-// - APPEND, TAKE, GROUP, WATCH, STATE and SETTLE as the leader of the open segment,
+// - APPEND, OUTCOME, TAKE, GROUP, WATCH, STATE and SETTLE as the leader of the open segment,
 // - PRODUCERS as the leader of the segment before that one,
 // - FETCH and LOCATE as a holder of any segment,
 // - REPLICATE, FENCE and COPY as a replica (ReplicaTable).
@@ -8,9 +8,8 @@
 // that has not heard of its segment yet does not refuse. Loop thread only.
 #pragma once
 
-#include <unordered_map>
-
 #include "io/transport.h"
+#include "leader/append_streams.h"
 #include "leader/leader_client.h"
 #include "leader/leader_table.h"
 #include "replication/replica_table.h"
@@ -31,7 +30,7 @@ class PeerService {
   void handle(NodeId from, metadata::Version version, const io::Message& message, io::Reply reply);
 
   /// Forgets the streams of topics that were deleted.
-  void drop_deleted();
+  void drop_deleted() { streams_.drop_deleted(*metadata_.view()); }
 
  private:
   /// Answers a request that the leader alone can answer; each is one entry there.
@@ -40,33 +39,16 @@ class PeerService {
   /// `make_message(answer)` returns.
   template <class Request, class Answer, class Ask, class MakeMessage>
   void ask_leader_for(const io::Message& message, io::Reply reply, Ask ask, MakeMessage make_message);
-  void append(NodeId from, const io::Message& message, io::Reply reply);
   void fetch(const io::Message& message, io::Reply reply);
   void locate(const io::Message& message, io::Reply reply);
   void producers(const io::Message& message, io::Reply reply);
-
-  /// The position of the next batch that one node sends for one topic.
-  struct Stream {
-    std::uint64_t number = 0;
-    std::uint64_t next = 0;
-  };
-  struct StreamKey {
-    TopicId topic;
-    NodeId from;
-    friend bool operator==(const StreamKey&, const StreamKey&) = default;
-  };
-  struct StreamKeyHash {
-    std::size_t operator()(const StreamKey& key) const {
-      return std::hash<std::uint64_t>{}(key.topic.value() * 0x9e3779b97f4a7c15u + key.from.value());
-    }
-  };
 
   LeaderTable& leaders_;
   replication::ReplicaTable& replicas_;
   sealed::TopicReader& reader_;
   const producers::ProducerHandover& producers_;
   metadata::MetadataClient& metadata_;
-  std::unordered_map<StreamKey, Stream, StreamKeyHash> streams_;
+  AppendStreams streams_{leaders_};
 };
 
 }  // namespace walrus::leader

@@ -10,6 +10,7 @@
 #include "leader/replica_identity.h"
 #include "leader/resume_decision.h"
 #include "metadata/state/known_end.h"
+#include "metadata/state/topic_settings.h"
 #include "storage/record_search.h"
 
 namespace walrus::leader {
@@ -170,6 +171,7 @@ Status TopicLeader::append(std::string& batch, const AppendConditions& condition
     return fail(ErrorCode::kNotLeader);
   }
   const Offset first = leader_.end();
+  if (conditions.outcome_wait > io::Duration(0)) done = awaiting_outcome(conditions, std::move(done));
   if (const Status appended = leader_.append(batch, conditions.records, done); !appended) {
     return appended.error().code == ErrorCode::kDiskFull && leave_full_disk() ? fail(ErrorCode::kNotLeader) : appended;
   }
@@ -177,6 +179,25 @@ Status TopicLeader::append(std::string& batch, const AppendConditions& condition
   if (conditions.producer) producers_.note(*conditions.producer, conditions.records, first);
   if (!has_room_for(1)) start_roll();
   return {};
+}
+
+replication::SegmentLeader::AppendDone TopicLeader::awaiting_outcome(const AppendConditions& conditions,
+                                                                     replication::SegmentLeader::AppendDone done) {
+  const AppendOutcomes::Append append{.topic = topic_,
+                                      .segment = segment_id_,
+                                      .first = leader_.end(),
+                                      .end = leader_.end() + conditions.records,
+                                      .min_copies = std::min<std::size_t>(min_insync_, leader_.replicas()),
+                                      .deadline = context_.loop.turn_time() + conditions.outcome_wait};
+  return [outcomes = context_.outcomes, weak = weak_from_this(), append,
+          done = std::move(done)](Result<Offset> first) mutable {
+    if (first || first.error().code != ErrorCode::kOutcomeUnknown) return done(std::move(first));
+    auto commit = [weak]() -> std::optional<Offset> {
+      const auto self = weak.lock();
+      return self && !self->leader_.ended() ? std::optional(self->commit()) : std::nullopt;
+    };
+    outcomes->await(append, std::move(commit), std::move(first.error()), std::move(done));
+  };
 }
 
 Result<bool> TopicLeader::answered_unwritten(const AppendConditions& conditions,
@@ -356,6 +377,10 @@ Result<std::string> TopicLeader::state_json() const {
 
 void TopicLeader::follow(const metadata::TopicInfo& topic) {
   options_ = topic.options;
+  if (std::exchange(options_version_, topic.options_version) != topic.options_version) {
+    min_insync_ = metadata::min_insync_replicas(*context_.metadata.view(), topic);
+    leader_.require_copies(min_insync_);
+  }
   segment_.set_sync(options_.fsync.value_or(context_.options.fsync));
 }
 

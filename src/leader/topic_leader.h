@@ -22,6 +22,7 @@
 #include "groups/group_table.h"
 #include "io/flow.h"
 #include "leader/append_conditions.h"
+#include "leader/append_outcomes.h"
 #include "leader/commit_waiters.h"
 #include "leader/options.h"
 #include "leader/seal_requests.h"
@@ -49,6 +50,7 @@ struct LeaderContext {
   /// Proposes all positions of the shard's groups that Raft does not have yet.
   std::function<void(io::Done)> flush_groups;
   std::shared_ptr<TopicStates> states = std::make_shared<TopicStates>(loop);
+  std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
 };
 
 /// Batches of the open segment, and the end of the readable records at that moment.
@@ -130,6 +132,9 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   void read_anywhere(Offset from, storage::BatchesDone on_plain);
   /// True if the batch was answered without being appended: refused, or found in the topic. Then `done` is used up.
   Result<bool> answered_unwritten(const AppendConditions& conditions, replication::SegmentLeader::AppendDone& done);
+  /// `done` for the next append, which does not take "unknown" for an answer before its time is up.
+  replication::SegmentLeader::AppendDone awaiting_outcome(const AppendConditions& conditions,
+                                                          replication::SegmentLeader::AppendDone done);
   void refuse(Error verdict, replication::SegmentLeader::AppendDone done);
   /// From now on the leader serves reads only.
   void report_missing_records();
@@ -195,6 +200,8 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   const io::TimePoint opened_;
   io::TimePoint filled_since_;  // when the segment got its first record
   metadata::TopicOptions options_;
+  metadata::Version options_version_ = 0;
+  std::uint32_t min_insync_ = 1;
   storage::Segment& segment_;
   replication::SegmentLeader leader_;
   producers::TopicProducers producers_;

@@ -7,7 +7,8 @@
 
 namespace walrus::replication {
 
-Quorum::Quorum(std::size_t replicas, Offset base) : durable_ends_(replicas, base), commit_(base) {
+Quorum::Quorum(std::size_t replicas, Offset base)
+    : durable_ends_(replicas, base), quorum_(ack_quorum(replicas)), commit_(base) {
   WALRUS_ASSERT(replicas > 0);
 }
 
@@ -20,10 +21,13 @@ void Quorum::advance(std::size_t replica, Offset end) {
     return;
   }
   std::vector<Offset> sorted = durable_ends_;
-  const auto qth = sorted.begin() + static_cast<std::ptrdiff_t>(ack_quorum(sorted.size()) - 1);
+  const auto qth = sorted.begin() + static_cast<std::ptrdiff_t>(quorum_ - 1);
   std::nth_element(sorted.begin(), qth, sorted.end(), std::greater<>{});
-  WALRUS_ASSERT(*qth >= commit_, "commit never moves back");
-  commit_ = *qth;
+  commit_ = std::max(commit_, *qth);  // the quorum may have been smaller
+}
+
+void Quorum::require(std::size_t copies) {
+  quorum_ = std::clamp(copies, ack_quorum(durable_ends_.size()), durable_ends_.size());
 }
 
 }  // namespace walrus::replication

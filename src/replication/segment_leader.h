@@ -99,6 +99,10 @@ class SegmentLeader {
   /// `lags` runs each time that lagging() was determined and is not empty.
   void watch_lagging(std::move_only_function<void()> lags) { lags_ = std::move(lags); }
 
+  /// A quorum has at least so many replicas, if the segment has. A larger one than a majority changes nothing for
+  /// recovery.
+  void require_copies(std::size_t copies) { quorum_.require(copies); }
+
   /// Refuses further appends. Earlier ones still complete.
   void close() { state_ = std::max(state_, State::kClosed); }
   /// A replica was fenced with a higher epoch: nothing is acknowledged any more.

@@ -16,6 +16,23 @@ namespace walrus::sim {
 
 using namespace std::chrono_literals;
 
+namespace {
+
+/// Writes a batch as the Kafka port does. The answer is its offset.
+void write_batch(SimNode& node, const std::string& topic, broker::FinishedBatch batch,
+                 std::shared_ptr<broker::AnswerSink> sink, std::uint64_t request) {
+  batch.done = [sink = std::move(sink), request](const Result<Offset>& first) {
+    const std::string text = first ? std::to_string(first->value()) : first.error().message();
+    sink->answer(request,
+                 {.kind = first ? broker::Answer::Kind::kOkPayload : broker::Answer::Kind::kError, .payload = text});
+  };
+  broker::Broker& broker = node.broker_of(topic);
+  broker.write(topic, std::move(batch));
+  broker.flush();
+}
+
+}  // namespace
+
 /// One request at a time. Lives in the environment: no crash takes it along.
 class Workload::Client : public std::enable_shared_from_this<Client> {
  public:
@@ -235,19 +252,31 @@ class Workload::KafkaClient : public IdempotentClient {
     storage::BatchBuilder builder;
     builder.add(payload(), 1);
     builder.set_producer(*stamp_);
-    auto done = [sink = std::move(sink), request](const Result<Offset>& first) {
-      const std::string text = first ? std::to_string(first->value()) : first.error().message();
-      sink->answer(request,
-                   {.kind = first ? broker::Answer::Kind::kOkPayload : broker::Answer::Kind::kError, .payload = text});
-    };
-    broker::Broker& broker = node.broker_of(topic().name);
-    broker.write(topic().name,
-                 {.bytes = builder.finish(Offset(0)), .records = 1, .producer = stamp_, .done = std::move(done)});
-    broker.flush();
+    write_batch(node, topic().name, {.bytes = builder.finish(Offset(0)), .records = 1, .producer = stamp_, .done = {}},
+                std::move(sink), request);
   }
 
  private:
   std::uint64_t first_segment_ = 0;  // the last one when the pending record was sent first
+};
+
+/// Sends each record once, and lets the nodes find out what became of it: they may send it to the next leader.
+class Workload::WaitingClient : public Client {
+ public:
+  using Client::Client;
+
+ protected:
+  void send(SimNode& node, std::shared_ptr<broker::AnswerSink> sink, std::uint64_t request) override {
+    make_payload();
+    storage::BatchBuilder builder;
+    builder.add(payload(), 1);
+    write_batch(node, topic().name, {.bytes = builder.finish(Offset(0)), .records = 1, .done = {}, .outcome_wait = 5s},
+                std::move(sink), request);
+  }
+  void take(broker::Answer::Kind kind, const std::string& answer) override {
+    kind == broker::Answer::Kind::kOkPayload ? note(Fate::kAcknowledged, std::stoull(answer))
+                                             : Client::take(kind, answer);
+  }
 };
 
 Workload::Workload(SimCluster& cluster, WorkloadOptions options) : cluster_(cluster), options_(options) {
@@ -291,6 +320,10 @@ void Workload::start(WorkloadEvents events) {
   for (std::size_t i = 0; i < options_.kafka; ++i) {
     const std::size_t producer = options_.producers + options_.idempotent + i;
     clients_.push_back(std::make_shared<KafkaClient>(*this, topics_[i % topics_.size()], producer));
+  }
+  for (std::size_t i = 0; i < options_.waiting; ++i) {
+    const std::size_t producer = options_.producers + options_.idempotent + options_.kafka + i;
+    clients_.push_back(std::make_shared<WaitingClient>(*this, topics_[i % topics_.size()], producer));
   }
   for (std::size_t i = 0; i < options_.readers; ++i) {
     clients_.push_back(std::make_shared<Client>(*this, topics_[i % topics_.size()], std::nullopt));

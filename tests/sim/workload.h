@@ -18,6 +18,7 @@ struct WorkloadOptions {
   std::size_t producers = 4;
   std::size_t idempotent = 2;  ///< producers that try again until they know
   std::size_t kafka = 1;       ///< the same as clients of the Kafka protocol
+  std::size_t waiting = 1;     ///< clients of the Kafka protocol without idempotence, which wait for the outcome
   std::size_t readers = 2;
   std::size_t topics = 3;
   /// After so long without an answer a client gives up on its request. The default is longer than any bound of the
@@ -77,6 +78,7 @@ class Workload {
   class Client;
   class IdempotentClient;
   class KafkaClient;
+  class WaitingClient;
   enum class Fate { kAcknowledged, kUnknown, kRefused };
   struct Record {
     std::string payload;

@@ -2,6 +2,8 @@
 
 #include <fmt/core.h>
 
+#include <charconv>
+
 #include "base/limits.h"
 
 namespace walrus::metadata {
@@ -99,6 +101,20 @@ void write_configs(const TopicConfigs& configs, ConfigList& list) {
     config.set_name(name);
     config.set_value(value);
   }
+}
+
+std::string_view config_of(const View& view, const TopicInfo& log, std::string_view name) {
+  const TopicPtr head = view.find_topic(log.is_head() ? log.id : log.head);
+  if (head == nullptr || head->configs == nullptr) return {};
+  const auto found = head->configs->find(name);
+  return found == head->configs->end() ? std::string_view() : found->second;
+}
+
+std::uint32_t min_insync_replicas(const View& view, const TopicInfo& log) {
+  const std::string_view value = config_of(view, log, "min.insync.replicas");
+  std::uint32_t replicas = 1;
+  std::from_chars(value.data(), value.data() + value.size(), replicas);
+  return replicas;
 }
 
 }  // namespace walrus::metadata

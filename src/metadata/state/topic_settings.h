@@ -1,4 +1,5 @@
-// TopicOptions in the form of commands and snapshots. Pure; any thread.
+// TopicOptions and Kafka's topic configs in the form of commands and snapshots, and the values of those configs. Pure;
+// any thread.
 #pragma once
 
 #include <memory>
@@ -21,5 +22,10 @@ TopicSettings to_settings(const TopicOptions& options);
 /// Null for an empty list. kInvalidArgument when it is too long, or not in order.
 Result<std::shared_ptr<const TopicConfigs>> read_configs(const ConfigList& list);
 void write_configs(const TopicConfigs& configs, ConfigList& list);
+
+/// The value that Kafka's clients have set for the log's topic; empty when they have not. Valid as long as `view`.
+std::string_view config_of(const View& view, const TopicInfo& log, std::string_view name);
+/// `min.insync.replicas`: how many copies a record has before it is acknowledged, at least. 1 when it is not set.
+std::uint32_t min_insync_replicas(const View& view, const TopicInfo& log);
 
 }  // namespace walrus::metadata

@@ -19,6 +19,16 @@ Offset dumb_commit(const std::vector<Offset>& ends) {
   return best;
 }
 
+TEST(Quorum, CanRequireMoreCopiesThanAMajority) {
+  Quorum quorum(3, Offset(0));
+  quorum.require(3);
+  quorum.advance(0, Offset(5));
+  quorum.advance(1, Offset(5));
+  EXPECT_EQ(quorum.commit(), Offset(0));
+  quorum.advance(2, Offset(4));
+  EXPECT_EQ(quorum.commit(), Offset(4));
+}
+
 TEST(Quorum, IsAMajority) {
   EXPECT_EQ(ack_quorum(1), 1u);
   EXPECT_EQ(ack_quorum(2), 2u);

@@ -1,0 +1,58 @@
+// Finds out what became of appends whose leader could not tell: no quorum answered in time, or it was replaced. For
+// clients that would send such a batch again, and so store it twice (docs/adr/0025).
+//
+// A segment has the records of one leader alone. So a batch is stored if that leader commits it after all, or if the
+// segment is sealed at or past its end; it never will be if the segment is sealed before. Loop thread only.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <vector>
+
+#include "metadata/metadata_client.h"
+#include "replication/segment_leader.h"
+
+namespace walrus::leader {
+
+class AppendOutcomes {
+ public:
+  struct Append {
+    TopicId topic;
+    SegmentId segment;
+    Offset first;
+    Offset end;
+    std::size_t min_copies = 1;  ///< it is not called stored with fewer
+    io::TimePoint deadline;
+  };
+  /// The commit offset of the leader that has appended it; nothing once that has ended.
+  using Commit = std::move_only_function<std::optional<Offset>()>;
+
+  AppendOutcomes(io::Loop& loop, metadata::MetadataClient& metadata) : loop_(loop), metadata_(metadata) {}
+
+  /// `done` gets the first offset; kNotLeader when the batch is surely not stored; `unknown` at the deadline.
+  void await(const Append& append, Commit commit, Error unknown, replication::SegmentLeader::AppendDone done);
+  /// Answers those whose outcome is known by now.
+  void check();
+  /// From now on nothing waits.
+  void stop();
+
+ private:
+  struct Waiting {
+    Append append;
+    Commit commit;
+    Error unknown;
+    replication::SegmentLeader::AppendDone done;
+  };
+  /// Nothing while it has to wait.
+  std::optional<Result<Offset>> outcome_of(Waiting& waiting, const metadata::View& view) const;
+  void check_later();
+
+  io::Loop& loop_;
+  metadata::MetadataClient& metadata_;
+  std::vector<Waiting> waiting_;
+  io::Timer next_check_;
+  bool stopped_ = false;
+};
+
+}  // namespace walrus::leader

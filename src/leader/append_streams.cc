@@ -1,0 +1,95 @@
+#include "leader/append_streams.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/message.h"
+#include "peer.pb.h"
+#include "storage/record_batch.h"
+
+namespace walrus::leader {
+namespace {
+
+/// Twice as many as a sender has under way.
+constexpr std::size_t kRecentAppends = 8;
+/// A sender counts its streams up from a random number. One that is less than this below the present one is over.
+constexpr std::uint64_t kEarlierStreams = 1 << 20;
+
+io::Message outcome_message(const Result<Offset>& first) {
+  peer::OutcomeReply reply;
+  if (first) reply.set_first_offset(first->value());
+  reply.set_not_stored(!first && first.error().code != ErrorCode::kOutcomeUnknown);
+  return io::make_message(peer::OUTCOME_REPLY, reply);
+}
+
+}  // namespace
+
+bool AppendStreams::Stream::takes(std::uint64_t of_stream, std::uint64_t sequence) const {
+  if (of_stream == number) return !closed && sequence == next;
+  return sequence == 0 && number - of_stream >= kEarlierStreams;
+}
+
+void AppendStreams::Stream::follow(std::uint64_t of_stream) {
+  if (of_stream != number) *this = {.number = of_stream};
+}
+
+void AppendStreams::append(NodeId from, const io::Message& message, io::Reply reply) {
+  const auto request = io::parse_header<peer::Append>(message, peer::APPEND);
+  if (!request) return reply(fail(request.error()));
+  auto header = storage::parse_batch_header(message.body.view());  // the segment checks the rest
+  if (!header) return reply(fail(header.error()));
+  Stream& stream = streams_[{TopicId(request->topic_id()), from}];
+  if (!stream.takes(request->stream(), request->sequence())) {
+    return reply(fail(ErrorCode::kUnavailable, "a batch before this one was refused"));
+  }
+  auto leader = leaders_.find(TopicId(request->topic_id()), Epoch(request->epoch()));
+  if (!leader) return reply(fail(leader.error()));
+  AppendConditions conditions{.records = header->last_offset_delta + 1,
+                              .producer = storage::producer_of(*header),
+                              .outcome_wait = std::min<io::Duration>(
+                                  std::chrono::milliseconds(request->outcome_wait_ms()), limits::kMaxProduceWait)};
+  if (request->has_expected_end()) conditions.expected_end = Offset(request->expected_end());
+  if (request->has_token()) conditions.token = request->token();
+  const auto noted = request->outcome_wait_ms() > 0 ? std::make_shared<Appended>(request->sequence()) : nullptr;
+  replication::SegmentLeader::AppendDone done = [noted, reply = std::move(reply)](Result<Offset> first) mutable {
+    if (noted) noted->outcome = outcome_message(first);
+    if (noted && noted->asking) std::exchange(noted->asking, {})(*noted->outcome);
+    if (!first) return reply(fail(first.error()));
+    peer::AppendReply stored;
+    stored.set_first_offset(first->value());
+    reply(io::make_message(peer::APPEND_REPLY, stored));
+  };
+  std::string batch(message.body.view());
+  const Status appended = (*leader)->append(batch, conditions, done);
+  if (appended || is_verdict(appended.error().code)) {
+    stream.follow(request->stream());
+    stream.next = request->sequence() + 1;
+    if (noted) stream.recent.push_back(noted);
+    if (stream.recent.size() > kRecentAppends) stream.recent.erase(stream.recent.begin());
+  }
+  if (!appended) done(fail(appended.error()));
+}
+
+void AppendStreams::tell_outcome(NodeId from, const io::Message& message, io::Reply reply) {
+  const auto request = io::parse_header<peer::Outcome>(message, peer::OUTCOME);
+  if (!request) return reply(fail(request.error()));
+  const auto unknown = [&reply] { reply(outcome_message(fail(ErrorCode::kOutcomeUnknown))); };
+  Stream& stream = streams_[{TopicId(request->topic_id()), from}];
+  const bool may_be_forgotten = leaders_.from_before(Epoch(request->epoch())) || !stream.takes(request->stream(), 0);
+  if (stream.number != request->stream() && may_be_forgotten) return unknown();
+  stream.follow(request->stream());
+  if (request->sequence() >= stream.next) {
+    stream.closed = true;  // it may still lie in the old connection
+    return reply(outcome_message(fail(ErrorCode::kUnavailable)));
+  }
+  const auto found = std::ranges::find(stream.recent, request->sequence(), &Appended::sequence);
+  if (found == stream.recent.end()) return unknown();
+  if ((*found)->outcome) return reply(*(*found)->outcome);
+  if (io::Reply earlier = std::exchange((*found)->asking, std::move(reply))) earlier(fail(ErrorCode::kUnavailable));
+}
+
+void AppendStreams::drop_deleted(const metadata::View& view) {
+  std::erase_if(streams_, [&view](const auto& stream) { return view.find_topic(stream.first.topic) == nullptr; });
+}
+
+}  // namespace walrus::leader

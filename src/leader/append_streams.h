@@ -1,0 +1,59 @@
+// The batches that other nodes send to the leaders of this shard: keeps those of one sender for one topic in their
+// order (peer.proto, Append), and remembers what became of the last ones, for a sender whose connection broke before
+// the reply. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <unordered_map>
+#include <vector>
+
+#include "io/transport.h"
+#include "leader/leader_table.h"
+
+namespace walrus::leader {
+
+class AppendStreams {
+ public:
+  explicit AppendStreams(LeaderTable& leaders) : leaders_(leaders) {}
+
+  /// APPEND.
+  void append(NodeId from, const io::Message& message, io::Reply reply);
+  /// OUTCOME.
+  void tell_outcome(NodeId from, const io::Message& message, io::Reply reply);
+  /// Forgets the streams of topics that were deleted.
+  void drop_deleted(const metadata::View& view);
+
+ private:
+  struct Appended {
+    std::uint64_t sequence = 0;
+    std::optional<io::Message> outcome = {};  // OUTCOME_REPLY, once the append is answered
+    io::Reply asking = {};                    // waits for that
+  };
+  struct Stream {
+    std::uint64_t number = 0;
+    std::uint64_t next = 0;  // sequence
+    bool closed = false;     // its sender was told that the next batch is not stored
+    std::vector<std::shared_ptr<Appended>> recent = {};
+
+    bool takes(std::uint64_t of_stream, std::uint64_t sequence) const;
+    /// Goes on with this stream, if it is another one.
+    void follow(std::uint64_t of_stream);
+  };
+  struct Key {
+    TopicId topic;
+    NodeId from;
+    friend bool operator==(const Key&, const Key&) = default;
+  };
+  struct KeyHash {
+    std::size_t operator()(const Key& key) const {
+      return std::hash<std::uint64_t>{}(key.topic.value() * 0x9e3779b97f4a7c15u + key.from.value());
+    }
+  };
+
+  LeaderTable& leaders_;
+  std::unordered_map<Key, Stream, KeyHash> streams_;
+};
+
+}  // namespace walrus::leader
