@@ -268,6 +268,9 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   // A leader may have been opened from a later view already.
   if (change.topics()) leaders_.follow(*metadata_.view());
   if (change.deletions()) forget_deleted(*now);
+  if (change.nodes() && metadata::another_began_to_serve(before->nodes(), now->nodes(), options_.self)) {
+    balance_before_ = now->version();
+  }
   if (change.nodes() && !stopping_) look_at_placement();
   if (!change.topics_or_nodes()) return;
   std::erase_if(active_, [](const Topic* entry) { return entry->queues.empty() && !entry->dirty; });
@@ -289,21 +292,20 @@ void Broker::look_at_placement() {
   wake_leaders();
 }
 
-/// Gives some topics away if this node leads more than its share: after a restart of others, or when a node has joined.
+/// Gives topics to a node that has joined or come back, until this one leads no more than its share. At other times the
+/// load is left to the rolls of full segments: leaders that take turns are uneven for moments, which is no reason to
+/// seal.
 void Broker::balance_leaders() {
   const metadata::ViewPtr view = metadata_.view();
-  if (view->level() < metadata::kBalanceLevel) return;
-  const std::uint64_t shards = directory_.shards.size();
-  std::uint64_t left = std::min((metadata::leads_too_many(*view, options_.self) + shards - 1) / shards, kMovedAtATime);
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.topics) {
-      if (left == 0) return;
-      const metadata::SegmentInfo& last = topic->last();
-      if (last.leader != options_.self || last.state != metadata::SegmentState::kOpen) continue;
-      if (directory_.shard_of(name) != options_.shard) continue;
-      --left;
-      if (const auto leader = leaders_.find(*topic)) (*leader)->move_elsewhere();
-    }
+  if (!balance_before_ || view->level() < metadata::kBalanceLevel) return;
+  // All shards find the same list, and each moves its part.
+  const std::vector<metadata::TopicPtr> logs = metadata::logs_to_give_away(*view, options_.self, *balance_before_);
+  if (logs.empty()) balance_before_.reset();
+  std::uint64_t left = kMovedAtATime;
+  for (const metadata::TopicPtr& log : logs) {
+    if (directory_.shard_of(log->name) != options_.shard) continue;
+    if (const auto leader = leaders_.find(*log)) (*leader)->move_elsewhere();
+    if (--left == 0) return;
   }
 }
 

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
@@ -141,7 +142,8 @@ class Broker {
   io::Timer monitor_;
   io::Timer waking_;
   io::TimePoint settling_until_{};
-  std::size_t next_to_wake_ = 0;  // bucket of the view
+  std::optional<metadata::Version> balance_before_;  // when a node began to serve, until the load is even again
+  std::size_t next_to_wake_ = 0;                     // bucket of the view
   io::Timer idle_poll_;
   bool pump_posted_ = false;
   bool some_deleted_ = false;

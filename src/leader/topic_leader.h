@@ -208,7 +208,7 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   groups::GroupTable groups_;
   CommitWaiters waiters_;
   std::optional<Error> missing_records_;  // the error of appends, if records are missing here
-  bool disk_full_ = false;                // the next segment is better led elsewhere
+  bool gives_lead_away_ = false;          // the next segment is better led elsewhere
   State state_ = State::kLeading;
   io::TimePoint no_roll_before_{};
   io::Timer ask_again_;  // for another replica to find the end

@@ -166,6 +166,10 @@ void Invariants::look_at_sealed(const metadata::View& view, const metadata::Topi
     found(fmt::format("I2: {} segment {} ends at {} and at {}", topic.name, segment.id, known->second.end, now.end));
   }
   if (fresh) history_.seal(topic, segment);
+  if (fresh && full_at_ && segment.end - segment.base < *full_at_) {
+    found(fmt::format("R1: {} segment {} is sealed with {} records, without a cause", topic.name, segment.id,
+                      segment.end - segment.base));
+  }
   const auto replicas = replicas_.find(key);
   if (!fresh || replicas == replicas_.end()) return;
   // Whoever has another disk since the segment opened was struck off.

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -35,6 +36,9 @@ class Invariants {
   WorkloadEvents events();
   /// Disks are lost on purpose, with the only copies of records.
   void expect_losses() { history_.expect_losses(); }
+  /// From now on, or no longer: nothing fails, comes or goes, and no topic has retention. So a segment is sealed only
+  /// when it has so many records that the next batch does not fit (R1).
+  void expect_health(std::optional<std::uint64_t> full_at) { full_at_ = full_at; }
   /// To be told of every message between nodes.
   void on_sent(const io::SimSent& sent) { pledges_.on_sent(sent); }
   /// The first violation, by name; empty when there was none.
@@ -81,6 +85,7 @@ class Invariants {
   SimCluster& cluster_;
   std::string violation_;
   std::uint64_t looks_ = 0;
+  std::optional<std::uint64_t> full_at_;
   std::map<storage::SegmentKey, Sealed> sealed_;
   std::map<metadata::Version, std::uint64_t> digests_;              // of the cluster state, by version
   std::map<TopicId, std::map<metadata::Version, Offset>> cursors_;  // by topic
