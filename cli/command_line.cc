@@ -313,9 +313,10 @@ void add_acls(CLI::App& app, CommandLine& line) {
                         "topic NAME, topics BEGINNING, group NAME, groups BEGINNING, or cluster; the name * "
                         "means all");
     resource->expected(1, 2);
+    operations->check(refuse_nothing);  // or a variable that is not set would stand for all rights
     if (action == Action::kAdd) operations->required(), resource->required();
     sub->add_flag("--deny", line.acls.deny, "a right that takes others away");
-    sub->add_option("--host", line.acls.host, "holds for clients from this address alone");
+    sub->add_option("--host", line.acls.host, "holds for clients from this IP address alone")->check(refuse_nothing);
     return sub;
   };
   add(Action::kList, "list", "print every right")->add_flag("--json", line.acls.json, "as one line of JSON");

@@ -4,18 +4,29 @@
 #include <string>
 
 #include "metadata/state/access.h"
+#include "security/owner.h"
 
 namespace walrus::access {
 
 struct Caller {
   std::string address;  ///< without the port
   std::string user = std::string(metadata::kAnonymous);
-  bool by_password = false;  ///< then the user must still be there
+  std::string subject = {};  ///< of the certificate that names the user
+  /// Of the password that the client has logged in with. Once the user has it no more, the connection has no rights.
+  std::string stored_key = {};
   bool encrypted = false;
-  /// Of a login before the node had heard from its cluster: the password may have changed while the node was down.
-  std::string unconfirmed_key = {};
 
   bool logged_in() const { return user != metadata::kAnonymous; }
+  bool by_password() const { return !stored_key.empty(); }
+  metadata::Access::Client client() const { return {.user = user, .address = address, .subject = subject}; }
+
+  /// The owner of the client's certificate is its user; without one nothing changes.
+  void take_name_of(const security::Owner& owner) {
+    subject = owner.subject;
+    // A common name that reads like a subject must not get the rights of that subject's owner.
+    const std::string& name = owner.name.empty() || owner.name.contains('=') ? owner.subject : owner.name;
+    if (!name.empty()) user = name;
+  }
 
   /// The last right that was looked up and was there: most requests need it again.
   struct Known {

@@ -19,7 +19,7 @@ namespace {
 
 /// A user may change the own password, and nothing else about itself. "new=0" is of a user that is still there.
 bool sets_own_password(const Caller& caller, const protocol::Request& request) {
-  if (request.verb != Verb::kSetUser || !caller.by_password || request.name != caller.user) return false;
+  if (request.verb != Verb::kSetUser || !caller.by_password() || request.name != caller.user) return false;
   std::string_view options = request.payload;
   if (protocol::take_word(options) != "new=0") return false;
   for (auto word = protocol::take_word(options); !word.empty(); word = protocol::take_word(options)) {
@@ -32,7 +32,7 @@ std::string describe(Operation operation, Resource resource, std::string_view na
   if (resource == Resource::kCluster) {
     return operation == Operation::kDescribe ? "see the cluster" : "administer the cluster";
   }
-  return fmt::format("{} {} {}", word_for(operation), word_for(resource), name);
+  return fmt::format("{} {} {}", word_for(operation), word_for(resource), name.substr(0, limits::kMaxTopicNameBytes));
 }
 
 }  // namespace
@@ -80,7 +80,8 @@ std::string_view word_for(Resource resource) {
 Gate::Gate(metadata::MetadataClient& metadata, const AtStart& start)
     : metadata_(metadata),
       nobody_(start.awaits_user ? std::make_shared<const metadata::Access>() : nullptr),
-      access_(start.stored ? start.stored : nobody_) {
+      requires_login_(start.requires_login) {
+  use(start.stored ? start.stored : nobody_);
   follow(*metadata.view());
   changes_ = metadata.subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) { follow(*now); });
 }
@@ -88,8 +89,15 @@ Gate::Gate(metadata::MetadataClient& metadata, const AtStart& start)
 void Gate::follow(const metadata::View& view) {
   if (view.version() == 0) return;
   in_cluster_ = true;
-  access_ = view.access() ? view.access() : nobody_;
-  open_ = access_ == nullptr;
+  use(view.access() ? view.access() : nobody_);
+}
+
+void Gate::use(metadata::AccessPtr access) {
+  open_ = in_cluster_ && access == nullptr && !requires_login_;
+  if (access == access_) return;
+  access_ = std::move(access);
+  if (access_) anonymous_hosts_ = access_->anonymous_hosts();
+  if (changed_) changed_();
 }
 
 Status Gate::check_current() const {
@@ -98,30 +106,29 @@ Status Gate::check_current() const {
   return {};
 }
 
-bool Gate::knows_user(Caller& caller) const {
-  if (!caller.by_password) return true;
+bool Gate::has_password(const Caller& caller) const {
+  if (!access_) return false;
   const auto user = access_->users.find(caller.user);
   if (user == access_->users.end()) return false;
-  if (caller.unconfirmed_key.empty() || !in_cluster_) return true;
   const auto credentials = std::views::values(user->second.credentials);
-  if (std::ranges::count(credentials, caller.unconfirmed_key, &security::ScramCredential::stored_key) == 0) {
-    return false;
-  }
-  caller.unconfirmed_key.clear();
-  return true;
+  return std::ranges::count(credentials, caller.stored_key, &security::ScramCredential::stored_key) > 0;
+}
+
+bool Gate::lacks_login(const Caller& caller) const {
+  return caller.by_password() ? !has_password(caller) : requires_login_ && !caller.logged_in();
 }
 
 bool Gate::may(Caller& caller, Operation operation, Resource resource, std::string_view name) const {
-  if (!access_) return true;
+  if (!access_) return !lacks_login(caller);
   Caller::Known& known = caller.known;
   if (known.access == access_ && known.operation == operation && known.resource == resource && known.name == name) {
     return true;
   }
-  const metadata::Access::Client client{.user = caller.user, .address = caller.address};
+  const metadata::Access::Client client = caller.client();
   const bool allowed =
-      knows_user(caller) && (access_->allows(client, operation, resource, name) ||
-                             (resource == Resource::kTopic && operation == Operation::kCreate &&
-                              access_->allows(client, operation, Resource::kCluster, metadata::kClusterName)));
+      !lacks_login(caller) && (access_->allows(client, operation, resource, name) ||
+                               (resource == Resource::kTopic && operation == Operation::kCreate &&
+                                access_->allows(client, operation, Resource::kCluster, metadata::kClusterName)));
   if (allowed) known = {.access = access_, .operation = operation, .resource = resource, .name = std::string(name)};
   return allowed;
 }
@@ -132,67 +139,66 @@ Status Gate::check(Caller& caller, Operation operation, Resource resource, std::
 }
 
 Status Gate::refuse(const Caller& caller, std::string_view what) const {
-  if (access_ == nobody_) return check_current();
+  if (nobody_ && access_ == nobody_) return check_current();
   if (!caller.logged_in()) return fail(ErrorCode::kNotAllowed, fmt::format("log in first, to {}", what));
-  if (caller.by_password && !access_->users.contains(caller.user)) {
-    return fail(ErrorCode::kNotAllowed, fmt::format("user {} was deleted", caller.user));
-  }
-  if (in_cluster_ && !caller.unconfirmed_key.empty()) {
-    return fail(ErrorCode::kNotAllowed, fmt::format("user {} has another password now: log in again", caller.user));
+  if (lacks_login(caller)) {
+    const bool deleted = !access_ || !access_->users.contains(caller.user);
+    return fail(
+        ErrorCode::kNotAllowed,
+        fmt::format("user {} {}", caller.user, deleted ? "was deleted" : "has another password now: log in again"));
   }
   return fail(ErrorCode::kNotAllowed, fmt::format("user {} has no right to {}", caller.user, what));
 }
 
 Status Gate::check_writer(Caller& caller) const {
-  if (!access_) return {};
-  const metadata::Access::Client client{.user = caller.user, .address = caller.address};
-  const bool writes = access_->allows_any(client, Operation::kWrite, Resource::kTopic) ||
-                      access_->allows_any(client, Operation::kIdempotentWrite, Resource::kCluster);
-  if (knows_user(caller) && writes) return {};
+  const bool writes = !access_ || access_->allows_any(caller.client(), Operation::kWrite, Resource::kTopic) ||
+                      access_->allows_any(caller.client(), Operation::kIdempotentWrite, Resource::kCluster);
+  if (writes && !lacks_login(caller)) return {};
   return refuse(caller, "write any topic");
 }
 
 bool Gate::may_see_topic(Caller& caller, std::string_view name) const {
   if (!access_ || name != metadata::kAny) return may(caller, Operation::kDescribe, Resource::kTopic, name);
-  const metadata::Access::Client client{.user = caller.user, .address = caller.address};
-  return knows_user(caller) && access_->allows_all(client, Operation::kDescribe, Resource::kTopic);
+  return !lacks_login(caller) && access_->allows_all(caller.client(), Operation::kDescribe, Resource::kTopic);
 }
 
-std::string Gate::topic_of(std::string_view log) const {
-  const auto mark = log.rfind('#');
-  if (mark == std::string_view::npos || mark == 0) return std::string(log);
-  const metadata::ViewPtr view = metadata_.view();
-  if (const metadata::TopicPtr topic = view->find_topic(log)) return std::string(topic->topic_name());
-  const std::string_view head = log.substr(0, mark);
-  return std::string(view->find_topic(head) ? head : log);
+Status Gate::check_topic(Caller& caller, Operation operation, std::string_view name) const {
+  const auto topic = metadata::topic_of_partition_name(name);
+  if (!topic) return check(caller, operation, Resource::kTopic, name);
+  // Earlier versions let a whole topic have such a name. The refusal does not tell whether there is one.
+  const metadata::TopicPtr log = metadata_.view()->find_topic(name);
+  const auto [granted, other] = log && log->is_head() ? std::pair(name, *topic) : std::pair(*topic, name);
+  const bool denied = access_ && access_->denies(caller.client(), operation, Resource::kTopic, other);
+  if (!denied && may(caller, operation, Resource::kTopic, granted)) return {};
+  return refuse(caller, describe(operation, Resource::kTopic, *topic));
 }
 
 Status Gate::check(Caller& caller, const protocol::Request& request) const {
   // Another shard may have the metadata already, and would carry the request out.
   if (!in_cluster_ && request.verb != Verb::kMetrics) return check_current();
-  if (!access_) return {};
   if (request.verb == Verb::kProducer) return check_writer(caller);
-  if (sets_own_password(caller, request) && knows_user(caller)) return {};
+  if (sets_own_password(caller, request) && !lacks_login(caller)) return {};
   if (request.verb == Verb::kTopics && is_stranger(caller)) return refuse(caller, "list topics");
   const VerbNeeds& needs = needs_of(request.verb);
-  if (needs.topic) {
-    const std::string topic = topic_of(request.topic);
-    const bool may_know = request.verb == Verb::kRegister &&
-                          may(caller, Operation::kDescribe, Resource::kTopic, topic) && knows_topic(topic);
-    if (!may_know) WALRUS_TRY(check(caller, *needs.topic, Resource::kTopic, topic));
-  }
+  const bool registers_again = request.verb == Verb::kRegister &&
+                               check_topic(caller, Operation::kDescribe, request.topic) && knows_topic(request.topic);
+  if (needs.topic && !registers_again) WALRUS_TRY(check_topic(caller, *needs.topic, request.topic));
   if (needs.group) WALRUS_TRY(check(caller, *needs.group, Resource::kGroup, request.name));
   if (needs.cluster) WALRUS_TRY(check(caller, *needs.cluster, Resource::kCluster));
   if (request.verb != Verb::kQueue) return {};
   const auto dead_topic = request.get<protocol::QueueArguments>().dead_topic;  // the queue will write there
   if (!dead_topic || dead_topic->empty()) return {};
-  return check(caller, Operation::kWrite, Resource::kTopic, topic_of(*dead_topic));
+  WALRUS_TRY(check_topic(caller, Operation::kWrite, *dead_topic));
+  const bool creation_denied =
+      access_ && access_->denies(caller.client(), Operation::kCreate, Resource::kTopic, *dead_topic);
+  if (!creation_denied || knows_topic(*dead_topic)) return {};
+  return refuse(caller, describe(Operation::kCreate, Resource::kTopic, *dead_topic));  // the queue would create it
 }
 
 bool Gate::is_stranger(const Caller& caller) const {
+  if (lacks_login(caller)) return true;
   if (!access_ || caller.logged_in()) return false;
-  const metadata::Access::Client client{.user = caller.user, .address = caller.address};
-  return !access_->admits(client);
+  return !anonymous_hosts_.contains(metadata::kAny) && !anonymous_hosts_.contains(caller.address);
 }
 
 std::uint64_t Gate::bytes_per_second(const Caller& caller) const {

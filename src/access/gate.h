@@ -6,6 +6,8 @@
 // node has heard from its cluster it answers METRICS alone, to the users that it had stored. Loop thread only.
 #pragma once
 
+#include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -20,6 +22,7 @@ namespace walrus::access {
 struct AtStart {
   metadata::AccessPtr stored = {};  ///< in its directory; holds until it has heard from the cluster
   bool awaits_user = false;         ///< until the cluster has its first user, nobody may do anything here
+  bool requires_login = false;      ///< a client without a login may do nothing, whatever the rights say
 };
 
 class Gate {
@@ -32,6 +35,10 @@ class Gate {
   const metadata::AccessPtr& access() const { return access_; }
   /// An error that passes by itself, while access() is not yet that of the cluster.
   Status check_current() const;
+  /// The node hears from the Raft leader, so access() is at most a moment old.
+  bool in_contact() const { return metadata_.in_contact(); }
+  /// `changed` runs after each change of users or rights.
+  void on_change(std::function<void()> changed) { changed_ = std::move(changed); }
 
   bool may(Caller& caller, metadata::Operation operation, metadata::Resource resource, std::string_view name) const;
   Status check(Caller& caller, metadata::Operation operation, metadata::Resource resource,
@@ -47,21 +54,27 @@ class Gate {
     return check(caller, metadata::Operation::kDescribe, metadata::Resource::kCluster);
   }
   bool knows_topic(std::string_view name) const { return metadata_.view()->find_topic(name) != nullptr; }
-  /// The client has not logged in, and may do nothing before that.
+  /// The client may do nothing before it has logged in, or logged in again.
   bool is_stranger(const Caller& caller) const;
+  /// The same whatever the rights say: its password is gone, or the node requires a login.
+  bool lacks_login(const Caller& caller) const;
   /// Bytes per second that the client's user may move on this node; 0: no bound.
   std::uint64_t bytes_per_second(const Caller& caller) const;
 
  private:
   void follow(const metadata::View& view);
   Status refuse(const Caller& caller, std::string_view what) const;
-  /// What rights call the topic that a request names: `logs` for its partition `logs#3`.
-  std::string topic_of(std::string_view log) const;
-  bool knows_user(Caller& caller) const;
+  /// For a name in a request of the text protocol, where `logs#3` is a partition of `logs`.
+  Status check_topic(Caller& caller, metadata::Operation operation, std::string_view name) const;
+  bool has_password(const Caller& caller) const;
+  void use(metadata::AccessPtr access);
 
   metadata::MetadataClient& metadata_;
   const metadata::AccessPtr nobody_;  // while the first user is awaited
+  const bool requires_login_;
   metadata::AccessPtr access_;
+  std::set<std::string, std::less<>> anonymous_hosts_;  // of access_
+  std::function<void()> changed_;
   bool in_cluster_ = false;  // the node has heard from it
   bool open_ = false;
   metadata::MetadataClient::Subscription changes_;

@@ -20,23 +20,28 @@ std::unexpected<Error> wrong_password() { return fail(ErrorCode::kLoginFailed, "
 
 // Who has to wait.
 
-io::Duration Suspects::enter(const std::string& who, io::TimePoint now) {
+std::optional<io::Duration> Suspects::enter(const std::string& who, io::TimePoint now) {
   const auto found = known_.find(who);
-  if (found == known_.end()) return {};
-  Suspect& suspect = found->second;
-  const io::Duration wait = std::max(suspect.free_at - now, io::Duration(0));
-  suspect.free_at = std::max(suspect.free_at, now) + suspect.last_delay;
+  if (found == known_.end()) return io::Duration(0);
+  if (now - found->second.failed_at >= limits::kSuspectTime) {
+    known_.erase(found);
+    return io::Duration(0);
+  }
+  io::TimePoint& free_at = found->second.free_at;
+  const io::Duration wait = std::max(free_at - now, io::Duration(0));
+  if (wait > limits::kMaxLoginDelay) return std::nullopt;
+  free_at = now + wait + limits::kSuspectLoginInterval;
   return wait;
 }
 
-void Suspects::on_failure(const std::string& who, io::TimePoint now) {
+io::Duration Suspects::on_failure(const std::string& who, io::TimePoint now) {
   if (known_.size() >= limits::kMaxSuspects) {
-    std::erase_if(known_, [now](const auto& one) { return one.second.free_at <= now; });
-    if (known_.size() >= limits::kMaxSuspects) known_.clear();
+    std::erase_if(known_, [now](const auto& one) { return now - one.second.failed_at >= limits::kSuspectTime; });
+    if (known_.size() >= limits::kMaxSuspects / 2) known_.clear();
   }
   Suspect& suspect = known_[who];
-  suspect.last_delay = suspect.delay.next();
-  suspect.free_at = std::max(suspect.free_at, now + suspect.last_delay);
+  suspect.failed_at = now;
+  return suspect.delay.next();
 }
 
 // One login.
@@ -66,16 +71,22 @@ void Login::on_message(std::string_view message, Done done) {
   done(fail(ErrorCode::kLoginFailed, "say a mechanism first"));
 }
 
-security::ScramCredential Login::take_credential(ScramHash hash, const std::string& user) {
+const security::ScramCredential* Login::find_credential(ScramHash hash, const std::string& user) const {
   const metadata::AccessPtr& access = desk_.gate.access();
+  if (!access) return nullptr;
+  const auto known = access->users.find(user);
+  if (known == access->users.end()) return nullptr;
+  const auto credential = known->second.credentials.find(hash);
+  return credential == known->second.credentials.end() ? nullptr : &credential->second;
+}
+
+security::ScramCredential Login::take_credential(ScramHash hash, const std::string& user) {
+  const security::ScramCredential* const credential = find_credential(hash, user);
   current_ = desk_.gate.check_current();
-  if (access) {
-    const auto known = access->users.find(user);
-    if (known != access->users.end() && known->second.credentials.contains(hash)) {
-      stored_key_ = known->second.credentials.at(hash).stored_key;
-      return known->second.credentials.at(hash);
-    }
-  }
+  taken_hash_ = hash;
+  stored_key_ = credential != nullptr ? credential->stored_key : std::string();
+  if (credential != nullptr) return *credential;
+  const metadata::AccessPtr& access = desk_.gate.access();
   return security::decoy_credential(hash, access ? access->secret : std::string(), user, limits::kScramIterations);
 }
 
@@ -89,15 +100,12 @@ void Login::on_plain(std::string_view message, Done done) {
   std::string password(message.substr(second + 1));
   const bool for_itself = first == 0 || message.substr(0, first) == user;
   if (!for_itself || password.empty() || password.size() > limits::kMaxPasswordBytes) return done(wrong_password());
-  const metadata::AccessPtr& access = desk_.gate.access();
-  const auto known = access ? access->users.find(user) : decltype(access->users.find(user)){};
-  const bool has_short =
-      !access || known == access->users.end() || known->second.credentials.contains(ScramHash::kSha256);
-  const ScramHash hash = has_short ? ScramHash::kSha256 : ScramHash::kSha512;
+  const bool has_only_long = !find_credential(ScramHash::kSha256, user) && find_credential(ScramHash::kSha512, user);
+  const ScramHash hash = has_only_long ? ScramHash::kSha512 : ScramHash::kSha256;
   auto check = [self = shared_from_this(), user, hash, password = std::move(password)](Done then) mutable {
     auto shared = std::make_shared<Done>(std::move(then));
     const Status begun = self->desk_.passwords.check(
-        hash, self->take_credential(hash, user), std::move(password),
+        self->caller_->address, hash, self->take_credential(hash, user), std::move(password),
         [self, user, shared, &loop = self->desk_.loop](bool right) mutable {
           loop.post([self = std::move(self), user, shared = std::move(shared), right] {
             self->end(user, right ? Result<std::string>(std::string()) : wrong_password(), std::move(*shared));
@@ -127,29 +135,41 @@ void Login::on_scram(std::string_view message, Done done) {
   in_turn(user, std::move(check), std::move(done));
 }
 
+std::string Login::suspect_name(const std::string& user) const {
+  return user.substr(0, limits::kMaxTopicNameBytes) + ' ' + caller_->address;
+}
+
 void Login::in_turn(const std::string& user, std::move_only_function<void(Done)> check, Done done) {
-  const io::Duration wait = desk_.suspects.enter(user + ' ' + caller_->address, desk_.loop.now());
-  if (wait == io::Duration(0)) return check(std::move(done));
-  if (wait > limits::kLoginTimeout) {
-    return done(fail(ErrorCode::kLoginFailed, "too many wrong passwords; try again later"));
-  }
+  const auto wait = desk_.suspects.enter(suspect_name(user), desk_.loop.now());
+  if (!wait) return done(fail(ErrorCode::kOverloaded, "too many wrong passwords from this address"));
+  if (*wait == io::Duration(0)) return check(std::move(done));
   turn_ =
-      desk_.loop.after(wait, [check = std::move(check), done = std::move(done)]() mutable { check(std::move(done)); });
+      desk_.loop.after(*wait, [check = std::move(check), done = std::move(done)]() mutable { check(std::move(done)); });
+}
+
+Error Login::refusal(const std::string& user, const Error& wrong) const {
+  if (!current_) return current_.error();
+  const security::ScramCredential* const now = find_credential(taken_hash_, user);
+  if ((now != nullptr ? now->stored_key : std::string()) != stored_key_) {
+    return {ErrorCode::kUnavailable, "the password has just changed"};
+  }
+  return desk_.gate.in_contact() ? wrong
+                                 : Error{ErrorCode::kUnavailable, "this node may not know the newest passwords"};
 }
 
 void Login::end(const std::string& user, Result<std::string> last, Done done) {
-  const std::string who = user + ' ' + caller_->address;
   if (!last) {
-    desk_.suspects.on_failure(who, desk_.loop.now());
+    const io::Duration delay = desk_.suspects.on_failure(suspect_name(user), desk_.loop.now());
     desk_.counters.failed.fetch_add(1, std::memory_order_relaxed);
     log::debug("login of {} from {}: {}", user, caller_->address, last.error().detail);
-    return done(fail(current_ ? last.error() : current_.error()));  // the cluster may know a newer password
+    turn_ = desk_.loop.after(delay, [self = shared_from_this(), user, wrong = last.error(),
+                                     done = std::move(done)]() mutable { done(fail(self->refusal(user, wrong))); });
+    return;
   }
-  desk_.suspects.on_success(who);
   desk_.counters.succeeded.fetch_add(1, std::memory_order_relaxed);
   caller_->user = user;
-  caller_->by_password = true;
-  caller_->unconfirmed_key = current_ ? std::string() : stored_key_;
+  caller_->subject.clear();
+  caller_->stored_key = stored_key_;
   caller_->known = {};
   done(Answer{.message = *std::move(last), .last = true});
 }

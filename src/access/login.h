@@ -3,10 +3,11 @@
 // Happy path: choose() a mechanism, then on_message() for each message of the client, until the answer is the last one;
 // the caller then has the user's name.
 //
-// Failure: kLoginFailed. After a wrong password the next try of the same user from the same address waits, longer each
-// time; other clients are not held up. What is told of an unknown user is what is told of a known one. kOverloaded when
-// too many passwords are to be checked. A node that has not heard from its cluster refuses with an error that passes.
-// Loop thread of the connection only.
+// Failure: kLoginFailed means a wrong password, and nothing else that could pass. It is answered late, later each time
+// for the same user and address, whose further attempts are checked one after the other: that slows down who guesses,
+// and costs the right password next to nothing. What is told of an unknown user is what is told of a known one.
+// kOverloaded when too many passwords are to be checked. A node that may not know the newest password refuses with an
+// error that passes. Loop thread of the connection only.
 #pragma once
 
 #include <atomic>
@@ -36,16 +37,16 @@ struct LoginCounters {
 /// Users, each with an address, from which wrong passwords came. Pure; one thread.
 class Suspects {
  public:
-  /// How long the next try has to wait; it takes its place in the row.
-  io::Duration enter(const std::string& who, io::TimePoint now);
-  void on_failure(const std::string& who, io::TimePoint now);
-  void on_success(const std::string& who) { known_.erase(who); }
+  /// How long the next attempt waits before it is checked; it takes its place in the row. Nothing when that is full.
+  std::optional<io::Duration> enter(const std::string& who, io::TimePoint now);
+  /// How long the answer waits.
+  io::Duration on_failure(const std::string& who, io::TimePoint now);
   std::size_t size() const { return known_.size(); }
 
  private:
   struct Suspect {
     RetryDelay delay{limits::kFirstLoginDelay, limits::kMaxLoginDelay};
-    io::Duration last_delay{};
+    io::TimePoint failed_at{};
     io::TimePoint free_at{};
   };
   std::map<std::string, Suspect> known_;
@@ -84,14 +85,20 @@ class Login : public std::enable_shared_from_this<Login> {
   /// Runs `check` when it is the client's turn.
   void in_turn(const std::string& user, std::move_only_function<void(Done)> check, Done done);
   void end(const std::string& user, Result<std::string> last, Done done);
+  /// `wrong`, unless the cluster may have another password than the one that was checked.
+  Error refusal(const std::string& user, const Error& wrong) const;
+  /// Null when the user has none.
+  const security::ScramCredential* find_credential(security::ScramHash hash, const std::string& user) const;
+  std::string suspect_name(const std::string& user) const;
 
   LoginDesk& desk_;
   std::shared_ptr<Caller> caller_;
   bool plain_ = false;
   std::optional<security::ScramHash> hash_;
   std::optional<security::ScramServer> scram_;
-  std::string stored_key_;  // of the credential that was taken
-  Status current_;          // whether that was the cluster's
+  security::ScramHash taken_hash_ = {};  // of the credential that was taken
+  std::string stored_key_;               // likewise; empty for an unknown user
+  Status current_;                       // whether that was the cluster's
   io::Timer turn_;
 };
 

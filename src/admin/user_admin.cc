@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "access/gate.h"
+#include "admin/rights.h"
 #include "metadata/state/access_changes.h"
 #include "protocol/words.h"
 #include "security/base64.h"
@@ -156,12 +157,12 @@ Result<std::vector<AccessRight>> parse_rights(std::string_view user, std::string
     const std::string_view operation = rest.substr(0, rest.find(','));
     rest.remove_prefix(std::min(operation.size() + 1, rest.size()));
     WALRUS_ASSIGN(right.operation, parse_operation(operation));
-    rights.push_back(right);
+    if (std::ranges::find(rights, right) == rights.end()) rights.push_back(right);
   }
   return rights;
 }
 
-std::string users_json(const metadata::AccessPtr& access) {
+std::string users_json(const metadata::AccessPtr& access, bool requires_login) {
   Json users = Json::array();
   if (access) {
     for (const auto& [name, user] : access->users) {
@@ -175,9 +176,8 @@ std::string users_json(const metadata::AccessPtr& access) {
            {"bytes_per_second", user.bytes_per_second}});
     }
   }
-  return Json{{"users", std::move(users)},
-              {"open_to_all", !access || access->admits({.user = metadata::kAnonymous, .address = metadata::kAny})}}
-      .dump(-1, ' ', false, Json::error_handler_t::replace);
+  return Json{{"users", std::move(users)}, {"open_to_all", !requires_login && metadata::is_open_to_all(access)}}.dump(
+      -1, ' ', false, Json::error_handler_t::replace);
 }
 
 std::string rights_json(const metadata::AccessPtr& access) {
@@ -194,8 +194,21 @@ std::string rights_json(const metadata::AccessPtr& access) {
   return rights.dump(-1, ' ', false, Json::error_handler_t::replace);
 }
 
-void UserAdmin::carry_out(const protocol::Request& request, Done done) {
+void UserAdmin::carry_out(const protocol::Request& request, Check check, Done done) {
   if (metadata_.view()->version() == 0) return done(fail(ErrorCode::kRaftNotInitialized));
+  std::string bytes;
+  protocol::pack(request, bytes);
+  metadata_.barrier([this, request, bytes = std::move(bytes), check = std::move(check),
+                     done = std::move(done)](const Status& current) mutable {
+    if (!current) return done(fail(current.error()));
+    std::string_view packed = bytes;
+    const protocol::Request kept = protocol::unpack(request, packed);
+    if (const Status allowed = check(kept); !allowed) return done(fail(allowed.error()));
+    carry_out_now(kept, std::move(done));
+  });
+}
+
+void UserAdmin::carry_out_now(const protocol::Request& request, Done done) {
   metadata::Command command;
   switch (request.verb) {
     case Verb::kSetUser: {
@@ -207,26 +220,27 @@ void UserAdmin::carry_out(const protocol::Request& request, Done done) {
     case Verb::kDelUser:
       command.mutable_delete_user()->set_name(std::string(request.name));
       return propose(std::move(command), std::move(done));
-    case Verb::kGrant:
-    case Verb::kRevoke: {
-      const bool all = request.verb == Verb::kRevoke && request.payload.empty();
-      const auto rights = all ? rights_of(metadata_.view()->access(), user_named(request.name))
-                              : parse_rights(request.name, request.payload);
-      if (!rights) return done(fail(rights.error()));
-      metadata::ChangeRights& change = *command.mutable_change_rights();
-      for (const AccessRight& right : *rights) {
-        metadata::write_right(right, request.verb == Verb::kGrant ? *change.add_add() : *change.add_remove());
-      }
-      return propose(std::move(command), std::move(done));
-    }
+    case Verb::kUsers:
+      return done(users_json(metadata_.view()->access(), requires_login_));
+    case Verb::kRights:
+      return done(rights_json(metadata_.view()->access()));
     default:
-      break;
+      return change_rights(request, std::move(done));
   }
-  metadata_.barrier([this, verb = request.verb, done = std::move(done)](const Status& current) mutable {
-    if (!current) return done(fail(current.error()));
-    const metadata::AccessPtr access = metadata_.view()->access();
-    done(verb == Verb::kUsers ? users_json(access) : rights_json(access));
-  });
+}
+
+void UserAdmin::change_rights(const protocol::Request& request, Done done) {
+  const bool grants = request.verb == Verb::kGrant;
+  auto rights = !grants && request.payload.empty() ? rights_of(metadata_.view()->access(), user_named(request.name))
+                                                   : parse_rights(request.name, request.payload);
+  if (!rights) return done(fail(rights.error()));
+  for (std::size_t i = 0; grants && i < rights->size(); ++i) {
+    if (const Status valid = check_new_right((*rights)[i]); !valid) return done(fail(valid.error()));
+  }
+  admin::change_rights(metadata_, grants ? RightsChange::kGrant : RightsChange::kRevoke, *std::move(rights),
+                       [done = std::move(done)](std::size_t, const Status& outcome) mutable {
+                         done(outcome ? Result<std::string>(std::string()) : fail(outcome.error()));
+                       });
 }
 
 void UserAdmin::propose(metadata::Command command, Done done) {

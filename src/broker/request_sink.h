@@ -31,6 +31,8 @@ class AnswerSink : public groups::Asker {
   virtual void park(std::uint64_t) {}
   /// Whether the client may know that there is such a topic. On its own loop only.
   virtual bool may_see(std::string_view) { return true; }
+  /// Whether it may make the request, by the rights as they are now. On its own loop only.
+  virtual Status check(const protocol::Request&) { return {}; }
   /// Ends a group of answer() calls: the sink may write to its socket now. Called at least once after each group.
   virtual void flush() = 0;
 };

@@ -118,7 +118,11 @@ void Router::administer(Admin* admin, const protocol::Request& request, const st
       return admin->carry_out(request, done, [sink](std::string_view topic) { return sink->may_see(topic); });
     }
   }
-  admin->carry_out(request, done);
+  if constexpr (std::same_as<Admin, admin::UserAdmin>) {
+    admin->carry_out(request, [sink](const protocol::Request& again) { return sink->check(again); }, done);
+  } else {
+    admin->carry_out(request, done);
+  }
 }
 
 void Router::answer_metrics(const std::shared_ptr<AnswerSink>& sink, std::uint64_t slot) {

@@ -20,8 +20,7 @@ namespace http = beast::http;
 
 struct AdminHttp::Shared {
   Pages pages;
-  const TlsPort* tls = nullptr;
-  access::Front* access = nullptr;
+  Guards guards;
   std::size_t open = 0;
 };
 
@@ -29,7 +28,10 @@ struct AdminHttp::Shared {
 class AdminHttp::Exchange : public std::enable_shared_from_this<Exchange> {
  public:
   Exchange(std::shared_ptr<Shared> shared, AcceptedSocket accepted, boost::asio::io_context& context)
-      : shared_(std::move(shared)), socket_(std::move(accepted), context), deadline_(context), tls_(shared_->tls) {
+      : shared_(std::move(shared)),
+        socket_(std::move(accepted), context),
+        deadline_(context),
+        tls_(shared_->guards.tls) {
     ++shared_->open;
     parser_.body_limit(limits::kMaxAdminRequestBytes);
     parser_.header_limit(limits::kMaxAdminRequestBytes);
@@ -55,7 +57,7 @@ class AdminHttp::Exchange : public std::enable_shared_from_this<Exchange> {
     if (tls_ != nullptr) {
       const Socket::Opening opening = socket_.open_as(*tls_);
       if (opening == Socket::Opening::kTooShort) return await();
-      if (opening == Socket::Opening::kPlainRefused) return answer({.status = 400, .body = "this port speaks HTTPS\n"});
+      lacks_tls_ = opening == Socket::Opening::kPlainRefused;
       tls_ = nullptr;
     }
     std::array<char, limits::kMaxAdminRequestBytes> bytes;  // NOLINT(cppcoreguidelines-pro-type-member-init)
@@ -87,22 +89,29 @@ class AdminHttp::Exchange : public std::enable_shared_from_this<Exchange> {
 
   /// Answers with the page if the client may see it.
   void show(AdminPage page) {
-    if (page.for_everybody || shared_->access == nullptr || shared_->access->gate.open()) {
-      return answer(std::move(page));
-    }
+    if (page.for_everybody) return answer(std::move(page));
+    if (lacks_tls_) return answer({.status = 400, .body = "this port speaks HTTPS\n"});
     const auto caller = std::make_shared<access::Caller>(
         access::Caller{.address = socket_.other_address(), .encrypted = socket_.secured()});
-    if (const std::string name = socket_.other_owner().name; !name.empty()) caller->user = name;
-    const auto login = std::make_shared<access::Login>(shared_->access->desk, caller);
+    caller->take_name_of(socket_.other_owner());
+    if (shared_->guards.needs_certificate && !caller->logged_in()) {
+      return answer({.status = 403, .body = "this page needs a client certificate\n"});
+    }
+    if (shared_->guards.access == nullptr || shared_->guards.access->gate.open()) return answer(std::move(page));
+    const auto login = std::make_shared<access::Login>(shared_->guards.access->desk, caller);
     const auto credentials = password_message();
     if (!credentials || !login->choose(access::kPlain)) return answer_caller(*caller, std::move(page));
-    login->on_message(*credentials, [self = shared_from_this(), caller, page = std::move(page)](const auto&) mutable {
-      self->answer_caller(*caller, std::move(page));
-    });
+    login->on_message(*credentials,
+                      [self = shared_from_this(), caller, page = std::move(page)](const auto& end) mutable {
+                        if (!end && end.error().code != ErrorCode::kLoginFailed) {
+                          return self->answer({.status = 503, .body = end.error().message() + "\n"});
+                        }
+                        self->answer_caller(*caller, std::move(page));
+                      });
   }
 
   void answer_caller(access::Caller& caller, AdminPage page) {
-    const Status allowed = shared_->access->gate.check_sees_cluster(caller);
+    const Status allowed = shared_->guards.access->gate.check_sees_cluster(caller);
     if (allowed) return answer(std::move(page));
     if (!caller.logged_in()) response_.set(http::field::www_authenticate, "Basic realm=\"walrus\"");
     answer({.status = caller.logged_in() ? 403 : 401, .body = allowed.error().message() + "\n"});
@@ -147,7 +156,8 @@ class AdminHttp::Exchange : public std::enable_shared_from_this<Exchange> {
   std::shared_ptr<Shared> shared_;
   Socket socket_;
   boost::asio::steady_timer deadline_;
-  const TlsPort* tls_;  // null once it is known whether the client uses TLS
+  const TlsPort* tls_;      // null once it is known whether the client uses TLS
+  bool lacks_tls_ = false;  // where the port wants it
   std::string input_;
   std::string output_;
   http::request_parser<http::string_body> parser_;
@@ -155,10 +165,10 @@ class AdminHttp::Exchange : public std::enable_shared_from_this<Exchange> {
 };
 
 AdminHttp::AdminHttp(boost::asio::io_context& context, std::unique_ptr<TcpAcceptor> acceptor, Pages pages,
-                     const TlsPort* tls, access::Front* access)
+                     const Guards& guards)
     : context_(context),
       acceptor_(std::move(acceptor)),
-      shared_(std::make_shared<Shared>(Shared{.pages = std::move(pages), .tls = tls, .access = access})) {}
+      shared_(std::make_shared<Shared>(Shared{.pages = std::move(pages), .guards = guards})) {}
 
 AdminHttp::~AdminHttp() { stop(); }
 

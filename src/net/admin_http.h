@@ -3,7 +3,8 @@
 // Happy path: `pages` makes the answer for a path, at once. Failure: 404 for a path without a page, 405 for another
 // method, 400 for a request that is no HTTP; a request that takes longer than kAdminTimeout, and any connection beyond
 // kMaxAdminConnections, is closed. Where clients have to log in, 401 asks for a name and a password (over TLS alone),
-// unless a certificate tells the name, and 403 is for who may not see the cluster. Loop thread only.
+// unless a certificate tells the name, and 403 is for who may not see the cluster. Pages for everybody need neither TLS
+// nor a certificate: probes have none. Loop thread only.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -31,9 +32,13 @@ class AdminHttp {
  public:
   using Pages = std::function<std::optional<AdminPage>(std::string_view path)>;
 
-  /// Without `access` everybody may see all pages. It outlives the exchanges, and so does `tls`.
-  AdminHttp(boost::asio::io_context& context, std::unique_ptr<TcpAcceptor> acceptor, Pages pages,
-            const TlsPort* tls = nullptr, access::Front* access = nullptr);
+  /// What the pointers point to outlives the exchanges.
+  struct Guards {
+    const TlsPort* tls = nullptr;
+    bool needs_certificate = false;
+    access::Front* access = nullptr;  ///< null: everybody may see all pages
+  };
+  AdminHttp(boost::asio::io_context& context, std::unique_ptr<TcpAcceptor> acceptor, Pages pages, const Guards& guards);
   ~AdminHttp();
   AdminHttp(const AdminHttp&) = delete;
   AdminHttp& operator=(const AdminHttp&) = delete;

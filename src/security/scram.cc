@@ -131,7 +131,7 @@ bool knows_password(ScramHash hash, const ScramCredential& credential, std::stri
 
 ScramCredential decoy_credential(ScramHash hash, std::string_view secret, std::string_view user,
                                  std::uint32_t iterations) {
-  const std::string salt = keyed_hash(secret, user);
+  const std::string salt = hmac(hash, secret, user);  // a user has another salt for each hash
   return {.salt = salt.substr(0, limits::kSaltBytes),
           .iterations = iterations,
           .stored_key = random_bytes(hash_bytes(hash)),

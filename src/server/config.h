@@ -78,6 +78,7 @@ struct Config {
   std::string admin_user_file;
   std::string admin_user;  ///< NAME:PASSWORD, from kAdminUserVariable
   bool reset_admin = false;
+  bool require_login = false;
   std::string audit_file;
   bool force_new_cluster = false;  ///< a flag alone: no file or variable can repeat it at each start
   bool check_only = false;

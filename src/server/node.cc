@@ -29,10 +29,6 @@ constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
 /// For the whole of a clean stop. Acknowledged records are on disk in any case.
 constexpr auto kStopPatience = std::chrono::seconds(15);
 
-bool is_open_to_all(const metadata::AccessPtr& access) {
-  return !access || access->admits({.user = metadata::kAnonymous, .address = metadata::kAny});
-}
-
 }  // namespace
 
 Node::Node(const Config& config)
@@ -147,8 +143,9 @@ void Node::log_when_ready() {
   log::info("node {} is ready: clients {}, peers {}, data {}, cluster {}", config_.node_id, client_address_,
             peer_address_, config_.node_directory(), metadata_->client().view()->cluster_id());
   judge_foreign_join();
-  const bool open = is_open_to_all(metadata_->client().view()->access()) && !security_->first_user();
-  if (open) warn_if_reachable(config_, client_address_, kafka_address_);
+  if (!security_->first_user()) {
+    warn_of_access(config_, metadata_->client().view()->access(), client_address_, kafka_address_);
+  }
 }
 
 void Node::serve_kafka() {
@@ -196,7 +193,9 @@ NodeMetrics Node::metrics() {
           .clock_ms = loop_.wall_ms(),
           .connections = connections_->open.load(std::memory_order_relaxed),
           .shards = config_.shards,
-          .open_to_all = is_open_to_all(view->version() == 0 ? shard_context_->access_at_start.stored : view->access()),
+          .open_to_all =
+              !config_.require_login &&
+              metadata::is_open_to_all(view->version() == 0 ? shard_context_->access_at_start.stored : view->access()),
           .logins = security_->logins().succeeded,
           .failed_logins = security_->logins().failed,
           .certificate_expires = security_->certificates().expires(),

@@ -83,8 +83,9 @@ Status Node::recover_logs() {
 /// whose users cannot be read.
 access::AtStart Node::access_at_start() {
   const auto stored = metadata::read_stored_view(disk_, config_.node_directory() + "/raft");
-  if (!stored) return {.stored = std::make_shared<const metadata::Access>()};
-  return {.stored = (*stored)->access(), .awaits_user = security_->first_user() && (*stored)->log_count() == 0};
+  return {.stored = stored ? (*stored)->access() : std::make_shared<const metadata::Access>(),
+          .awaits_user = stored && security_->first_user() && (*stored)->log_count() == 0,
+          .requires_login = config_.require_login};
 }
 
 Status Node::open_metadata() {
@@ -191,7 +192,9 @@ void Node::open_ports() {
                                                     security_->logins(), shard_context_->access_at_start);
     admin_ = std::make_unique<net::AdminHttp>(
         loop_.context(), std::move(admin_port_), [this](std::string_view path) { return admin_page(path); },
-        security_->certificates().admin(), admin_access_.get());
+        net::AdminHttp::Guards{.tls = security_->certificates().admin(),
+                               .needs_certificate = config_.tls_clients == TlsClients::kCertificate,
+                               .access = admin_access_.get()});
   }
   const std::size_t most = most_clients(config_.max_connections);
   listener_ = std::make_unique<net::Listener>(std::move(client_port_), std::move(text), connections_, most);

@@ -53,7 +53,12 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::open(const Config& config) {
   return self;
 }
 
-void warn_if_reachable(const Config& config, const std::string& client_address, const std::string& kafka_address) {
+void warn_of_access(const Config& config, const metadata::AccessPtr& access, const std::string& client_address,
+                    const std::string& kafka_address) {
+  if (config.require_login && (!access || access->users.empty()) && config.tls_client_ca.empty()) {
+    log::warn("--require-login, but the cluster has no users: make one with --admin-user-file and --reset-admin");
+  }
+  if (config.require_login || !metadata::is_open_to_all(access)) return;
   std::string ports = is_loopback(config.listening_client_host()) ? "" : client_address;
   if (!kafka_address.empty() && !is_loopback(config.kafka_host)) ports += (ports.empty() ? "" : ", ") + kafka_address;
   if (ports.empty()) return;

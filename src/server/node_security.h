@@ -41,8 +41,9 @@ class NodeSecurity {
   std::optional<metadata::Command> first_user_;
 };
 
-/// For a cluster that is open to all: warns if other machines can reach it. The addresses are those that clients are
-/// told; none for a port that there is not.
-void warn_if_reachable(const Config& config, const std::string& client_address, const std::string& kafka_address);
+/// Warns if other machines can reach a node that is open to all, or if nobody can give the login that it requires. The
+/// addresses are those that clients are told; none for a port that there is not.
+void warn_of_access(const Config& config, const metadata::AccessPtr& access, const std::string& client_address,
+                    const std::string& kafka_address);
 
 }  // namespace walrus::server

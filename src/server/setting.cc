@@ -169,6 +169,8 @@ std::vector<Setting> security_settings() {
        text(&Config::admin_user_file, true)},
       {"reset-admin", "", "", "", "makes that administrator again, with this password, though there are users",
        flag(&Config::reset_admin, true)},
+      {"require-login", "", "", "", "clients without a login get nothing, whatever the rights of * and ANONYMOUS",
+       flag(&Config::require_login, true)},
       {"audit-file", "", "FILE", "the log", "where it goes who has changed topics, nodes, users and rights",
        text(&Config::audit_file, true)},
   };

@@ -56,7 +56,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
   context.directory.shards.at(number) = {.loop = &loop, .broker = self->broker_.get()};
   self->node_admin_ = std::make_unique<admin::NodeAdmin>(*metadata);
   self->topic_admin_ = std::make_unique<admin::TopicAdmin>(*metadata);
-  self->user_admin_ = std::make_unique<admin::UserAdmin>(*metadata);
+  self->user_admin_ = std::make_unique<admin::UserAdmin>(*metadata, config.require_login);
   self->access_ = std::make_unique<access::Front>(loop, *metadata, context.security.passwords(),
                                                   context.security.logins(), context.access_at_start);
   self->router_ = std::make_unique<broker::Router>(
@@ -81,6 +81,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
                                                               .user_rates = &context.security.user_rates(),
                                                               .tls = context.security.certificates().clients()},
                                           context.connections);
+  self->access_->gate.on_change([sessions = self->sessions_.get()] { sessions->on_access_change(); });
   self->transport_->set_handler(
       [broker = self->broker_.get(), kafka = self->kafka_.get()](NodeId from, io::Message message, io::Reply reply) {
         if (!reply) return;  // all messages to a shard are calls

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/ip_address.h"
+
 namespace walrus::metadata {
 namespace {
 
@@ -15,8 +17,21 @@ bool covers(Operation given, Operation wanted) {
   return wanted == Operation::kDescribeConfigs && given == Operation::kAlterConfigs;
 }
 
+/// People also write a blank after each comma of a subject, as keytool prints it.
+bool same_subject(std::string_view written, std::string_view subject) {
+  for (const char c : subject) {
+    if (written.empty() || written.front() != c) return false;
+    written.remove_prefix(c == ',' && written.starts_with(", ") ? 2 : 1);
+  }
+  return written.empty();
+}
+
 bool concerns(const AccessRight& right, const Access::Client& client) {
-  return (right.user == kAny || right.user == client.user) && (right.host == kAny || right.host == client.address);
+  const bool by_subject =
+      !client.subject.empty() && (right.user == client.subject || same_subject(right.user, client.subject));
+  if (right.user != kAny && right.user != client.user && !by_subject) return false;
+  if (right.host == kAny || right.host == client.address) return true;
+  return right.host.contains(':') && canonical_address(right.host) == client.address;
 }
 
 /// What the rights say that were looked at so far.
@@ -46,9 +61,8 @@ std::size_t common_length(std::string_view one, std::string_view other) {
   return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
 }
 
-}  // namespace
-
-bool Access::allows(const Client& client, Operation operation, Resource resource, std::string_view name) const {
+Verdict judge(const std::set<AccessRight>& rights, const Access::Client& client, Operation operation, Resource resource,
+              std::string_view name) {
   Verdict verdict;
   const auto add = [&](const AccessRight& right) { verdict.add(right, client, operation); };
   each_of(rights, resource, false, name, add);
@@ -72,10 +86,22 @@ bool Access::allows(const Client& client, Operation operation, Resource resource
       rest = rest.substr(0, common);
     }
   }
+  return verdict;
+}
+
+}  // namespace
+
+bool Access::allows(const Client& client, Operation operation, Resource resource, std::string_view name) const {
+  const Verdict verdict = judge(rights, client, operation, resource, name);
   return verdict.allowed && !verdict.denied;
 }
 
+bool Access::denies(const Client& client, Operation operation, Resource resource, std::string_view name) const {
+  return judge(rights, client, operation, resource, name).denied;
+}
+
 bool Access::allows_any(const Client& client, Operation operation, Resource resource) const {
+  if (denies(client, operation, resource, resource == Resource::kCluster ? kClusterName : kAny)) return false;
   return std::ranges::any_of(rights, [&](const AccessRight& right) {
     return right.resource == resource && !right.deny && concerns(right, client) && covers(right.operation, operation);
   });
@@ -90,8 +116,13 @@ bool Access::allows_all(const Client& client, Operation operation, Resource reso
   return verdict.allowed && !verdict.denied;
 }
 
-bool Access::admits(const Client& client) const {
-  return std::ranges::any_of(rights, [&](const AccessRight& right) { return !right.deny && concerns(right, client); });
+std::set<std::string, std::less<>> Access::anonymous_hosts() const {
+  std::set<std::string, std::less<>> hosts;
+  for (const AccessRight& right : rights) {
+    if (right.deny || (right.user != kAny && right.user != kAnonymous)) continue;
+    hosts.insert(canonical_address(right.host).value_or(right.host));
+  }
+  return hosts;
 }
 
 bool Access::has_administrator(std::string_view except) const {
@@ -100,6 +131,8 @@ bool Access::has_administrator(std::string_view except) const {
            covers(right.operation, Operation::kAlter);
   });
 }
+
+bool is_open_to_all(const AccessPtr& access) { return !access || access->anonymous_hosts().contains(kAny); }
 
 std::set<AccessRight> all_rights(std::string_view user) {
   std::set<AccessRight> rights;

@@ -69,19 +69,25 @@ class Access {
 
   struct Client {
     std::string_view user;
-    std::string_view address;
+    std::string_view address;       ///< as canonical_address() spells it
+    std::string_view subject = {};  ///< of its certificate: a second name of the user
   };
   bool allows(const Client& client, Operation operation, Resource resource, std::string_view name) const;
+  /// A right forbids it, whatever others allow.
+  bool denies(const Client& client, Operation operation, Resource resource, std::string_view name) const;
   /// Whether there may be a resource of the kind on which the client may do so.
   bool allows_any(const Client& client, Operation operation, Resource resource) const;
   /// Whether it may do so on every resource of the kind, whatever its name.
   bool allows_all(const Client& client, Operation operation, Resource resource) const;
-  /// Whether the client may do anything at all.
-  bool admits(const Client& client) const;
+  /// The addresses from which a client without a login may do anything at all; kAny for all.
+  std::set<std::string, std::less<>> anonymous_hosts() const;
   /// Somebody may administer the cluster, other than `except`.
   bool has_administrator(std::string_view except = {}) const;
 };
 using AccessPtr = std::shared_ptr<const Access>;
+
+/// A client without a login may do something, from any address. `access` may be null.
+bool is_open_to_all(const AccessPtr& access);
 
 /// Rights to do everything.
 std::set<AccessRight> all_rights(std::string_view user);

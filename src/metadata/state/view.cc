@@ -7,11 +7,23 @@
 #include <optional>
 
 #include "base/assert.h"
+#include "base/limits.h"
 
 namespace walrus::metadata {
 
 std::string partition_name(std::string_view topic, std::uint32_t partition) {
   return partition == 0 ? std::string(topic) : fmt::format("{}#{}", topic, partition);
+}
+
+std::optional<std::string_view> topic_of_partition_name(std::string_view name) {
+  const auto mark = name.rfind('#');
+  if (mark == std::string_view::npos || mark == 0) return std::nullopt;
+  const std::string_view digits = name.substr(mark + 1);
+  std::uint32_t partition = 0;
+  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), partition);
+  const bool is_number = error == std::errc() && end == digits.data() + digits.size() && !digits.starts_with('0');
+  if (!is_number || partition >= limits::kMaxPartitions) return std::nullopt;
+  return name.substr(0, mark);
 }
 
 std::string not_a_topic(const TopicInfo& log) {

@@ -207,6 +207,8 @@ using ViewPtr = std::shared_ptr<const View>;
 
 /// The name of the log that is this partition of the topic.
 std::string partition_name(std::string_view topic, std::uint32_t partition);
+/// The reverse: `logs` of `logs#3`. Nothing for a name that no partition but the first can have.
+std::optional<std::string_view> topic_of_partition_name(std::string_view name);
 /// The error text where a whole topic was meant, but one of its further partitions was named.
 std::string not_a_topic(const TopicInfo& log);
 

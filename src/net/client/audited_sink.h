@@ -30,6 +30,7 @@ class AuditedSink final : public broker::AnswerSink {
   bool ending() const override { return session_->ending(); }
   bool gone() const override { return session_->gone(); }
   bool may_see(std::string_view topic) override { return session_->may_see(topic); }
+  Status check(const protocol::Request& request) override { return session_->check(request); }
 
  private:
   std::shared_ptr<broker::AnswerSink> session_;

@@ -11,10 +11,10 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <string>
 #include <string_view>
 
 #include "base/error.h"
+#include "security/owner.h"
 
 namespace walrus::net {
 
@@ -24,7 +24,7 @@ class SessionGroup;
 /// Who a client is, as far as its connection shows it.
 struct Introduction {
   bool encrypted = false;
-  std::string certificate_name = {};  ///< empty without a certificate
+  security::Owner owner = {};  ///< of its certificate; empty without one
 };
 
 class ClientProtocol {
@@ -41,6 +41,8 @@ class ClientProtocol {
   virtual void on_connected(const Introduction&) {}
   /// The client may do nothing before it has logged in.
   virtual bool must_log_in() const { return false; }
+  /// Users or rights have changed: what the client may no longer do must not go on.
+  virtual void on_access_change() {}
 
   /// Takes whole requests off the front of `input`. What is left is presented again, with the bytes that follow it.
   virtual Taken take(std::string_view& input) = 0;

@@ -68,7 +68,7 @@ bool ClientSession::open_connection() {
 
 void ClientSession::introduce() {
   introduced_ = true;
-  protocol_->on_connected({.encrypted = socket_.secured(), .certificate_name = socket_.other_owner().name});
+  protocol_->on_connected({.encrypted = socket_.secured(), .owner = socket_.other_owner()});
 }
 
 void ClientSession::end() {

@@ -70,6 +70,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   void turn();
   /// Has sent or taken something since the last sweep.
   bool busy() const { return used_; }
+  void on_access_change() { protocol_->on_access_change(); }
   /// Once per sweep interval: deadlines, and the memory of the idle.
   void sweep();
   /// Every kLookAtStop of a clean stop: closes when the client has all that it gets, or takes none of it.

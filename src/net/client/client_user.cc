@@ -13,9 +13,8 @@ ClientUser::ClientUser(access::Front* front, ClientSession& session) : front_(fr
 void ClientUser::introduce(const Introduction& introduction) {
   caller_->address = session_.client_address();
   caller_->encrypted = introduction.encrypted;
-  if (introduction.certificate_name.empty()) return;
-  caller_->user = introduction.certificate_name;
-  take_rate();
+  caller_->take_name_of(introduction.owner);
+  if (caller_->logged_in()) take_rate();
 }
 
 void ClientUser::take_rate() {

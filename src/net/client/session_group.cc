@@ -62,6 +62,10 @@ void SessionGroup::change_held(std::size_t before, std::size_t now) {
   held_bytes_ = held_bytes_ - before + now;
 }
 
+void SessionGroup::on_access_change() {
+  for (const auto& session : std::vector(sessions_)) session->on_access_change();
+}
+
 void SessionGroup::log_seldom(const std::string& line) {
   const io::TimePoint now(std::chrono::steady_clock::now().time_since_epoch());
   if (warnings_.due(line, now)) log::warn("{}", line);

@@ -79,6 +79,9 @@ class SessionGroup {
     options_.bytes_per_second = bytes_per_second;
   }
 
+  /// Users or rights have changed.
+  void on_access_change();
+
   std::size_t sessions() const { return sessions_.size(); }
   /// Bytes that all sessions together hold or may be made to hold.
   std::size_t held_bytes() const { return held_bytes_; }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 #include <variant>
 
 #include "access/audit.h"
@@ -57,6 +58,8 @@ ClientProtocol::Taken TextProtocol::take(std::string_view& input) {
           return Taken::kBlocked;
         }
         if (step.text.size() > limits::kMaxFrameBytes) session_.large_frame().on_taken();
+        // Its answer schedules the next turn.
+        if (std::exchange(yields_, false) && !input.empty()) return Taken::kBlocked;
         break;
     }
   }
@@ -95,6 +98,21 @@ void ask_for_nulls(protocol::Request& request) {
   std::visit(ask, request.arguments);
 }
 
+/// Steps of a login, and requests whose work grows with the number of topics, users or rights.
+constexpr bool runs_alone(Verb verb) {
+  using enum Verb;
+  return verb == kAuth || verb == kTopics || verb == kUsers || verb == kSetUser || verb == kDelUser ||
+         verb == kRights || verb == kGrant || verb == kRevoke;
+}
+
+bool may_wait(const protocol::Request& request) {
+  const auto waits = [](const auto& arguments) {
+    if constexpr (requires { arguments.wait_ms; }) return arguments.wait_ms > 0;
+    return false;
+  };
+  return std::visit(waits, request.arguments);
+}
+
 }  // namespace
 
 bool TextProtocol::take_request(std::string_view text) {
@@ -114,6 +132,7 @@ bool TextProtocol::take_request(std::string_view text) {
   }
   if (request->verb == Verb::kAuth) {
     log_in(request->payload);
+    yields_ = true;
     return true;
   }
   if (user_.guarded() && refuse_unless_allowed(*request)) return true;
@@ -127,6 +146,9 @@ bool TextProtocol::take_request(std::string_view text) {
   if (!moves_nothing) session_.owe_outcome();
   const std::uint64_t slot = session_.answers().open(charge_of(*request, text.size()), moves_nothing);
   if (text.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can be answered
+  if (!protocol::is_write(request->verb) && may_wait(*request)) {
+    waiting_reads_[slot] = {request->verb, std::string(request->topic), std::string(request->name)};
+  }
   if (request->verb == Verb::kProducer || access::is_audited(request->verb)) {
     submit_for_user(*request, slot);
   } else {
@@ -141,13 +163,27 @@ bool TextProtocol::may_see(std::string_view topic) {
   return !user_.guarded() || user_.gate()->may_see_topic(*user_.caller(), topic);
 }
 
+Status TextProtocol::check(const protocol::Request& request) {
+  return user_.guarded() ? user_.gate()->check(*user_.caller(), request) : Status();
+}
+
+/// An error in place of the answer would not do: a READ moves its group on when records come.
+void TextProtocol::on_access_change() {
+  const bool allowed = std::ranges::all_of(waiting_reads_, [this](const auto& entry) {
+    const WaitingRead& read = entry.second;
+    return check({.verb = read.verb, .topic = read.topic, .name = read.group}).has_value();
+  });
+  if (!allowed) session_.close();
+}
+
 bool TextProtocol::refuse_unless_allowed(const protocol::Request& request) {
-  const Status allowed = user_.gate()->check(*user_.caller(), request);
+  const Status allowed = check(request);
   if (allowed) return false;
   if (access::is_audited(request.verb) && user_.caller()->logged_in()) {  // others could fill the disk with it
     access::audit(*user_.caller(), change_of(request), allowed.error().message());
   }
   refuse(allowed.error());
+  yields_ = true;
   return true;
 }
 
@@ -197,7 +233,7 @@ void TextProtocol::begin_taken() { sink_.flush(); }
 
 bool TextProtocol::may_begin(Verb verb) const {
   const AnswerQueue& answers = session_.answers();
-  if ((verb_ != verb || verb == Verb::kAuth) && !answers.empty()) return false;
+  if (!answers.empty() && (verb_ != verb || runs_alone(verb))) return false;
   return verb != Verb::kFetch || (answers.under_way() == 0 && session_.output().size() < limits::kFairClientBytes);
 }
 
@@ -246,6 +282,7 @@ void TextProtocol::answer(std::uint64_t slot, const Answer& answer) {
   AnswerQueue& answers = session_.answers();
   OutputQueue& output = session_.output();
   session_.large_frame().on_answer(slot);
+  if (!waiting_reads_.empty()) waiting_reads_.erase(slot);
   const std::size_t replies = output.size() + answers.kept_bytes();
   if (answers.refusable(slot) && !answer.body.empty() && replies >= limits::kMaxPipelinedBytes) {
     // One of many that waited, and came to have something to read together.

@@ -15,6 +15,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -35,6 +36,7 @@ class TextProtocol final : public broker::AnswerSink, public ClientProtocol {
 
   void on_connected(const Introduction& introduction) override { user_.introduce(introduction); }
   bool must_log_in() const override { return user_.must_log_in(); }
+  void on_access_change() override;
 
   Taken take(std::string_view& input) override;
   std::size_t missing(std::string_view rest) const override { return decoder_.missing(rest); }
@@ -50,8 +52,16 @@ class TextProtocol final : public broker::AnswerSink, public ClientProtocol {
   bool ending() const override;
   bool gone() const override;
   bool may_see(std::string_view topic) override;
+  Status check(const protocol::Request& request) override;
 
  private:
+  /// A request that may wait for records, and so outlive its right.
+  struct WaitingRead {
+    protocol::Verb verb;
+    std::string topic;
+    std::string group;
+  };
+
   /// The session may hold one more request.
   bool may_take() const;
   /// All sessions together hold so much that each is held to its fair part.
@@ -83,10 +93,12 @@ class TextProtocol final : public broker::AnswerSink, public ClientProtocol {
   ClientUser user_;
   std::shared_ptr<broker::AnswerSink> self_;  // what the broker gets; owns the session, until on_closed()
   protocol::FrameDecoder decoder_;
-  std::optional<protocol::Verb> verb_;       // of the requests that are unanswered
-  std::optional<protocol::Verb> next_verb_;  // of the request that is blocked by them
+  std::optional<protocol::Verb> verb_;                  // of the requests that are unanswered
+  std::optional<protocol::Verb> next_verb_;             // of the request that is blocked by them
+  std::map<std::uint64_t, WaitingRead> waiting_reads_;  // by slot
   std::size_t last_answer_bytes_ = 0;
-  bool nulls_ = false;  // the client wants to know which values are null
+  bool yields_ = false;  // the last request was a login or refused by the rights: others come before the next one
+  bool nulls_ = false;   // the client wants to know which values are null
   std::string producer_name_;
 };
 

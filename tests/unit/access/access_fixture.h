@@ -20,14 +20,14 @@ class AccessTest : public testing::Test {
   /// The user `root` may do everything, and others nothing yet.
   AccessTest() { set_user("root", true); }
 
-  void set_user(const std::string& name, bool administrator = false) {
+  void set_user(const std::string& name, bool administrator = false, const char* password = kPassword) {
     metadata::Command command;
     metadata::SetUser& user = *command.mutable_set_user();
     user.set_name(name);
     user.set_administrator(administrator);
     user.set_secret("secret");
     const auto hash = security::ScramHash::kSha256;
-    metadata::write_credential(hash, security::make_credential(hash, kPassword, "0123456789abcdef", 4096),
+    metadata::write_credential(hash, security::make_credential(hash, password, "0123456789abcdef", 4096),
                                *user.add_credentials());
     apply(command);
   }
@@ -54,7 +54,14 @@ class AccessTest : public testing::Test {
     world_.run_for(std::chrono::milliseconds(1));
   }
 
-  static Caller caller(const std::string& user) { return {.address = "10.0.0.1", .user = user, .by_password = true}; }
+  /// Logged in with the password that the user has now, if it is one.
+  Caller caller(const std::string& user) const {
+    const auto& users = front_.gate.access()->users;
+    const auto found = users.find(user);
+    return {.address = "10.0.0.1",
+            .user = user,
+            .stored_key = found == users.end() ? "" : found->second.credentials.begin()->second.stored_key};
+  }
 
   io::SimWorld world_{1};
   io::SimLoop& loop_ = world_.make_loop("node");

@@ -165,6 +165,50 @@ TEST_F(GateTest, TakesPartitionsForTheirTopic) {
   EXPECT_FALSE(allows("alice", "PUT other#3 x"));
 }
 
+TEST_F(GateTest, SaysTheSameOfPartitionsWhetherTheirTopicIsThereOrNot) {
+  set_user("alice");
+  const std::string before = check("alice", "STATE logs#1").error().message();
+  create_topic("logs");
+  EXPECT_EQ(check("alice", "STATE logs#1").error().message(), before);
+}
+
+TEST_F(GateTest, LetsNoDenyBeAvoidedByATopicThatIsNamedLikeAPartition) {
+  create_topic("jobs#1");  // as earlier versions allowed
+  set_user("alice");
+  grant("alice", "write topic=jobs");
+  EXPECT_FALSE(allows("alice", "PUT jobs#1 x")) << "it is another topic";
+  grant("alice", "write topic=*");
+  EXPECT_TRUE(allows("alice", "PUT jobs#1 x"));
+  grant("alice", "deny=1 write topic=jobs");
+  EXPECT_FALSE(allows("alice", "PUT jobs#1 x"));
+}
+
+TEST_F(GateTest, KnowsTheOwnerOfACertificateByNameAndBySubject) {
+  grant("*", "read topic=*");
+  Caller owner{.address = "10.0.0.1"};
+  owner.take_name_of({.name = "app", .subject = "CN=app,O=Shop"});
+  EXPECT_TRUE(front_.gate.may(owner, Operation::kRead, Resource::kTopic, "logs"));
+  grant("CN=app,O=Shop", "deny=1 read topic=logs");
+  EXPECT_FALSE(front_.gate.may(owner, Operation::kRead, Resource::kTopic, "logs"));
+
+  grant("CN=app,O=Shop", "write topic=logs");
+  Caller impostor{.address = "10.0.0.1"};
+  impostor.take_name_of({.name = "CN=app,O=Shop", .subject = R"(CN=CN\=app\,O\=Shop)"});
+  EXPECT_TRUE(front_.gate.may(owner, Operation::kWrite, Resource::kTopic, "logs"));
+  EXPECT_FALSE(front_.gate.may(impostor, Operation::kWrite, Resource::kTopic, "logs"));
+}
+
+TEST_F(GateTest, CanRequireALoginWhateverTheRightsSay) {
+  set_user("alice");
+  grant("*", "read topic=news");
+  const Gate gate(client_, {.requires_login = true});
+  Caller nobody{.address = "10.0.0.1"};
+  Caller alice = caller("alice");
+  EXPECT_TRUE(gate.is_stranger(nobody));
+  EXPECT_FALSE(gate.may(nobody, Operation::kRead, Resource::kTopic, "news"));
+  EXPECT_TRUE(gate.may(alice, Operation::kRead, Resource::kTopic, "news"));
+}
+
 TEST_F(GateTest, LetsWhoKnowsATopicRegisterItAgain) {
   set_user("alice");
   grant("alice", "write topic=logs");
@@ -237,13 +281,13 @@ TEST_F(GateTest, LetsNoRequestInBeforeTheNodeHasHeardFromItsCluster) {
   EXPECT_EQ(with_users.check(nobody, metrics).error().code, ErrorCode::kNotAllowed);
 }
 
-TEST_F(GateTest, TakesALoginByAStoredPasswordOnlyIfTheClusterHasTheSame) {
+TEST_F(GateTest, EndsALoginWithItsPassword) {
   const protocol::Request put = protocol::parse_request("PUT logs x").value();
-  Caller same = caller("root");
-  same.unconfirmed_key = front_.gate.access()->users.at("root").credentials.begin()->second.stored_key;
-  EXPECT_TRUE(front_.gate.check(same, put));
   Caller earlier = caller("root");
-  earlier.unconfirmed_key = "of a password that was changed";
+  EXPECT_TRUE(front_.gate.check(earlier, put));
+  set_user("root", true, "another");
+  Caller later = caller("root");
+  EXPECT_TRUE(front_.gate.check(later, put));
   EXPECT_THAT(front_.gate.check(earlier, put).error().detail, HasSubstr("log in again"));
   EXPECT_FALSE(front_.gate.check(earlier, *protocol::parse_request("SETUSER root new=0 scram-sha-256=4096:AA:AA:AA")));
 }

@@ -51,14 +51,13 @@ TEST_F(LoginTest, SlowsDownWhoGuessesAndNobodyElse) {
     EXPECT_GE(took, before);
     before = took;
   }
-  EXPECT_GT(before, 2s);
+  EXPECT_GE(before, limits::kMaxLoginDelay);
   EXPECT_EQ(counters_.failed, 8U);
   EXPECT_FALSE(guesser->logged_in());
   EXPECT_LT(log_in(stranger("10.0.0.2"), "root", kPassword).second, 1ms);
-  const auto [outcome, took] = log_in(stranger(), "root", kPassword);  // the right one comes in its turn
+  const auto [outcome, took] = log_in(stranger(), "root", kPassword);  // from the address of the guesser
   EXPECT_TRUE(outcome);
-  EXPECT_GT(took, 1s);
-  EXPECT_LT(log_in(stranger(), "root", kPassword).second, 1ms);
+  EXPECT_LE(took, limits::kSuspectLoginInterval);
 }
 
 TEST_F(LoginTest, AnswersAllUnknownUsersAsIfTheyWereKnown) {
@@ -73,6 +72,17 @@ TEST_F(LoginTest, TakesNoPasswordOverAnOpenNetwork) {
   EXPECT_FALSE(login->choose("GSSAPI"));
   caller->encrypted = true;
   EXPECT_TRUE(login->choose("PLAIN"));
+}
+
+TEST(Suspects, HaveTheirGuessesCheckedOneAfterTheOther) {
+  Suspects suspects;
+  const io::TimePoint now{};
+  suspects.on_failure("guesser", now);
+  int entered = 0;
+  while (const auto wait = suspects.enter("guesser", now)) ASSERT_EQ(*wait, entered++ * limits::kSuspectLoginInterval);
+  EXPECT_EQ(entered, limits::kMaxLoginDelay / limits::kSuspectLoginInterval + 1);
+  EXPECT_EQ(suspects.enter("another", now), io::Duration(0));
+  EXPECT_EQ(suspects.enter("guesser", now + limits::kSuspectTime), io::Duration(0));
 }
 
 TEST(Suspects, AreForgottenBeforeThereAreTooMany) {

@@ -76,7 +76,7 @@ TEST_F(ClusterAccess, LetsClientsGoOnWhenAClusterInUseGetsItsFirstUser) {
 TEST_F(ClusterAccess, ClosesAnEmptyClusterWithItsFirstAdministrator) {
   ASSERT_TRUE(apply(user("root", true, SetUser::BE_FIRST)));
   EXPECT_TRUE(may_write("root"));
-  EXPECT_FALSE(access()->admits({.user = kAnonymous, .address = "10.0.0.1"}));
+  EXPECT_TRUE(access()->anonymous_hosts().empty());
   const AccessPtr before = access();
   ASSERT_TRUE(apply(user("other", true, SetUser::BE_FIRST)));
   EXPECT_EQ(access(), before);

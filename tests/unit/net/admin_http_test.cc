@@ -14,11 +14,13 @@ class AdminHttpTest : public testing::Test {
  public:
   AdminHttpTest() {
     loop_.run([&] {
-      http_ = std::make_unique<AdminHttp>(loop_.context(), TcpAcceptor::open(loop_.context(), "127.0.0.1", 0).value(),
-                                          [](std::string_view path) -> std::optional<AdminPage> {
-                                            if (path == "/healthz") return AdminPage{.body = "ok\n"};
-                                            return std::nullopt;
-                                          });
+      http_ = std::make_unique<AdminHttp>(
+          loop_.context(), TcpAcceptor::open(loop_.context(), "127.0.0.1", 0).value(),
+          [](std::string_view path) -> std::optional<AdminPage> {
+            if (path == "/healthz") return AdminPage{.body = "ok\n"};
+            return std::nullopt;
+          },
+          AdminHttp::Guards{});
       http_->start();
     });
   }

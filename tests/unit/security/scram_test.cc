@@ -88,7 +88,7 @@ TEST(PasswordChecker, ChecksOnItsOwnThreadAndRemembersWhoWasRight) {
   const ScramCredential credential = make_credential(ScramHash::kSha256, "right", random_bytes(16), kFew);
   const auto check = [&](const std::string& password) {
     std::promise<std::pair<bool, std::thread::id>> answer;
-    EXPECT_TRUE(checker.check(ScramHash::kSha256, credential, password,
+    EXPECT_TRUE(checker.check("10.0.0.1", ScramHash::kSha256, credential, password,
                               [&](bool right) { answer.set_value({right, std::this_thread::get_id()}); }));
     return answer.get_future().get();
   };
@@ -104,17 +104,21 @@ TEST(PasswordChecker, ChecksOnItsOwnThreadAndRemembersWhoWasRight) {
   EXPECT_FALSE(check("wrong").first);
 }
 
-TEST(PasswordChecker, RefusesMoreThanItsBound) {
+TEST(PasswordChecker, RefusesMoreThanItsBoundToOneAddressAlone) {
   PasswordChecker checker;
   const ScramCredential credential =
       make_credential(ScramHash::kSha512, "right", random_bytes(16), limits::kMaxScramIterations);
   std::size_t refused = 0;
   for (std::size_t i = 0; i < 3 * limits::kMaxPasswordChecks; ++i) {
-    const Status begun = checker.check(ScramHash::kSha512, credential, "wrong", [](bool) {});
+    const Status begun = checker.check("10.0.0.1", ScramHash::kSha512, credential, "wrong", [](bool) {});
     if (!begun) ++refused;
     if (!begun) EXPECT_EQ(begun.error().code, ErrorCode::kOverloaded);
   }
   EXPECT_GT(refused, 0U);
+  std::promise<bool> other;  // has its turn after one of those
+  ASSERT_TRUE(
+      checker.check("10.0.0.2", ScramHash::kSha512, credential, "right", [&](bool right) { other.set_value(right); }));
+  EXPECT_TRUE(other.get_future().get());
 }
 
 }  // namespace
