@@ -11,7 +11,7 @@ x-node: &node
   environment:
     WALRUS_JOIN: walrus-0:6000,walrus-1:6000,walrus-2:6000
   healthcheck:
-    test: [CMD, walrus-cli, node, list]
+    test: [CMD, walrus-health]
     interval: 10s
 
 services:
