@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "admin/topic_configs.h"
 #include "metadata/state/sealing.h"
 #include "metadata/state/topic_settings.h"
 
@@ -98,7 +99,11 @@ void TopicAdmin::on_current(Asked asked, Done done) {
 void TopicAdmin::change(Asked asked, const metadata::TopicInfo& topic, unsigned attempt, Done done) {
   metadata::Command command;
   if (asked.verb == Verb::kAlter) {
-    command = command_for(topic, std::get<protocol::TopicOptions>(asked.arguments));
+    const auto& options = std::get<protocol::TopicOptions>(asked.arguments);
+    const std::uint32_t min_insync = metadata::min_insync_replicas(*metadata_.view(), topic);
+    const Status holds = options.replicas ? check_min_insync(min_insync, *options.replicas) : Status();
+    if (!holds) return done(fail(holds.error()));
+    command = command_for(topic, options);
   } else if (asked.verb == Verb::kTrim) {
     command.mutable_trim_topic()->set_topic_id(topic.id.value());
     command.mutable_trim_topic()->set_before(std::get<protocol::TrimOptions>(asked.arguments).before.value());

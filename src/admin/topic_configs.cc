@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "base/limits.h"
+#include "metadata/state/placement.h"
 #include "metadata/state/topic_settings.h"
 
 namespace walrus::admin {
@@ -111,12 +112,8 @@ Result<bool> is_compacted(const TopicConfigs& configs) {
 
 Status check_promises(const TopicConfigs& configs, std::uint32_t replicas) {
   const std::string_view least = value_of(configs, "min.insync.replicas");
-  const std::int64_t quorum = replicas / 2 + 1;
   if (number_in(least).value_or(0) < 1) return invalid("min.insync.replicas", least, "the least value is 1");
-  if (number_in(least).value_or(0) > quorum) {
-    return fail(ErrorCode::kRefused, fmt::format("min.insync.replicas={}: a write is acknowledged by {} of {} replicas",
-                                                 least, quorum, replicas));
-  }
+  WALRUS_TRY(check_min_insync(static_cast<std::uint64_t>(number_in(least).value_or(0)), replicas));
   if (value_of(configs, "remote.storage.enable") == "true") {
     return fail(ErrorCode::kRefused, "remote.storage.enable=true: all records are kept on the nodes");
   }
@@ -136,6 +133,13 @@ TopicConfigs told_by(const TopicOptions& options) {
 }
 
 }  // namespace
+
+Status check_min_insync(std::uint64_t min_insync, std::uint32_t replicas) {
+  const std::uint32_t quorum = replicas / 2 + 1;
+  if (min_insync <= quorum) return {};
+  return fail(ErrorCode::kRefused, fmt::format("min.insync.replicas={}: a write is acknowledged by {} of {} replicas",
+                                               min_insync, quorum, replicas));
+}
 
 Result<TopicSettings> settings_from(const TopicConfigs& configs, std::uint32_t replicas) {
   for (const auto& [name, value] : configs) WALRUS_TRY(check_kind(name, value));
@@ -180,14 +184,15 @@ TopicConfigs configs_of(const metadata::TopicInfo& topic) {
   return configs;
 }
 
-std::vector<TopicConfig> all_configs(const metadata::TopicInfo& topic) {
+std::vector<TopicConfig> all_configs(const metadata::View& view, const metadata::TopicInfo& topic) {
   std::map<std::string, TopicConfig, std::less<>> all;
   for (const KnownConfig& known : kKnownConfigs) {
     all[std::string(known.name)] = {
         .name = std::string(known.name), .value = std::string(known.value), .is_default = true};
   }
   // What holds here without being set.
-  all["min.insync.replicas"].value = std::to_string(topic.replicas_wanted / 2 + 1);
+  all["min.insync.replicas"].value =
+      std::to_string(metadata::fewest_replicas(view.nodes(), topic.replicas_wanted) / 2 + 1);
   for (const auto& [name, value] : configs_of(topic)) all[name] = {.name = name, .value = value};
   std::vector<TopicConfig> list;
   list.reserve(all.size());

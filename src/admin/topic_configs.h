@@ -13,6 +13,9 @@
 
 namespace walrus::admin {
 
+/// kRefused when a majority of so many replicas is fewer than `min.insync.replicas`.
+Status check_min_insync(std::uint64_t min_insync, std::uint32_t replicas);
+
 /// The options that `configs` select for a topic with so many replicas; those without a config get their defaults.
 /// kInvalidArgument or kRefused with the name of the config and the reason.
 Result<metadata::TopicSettings> settings_from(const metadata::TopicConfigs& configs, std::uint32_t replicas);
@@ -26,6 +29,6 @@ struct TopicConfig {
   bool is_default = false;
 };
 /// All configs that Kafka's tools read, and those that were set beside them, by name.
-std::vector<TopicConfig> all_configs(const metadata::TopicInfo& topic);
+std::vector<TopicConfig> all_configs(const metadata::View& view, const metadata::TopicInfo& topic);
 
 }  // namespace walrus::admin

@@ -18,8 +18,8 @@ using metadata::MetadataClient;
 using metadata::TopicPtr;
 
 /// Calls `then` with the log once all changes are known here that were acknowledged before.
-template <class Then>
-void find_current(MetadataClient& metadata, std::string name, Then then) {
+template <class Name, class Then>
+void find_current(MetadataClient& metadata, Name name, Then then) {
   metadata.barrier([&metadata, name = std::move(name), then = std::move(then)](const Status& current) mutable {
     if (!current) return then(fail(current.error()));
     TopicPtr log = metadata.view()->find_topic(name);
@@ -56,9 +56,16 @@ void try_configure(MetadataClient& metadata, std::string topic, ConfigChange wan
 
 }  // namespace
 
+Status check_new_name(std::string_view name) {
+  if (name.empty() || name.size() > limits::kMaxTopicNameBytes) return fail(ErrorCode::kInvalidTopicName);
+  const auto topic = metadata::topic_of_partition_name(name);
+  if (!topic) return {};
+  return fail(ErrorCode::kInvalidTopicName, fmt::format("{} is the name of a partition of {}", name, *topic));
+}
+
 Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic& topic, const TopicDefaults& defaults) {
   if (view.find_topic(topic.name) != nullptr) return fail(ErrorCode::kExists, "there is such a topic");
-  if (topic.name.empty() || topic.name.size() > limits::kMaxTopicNameBytes) return fail(ErrorCode::kInvalidTopicName);
+  WALRUS_TRY(check_new_name(topic.name));
   if (topic.partitions == 0 || topic.partitions > limits::kMaxPartitions) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has 1 to {} partitions", limits::kMaxPartitions));
   }
@@ -139,12 +146,15 @@ void configure_topic(MetadataClient& metadata, std::string topic, ConfigChange c
                });
 }
 
-void delete_records(MetadataClient& metadata, std::string log, Offset before, Offset committed, OffsetDone done) {
+void delete_records(MetadataClient& metadata, TopicId log, Offset before, Offset committed, OffsetDone done) {
   if (before > committed) {
     return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", committed)));
   }
-  find_current(metadata, std::move(log), [&metadata, before, done = std::move(done)](Result<TopicPtr> found) mutable {
+  find_current(metadata, log, [&metadata, before, done = std::move(done)](Result<TopicPtr> found) mutable {
     if (!found) return done(fail(found.error()));
+    if (metadata::config_of(*metadata.view(), **found, "cleanup.policy") == "compact") {
+      return done(fail(ErrorCode::kRefused, "cleanup.policy=compact keeps the newest record of each key"));
+    }
     metadata::Command command;
     command.mutable_trim_topic()->set_topic_id((*found)->id.value());
     command.mutable_trim_topic()->set_before(before.value());

@@ -12,6 +12,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/limits.h"
@@ -39,6 +40,9 @@ struct NewTopic {
 /// The topic's partition 0.
 using TopicDone = std::move_only_function<void(Result<metadata::TopicPtr>)>;
 
+/// kInvalidTopicName for the name of a new topic that is, or could become, that of a partition.
+Status check_new_name(std::string_view name);
+
 /// The command that creates the topic. Fails when it could not be created now; changes nothing.
 Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic& topic, const TopicDefaults& defaults);
 
@@ -62,8 +66,8 @@ void configure_topic(metadata::MetadataClient& metadata, std::string topic, Conf
 using OffsetDone = std::move_only_function<void(Result<Offset>)>;
 
 /// Deletes all records of one partition before `before`, and gives the first offset that is left. `committed`: the end
-/// of what is committed, as the partition's leader has just said. kOffsetOutOfRange when `before` is past it.
-void delete_records(metadata::MetadataClient& metadata, std::string log, Offset before, Offset committed,
-                    OffsetDone done);
+/// of what is committed, as the partition's leader has just said. kOffsetOutOfRange when `before` is past it;
+/// kRefused for a topic whose cleanup.policy is `compact` alone.
+void delete_records(metadata::MetadataClient& metadata, TopicId log, Offset before, Offset committed, OffsetDone done);
 
 }  // namespace walrus::admin

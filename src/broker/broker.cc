@@ -187,14 +187,24 @@ void Broker::register_topic(const protocol::Request& request, Waiter waiter) {
   if (options.partitions.value_or(1) <= 1) return create_topic(request.topic, options, std::move(done));
   const admin::TopicDefaults defaults{.replicas = options_.replication_factor, .fsync = options_.fsync};
   admin::create_topic(metadata_, admin::new_topic(request), defaults,
-                      [done = std::move(done)](const Result<metadata::TopicPtr>& made) mutable {
-                        const bool there = made || made.error().code == ErrorCode::kExists;
+                      [&metadata = metadata_, name = std::string(request.topic),
+                       done = std::move(done)](const Result<metadata::TopicPtr>& made) mutable {
+                        // It may also be the name of a partition that is taken.
+                        const bool there =
+                            made || (made.error().code == ErrorCode::kExists && metadata.view()->find_topic(name));
                         done(there ? Status() : fail(made.error()));
                       });
 }
 
 void Broker::create_topic(std::string_view name, const protocol::TopicOptions& options, io::Done done) {
   if (!accepts()) return done(fail(refusal()));
+  if (Status valid = admin::check_new_name(name); !valid) {
+    return metadata_.barrier([&metadata = metadata_, name = std::string(name), valid = std::move(valid),
+                              done = std::move(done)](const Status& current) mutable {
+      if (!current) return done(current);
+      done(metadata.view()->find_topic(name) ? Status() : valid);
+    });
+  }
   metadata::Command command;
   metadata::CreateTopic& create = *command.mutable_create_topic();
   create.set_name(std::string(name));

@@ -208,6 +208,9 @@ void Coordinator::join(const std::string& group, JoinRequest request, JoinDone d
 }
 
 void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone done) {
+  std::size_t bytes = 0;
+  for (const SyncRequest::Assignment& one : request.assignments) bytes += one.bytes.size();
+  if (bytes_ + bytes > kMaxShardGroupBytes) return done({.error = GroupError::kGroupMaxSizeReached});
   with_open(group, [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
     if (open == nullptr) return done({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
     open->members.sync(std::move(request), loop_.now(), std::move(done));

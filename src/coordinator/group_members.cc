@@ -5,10 +5,18 @@
 
 namespace walrus::coordinator {
 
-std::size_t JoinRequest::bytes() const {
+namespace {
+
+std::size_t bytes_of(const std::vector<Protocol>& protocols) {
   std::size_t bytes = 0;
-  for (const Protocol& protocol : protocols) bytes += protocol.name.size() + protocol.metadata.size();
+  for (const Protocol& protocol : protocols) bytes += sizeof protocol + protocol.name.size() + protocol.metadata.size();
   return bytes;
+}
+
+}  // namespace
+
+std::size_t JoinRequest::bytes() const {
+  return client_id.size() + (member.instance ? member.instance->size() : 0) + bytes_of(protocols);
 }
 
 bool MemberState::knows(std::string_view protocol) const {
@@ -22,9 +30,7 @@ const std::string& MemberState::metadata_for(std::string_view protocol) const {
 }
 
 std::size_t MemberState::bytes() const {
-  std::size_t bytes = assignment.size();
-  for (const Protocol& protocol : protocols) bytes += protocol.name.size() + protocol.metadata.size();
-  return bytes;
+  return client_id.size() + (instance ? instance->size() : 0) + bytes_of(protocols) + assignment.size();
 }
 
 GroupMembers::GroupMembers(Handover from, io::TimePoint now)
@@ -197,8 +203,7 @@ void GroupMembers::join_again(JoinRequest request, io::TimePoint now, JoinDone d
 
 void GroupMembers::take_part(const std::string& id, JoinRequest request, io::TimePoint now, JoinDone done) {
   MemberState& member = members_.at(id);
-  bytes_ += request.bytes();
-  for (const Protocol& protocol : member.protocols) bytes_ -= protocol.name.size() + protocol.metadata.size();
+  bytes_ += bytes_of(request.protocols) - bytes_of(member.protocols);
   member.protocols = std::move(request.protocols);
   member.session_timeout = request.session_timeout;
   member.rebalance_timeout = request.rebalance_timeout;

@@ -29,6 +29,7 @@ using namespace std::chrono_literals;
 
 inline constexpr std::size_t kMaxMembers = 4'096;                     ///< of a group
 inline constexpr std::size_t kMaxGroupBytes = std::size_t{16} << 20;  ///< that its members say, and are assigned
+inline constexpr std::size_t kMaxProtocols = 32;                      ///< that a member offers; clients have a few
 inline constexpr std::size_t kMaxProtocolTypeBytes = 249;
 inline constexpr auto kShortestSession = 1s;
 inline constexpr auto kLongestSession = 30min;

@@ -1,6 +1,7 @@
 #include "kafka/api.h"
 
 #include <array>
+#include <utility>
 
 #include "kafka/handlers/acls.h"
 #include "kafka/handlers/api_versions.h"
@@ -12,9 +13,43 @@
 #include "kafka/handlers/produce.h"
 #include "kafka/handlers/scram_users.h"
 #include "kafka/handlers/topics.h"
+#include "kafka/request_bounds.h"
 
 namespace walrus::kafka {
 namespace {
+
+template <class Request>
+Status read_request(const Context& context, Reader& reader, Request& request) {
+  reader.message(request);
+  WALRUS_TRY(reader.status());
+  return RequestBounds(context.metadata).apply(request);
+}
+
+template <class Request>
+void read_and_answer(const Context& context, const Caller& caller, Reader& reader, Responder responder,
+                     void (*answer)(const Context&, const Caller&, const Request&, Responder)) {
+  Request request;
+  if (const Status read = read_request(context, reader, request); !read)
+    return responder.close_connection(read.error());
+  answer(context, caller, request, std::move(responder));
+}
+
+template <class Request>
+void read_and_answer(const Context& context, const Caller& caller, Reader& reader, Responder responder,
+                     void (*answer)(const Context&, const Caller&, Kept<Request>, Responder)) {
+  const auto kept = std::make_shared<std::pair<std::string, Request>>(reader.rest(), Request());
+  Reader of_copy(kept->first, reader.version(), reader.flexible());
+  if (!reader.status()) return responder.close_connection(reader.status().error());
+  if (const Status read = read_request(context, of_copy, kept->second); !read)
+    return responder.close_connection(read.error());
+  answer(context, caller, Kept<Request>(kept, &kept->second), std::move(responder));
+}
+
+/// The handler of a row, made of the function that answers its requests.
+template <auto Answer>
+void handle(const Context& context, const Caller& caller, Reader& reader, Responder responder) {
+  read_and_answer(context, caller, reader, std::move(responder), Answer);
+}
 
 // Versions before the first flexible one are enough for all clients. Produce is offered from version 0: older
 // librdkafka takes a broker without it for one that cannot read compressed records.

@@ -1,7 +1,8 @@
 // The Kafka APIs that a node serves: one row for each, with its versions and its handler.
 //
 // A handler is a function `void answer_heartbeat(const Context&, const Caller&, const HeartbeatRequest&, Responder)`.
-// It runs on the loop of the connection; the views of its request are valid only during the call.
+// It runs on the loop of the connection; the views of its request are valid only during the call. One that works in
+// steps takes a `Kept<…Request>`, which owns its bytes.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +11,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "access/gate.h"
 #include "admin/topics.h"
@@ -38,6 +38,8 @@ class CoordinatorCalls;
 
 namespace walrus::kafka {
 
+class SlowLane;
+
 struct Options {
   std::string address;                       ///< host:port that clients are told for this node
   admin::TopicDefaults topic_defaults = {};  ///< of topics that clients create
@@ -49,6 +51,7 @@ struct Context {
   io::Loop& loop;
   metadata::MetadataClient& metadata;
   broker::BatchWriter& writer;
+  SlowLane& slow_lane;
   broker::LogReader& reader;
   producers::KafkaProducerIds& producer_ids;
   coordinator::CoordinatorCalls& groups;
@@ -95,18 +98,6 @@ std::span<const Api> apis();
 ApiVersionsResponse served_versions(KafkaError error);
 
 template <class Request>
-void read_and_answer(const Context& context, const Caller& caller, Reader& reader, Responder responder,
-                     void (*answer)(const Context&, const Caller&, const Request&, Responder)) {
-  Request request;
-  reader.message(request);
-  if (const Status read = reader.status(); !read) return responder.close_connection(read.error());
-  answer(context, caller, request, std::move(responder));
-}
-
-/// The handler of a row, made of the function that answers its requests.
-template <auto Answer>
-void handle(const Context& context, const Caller& caller, Reader& reader, Responder responder) {
-  read_and_answer(context, caller, reader, std::move(responder), Answer);
-}
+using Kept = std::shared_ptr<const Request>;
 
 }  // namespace walrus::kafka

@@ -11,7 +11,9 @@
 namespace walrus::kafka {
 namespace {
 
+constexpr std::int16_t kSaslHandshake = 17;
 constexpr std::int16_t kApiVersions = 18;
+constexpr std::int16_t kSaslAuthenticate = 36;
 
 const Api* find_api(std::int16_t key) {
   const auto found = std::ranges::find(apis(), key, &Api::key);
@@ -41,6 +43,11 @@ void answer_request(const Context& context, const Caller& caller, const RequestH
   }
   if (!served) {
     return done(fail(ErrorCode::kUnsupported, fmt::format("version {} of Kafka API {}", header.version, header.key)));
+  }
+  const bool comes_before_login =
+      header.key == kApiVersions || header.key == kSaslHandshake || header.key == kSaslAuthenticate;
+  if (!comes_before_login && caller.gate != nullptr && caller.gate->lacks_login(*caller.user)) {
+    return done(fail(ErrorCode::kNotAllowed, fmt::format("{} without a login", api->name)));
   }
   const bool flexible = header.version >= api->first_flexible;
   Responder responder(header.correlation, header.version, flexible, flexible && header.key != kApiVersions,

@@ -11,6 +11,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/coordinator_calls.h"
 #include "kafka/request.h"
+#include "kafka/slow_lane.h"
 #include "producers/kafka_producer_ids.h"
 #include "server/config.h"
 
@@ -18,6 +19,7 @@ namespace walrus::server {
 
 struct KafkaFront {
   broker::BatchWriter writer;
+  kafka::SlowLane slow_lane;
   broker::LogReader reader;
   producers::KafkaProducerIds producer_ids;
   coordinator::Coordinator coordinator;
@@ -29,6 +31,7 @@ struct KafkaFront {
              const broker::ShardDirectory& directory, const coordinator::CoordinatorDirectory& coordinators,
              std::uint32_t shard, const Config& config, const std::string& address)
       : writer(loop, directory),
+        slow_lane(loop),
         reader(loop, directory),
         producer_ids(metadata),
         coordinator(loop, metadata, transport, config.node_id,
@@ -37,6 +40,7 @@ struct KafkaFront {
         context{.loop = loop,
                 .metadata = metadata,
                 .writer = writer,
+                .slow_lane = slow_lane,
                 .reader = reader,
                 .producer_ids = producer_ids,
                 .groups = groups,

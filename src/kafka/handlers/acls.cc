@@ -3,13 +3,15 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <memory>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "admin/rights.h"
 #include "kafka/handlers/audited.h"
 #include "kafka/handlers/joint_response.h"
-#include "metadata/state/access_changes.h"
 
 namespace walrus::kafka {
 
@@ -40,21 +42,20 @@ bool matches(const AclFilter& filter, const AccessRight& right) {
   const auto number_matches = [](std::int8_t wanted, auto number) {
     return wanted == kAnyNumber || wanted == static_cast<std::int8_t>(number);
   };
-  return number_matches(filter.resource, right.resource) && number_matches(filter.operation, right.operation) &&
+  const bool of_user = !filter.principal || (filter.principal->starts_with(kPrincipalType) &&
+                                             filter.principal->substr(kPrincipalType.size()) == right.user);
+  return of_user && number_matches(filter.resource, right.resource) &&
+         number_matches(filter.operation, right.operation) &&
          (filter.permission == Permission::kAny || filter.permission == permission_of(right)) &&
-         (!filter.principal || *filter.principal == principal_of(right)) &&
          (!filter.host || *filter.host == right.host) && name_matches(filter, right);
 }
 
 /// Those of a cluster in which everybody may do everything, too.
-std::vector<AccessRight> find_rights(const metadata::View& view, const AclFilter& filter) {
-  std::vector<AccessRight> found;
-  const auto add = [&](const auto& rights) {
-    std::ranges::copy_if(rights, std::back_inserter(found),
-                         [&](const AccessRight& right) { return matches(filter, right); });
-  };
-  view.access() ? add(view.access()->rights) : add(metadata::all_rights(metadata::kAnonymous));
-  return found;
+metadata::AccessPtr current_rights(const Context& context) {
+  if (metadata::AccessPtr access = context.metadata.view()->access()) return access;
+  auto open = std::make_shared<metadata::Access>();
+  open->rights = metadata::all_rights(metadata::kAnonymous);
+  return open;
 }
 
 Result<AccessRight> right_of(const CreateAclsRequest::Acl& acl) {
@@ -69,19 +70,60 @@ Result<AccessRight> right_of(const CreateAclsRequest::Acl& acl) {
   if (acl.permission != Permission::kAllow && acl.permission != Permission::kDeny) {
     return refuse_acl("a right is allowed or denied");
   }
-  return AccessRight{.resource = static_cast<Resource>(acl.resource),
-                     .prefixed = acl.pattern == PatternType::kPrefixed,
-                     .name = std::string(acl.name),
-                     .user = std::string(acl.principal.substr(kPrincipalType.size())),
-                     .host = std::string(acl.host),
-                     .operation = static_cast<Operation>(acl.operation),
-                     .deny = acl.permission == Permission::kDeny};
+  AccessRight right{.resource = static_cast<Resource>(acl.resource),
+                    .prefixed = acl.pattern == PatternType::kPrefixed,
+                    .name = std::string(acl.name),
+                    .user = std::string(acl.principal.substr(kPrincipalType.size())),
+                    .host = std::string(acl.host),
+                    .operation = static_cast<Operation>(acl.operation),
+                    .deny = acl.permission == Permission::kDeny};
+  WALRUS_TRY(admin::check_new_right(right));
+  return right;
 }
 
 std::string text_of(const AccessRight& right) {
   return fmt::format("{}{} {} {} {}{} from {}", right.deny ? "deny " : "", right.user,
                      access::word_for(right.operation), access::word_for(right.resource), right.name,
                      right.prefixed ? "…" : "", right.host);
+}
+
+/// The rights that a request grants or revokes, and its response.
+template <class Response>
+struct RightsRequest {
+  Response response;
+  Responder responder;
+  std::vector<AccessRight> rights = {};
+  std::vector<std::size_t> results = {};  // in the response, of each right
+};
+
+void note_changed(CreateAclsResponse::Result&, const AccessRight&) {}
+void note_changed(DeleteAclsResponse::Result& place, const AccessRight& right) {
+  place.deleted.push_back({.resource = static_cast<std::int8_t>(right.resource),
+                           .name = right.name,
+                           .pattern = pattern_of(right),
+                           .principal = principal_of(right),
+                           .host = right.host,
+                           .operation = static_cast<std::int8_t>(right.operation),
+                           .permission = permission_of(right)});
+}
+
+template <class Response>
+void change_and_answer(const Context& context, const Caller& caller, admin::RightsChange change,
+                       const std::shared_ptr<RightsRequest<Response>>& asked) {
+  admin::change_rights(
+      context.metadata, change, asked->rights,
+      [&context, caller, change, asked](std::size_t changed, const Status& rest) {
+        auto tell = [user = caller.user, change, asked, changed, rest](std::size_t i, Steps&) {
+          const Status outcome = i < changed ? Status() : rest;
+          auto& place = asked->response.results[asked->results[i]];
+          outcome ? note_changed(place, asked->rights[i]) : refuse(place, outcome.error());
+          audit(user, (change == admin::RightsChange::kGrant ? "grant " : "revoke ") + text_of(asked->rights[i]),
+                outcome);
+        };
+        // The audit log gets all of it, also when the client is gone.
+        Steps::run(context.loop, asked, asked->rights.size(), AtOnce::kLookups, tell,
+                   [asked] { asked->responder.send(asked->response); });
+      });
 }
 
 }  // namespace
@@ -93,7 +135,9 @@ void answer_describe_acls(const Context& context, const Caller& caller, const De
     refuse(response, allowed.error());
     return responder.send(response);
   }
-  for (const AccessRight& right : find_rights(*context.metadata.view(), request.filter)) {
+  const metadata::AccessPtr access = current_rights(context);
+  for (const AccessRight& right : access->rights) {
+    if (!matches(request.filter, right)) continue;
     const auto type = static_cast<std::int8_t>(right.resource);
     const bool same = !response.resources.empty() && response.resources.back().type == type &&
                       response.resources.back().name == right.name &&
@@ -107,64 +151,42 @@ void answer_describe_acls(const Context& context, const Caller& caller, const De
   responder.send(response);
 }
 
-void answer_create_acls(const Context& context, const Caller& caller, const CreateAclsRequest& request,
+void answer_create_acls(const Context& context, const Caller& caller, Kept<CreateAclsRequest> request,
                         Responder responder) {
-  CreateAclsResponse outline;
-  outline.results.resize(request.acls.size());
-  answer_jointly(std::move(outline), std::move(responder), [&](CreateAclsResponse& response, auto end) {
-    for (std::size_t i = 0; i < request.acls.size(); ++i) {
-      CreateAclsResponse::Result& place = response.results[i];
-      const auto right = right_of(request.acls[i]);
-      if (!may_administer(caller, right ? "grant " + text_of(*right) : "grant", place)) continue;
-      if (!right) {
-        refuse(place, KafkaError::kInvalidRequest, right.error().message());
-      } else {
-        metadata::Command command;
-        metadata::write_right(*right, *command.mutable_change_rights()->add_add());
-        context.metadata.propose(std::move(command), [&place, user = caller.user, text = text_of(*right),
-                                                      done = end()](const Result<metadata::Applied>& applied) {
-          const Status outcome = metadata::outcome_of(applied);
-          if (!outcome) refuse(place, outcome.error());
-          audit(user, "grant " + text, outcome);
-          done();
-        });
-      }
-    }
+  const auto asked = std::make_shared<RightsRequest<CreateAclsResponse>>(CreateAclsResponse(), std::move(responder));
+  with_current_rights(context, caller, [&context, request, asked](const Caller& now, const Status& current) {
+    auto check = [now, request, asked, current](std::size_t i, Steps&) {
+      CreateAclsResponse::Result& place = asked->response.results.emplace_back();
+      auto right = right_of(request->acls[i]);
+      if (!may_administer(now, right ? "grant " + text_of(*right) : "grant", place)) return;
+      if (!right) return refuse(place, KafkaError::kInvalidRequest, right.error().message());
+      if (!current) return refuse(place, current.error());
+      asked->rights.push_back(*std::move(right));
+      asked->results.push_back(i);
+    };
+    Steps::run(context.loop, now.connection, request->acls.size(), AtOnce::kLookups, check,
+               [&context, now, asked] { change_and_answer(context, now, admin::RightsChange::kGrant, asked); });
   });
 }
 
-void answer_delete_acls(const Context& context, const Caller& caller, const DeleteAclsRequest& request,
+void answer_delete_acls(const Context& context, const Caller& caller, Kept<DeleteAclsRequest> request,
                         Responder responder) {
-  DeleteAclsResponse outline;
-  outline.results.resize(request.filters.size());
-  answer_jointly(std::move(outline), std::move(responder), [&](DeleteAclsResponse& response, auto end) {
-    for (std::size_t i = 0; i < request.filters.size(); ++i) {
-      DeleteAclsResponse::Result& place = response.results[i];
-      if (!may_administer(caller, "revoke", place)) continue;
-      auto found = find_rights(*context.metadata.view(), request.filters[i]);
-      if (found.empty()) continue;
-      metadata::Command command;
-      for (const AccessRight& right : found) {
-        metadata::write_right(right, *command.mutable_change_rights()->add_remove());
+  const auto asked = std::make_shared<RightsRequest<DeleteAclsResponse>>(DeleteAclsResponse(), std::move(responder));
+  with_current_rights(context, caller, [&context, request, asked](const Caller& now, const Status& current) {
+    // A right that several filters match is listed with the first one.
+    auto find = [now, request, asked, current, access = current_rights(context),
+                 taken = std::set<const AccessRight*>()](std::size_t i, Steps&) mutable {
+      DeleteAclsResponse::Result& place = asked->response.results.emplace_back();
+      if (!may_administer(now, "revoke", place)) return;
+      if (!current) return refuse(place, current.error());
+      for (const AccessRight& right : access->rights) {
+        if (!matches(request->filters[i], right) || !taken.insert(&right).second) continue;
+        asked->rights.push_back(right);
+        asked->results.push_back(i);
       }
-      context.metadata.propose(std::move(command), [&place, user = caller.user, found = std::move(found),
-                                                    done = end()](const Result<metadata::Applied>& applied) {
-        const Status outcome = metadata::outcome_of(applied);
-        if (!outcome) refuse(place, outcome.error());
-        for (const AccessRight& right : found) {
-          audit(user, "revoke " + text_of(right), outcome);
-          if (!outcome) continue;
-          place.deleted.push_back({.resource = static_cast<std::int8_t>(right.resource),
-                                   .name = right.name,
-                                   .pattern = pattern_of(right),
-                                   .principal = principal_of(right),
-                                   .host = right.host,
-                                   .operation = static_cast<std::int8_t>(right.operation),
-                                   .permission = permission_of(right)});
-        }
-        done();
-      });
-    }
+    };
+    Steps::run(context.loop, now.connection, request->filters.size(), AtOnce::kScans, std::move(find),
+               [&context, now, asked] { change_and_answer(context, now, admin::RightsChange::kRevoke, asked); });
   });
 }
 

@@ -8,9 +8,9 @@ namespace walrus::kafka {
 
 void answer_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
                           Responder responder);
-void answer_create_acls(const Context& context, const Caller& caller, const CreateAclsRequest& request,
+void answer_create_acls(const Context& context, const Caller& caller, Kept<CreateAclsRequest> request,
                         Responder responder);
-void answer_delete_acls(const Context& context, const Caller& caller, const DeleteAclsRequest& request,
+void answer_delete_acls(const Context& context, const Caller& caller, Kept<DeleteAclsRequest> request,
                         Responder responder);
 
 }  // namespace walrus::kafka

@@ -1,6 +1,6 @@
 #include "kafka/handlers/configs.h"
 
-#include <algorithm>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -51,81 +51,78 @@ KafkaError config_error(ErrorCode code) {
 }
 
 template <class Request>
-void alter(const Context& context, const Caller& caller, const Request& request, Responder responder) {
+void alter(const Context& context, const Caller& caller, const Kept<Request>& request, Responder responder) {
   AlterConfigsResponse outline;
-  for (const auto& resource : request.resources) {
+  for (const auto& resource : request->resources) {
     outline.resources.push_back({.type = resource.type, .name = std::string(resource.name)});
   }
-  answer_jointly(std::move(outline), std::move(responder), [&](AlterConfigsResponse& response, auto end) {
-    const metadata::ViewPtr view = context.metadata.view();
-    for (std::size_t i = 0; i < request.resources.size(); ++i) {
-      AlterConfigsResponse::Resource& place = response.resources[i];
-      if (place.type != ResourceType::kTopic || !valid_topic(place.name)) {
-        refuse(place, KafkaError::kInvalidRequest, "only topics have configs; a node has settings of walrusd");
-        continue;
-      }
-      const std::string what = "alter configs of topic " + place.name;
-      if (!may_change(caller, Operation::kAlterConfigs, Resource::kTopic, place.name, what, place)) continue;
-      auto change = change_of(request.resources[i]);
-      if (!change) {
-        refuse(place, config_error(change.error().code), change.error().message());
-      } else if (request.only_validate) {
-        const metadata::TopicPtr topic = view->find_topic(place.name);
-        const auto plan = topic ? admin::plan_configs(*topic, *change) : fail(ErrorCode::kTopicNotFound);
-        if (!plan) refuse(place, config_error(plan.error().code), plan.error().message());
-      } else {
-        admin::configure_topic(context.metadata, place.name, *std::move(change),
-                               [&place, what, user = caller.user, done = end()](const auto& changed) {
-                                 audit(user, what, changed);
-                                 if (!changed) {
-                                   refuse(place, config_error(changed.error().code), changed.error().message());
-                                 }
-                                 done();
-                               });
-      }
+  refuse_repeated(outline.resources);
+  auto one = [&context, request](const Caller& asking, AlterConfigsResponse& response, std::size_t i, Steps& steps) {
+    AlterConfigsResponse::Resource& place = response.resources[i];
+    if (place.error != KafkaError::kNone) return;
+    if (place.type != ResourceType::kTopic || !valid_topic(place.name)) {
+      return refuse(place, KafkaError::kInvalidRequest, "only topics have configs; a node has settings of walrusd");
     }
-  });
+    const std::string what = "alter configs of topic " + place.name;
+    if (!may_change(asking, Operation::kAlterConfigs, Resource::kTopic, place.name, what, place)) return;
+    auto change = change_of(request->resources[i]);
+    if (!change) {
+      refuse(place, config_error(change.error().code), change.error().message());
+    } else if (request->only_validate) {
+      const metadata::TopicPtr topic = context.metadata.view()->find_topic(place.name);
+      const auto plan = topic ? admin::plan_configs(*topic, *change) : fail(ErrorCode::kTopicNotFound);
+      if (!plan) refuse(place, config_error(plan.error().code), plan.error().message());
+    } else {
+      admin::configure_topic(context.metadata, place.name, *std::move(change),
+                             [&place, what, user = asking.user, done = steps.call()](const auto& changed) {
+                               audit(user, what, changed);
+                               if (!changed)
+                                 refuse(place, config_error(changed.error().code), changed.error().message());
+                               done();
+                             });
+    }
+  };
+  answer_in_steps(context, caller, std::move(outline), std::move(responder), request->resources.size(),
+                  AtOnce::kChanges, one);
 }
 
 }  // namespace
 
-void answer_describe_configs(const Context& context, const Caller& caller, const DescribeConfigsRequest& request,
+void answer_describe_configs(const Context& context, const Caller& caller, Kept<DescribeConfigsRequest> request,
                              Responder responder) {
-  const metadata::ViewPtr view = context.metadata.view();
-  DescribeConfigsResponse response;
-  for (const DescribeConfigsRequest::Resource& asked : request.resources) {
+  auto one = [&context, request](const Caller& asking, DescribeConfigsResponse& response, std::size_t i, Steps&) {
+    const DescribeConfigsRequest::Resource& asked = request->resources[i];
     auto& place = response.resources.emplace_back();
     place.type = asked.type;
     place.name = asked.name;
     const bool of_node = asked.type == ResourceType::kNode;
-    const Status allowed = of_node ? caller.check(Operation::kDescribeConfigs, Resource::kCluster)
-                                   : caller.check(Operation::kDescribeConfigs, Resource::kTopic, asked.name);
+    const Status allowed = of_node ? asking.check(Operation::kDescribeConfigs, Resource::kCluster)
+                                   : asking.check(Operation::kDescribeConfigs, Resource::kTopic, asked.name);
     if (!allowed) {
-      refuse(place, of_node ? KafkaError::kClusterAuthorizationFailed : KafkaError::kTopicAuthorizationFailed,
-             allowed.error().message());
-      continue;
+      return refuse(place, of_node ? KafkaError::kClusterAuthorizationFailed : KafkaError::kTopicAuthorizationFailed,
+                    allowed.error().message());
     }
-    if (of_node) continue;
+    if (of_node) return;
+    const metadata::ViewPtr view = context.metadata.view();
     const metadata::TopicPtr topic = asked.type == ResourceType::kTopic ? find_log(*view, asked.name, 0) : nullptr;
-    if (!topic) {
-      refuse(place, KafkaError::kUnknownTopicOrPartition, "topic not found");
-      continue;
+    if (!topic) return refuse(place, KafkaError::kUnknownTopicOrPartition, "topic not found");
+    std::set<std::string_view> keys;
+    if (asked.keys) keys.insert(asked.keys->begin(), asked.keys->end());
+    for (const admin::TopicConfig& config : admin::all_configs(*view, *topic)) {
+      if (!asked.keys || keys.contains(config.name)) place.configs.push_back(describe(config, request->wants_synonyms));
     }
-    for (const admin::TopicConfig& config : admin::all_configs(*topic)) {
-      const bool wanted = !asked.keys || std::ranges::find(*asked.keys, config.name) != asked.keys->end();
-      if (wanted) place.configs.push_back(describe(config, request.wants_synonyms));
-    }
-  }
-  responder.send(response);
+  };
+  answer_in_steps(context, caller, DescribeConfigsResponse(), std::move(responder), request->resources.size(),
+                  AtOnce::kLookups, one);
 }
 
-void answer_alter_configs(const Context& context, const Caller& caller, const AlterConfigsRequest& request,
+void answer_alter_configs(const Context& context, const Caller& caller, Kept<AlterConfigsRequest> request,
                           Responder responder) {
   alter(context, caller, request, std::move(responder));
 }
 
 void answer_incremental_alter_configs(const Context& context, const Caller& caller,
-                                      const IncrementalAlterConfigsRequest& request, Responder responder) {
+                                      Kept<IncrementalAlterConfigsRequest> request, Responder responder) {
   alter(context, caller, request, std::move(responder));
 }
 

@@ -7,13 +7,13 @@
 namespace walrus::kafka {
 
 /// A node has no configs: its settings are those of walrusd.
-void answer_describe_configs(const Context& context, const Caller& caller, const DescribeConfigsRequest& request,
+void answer_describe_configs(const Context& context, const Caller& caller, Kept<DescribeConfigsRequest> request,
                              Responder responder);
 
-void answer_alter_configs(const Context& context, const Caller& caller, const AlterConfigsRequest& request,
+void answer_alter_configs(const Context& context, const Caller& caller, Kept<AlterConfigsRequest> request,
                           Responder responder);
 
 void answer_incremental_alter_configs(const Context& context, const Caller& caller,
-                                      const IncrementalAlterConfigsRequest& request, Responder responder);
+                                      Kept<IncrementalAlterConfigsRequest> request, Responder responder);
 
 }  // namespace walrus::kafka

@@ -10,10 +10,10 @@ namespace walrus::kafka {
 
 void answer_fetch(const Context& context, const Caller& caller, const FetchRequest& request, Responder responder);
 
-void answer_list_offsets(const Context& context, const Caller& caller, const ListOffsetsRequest& request,
+void answer_list_offsets(const Context& context, const Caller& caller, Kept<ListOffsetsRequest> request,
                          Responder responder);
 
 void answer_offset_for_leader_epoch(const Context& context, const Caller& caller,
-                                    const OffsetForLeaderEpochRequest& request, Responder responder);
+                                    Kept<OffsetForLeaderEpochRequest> request, Responder responder);
 
 }  // namespace walrus::kafka

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "coordinator/coordinator_calls.h"
+#include "kafka/handlers/joint_response.h"
 #include "kafka/node_address.h"
 #include "metadata/state/consumer_groups.h"
 
@@ -16,12 +17,19 @@ using coordinator::Coordinator;
 using coordinator::GroupError;
 using metadata::Operation;
 
-/// Answers about several groups, each written by its callback. `send` runs when all callbacks have let go of them.
-template <class Answer>
-std::shared_ptr<std::vector<Answer>> gather(std::size_t groups,
-                                            std::move_only_function<void(const std::vector<Answer>&)> send) {
-  auto all = std::make_shared<std::pair<std::vector<Answer>, decltype(send)>>(groups, std::move(send));
-  return {&all->first, [all](std::vector<Answer>* answers) { all->second(*answers); }};
+/// Its texts are views into `group`.
+DescribeGroupsResponse::Group described(const coordinator::GroupDescription& group) {
+  DescribeGroupsResponse::Group to{
+      .state = group.state, .protocol_type = group.protocol_type, .protocol = group.protocol};
+  for (const coordinator::GroupDescription::Member& member : group.members) {
+    to.members.push_back({.member = member.id,
+                          .instance = member.instance,
+                          .client_id = member.client_id,
+                          .client_host = member.client_host,
+                          .metadata = {member.metadata},
+                          .assignment = {member.assignment}});
+  }
+  return to;
 }
 
 }  // namespace
@@ -55,6 +63,9 @@ void answer_join_group(const Context& context, const Caller& caller, const JoinG
                        Responder responder) {
   if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
     return responder.send(JoinGroupResponse{.error = error});
+  }
+  if (request.protocols.size() > coordinator::kMaxProtocols) {
+    return responder.send(JoinGroupResponse{.error = KafkaError::kInconsistentGroupProtocol});
   }
   const std::chrono::milliseconds session(request.session_timeout_ms);
   coordinator::JoinRequest join{.member = member_name(request.member, request.instance),
@@ -168,67 +179,53 @@ void answer_list_groups(const Context& context, const Caller& caller, const List
   responder.send(response);
 }
 
-void answer_describe_groups(const Context& context, const Caller& caller, const DescribeGroupsRequest& request,
+void answer_describe_groups(const Context& context, const Caller& caller, Kept<DescribeGroupsRequest> request,
                             Responder responder) {
-  struct Answer {
-    std::string name;
-    KafkaError error = KafkaError::kNone;
-    coordinator::GroupDescription group = {};
+  const std::size_t count = request->groups.size();
+  DescribeGroupsResponse outline;
+  for (const std::string_view name : request->groups) outline.groups.push_back({.name = name});
+  auto describe = [&context, request, kept = std::vector<coordinator::GroupDescription>(count)](
+                      const Caller& asking, DescribeGroupsResponse& response, std::size_t i, Steps& steps) mutable {
+    DescribeGroupsResponse::Group& place = response.groups[i];
+    place.error = group_error(asking, Operation::kDescribe, place.name);
+    if (place.error != KafkaError::kNone) return;
+    auto done = context.groups.here([&place, &own = kept[i], name = place.name, end = steps.call()](
+                                        GroupError error, coordinator::GroupDescription group) {
+      own = std::move(group);
+      if (error == GroupError::kNone) place = described(own);
+      place.name = name;
+      place.error = code_of(error);
+      end();
+    });
+    context.groups.on_group(place.name,
+                            [name = std::string(place.name), done = std::move(done)](Coordinator& coordinator) mutable {
+                              coordinator.describe(name, std::move(done));
+                            });
   };
-  const auto answers =
-      gather<Answer>(request.groups.size(), [responder = std::move(responder)](const std::vector<Answer>& all) mutable {
-        DescribeGroupsResponse response;
-        for (const Answer& answer : all) {
-          const coordinator::GroupDescription& group = answer.group;
-          DescribeGroupsResponse::Group& to = response.groups.emplace_back();
-          to = {.error = answer.error, .name = answer.name};
-          if (answer.error != KafkaError::kNone) continue;
-          to.state = group.state;
-          to.protocol_type = group.protocol_type;
-          to.protocol = group.protocol;
-          for (const coordinator::GroupDescription::Member& member : group.members) {
-            to.members.push_back({.member = member.id,
-                                  .instance = member.instance,
-                                  .client_id = member.client_id,
-                                  .client_host = member.client_host,
-                                  .metadata = {member.metadata},
-                                  .assignment = {member.assignment}});
-          }
-        }
-        responder.send(response);
-      });
-  for (std::size_t i = 0; i < request.groups.size(); ++i) {
-    const std::string name(request.groups[i]);
-    (*answers)[i] = {.name = name, .error = group_error(caller, Operation::kDescribe, name)};
-    if ((*answers)[i].error != KafkaError::kNone) continue;
-    auto done = context.groups.here([answers, i, name](GroupError error, coordinator::GroupDescription group) {
-      (*answers)[i] = {.name = name, .error = code_of(error), .group = std::move(group)};
-    });
-    context.groups.on_group(name, [name, done = std::move(done)](Coordinator& coordinator) mutable {
-      coordinator.describe(name, std::move(done));
-    });
-  }
+  answer_in_steps(context, caller, std::move(outline), std::move(responder), count, AtOnce::kLookups,
+                  std::move(describe));
 }
 
-void answer_delete_groups(const Context& context, const Caller& caller, const DeleteGroupsRequest& request,
+void answer_delete_groups(const Context& context, const Caller& caller, Kept<DeleteGroupsRequest> request,
                           Responder responder) {
-  using Answer = DeleteGroupsResponse::Group;
-  const auto answers =
-      gather<Answer>(request.groups.size(), [responder = std::move(responder)](const std::vector<Answer>& all) mutable {
-        responder.send(DeleteGroupsResponse{.groups = all});
-      });
-  for (std::size_t i = 0; i < request.groups.size(); ++i) {
-    const std::string name(request.groups[i]);
-    (*answers)[i] = {.name = name, .error = group_error(caller, Operation::kDelete, name)};
-    if ((*answers)[i].error != KafkaError::kNone) continue;
-    auto done = context.groups.here(
-        [answers, i, name](GroupError error) { (*answers)[i] = {.name = name, .error = code_of(error)}; });
-    context.groups.on_group(name, [name, done = std::move(done)](Coordinator& coordinator) mutable {
+  DeleteGroupsResponse outline;
+  for (const std::string_view name : request->groups) outline.groups.push_back({.name = std::string(name)});
+  auto remove = [&context](const Caller& asking, DeleteGroupsResponse& response, std::size_t i, Steps& steps) {
+    DeleteGroupsResponse::Group& place = response.groups[i];
+    place.error = group_error(asking, Operation::kDelete, place.name);
+    if (place.error != KafkaError::kNone) return;
+    auto done = context.groups.here([&place, end = steps.call()](GroupError error) {
+      place.error = code_of(error);
+      end();
+    });
+    context.groups.on_group(place.name, [name = place.name, done = std::move(done)](Coordinator& coordinator) mutable {
       coordinator::ChangeWriter::Change change;
       change.set_forget(true);
       coordinator.change_empty(name, std::move(change), std::move(done));
     });
-  }
+  };
+  answer_in_steps(context, caller, std::move(outline), std::move(responder), request->groups.size(), AtOnce::kChanges,
+                  remove);
 }
 
 }  // namespace walrus::kafka

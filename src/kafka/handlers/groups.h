@@ -38,7 +38,7 @@ void answer_offset_fetch(const Context&, const Caller&, const OffsetFetchRequest
 void answer_offset_delete(const Context&, const Caller&, const OffsetDeleteRequest&, Responder);
 /// Those that this node coordinates: clients ask all nodes.
 void answer_list_groups(const Context&, const Caller&, const ListGroupsRequest&, Responder);
-void answer_describe_groups(const Context&, const Caller&, const DescribeGroupsRequest&, Responder);
-void answer_delete_groups(const Context&, const Caller&, const DeleteGroupsRequest&, Responder);
+void answer_describe_groups(const Context&, const Caller&, Kept<DescribeGroupsRequest>, Responder);
+void answer_delete_groups(const Context&, const Caller&, Kept<DeleteGroupsRequest>, Responder);
 
 }  // namespace walrus::kafka

@@ -2,13 +2,18 @@
 // thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
+#include <map>
 #include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
+#include "kafka/api.h"
 #include "kafka/errors.h"
+#include "kafka/handlers/steps.h"
 #include "kafka/responder.h"
 
 namespace walrus::kafka {
@@ -17,42 +22,35 @@ namespace walrus::kafka {
 void refuse(auto& place, KafkaError error, std::string message) {
   place.error = error;
   if constexpr (requires { place.message; }) {
+    constexpr std::size_t kMaxMessageBytes = 2'048;  // it may quote the request
+    message.resize(std::min(message.size(), kMaxMessageBytes));
     if (!message.empty()) place.message = std::move(message);
   }
 }
 
 void refuse(auto& place, const Error& error) { refuse(place, write_error(error.code), error.message()); }
 
-/// Sends `response` when the last call has ended.
+/// Runs `item(caller, response, index, steps)` for each of `count` items (steps.h), and sends the response when all are
+/// answered.
 template <class Response>
-class JointResponse {
- public:
-  JointResponse(Response outline, Responder responder)
-      : response(std::move(outline)), responder_(std::move(responder)) {}
+void answer_in_steps(const Context& context, const Caller& caller, Response outline, Responder responder,
+                     std::size_t count, AtOnce at_once, auto item) {
+  const auto response = std::make_shared<Response>(std::move(outline));
+  Steps::run(
+      context.loop, caller.connection, count, at_once,
+      [caller, response, item = std::move(item)](std::size_t index, Steps& steps) mutable {
+        item(caller, *response, index, steps);
+      },
+      [response, responder = std::move(responder)]() mutable { responder.send(*response); });
+}
 
-  Response response;
-
-  void begin_call() { ++under_way_; }
-  void end_call() {
-    if (--under_way_ == 0) responder_.send(response);
+/// Refuses each of `places` whose name another one has, too, as Kafka does: the request does not say what it wants.
+void refuse_repeated(auto& places) {
+  std::map<std::string_view, std::size_t> times;
+  for (const auto& place : places) ++times[place.name];
+  for (auto& place : places) {
+    if (times[place.name] > 1) refuse(place, KafkaError::kInvalidRequest, "the request names it more than once");
   }
-
- private:
-  Responder responder_;
-  std::size_t under_way_ = 0;
-};
-
-/// `begin_all(end)` begins a call for each part of the response, which it gets: `end()` gives what to run once for
-/// each, when its part is filled in.
-template <class Response>
-void answer_jointly(Response outline, Responder responder, auto begin_all) {
-  const auto joint = std::make_shared<JointResponse<Response>>(std::move(outline), std::move(responder));
-  joint->begin_call();  // until all have begun
-  begin_all(joint->response, [&joint] {
-    joint->begin_call();
-    return [joint] { joint->end_call(); };
-  });
-  joint->end_call();
 }
 
 /// A response with the topics and partitions of the request, in their order.
@@ -79,14 +77,22 @@ void each_partition(const Request& request, Response& response, auto visit) {
   }
 }
 
-/// Calls `call(name of the topic, partition asked for, place in the response, end)` for each partition; `end` is to be
-/// run once, when the place is filled in.
+/// Runs `item(caller, name of the topic, partition asked for, place in the response, steps)` for each partition.
 template <class Response, class Request>
-void answer_partitions(const Request& request, Responder responder, auto call) {
-  answer_jointly(outline_response<Response>(request), std::move(responder), [&](Response& response, auto end) {
-    each_partition(request, response,
-                   [&](std::string_view topic, const auto& asked, auto& place) { call(topic, asked, place, end()); });
-  });
+void answer_partitions(const Context& context, const Caller& caller, Kept<Request> request, Responder responder,
+                       AtOnce at_once, auto item) {
+  std::vector<std::pair<std::size_t, std::size_t>> places;  // topic, and partition in it
+  for (std::size_t topic = 0; topic < request->topics.size(); ++topic) {
+    for (std::size_t i = 0; i < request->topics[topic].partitions.size(); ++i) places.emplace_back(topic, i);
+  }
+  const std::size_t count = places.size();
+  answer_in_steps(context, caller, outline_response<Response>(*request), std::move(responder), count, at_once,
+                  [request, places = std::move(places), item = std::move(item)](
+                      const Caller& asking, Response& response, std::size_t index, Steps& steps) {
+                    const auto [topic, i] = places[index];
+                    const auto& asked = request->topics[topic];
+                    item(asking, asked.name, asked.partitions[i], response.topics[topic].partitions[i], steps);
+                  });
 }
 
 }  // namespace walrus::kafka

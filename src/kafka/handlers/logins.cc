@@ -25,6 +25,8 @@ void answer_sasl_authenticate(const Context&, const Caller& caller, const SaslAu
   }
   caller.login->on_message(request.message.view, [responder = std::move(responder)](const auto& answer) mutable {
     if (answer) return responder.send(SaslAuthenticateResponse{.message = {answer->message}});
+    // Clients give up at an error here. They try again when the connection ends.
+    if (answer.error().code != ErrorCode::kLoginFailed) return responder.close_connection(answer.error());
     responder.send(
         SaslAuthenticateResponse{.error = KafkaError::kSaslAuthenticationFailed, .why = answer.error().message()});
   });

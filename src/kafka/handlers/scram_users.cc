@@ -56,6 +56,23 @@ void add(UserChange& change, const AlterUserScramCredentialsRequest::Upsertion& 
   metadata::write_credential(hash, credential, *change.command.add_credentials());
 }
 
+void propose(const Context& context, const Caller& caller, metadata::SetUser change,
+             AlterUserScramCredentialsResponse::Result& place, Steps& steps) {
+  metadata::Command command;
+  *command.mutable_set_user() = std::move(change);
+  command.mutable_set_user()->set_name(place.user);
+  command.mutable_set_user()->set_secret(security::random_bytes(32));
+  context.metadata.propose(std::move(command),
+                           [&place, user = caller.user, done = steps.call()](const Result<metadata::Applied>& applied) {
+                             const Status outcome = metadata::outcome_of(applied);
+                             if (!outcome) refuse(place, outcome.error());
+                             const bool unknown = !outcome && outcome.error().code == ErrorCode::kNotFound;
+                             if (unknown) place.error = KafkaError::kResourceNotFound;
+                             audit(user, "change passwords of user " + place.user, outcome);
+                             done();
+                           });
+}
+
 }  // namespace
 
 void answer_describe_scram_users(const Context& context, const Caller& caller,
@@ -89,26 +106,24 @@ void answer_alter_scram_users(const Context& context, const Caller& caller,
   for (const auto& upsertion : request.upsertions) add(changes[std::string(upsertion.name)], upsertion);
   AlterUserScramCredentialsResponse outline;
   for (const auto& [name, change] : changes) outline.results.push_back({.user = name, .error = change.error});
-  answer_jointly(std::move(outline), std::move(responder), [&](AlterUserScramCredentialsResponse& response, auto end) {
-    for (AlterUserScramCredentialsResponse::Result& place : response.results) {
-      if (!may_administer(caller, "change passwords of user " + place.user, place)) continue;
-      if (!protocol::valid_topic_name(place.user)) place.error = KafkaError::kUnacceptableCredential;
-      if (place.error != KafkaError::kNone) continue;
-      metadata::Command command;
-      *command.mutable_set_user() = std::move(changes[place.user].command);
-      command.mutable_set_user()->set_name(place.user);
-      command.mutable_set_user()->set_secret(security::random_bytes(32));
-      context.metadata.propose(std::move(command),
-                               [&place, user = caller.user, done = end()](const Result<metadata::Applied>& applied) {
-                                 const Status outcome = metadata::outcome_of(applied);
-                                 if (!outcome) refuse(place, outcome.error());
-                                 const bool unknown = !outcome && outcome.error().code == ErrorCode::kNotFound;
-                                 if (unknown) place.error = KafkaError::kResourceNotFound;
-                                 audit(user, "change passwords of user " + place.user, outcome);
-                                 done();
-                               });
-    }
-  });
+  with_current_rights(context, caller,
+                      [&context, changes = std::move(changes), outline = std::move(outline),
+                       responder = std::move(responder)](const Caller& now, const Status& current) mutable {
+                        auto alter = [&context, changes = std::move(changes), current](
+                                         const Caller& asking, AlterUserScramCredentialsResponse& response,
+                                         std::size_t i, Steps& steps) mutable {
+                          AlterUserScramCredentialsResponse::Result& place = response.results[i];
+                          if (!may_administer(asking, "change passwords of user " + place.user, place)) return;
+                          if (!protocol::valid_topic_name(place.user))
+                            place.error = KafkaError::kUnacceptableCredential;
+                          if (!current) refuse(place, current.error());
+                          if (place.error == KafkaError::kNone)
+                            propose(context, asking, std::move(changes[place.user].command), place, steps);
+                        };
+                        const std::size_t count = outline.results.size();
+                        answer_in_steps(context, now, std::move(outline), std::move(responder), count,
+                                        AtOnce::kUserChanges, std::move(alter));
+                      });
 }
 
 }  // namespace walrus::kafka

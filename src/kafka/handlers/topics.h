@@ -6,16 +6,16 @@
 
 namespace walrus::kafka {
 
-void answer_create_topics(const Context& context, const Caller& caller, const CreateTopicsRequest& request,
+void answer_create_topics(const Context& context, const Caller& caller, Kept<CreateTopicsRequest> request,
                           Responder responder);
 
-void answer_delete_topics(const Context& context, const Caller& caller, const DeleteTopicsRequest& request,
+void answer_delete_topics(const Context& context, const Caller& caller, Kept<DeleteTopicsRequest> request,
                           Responder responder);
 
-void answer_create_partitions(const Context& context, const Caller& caller, const CreatePartitionsRequest& request,
+void answer_create_partitions(const Context& context, const Caller& caller, Kept<CreatePartitionsRequest> request,
                               Responder responder);
 
-void answer_delete_records(const Context& context, const Caller& caller, const DeleteRecordsRequest& request,
+void answer_delete_records(const Context& context, const Caller& caller, Kept<DeleteRecordsRequest> request,
                            Responder responder);
 
 }  // namespace walrus::kafka

@@ -113,9 +113,10 @@ struct CreatePartitionsResponse {
 };
 
 struct DeleteRecordsRequest {  // key 21
+  static constexpr std::int64_t kHighWatermark = -1;
   struct Partition {
     std::int32_t index = 0;
-    std::int64_t before = 0;  ///< -1: the end of the committed records
+    std::int64_t before = 0;  ///< an offset, or kHighWatermark
     void fields(auto& wire) { wire(index, before); }
   };
   struct Topic {

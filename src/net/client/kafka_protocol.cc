@@ -1,5 +1,7 @@
 #include "net/client/kafka_protocol.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -41,6 +43,13 @@ void KafkaProtocol::on_closed() {
   self_.reset();
 }
 
+/// A client gives up when a request is refused. When its connection ends it logs in again, perhaps with a new password.
+void KafkaProtocol::on_access_change() {
+  const access::Caller& user = *user_.caller();
+  if (!user.by_password() || !user_.gate()->lacks_login(user)) return;
+  key_ == kFetchKey ? session_.close() : session_.end();
+}
+
 // Frames.
 
 ClientProtocol::Taken KafkaProtocol::take(std::string_view& input) {
@@ -55,6 +64,10 @@ ClientProtocol::Taken KafkaProtocol::take(std::string_view& input) {
     input.remove_prefix(whole);
     if (!session_.open()) return Taken::kBroken;
     if (whole > limits::kMaxFrameBytes) session_.large_frame().on_taken();
+    if (key_ != kProduceKey && session_.answers().empty() && !input.empty()) {
+      session_.schedule_turn();  // it was answered at once, perhaps with all topics: others come before the next one
+      return Taken::kBlocked;
+    }
   }
   return Taken::kAll;
 }
@@ -138,6 +151,9 @@ void KafkaProtocol::take_bare_login_message(std::string_view message) {
 void KafkaProtocol::answer(std::uint64_t slot, Result<std::vector<SharedBytes>> response) {
   if (session_.closed()) return;
   if (!response) {
+    if (response.error().code == ErrorCode::kTooLarge) {
+      group_.log_seldom(fmt::format("Kafka client {} is disconnected: {}", caller_.address, response.error().detail));
+    }
     log::debug("Kafka client {}: {}", caller_.address, response.error().message());
     response.emplace();
     session_.end();

@@ -2,7 +2,8 @@
 // (https://kafka.apache.org/protocol). What a request means is the business of kafka/.
 //
 // Order: one request at a time, as in Kafka, but for Produce, whose requests run together. A Fetch also waits until
-// most of the replies before it are taken.
+// most of the replies before it are taken. Of the requests that are answered at once, one is taken in a turn of the
+// loop.
 //
 // Failure: a frame that is too long, cut off or not understood, and a request that is not served, end the connection
 // once all before it is answered. Clients connect again, and try again what was not answered.
@@ -31,6 +32,7 @@ class KafkaProtocol final : public ClientProtocol {
 
   void on_connected(const Introduction& introduction) override { user_.introduce(introduction); }
   bool must_log_in() const override { return user_.must_log_in(); }
+  void on_access_change() override;
 
   Taken take(std::string_view& input) override;
   std::size_t missing(std::string_view rest) const override;

@@ -25,7 +25,7 @@ metadata::TopicInfo topic_with(const TopicConfigs& configs, std::uint32_t replic
 }
 
 std::string value_of(const metadata::TopicInfo& topic, std::string_view name) {
-  const auto all = all_configs(topic);
+  const auto all = all_configs(*metadata::View::empty(), topic);
   const auto found = std::ranges::find(all, name, &TopicConfig::name);
   return found == all.end() ? "(none)" : found->value;
 }
@@ -62,7 +62,7 @@ TEST(TopicConfigs, AreGivenBackAsTheyWereSaid) {
   EXPECT_EQ(value_of(topic, "segment.ms"), "7");
   EXPECT_EQ(value_of(topic, "my.own"), "x");
   EXPECT_EQ(value_of(topic, "retention.bytes"), "-1");
-  EXPECT_EQ(value_of(topic, "min.insync.replicas"), "2");
+  EXPECT_EQ(value_of(topic, "min.insync.replicas"), "1") << "there are no nodes for more copies";
 }
 
 TEST(TopicConfigs, ShowWhatWasChangedOtherwiseSince) {
@@ -97,7 +97,8 @@ TEST(TopicConfigs, ThatPromiseTooMuchOrMakeNoSenseAreRefusedWithTheReason) {
 TEST(TopicConfigs, CanBeWrittenBackAsTheyWereRead) {
   for (const std::uint32_t replicas : {1u, 2u, 3u}) {
     TopicConfigs all;
-    for (const TopicConfig& config : all_configs(topic_with({}, replicas))) all[config.name] = config.value;
+    for (const TopicConfig& config : all_configs(*metadata::View::empty(), topic_with({}, replicas)))
+      all[config.name] = config.value;
     EXPECT_TRUE(settings_from(all, replicas)) << replicas;
   }
 }

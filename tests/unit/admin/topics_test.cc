@@ -30,8 +30,9 @@ class TopicsOfAnyProtocol : public testing::Test {
         [&](auto done) { configure_topic(client_, topic, std::move(change), std::move(done)); });
   }
   Result<Offset> delete_before(const std::string& log, std::uint64_t before, std::uint64_t committed) {
-    return answer<Offset>(
-        [&](auto done) { delete_records(client_, log, Offset(before), Offset(committed), std::move(done)); });
+    return answer<Offset>([&](auto done) {
+      delete_records(client_, cluster_.view()->find_topic(log)->id, Offset(before), Offset(committed), std::move(done));
+    });
   }
   Status remove(const std::string& topic) {
     std::optional<Status> result;
@@ -114,6 +115,13 @@ TEST_F(TopicsOfAnyProtocol, LoseExactlyTheRecordsThatAreDeleted) {
   ASSERT_FALSE(beyond);
   EXPECT_EQ(beyond.error().code, ErrorCode::kOffsetOutOfRange);
   EXPECT_THAT(beyond.error().detail, HasSubstr("ends at 10"));
+}
+
+TEST_F(TopicsOfAnyProtocol, LoseNoRecordsByOffsetIfTheyAreOnlyCompacted) {
+  ASSERT_TRUE(create({.name = "logs", .partitions = 2, .configs = {{"cleanup.policy", "compact"}}}));
+  EXPECT_EQ(delete_before("logs#1", 7, 10).error().code, ErrorCode::kRefused);
+  ASSERT_TRUE(configure("logs", {.set = {{"cleanup.policy", "compact,delete"}}}));
+  EXPECT_EQ(delete_before("logs#1", 7, 10).value(), Offset(7));
 }
 
 }  // namespace

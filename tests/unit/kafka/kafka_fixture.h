@@ -12,6 +12,7 @@
 #include "coordinator/coordinator.h"
 #include "coordinator/coordinator_calls.h"
 #include "kafka/request.h"
+#include "kafka/slow_lane.h"
 #include "producers/kafka_producer_ids.h"
 #include "tests/golden/kafka_messages.h"
 #include "tests/unit/broker/broker_fixture.h"
@@ -66,6 +67,7 @@ class KafkaTest : public broker::BrokerTest {
   }
 
   broker::BatchWriter writer_{loop_, node(1).directory};
+  SlowLane slow_lane_{loop_};
   broker::LogReader reader_{loop_, node(1).directory};
   producers::KafkaProducerIds producer_ids_{node(1).metadata};
   coordinator::Coordinator coordinator_{loop_, node(1).metadata, node(1).transport, NodeId(1),
@@ -75,6 +77,7 @@ class KafkaTest : public broker::BrokerTest {
   Context context_{.loop = loop_,
                    .metadata = node(1).metadata,
                    .writer = writer_,
+                   .slow_lane = slow_lane_,
                    .reader = reader_,
                    .producer_ids = producer_ids_,
                    .groups = groups_,

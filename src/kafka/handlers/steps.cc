@@ -1,0 +1,41 @@
+#include "kafka/handlers/steps.h"
+
+#include <utility>
+
+namespace walrus::kafka {
+
+void Steps::run(io::Loop& loop, std::weak_ptr<const void> client, std::size_t count, AtOnce at_once, Item item,
+                io::Task finish) {
+  const std::shared_ptr<Steps> steps(new Steps(loop));
+  steps->client_ = std::move(client);
+  steps->count_ = count;
+  steps->at_once_ = static_cast<std::size_t>(at_once);
+  steps->item_ = std::move(item);
+  steps->finish_ = std::move(finish);
+  steps->step();
+}
+
+void Steps::step() {
+  stepping_ = true;
+  for (std::size_t begun = 0; next_ < count_ && begun < at_once_ && under_way_ < at_once_; ++begun) {
+    item_(next_++, *this);
+  }
+  stepping_ = false;
+  if (next_ == count_ && under_way_ == 0) return finish_();
+  if (under_way_ < at_once_) step_later();
+}
+
+void Steps::end_call() {
+  --under_way_;
+  if (stepping_) return;
+  if (next_ == count_ && under_way_ == 0) return finish_();
+  step_later();
+}
+
+void Steps::step_later() {
+  if (next_ == count_ || client_.expired()) return;
+  stepping_ = true;
+  loop_.post([self = shared_from_this()] { self->step(); });
+}
+
+}  // namespace walrus::kafka

@@ -1,0 +1,175 @@
+#include "kafka/request_bounds.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+
+#include "base/limits.h"
+#include "coordinator/group_members.h"
+
+namespace walrus::kafka {
+namespace {
+
+Status check_count(std::size_t count, std::size_t most, const char* what) {
+  if (count <= most) return {};
+  return fail(ErrorCode::kTooLarge, fmt::format("more than {} {} in one request", most, what));
+}
+
+/// Keeps the first of the items with the same key.
+template <class Item, class Key = std::identity>
+void drop_repeats(std::vector<Item>& items, Key key = {}) {
+  std::set<std::remove_cvref_t<std::invoke_result_t<Key, const Item&>>> seen;
+  std::erase_if(items, [&](const Item& item) { return !seen.insert(std::invoke(key, item)).second; });
+}
+
+std::int32_t index_of(std::int32_t partition) { return partition; }
+std::int32_t index_of(const auto& partition) { return partition.index; }
+
+/// The same of partitions, whose topic may be named again, too.
+template <class Topic>
+void drop_repeated_partitions(std::vector<Topic>& topics) {
+  if (topics.size() == 1 && topics.front().partitions.size() == 1) return;
+  using Key = std::pair<std::int32_t, std::string_view>;
+  std::vector<Key> keys;
+  for (const Topic& topic : topics) {
+    for (const auto& partition : topic.partitions) keys.emplace_back(index_of(partition), topic.name);
+  }
+  std::ranges::sort(keys);
+  if (std::ranges::adjacent_find(keys) == keys.end()) return;
+  std::set<Key> seen;
+  for (Topic& topic : topics) {
+    std::erase_if(topic.partitions, [&](const auto& one) { return !seen.emplace(index_of(one), topic.name).second; });
+  }
+}
+
+}  // namespace
+
+Status RequestBounds::check_topics(std::size_t count, const char* what) const {
+  if (count <= limits::kMaxRequestItems) return {};
+  return check_count(count, limits::kMaxRequestItems + metadata_.view()->log_count(), what);
+}
+
+/// The name of a topic is looked at for each of its partitions.
+Status RequestBounds::check_partitions(const auto& topics) const {
+  std::size_t partitions = 0;
+  for (const auto& topic : topics) {
+    WALRUS_TRY(check_count(topic.name.size(), limits::kMaxRequestNameBytes, "bytes of a topic's name"));
+    partitions += std::max<std::size_t>(topic.partitions.size(), 1);
+  }
+  return check_topics(partitions, "partitions");
+}
+
+// Records.
+
+Status RequestBounds::apply(ProduceRequest& request) const { return check_partitions(request.topics); }
+
+Status RequestBounds::apply(FetchRequest& request) const {
+  WALRUS_TRY(check_partitions(request.topics));
+  drop_repeated_partitions(request.topics);
+  return {};
+}
+
+Status RequestBounds::apply(ListOffsetsRequest& request) const {
+  WALRUS_TRY(check_partitions(request.topics));
+  drop_repeated_partitions(request.topics);
+  return {};
+}
+
+Status RequestBounds::apply(OffsetForLeaderEpochRequest& request) const {
+  WALRUS_TRY(check_partitions(request.topics));
+  drop_repeated_partitions(request.topics);
+  return {};
+}
+
+// Topics.
+
+Status RequestBounds::apply(MetadataRequest& request) const {
+  if (!request.topics) return {};
+  WALRUS_TRY(check_topics(request.topics->size()));
+  drop_repeats(*request.topics, &MetadataRequest::Topic::name);
+  return {};
+}
+
+Status RequestBounds::apply(CreateTopicsRequest& request) const { return check_topics(request.topics.size()); }
+Status RequestBounds::apply(CreatePartitionsRequest& request) const { return check_topics(request.topics.size()); }
+Status RequestBounds::apply(AlterConfigsRequest& request) const { return check_topics(request.resources.size()); }
+
+Status RequestBounds::apply(IncrementalAlterConfigsRequest& request) const {
+  return check_topics(request.resources.size());
+}
+
+Status RequestBounds::apply(DeleteTopicsRequest& request) const {
+  WALRUS_TRY(check_topics(request.names.size()));
+  drop_repeats(request.names);
+  return {};
+}
+
+Status RequestBounds::apply(DeleteRecordsRequest& request) const {
+  WALRUS_TRY(check_partitions(request.topics));
+  drop_repeated_partitions(request.topics);
+  return {};
+}
+
+Status RequestBounds::apply(DescribeConfigsRequest& request) const {
+  WALRUS_TRY(check_topics(request.resources.size()));
+  drop_repeats(request.resources, [](const auto& resource) { return std::pair(resource.type, resource.name); });
+  return {};
+}
+
+// Groups.
+
+Status RequestBounds::apply(SyncGroupRequest& request) const {
+  return check_count(request.assignments.size(), coordinator::kMaxMembers, "assignments");
+}
+
+Status RequestBounds::apply(LeaveGroupRequest& request) const {
+  return check_count(request.members.size(), coordinator::kMaxMembers, "members");
+}
+
+Status RequestBounds::apply(DescribeGroupsRequest& request) const {
+  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
+  drop_repeats(request.groups);
+  return {};
+}
+
+Status RequestBounds::apply(DeleteGroupsRequest& request) const {
+  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
+  drop_repeats(request.groups);
+  return {};
+}
+
+Status RequestBounds::apply(OffsetCommitRequest& request) const { return check_partitions(request.topics); }
+Status RequestBounds::apply(OffsetDeleteRequest& request) const { return check_partitions(request.topics); }
+
+Status RequestBounds::apply(OffsetFetchRequest& request) const {
+  if (!request.topics) return {};
+  WALRUS_TRY(check_partitions(*request.topics));
+  drop_repeated_partitions(*request.topics);
+  return {};
+}
+
+// Users and rights.
+
+Status RequestBounds::apply(CreateAclsRequest& request) const {
+  return check_count(request.acls.size(), limits::kMaxRights, "ACLs");
+}
+
+Status RequestBounds::apply(DeleteAclsRequest& request) const {
+  return check_count(request.filters.size(), limits::kMaxRights, "filters");
+}
+
+Status RequestBounds::apply(DescribeUserScramCredentialsRequest& request) const {
+  if (!request.users) return {};
+  WALRUS_TRY(check_count(request.users->size(), limits::kMaxRequestItems, "users"));
+  drop_repeats(*request.users, &DescribeUserScramCredentialsRequest::User::name);
+  return {};
+}
+
+Status RequestBounds::apply(AlterUserScramCredentialsRequest& request) const {
+  return check_count(request.deletions.size() + request.upsertions.size(), limits::kMaxRequestItems, "credentials");
+}
+
+}  // namespace walrus::kafka

@@ -1,0 +1,73 @@
+// What a request may ask for, checked before its handler runs. Each kind of request has a function here, or its API
+// does not compile.
+//
+// An item that is named again is dropped where each would get the same answer, as Kafka does. kTooLarge for more items
+// than the cluster can have, which no client sends. Pure.
+#pragma once
+
+#include <cstddef>
+
+#include "base/result.h"
+#include "kafka/messages/api_versions.h"
+#include "kafka/messages/configs.h"
+#include "kafka/messages/fetch.h"
+#include "kafka/messages/groups.h"
+#include "kafka/messages/metadata.h"
+#include "kafka/messages/produce.h"
+#include "kafka/messages/security.h"
+#include "kafka/messages/topics.h"
+#include "metadata/metadata_client.h"
+
+namespace walrus::kafka {
+
+class RequestBounds {
+ public:
+  explicit RequestBounds(const metadata::MetadataClient& metadata) : metadata_(metadata) {}
+
+  Status apply(ProduceRequest& request) const;
+  Status apply(FetchRequest& request) const;
+  Status apply(ListOffsetsRequest& request) const;
+  Status apply(OffsetForLeaderEpochRequest& request) const;
+  Status apply(MetadataRequest& request) const;
+
+  Status apply(CreateTopicsRequest& request) const;
+  Status apply(DeleteTopicsRequest& request) const;
+  Status apply(CreatePartitionsRequest& request) const;
+  Status apply(DeleteRecordsRequest& request) const;
+  Status apply(DescribeConfigsRequest& request) const;
+  Status apply(AlterConfigsRequest& request) const;
+  Status apply(IncrementalAlterConfigsRequest& request) const;
+
+  Status apply(JoinGroupRequest&) const { return {}; }  ///< its handler answers too many protocols with an error
+  Status apply(SyncGroupRequest& request) const;
+  Status apply(LeaveGroupRequest& request) const;
+  Status apply(DescribeGroupsRequest& request) const;
+  Status apply(DeleteGroupsRequest& request) const;
+  Status apply(OffsetCommitRequest& request) const;
+  Status apply(OffsetFetchRequest& request) const;
+  Status apply(OffsetDeleteRequest& request) const;
+
+  Status apply(CreateAclsRequest& request) const;
+  Status apply(DeleteAclsRequest& request) const;
+  Status apply(DescribeUserScramCredentialsRequest& request) const;
+  Status apply(AlterUserScramCredentialsRequest& request) const;
+
+  // These have no lists.
+  Status apply(ApiVersionsRequest&) const { return {}; }
+  Status apply(InitProducerIdRequest&) const { return {}; }
+  Status apply(FindCoordinatorRequest&) const { return {}; }
+  Status apply(HeartbeatRequest&) const { return {}; }
+  Status apply(ListGroupsRequest&) const { return {}; }
+  Status apply(SaslHandshakeRequest&) const { return {}; }
+  Status apply(SaslAuthenticateRequest&) const { return {}; }
+  Status apply(DescribeAclsRequest&) const { return {}; }
+
+ private:
+  /// Of topics or partitions, of which a cluster may have more than limits::kMaxRequestItems.
+  Status check_topics(std::size_t count, const char* what = "topics") const;
+  Status check_partitions(const auto& topics) const;
+
+  const metadata::MetadataClient& metadata_;
+};
+
+}  // namespace walrus::kafka

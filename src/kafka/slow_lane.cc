@@ -1,0 +1,38 @@
+#include "kafka/slow_lane.h"
+
+#include <utility>
+
+namespace walrus::kafka {
+namespace {
+
+/// A pause lasts this part of the step before it: a request of another client takes several turns of the loop.
+constexpr int kPauseDivisor = 4;
+
+}  // namespace
+
+void SlowLane::add(const Connection& connection, Job job) {
+  std::deque<Job>& jobs = jobs_[connection];
+  jobs.push_back(std::move(job));
+  if (jobs.size() == 1) turns_.push_back(connection);
+  if (!next_step_.armed()) next_step_ = loop_.after(io::Duration(0), [this] { step(); });
+}
+
+void SlowLane::step() {
+  const io::TimePoint begun = loop_.now();
+  const Connection connection = turns_.front();
+  turns_.pop_front();
+  std::deque<Job>& jobs = jobs_.at(connection);
+  if (connection.expired()) {
+    jobs.clear();
+  } else if (jobs.front()()) {
+    jobs.pop_front();
+  }
+  if (jobs.empty()) {
+    jobs_.erase(connection);
+  } else {
+    turns_.push_back(connection);
+  }
+  if (!turns_.empty()) next_step_ = loop_.after((loop_.now() - begun) / kPauseDivisor, [this] { step(); });
+}
+
+}  // namespace walrus::kafka
