@@ -102,6 +102,7 @@ void MetadataCore::start() {
   const bool moved = known && known->peer_address() != options_.peer_address;
   if (moved) {
     for (const auto& [node, address] : addresses_) to_call.push_back(address);
+    if (found != raft::Consensus::Found::kJoining) std::erase(to_call, options_.peer_address);
   }
   if ((found == raft::Consensus::Found::kJoining || moved) && !to_call.empty()) {
     start_joining(std::move(to_call), found == raft::Consensus::Found::kJoining);

@@ -110,7 +110,8 @@ void MetadataCore::on_join(const io::Message& message, io::Reply reply) {
     peer::JoinReply answer;
     answer.set_cluster_id(uuid_bytes(feed_.view()->cluster_id()));
     for (const auto& [id, node] : feed_.view()->nodes()) {
-      if (node.state != NodeState::kRemoved) add_node(answer, id, node.peer_address);
+      if (node.state == NodeState::kRemoved) continue;
+      add_node(answer, id, id == options_.node_id ? options_.peer_address : node.peer_address);  // it may have moved
     }
     reply(io::make_message(peer::JOIN_REPLY, answer));
   });
