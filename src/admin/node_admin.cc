@@ -91,7 +91,7 @@ std::string nodes_json(const metadata::View& view) {
                     {"sealed_bytes_held", share.bytes},
                     {"disk_id", node.disk_id.hex()}});
   }
-  return list.dump();
+  return list.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 void NodeAdmin::carry_out(const protocol::Request& request, Done done) {

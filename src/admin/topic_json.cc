@@ -100,7 +100,8 @@ std::string topics_json(const metadata::View& view, std::string_view after, std:
     if (topic->partitions > 1) list.back()["partitions"] = topic->partitions;
   }
   const Json total = visible ? Json(nullptr) : Json(view.topic_count());
-  return Json{{"topics", std::move(list)}, {"more", more}, {"total", total}}.dump();
+  return Json{{"topics", std::move(list)}, {"more", more}, {"total", total}}.dump(
+      -1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 std::string topic_json(const metadata::View& view, const metadata::TopicInfo& topic) {
@@ -113,7 +114,7 @@ std::string topic_json(const metadata::View& view, const metadata::TopicInfo& to
             {"committed_cursor", view.shared_cursor(topic).value()},
             {"segments", std::move(segments)}};
   add_partitions_to(json, view, topic);
-  return json.dump();
+  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 }  // namespace walrus::admin

@@ -130,7 +130,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                      {"last_log_index", raft.last_log_index},
                      {"membership_config", membership_json(metrics.members)},
                      {"replication", replication_json(raft)}};
-  return json.dump();
+  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
 }
 
 std::string metrics_prometheus(const NodeMetrics& metrics) {
