@@ -7,6 +7,7 @@ import subprocess
 import tempfile
 import unittest
 
+from kafka_port import KafkaPort
 from nodes import Node, until
 
 WALRUSD, WALRUS_CLI = os.environ["WALRUSD"], os.environ["WALRUS_CLI"]
@@ -67,7 +68,12 @@ class NodeCase(unittest.TestCase):
         until(lambda: all(node.metrics().get("voters") == size for node in nodes), "all nodes vote")
         return nodes
 
-    # walrus-cli.
+    # Clients.
+
+    def kafka(self, node, tls=None):
+        connection = KafkaPort(node, tls)
+        self.addCleanup(connection.close)
+        return connection
 
     def try_cli(self, node, *words, login=None, stdin="", host="127.0.0.1"):
         command = [WALRUS_CLI, "--addr", f"{host}:{node.port}", *(self.login if login is None else login), *words]

@@ -31,9 +31,10 @@ class Node:
 
     def start(self, program, first, flags=("--log-level", "warn"), errors=None):
         join = [] if first is self else ["--join", f"127.0.0.1:{first.raft_port}"]
+        shards = [] if "--shards" in flags else ["--shards", "2"]
         self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, "--node-id", str(self.number),
                                          "--data-dir", self.folder, "--client-port", str(self.port), "--raft-port", str(self.raft_port),
-                                         "--monitor-check-ms", "500", "--shards", "2", *join, *flags], stderr=errors)
+                                         "--monitor-check-ms", "500", *shards, *join, *flags], stderr=errors)
 
     def metrics(self):
         reply = Client([self]).once("METRICS")
@@ -63,7 +64,9 @@ class Client:
     def once(self, text, body=b""):
         """The reply; after an error the next node is asked."""
         try:
-            self.stream = self.stream or socket.create_connection(("127.0.0.1", self.ports[0]), 20).makefile("rwb")
+            if not self.stream:
+                with socket.create_connection(("127.0.0.1", self.ports[0]), 20) as connection:
+                    self.stream = connection.makefile("rwb")
             request = text.encode() + body
             self.stream.write(struct.pack("<I", len(request)) + request)
             self.stream.flush()

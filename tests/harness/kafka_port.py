@@ -1,0 +1,100 @@
+"""One connection to a Kafka port, for requests that a client library would not send, or would send again. kafka-python encodes them."""
+
+import io
+import socket
+import struct
+import time
+
+from kafka.protocol.admin import CreateTopicsRequest, SaslAuthenticateRequest, SaslHandShakeRequest
+from kafka.protocol.api import Request, Response
+from kafka.protocol.metadata import MetadataRequest
+from kafka.protocol.offset import OffsetRequest
+from kafka.protocol.produce import ProduceRequest
+from kafka.protocol.types import Array, Int16, Int32, Int64, Schema, String
+from kafka.record.default_records import DefaultRecordBatchBuilder
+
+from nodes import until
+
+EARLIEST, LATEST = -2, -1
+TEXT = String("utf-8")
+
+
+def request_type(key, asked, answered):
+    """Version 0 of an API that kafka-python lacks."""
+    common = {"API_KEY": key, "API_VERSION": 0}
+    response = type("Answer", (Response,), {**common, "SCHEMA": Schema(("throttle", Int32), *answered)})
+    return type("Question", (Request,), {**common, "SCHEMA": Schema(*asked), "RESPONSE_TYPE": response})
+
+
+DeleteRecords = request_type(
+    21, [("topics", Array(("name", TEXT), ("partitions", Array(("index", Int32), ("offset", Int64))))), ("timeout", Int32)],
+    [("topics", Array(("name", TEXT), ("partitions", Array(("index", Int32), ("start", Int64), ("error", Int16)))))])
+InitProducerId = request_type(22, [("transaction", TEXT), ("timeout", Int32)], [("error", Int16), ("id", Int64), ("epoch", Int16)])
+
+
+def batch(values, producer=-1, codec=0):
+    known = 0 if producer >= 0 else -1
+    builder = DefaultRecordBatchBuilder(2, codec, False, producer, known, known, 1 << 30)
+    for offset, value in enumerate(values):
+        builder.append(offset, int(time.time() * 1000), b"key", value, [])
+    return bytes(builder.build())
+
+
+class KafkaPort:
+    def __init__(self, node, tls=None):
+        self.socket = socket.create_connection(("127.0.0.1", node.kafka_port), 120)
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_hostname="127.0.0.1")
+        self.input, self.asked, self.answer_bytes = self.socket.makefile("rb"), [], 0
+
+    def close(self):
+        self.input.close()
+        self.socket.close()
+
+    def send(self, request):
+        frame = struct.pack(">hhih", request.API_KEY, request.API_VERSION, 1, -1) + request.encode()
+        self.socket.sendall(struct.pack(">i", len(frame)) + frame)
+        self.asked.append(request.RESPONSE_TYPE)
+
+    def receive(self):
+        """None when the node has closed the connection."""
+        try:
+            self.answer_bytes, = struct.unpack(">i", self.input.read(4))
+        except (ConnectionError, struct.error):
+            return None
+        return self.asked.pop(0).decode(io.BytesIO(self.input.read(self.answer_bytes)[4:]))
+
+    def call(self, request):
+        self.send(request)
+        return self.receive()
+
+    def begin_login(self, user, password):
+        assert self.call(SaslHandShakeRequest[1]("PLAIN")).error_code == 0
+        self.send(SaslAuthenticateRequest[0](f"\0{user}\0{password}".encode()))
+
+    def log_in(self, user, password):
+        self.begin_login(user, password)
+        return self.receive().error_code
+
+    def create(self, topic, partitions=1, replicas=1, configs=()):
+        return self.call(CreateTopicsRequest[2]([(topic, partitions, replicas, [], list(configs))], 30000, False)).topic_errors[0][1]
+
+    def begin_produce(self, topic, records, partition=0, acks=-1, timeout_ms=60000):
+        self.send(ProduceRequest[7](None, acks, timeout_ms, [(topic, [(partition, records)])]))
+
+    def end_produce(self):
+        """The error and the offset."""
+        return self.receive().topics[0][1][0][1:3]
+
+    def produce(self, *what, **how):
+        self.begin_produce(*what, **how)
+        return self.end_produce()
+
+    def offset(self, topic, which):
+        def ask():
+            _, error, _, offset = self.call(OffsetRequest[1](-1, [(topic, [(0, which)])])).topics[0][1][0]
+            return error == 0 and [offset]
+        return until(ask, f"an offset of {topic}")[0]
+
+    def leader(self, topic):
+        return self.call(MetadataRequest[1]([topic])).topics[0][3][0][2]

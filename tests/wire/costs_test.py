@@ -1,0 +1,62 @@
+"""No request costs far more than its size, and none keeps other clients waiting."""
+
+import select
+
+from kafka.protocol.admin import ApiVersionRequest, DeleteTopicsRequest, DescribeConfigsRequest, DescribeGroupsRequest
+from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest
+from kafka.protocol.group import JoinGroupRequest
+from kafka.protocol.metadata import MetadataRequest
+from kafka.protocol.offset import OffsetRequest
+from kafka.protocol.produce import ProduceRequest
+
+from kafka_port import LATEST, batch
+from node_case import NodeCase
+from nodes import until
+
+GZIP, MESSAGE_TOO_LARGE = 1, 10
+
+
+class Costs(NodeCase):
+    def setUp(self):
+        super().setUp()
+        self.one = self.start("--shards", "1")
+        self.asking, self.other = self.kafka(self.one), self.kafka(self.one)
+        self.assertEqual(self.asking.create("wide", 200), 0)
+
+    def test_an_item_that_is_named_again_is_answered_once(self):
+        commit = OffsetCommitRequest[2]("group", -1, "", -1, [("wide", [(0, 1, "m" * 4000)])])
+        until(lambda: self.asking.call(commit).topics[0][1][0][1] == 0, "the group has a coordinator")
+        for ask in (lambda n: MetadataRequest[1](["wide"] * n), lambda n: DescribeGroupsRequest[0](["group"] * n),
+                    lambda n: DescribeConfigsRequest[0]([(2, "wide", None)] * n), lambda n: OffsetFetchRequest[2]("group", [("wide", [0] * n)]),
+                    lambda n: OffsetFetchRequest[2]("group", [("wide", [0])] * n)):
+            with self.subTest(type(ask(1)).__name__):
+                self.asking.call(ask(1))
+                once = self.asking.answer_bytes
+                self.assertIsNotNone(self.asking.call(ask(3000)))
+                self.assertLess(self.asking.answer_bytes, once + 2 * len((many := ask(3000)).encode()), many.API_KEY)
+
+    def test_more_items_than_a_cluster_can_have_cost_their_connection_alone(self):
+        names = [str(number) for number in range(30_000)]
+        for request in (MetadataRequest[1](names), DeleteTopicsRequest[1](names, 1000), DescribeGroupsRequest[0](names),
+                        OffsetRequest[1](-1, [("wide", [(0, LATEST)] * 30_000)])):
+            self.assertIsNone(self.kafka(self.one).call(request), request.API_KEY)
+        self.assertEqual(self.other.produce("wide", batch([b"x"])), (0, 0))
+
+    def test_a_member_has_few_protocols(self):
+        protocols = [(str(number), b"") for number in range(30_000)]
+        self.assertEqual(self.asking.call(JoinGroupRequest[2]("group", 9000, 9000, "", "consumer", protocols)).error_code, 23)
+
+    def test_others_are_served_while_batches_are_inflated_and_a_request_has_a_bound_for_that(self):
+        packed = batch([bytes(4 << 20)], codec=GZIP)
+        self.asking.send(ProduceRequest[7](None, -1, 60000, [("wide", [(partition, packed) for partition in range(200)])]))
+        served = 0
+        while not select.select([self.asking.socket], [], [], 0)[0]:
+            served += self.other.call(ApiVersionRequest[0]()).error_code == 0
+        errors = [partition[1] for partition in self.asking.receive().topics[0][1]]
+        self.assertEqual(errors, [0] * 63 + [MESSAGE_TOO_LARGE] * 137)
+        self.assertGreater(served, 3)
+
+    def test_a_small_batch_does_not_overtake_one_that_is_inflated_in_steps(self):
+        self.asking.begin_produce("wide", batch([bytes(8 << 20)], codec=GZIP))
+        self.asking.begin_produce("wide", batch([b"second"]))
+        self.assertEqual([self.asking.end_produce(), self.asking.end_produce()], [(0, 0), (0, 1)])

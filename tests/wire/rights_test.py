@@ -1,0 +1,138 @@
+"""A DENY denies, a revocation revokes, and the right password gets in."""
+
+import signal
+import socket
+import ssl
+import unittest
+
+from kafka.protocol.admin import CreateAclsRequest, DeleteAclsRequest, DescribeAclsRequest
+from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.metadata import MetadataRequest
+
+from kafka_port import batch
+from node_case import ROOT_PASSWORD, NodeCase
+from nodes import Client, until
+
+TOPIC, LITERAL, PREFIXED, READ, WRITE, DENY, ALLOW = 2, 3, 4, 3, 4, 2, 3
+TOPIC_AUTHORIZATION_FAILED, INVALID_REQUEST, SASL_AUTHENTICATION_FAILED = 29, 42, 58
+
+
+def has_ipv6():
+    try:
+        socket.socket(socket.AF_INET6).close()
+    except OSError:
+        return False
+    return True
+
+
+class SecuredCase(NodeCase):
+    def secure(self, *flags):
+        self.authority("ca")
+        self.authority("clients")
+        self.certificate("node", "ca")
+        self.tls = ssl.create_default_context(cafile=self.bundle("ca"))
+        self.login = ["--tls-ca", self.bundle("ca")]
+        self.one = self.start_secured(*self.own("node"), "--tls-client-ca", self.bundle("clients"), "--shards", "1", *flags)
+        self.root = self.logged_in("root", ROOT_PASSWORD)
+        self.assertEqual(self.root.create("logs"), 0)
+
+    def logged_in(self, user, password):
+        client = self.kafka(self.one, self.tls)
+        self.assertEqual(client.log_in(user, password), 0)
+        return client
+
+    def set_password(self, verb, user, password):
+        self.cli(self.one, "user", verb, user, stdin=password)
+
+    def grant(self, user, operation, permission=ALLOW, host="*", name="logs", pattern=LITERAL):
+        acl = (TOPIC, name, pattern, f"User:{user}", host, operation, permission)
+        return self.root.call(CreateAclsRequest[1]([acl])).creation_responses[0][0]
+
+
+class Rights(SecuredCase):
+    @unittest.skipUnless(has_ipv6(), "needs IPv6 sockets")
+    def test_a_host_is_denied_on_an_ipv6_socket(self):
+        self.secure("--kafka-host", "::ffff:127.0.0.1", "--kafka-advertise", "127.0.0.1")
+        self.assertEqual(self.grant("root", WRITE, DENY, "127.0.0.1"), 0)
+        self.assertEqual(self.root.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED)
+
+    def test_the_whole_subject_of_a_certificate_is_denied(self):
+        self.secure()
+        self.tls.load_cert_chain(self.certificate("app", "clients", "/C=DE/O=Shop, Inc./OU=Sales/CN=app"), self.folder / "app.key")
+        app = self.kafka(self.one, self.tls)
+        self.grant("*", WRITE)
+        self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0)
+        self.grant(r"CN=app,OU=Sales,O=Shop\, Inc.,C=DE", WRITE, DENY)
+        self.assertEqual(app.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED)
+
+    def test_a_right_that_means_something_else_than_it_says_is_refused(self):
+        self.secure()
+        self.assertEqual(self.grant("shop", READ, name="", pattern=PREFIXED), INVALID_REQUEST)
+        self.assertEqual(self.grant("shop", READ, DENY, host="db.example.org"), INVALID_REQUEST)
+
+    def test_a_connection_ends_with_its_password_and_with_its_user(self):
+        self.secure()
+        self.set_password("add", "shop", "first password")
+        self.grant("shop", WRITE)
+        old = self.logged_in("shop", "first password")
+        self.set_password("password", "shop", "second password")
+        self.assertIsNone(old.call(MetadataRequest[1](["logs"])))
+        old = self.logged_in("shop", "second password")
+        self.cli(self.one, "user", "delete", "shop")
+        self.set_password("add", "shop", "second password")
+        self.assertIsNone(old.call(MetadataRequest[1](["logs"])))
+
+    def test_a_fetch_that_waits_gets_nothing_after_its_right_is_gone(self):
+        self.secure()
+        self.set_password("add", "shop", "a password")
+        self.grant("shop", READ)
+        reader = self.logged_in("shop", "a password")
+        reader.send(FetchRequest[4](-1, 30000, 1, 1 << 20, 0, [("logs", [(0, 0, 1 << 20)])]))
+        self.grant("shop", READ, DENY)
+        self.root.produce("logs", batch([b"secret"]))
+        _, error, *_, records = reader.receive().topics[0][1][0]
+        self.assertEqual((error, records or b""), (TOPIC_AUTHORIZATION_FAILED, b""))
+
+    def test_require_login_keeps_a_right_of_all_users_from_anonymous_clients(self):
+        self.secure("--require-login", "--tls-clients", "optional")
+        self.set_password("add", "shop", "a password")
+        self.grant("*", WRITE)
+        self.assertEqual(self.logged_in("shop", "a password").produce("logs", batch([b"x"]))[0], 0)
+        self.assertIsNone(self.kafka(self.one).call(MetadataRequest[1](["logs"])))
+        self.assertIn(b"log in first", Client([self.one]).once("PUT logs x"))
+
+
+class Logins(SecuredCase):
+    def test_the_right_password_gets_in_beside_clients_with_an_old_one(self):
+        self.secure()
+        for _ in range(3):
+            stale = [self.kafka(self.one, self.tls) for _ in range(8)]
+            for client in stale:
+                client.begin_login("root", "the old password")
+            self.logged_in("root", ROOT_PASSWORD)
+            self.assertEqual({client.receive().error_code for client in stale}, {SASL_AUTHENTICATION_FAILED})
+
+    def test_a_burst_of_logins_gets_in(self):
+        self.secure()
+        self.set_password("add", "shop", "a password")
+        clients = [self.kafka(self.one, self.tls) for _ in range(150)]
+        for client in clients:
+            client.begin_login("shop", "a password")
+        self.assertEqual({client.receive().error_code for client in clients}, {0})
+
+
+class LaggingNode(NodeCase):
+    def test_revokes_a_right_of_which_it_has_not_heard(self):
+        nodes = self.start_cluster(3, "--election-timeout-ms", "3000")
+        self.cli(nodes[0], "register", "logs")
+        self.cli(nodes[0], "user", "add", "root", "--admin", stdin=ROOT_PASSWORD)
+        first, lagging = self.kafka(nodes[0]), self.kafka(nodes[2])
+        for number in range(5):
+            acl = (TOPIC, f"topic{number}", LITERAL, "User:shop", "*", READ, ALLOW)
+            nodes[2].process.send_signal(signal.SIGSTOP)
+            self.assertEqual(first.call(CreateAclsRequest[1]([acl])).creation_responses[0][0], 0)
+            lagging.send(DeleteAclsRequest[1]([acl]))
+            nodes[2].process.send_signal(signal.SIGCONT)
+            error, _, deleted = lagging.receive().filter_responses[0]
+            self.assertEqual((error, len(deleted)), (0, 1))
+            until(lambda: not first.call(DescribeAclsRequest[1](*acl)).resources, "the right is gone")
