@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "base/limits.h"
+#include "base/text_encoding.h"
 #include "metadata/state/placement.h"
 #include "metadata/state/topic_settings.h"
 
@@ -142,7 +143,10 @@ Status check_min_insync(std::uint64_t min_insync, std::uint32_t replicas) {
 }
 
 Result<TopicSettings> settings_from(const TopicConfigs& configs, std::uint32_t replicas) {
-  for (const auto& [name, value] : configs) WALRUS_TRY(check_kind(name, value));
+  for (const auto& [name, value] : configs) {
+    if (!is_utf8(name) || !is_utf8(value)) return fail(ErrorCode::kInvalidArgument, "configs must be text in UTF-8");
+    WALRUS_TRY(check_kind(name, value));
+  }
   WALRUS_TRY(check_promises(configs, replicas));
   TopicSettings settings;
   WALRUS_ASSIGN(const bool compacted, is_compacted(configs));

@@ -54,6 +54,10 @@ TEST(TopicConfigs, OfACompactedTopicDeleteNothingUnlessTheySaySo) {
   EXPECT_EQ(both.retention_ms, 60'000u);
 }
 
+TEST(TopicConfigs, AreText) {
+  EXPECT_EQ(settings_from({{"my.own", "\xff"}}, 3).error().code, ErrorCode::kInvalidArgument);
+}
+
 TEST(TopicConfigs, AreGivenBackAsTheyWereSaid) {
   const auto topic =
       topic_with({{"cleanup.policy", "compact,delete"}, {"retention.ms", "0"}, {"segment.ms", "7"}, {"my.own", "x"}});
