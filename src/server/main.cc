@@ -1,4 +1,5 @@
 // walrusd: one node of a cluster. Reads its settings, opens the node, serves until SIGINT or SIGTERM.
+#include <google/protobuf/stubs/logging.h>
 #include <sys/resource.h>
 
 #include <csignal>
@@ -79,6 +80,10 @@ int main(int argc, char** argv) {
       return refuse(ExitCode::kEnvironment, audit.error().message());
     }
   }
+  // It would write a line to stderr for each malformed message of anybody.
+  google::protobuf::SetLogHandler([](google::protobuf::LogLevel level, const char*, int, const std::string& text) {
+    level == google::protobuf::LOGLEVEL_FATAL ? log::error("protobuf: {}", text) : log::debug("protobuf: {}", text);
+  });
   for (const std::string& warning : config.warnings) log::warn("{}", warning);
   raise_descriptor_limit();
   auto node = server::Node::open(config);
