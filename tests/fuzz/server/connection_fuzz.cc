@@ -184,6 +184,10 @@ class Target {
  public:
   Target() {
     std::signal(SIGPIPE, SIG_IGN);
+    struct sigaction alarm = {};  // libFuzzer's timer must not interrupt a connect()
+    ::sigaction(SIGALRM, nullptr, &alarm);
+    alarm.sa_flags |= SA_RESTART;
+    ::sigaction(SIGALRM, &alarm, nullptr);
     WALRUS_ASSERT(log::configure(log::Level::kError, ""));
     certificates_.make_ca("ca");
     certificates_.make({.name = "node"});
