@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
+#include <nlohmann/json.hpp>
 #include <vector>
 
 #include "base/limits.h"
@@ -104,6 +105,12 @@ TEST_F(Memory, ReadersThatTakeNothingAreHeldBackAtTheirBound) {
     reader.send_what_fits(gets, 100ms);
     highest = std::max(highest, resident());
   }
+  // However fast the machine is: the node takes records for them until all are at their bound.
+  ASSERT_TRUE(eventually([&] {
+    highest = std::max(highest, resident());
+    const auto cursors = nlohmann::json::parse(node_.request("CURSORS slow").substr(3));
+    return !cursors.empty() && cursors[0].at("offset") >= kReaders * (limits::kMaxPipelinedBytes / kRecordBytes - 1);
+  }));
   // Nobody has read a byte; others go on.
   for (int i = 0; i < 100; ++i) {
     ASSERT_EQ(writer.request("PUT slow small"), "OK");
@@ -111,6 +118,7 @@ TEST_F(Memory, ReadersThatTakeNothingAreHeldBackAtTheirBound) {
   }
   EXPECT_LE(highest, before + resident_for(kReaders * limits::kMaxPipelinedBytes))
       << (highest - before) / kMiB << " MiB for " << kReaders << " readers";
+  std::printf("%zu MiB for %zu readers\n", (highest - before) / kMiB, kReaders);
 }
 
 TEST_F(Memory, RepliesThatNobodyTakesHaveABoundForAllReadersTogether) {

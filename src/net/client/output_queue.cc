@@ -1,9 +1,11 @@
 #include "net/client/output_queue.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/assert.h"
+#include "base/limits.h"
 
 namespace walrus::net {
 
@@ -11,6 +13,26 @@ void OutputQueue::append(SharedBytes bytes) {
   if (bytes.empty()) return;
   shared_bytes_ += bytes.size();
   shared_.push_back({.text_before = text_erased_ + text_.size(), .bytes = std::move(bytes)});
+}
+
+void OutputQueue::share_text() {
+  const std::uint64_t text_begin = text_erased_;
+  text_erased_ = text_position();
+  std::size_t taken = std::exchange(text_dropped_, 0);
+  const SharedBytes full(std::exchange(text_, {}));
+  const auto first_inside =
+      std::partition_point(shared_.begin() + static_cast<std::ptrdiff_t>(shared_dropped_), shared_.end(),
+                           [this](const Shared& piece) { return piece.text_before <= text_erased_; });
+  std::vector<Shared> inside(std::make_move_iterator(first_inside), std::make_move_iterator(shared_.end()));
+  shared_.erase(first_inside, shared_.end());
+  for (Shared& piece : inside) {
+    const auto place = static_cast<std::size_t>(piece.text_before - text_begin);
+    append(full.slice(taken, place - taken));
+    taken = place;
+    shared_.push_back({.text_before = text_erased_, .bytes = std::move(piece.bytes)});
+  }
+  append(full.slice(taken));
+  text_.reserve(kFullTextBytes + limits::kMaxFrameBytes);
 }
 
 std::span<const std::string_view> OutputQueue::pieces() {

@@ -3,7 +3,8 @@
 //
 // Happy path: append() the bytes to send, write pieces() with one system call, drop() as many as the socket took.
 // A queue without shared bytes is one string and costs no more than that. Memory: the text keeps its capacity until
-// release(); shared bytes are freed as soon as they are dropped.
+// release(); shared bytes are freed as soon as they are dropped. Text that has grown to kFullTextBytes becomes shared
+// bytes, too: one growing string would keep what was sent of it, and leave a copy behind at each doubling.
 //
 // One thread.
 #pragma once
@@ -22,7 +23,10 @@ namespace walrus::net {
 class OutputQueue {
  public:
   /// Text is appended to what this returns, before the next call of anything else here.
-  std::string& text() { return text_; }
+  std::string& text() {
+    if (text_.size() >= kFullTextBytes) share_text();
+    return text_;
+  }
   void append(SharedBytes bytes);
 
   bool empty() const { return size() == 0; }
@@ -40,6 +44,7 @@ class OutputQueue {
   /// Frees the memory of an empty queue.
   void release();
 
+  static constexpr std::size_t kFullTextBytes = std::size_t{240} * 1024;
   static constexpr std::size_t kMostPieces = 64;  // Socket::kMostPieces
 
  private:
@@ -49,6 +54,7 @@ class OutputQueue {
   };
   std::uint64_t text_position() const { return text_erased_ + text_dropped_; }
   void drop_text(std::size_t count);
+  void share_text();
 
   std::string text_;  // dropped up to text_dropped_
   std::size_t text_dropped_ = 0;

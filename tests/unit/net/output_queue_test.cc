@@ -6,6 +6,8 @@
 #include <random>
 #include <string>
 
+#include "tests/fakes/test_seed.h"
+
 namespace walrus::net {
 namespace {
 
@@ -71,6 +73,28 @@ TEST(OutputQueue, KeepsNoMemoryWhenReleasedEmpty) {
   queue.drop(20'000);
   queue.release();
   EXPECT_EQ(queue.allocated_bytes(), 0u);
+}
+
+TEST(OutputQueue, HoldsLittleMoreThanItsTextWhileItsClientFallsBehind) {
+  std::mt19937 random(test_seed());
+  OutputQueue queue;
+  std::string expected;
+  std::size_t sent = 0;
+  for (int i = 0; i < 400; ++i) {
+    const std::string bytes(1 + random() % 60'000, static_cast<char>('a' + i % 26));
+    random() % 4 == 0 ? queue.append(SharedBytes(bytes)) : void(queue.text() += bytes);
+    expected += bytes;
+    const std::size_t taken = std::min<std::size_t>(random() % 30'000, queue.pieces().front().size());
+    ASSERT_EQ(queue.pieces().front().substr(0, taken), expected.substr(sent, taken));
+    queue.drop(taken);
+    sent += taken;
+    ASSERT_LE(queue.allocated_bytes(), queue.size() + 3 * OutputQueue::kFullTextBytes);
+  }
+  for (std::string front; !(front = front_of(queue)).empty(); sent += front.size()) {
+    ASSERT_EQ(front, expected.substr(sent, front.size()));
+    queue.drop(front.size());
+  }
+  EXPECT_EQ(sent, expected.size());
 }
 
 TEST(OutputQueue, GivesTheBytesInTheOrderInWhichTheyCame) {
