@@ -29,8 +29,9 @@ template <class Request>
 void read_and_answer(const Context& context, const Caller& caller, Reader& reader, Responder responder,
                      void (*answer)(const Context&, const Caller&, const Request&, Responder)) {
   Request request;
-  if (const Status read = read_request(context, reader, request); !read)
+  if (const Status read = read_request(context, reader, request); !read) {
     return responder.close_connection(read.error());
+  }
   answer(context, caller, request, std::move(responder));
 }
 
@@ -40,8 +41,9 @@ void read_and_answer(const Context& context, const Caller& caller, Reader& reade
   const auto kept = std::make_shared<std::pair<std::string, Request>>(reader.rest(), Request());
   Reader of_copy(kept->first, reader.version(), reader.flexible());
   if (!reader.status()) return responder.close_connection(reader.status().error());
-  if (const Status read = read_request(context, of_copy, kept->second); !read)
+  if (const Status read = read_request(context, of_copy, kept->second); !read) {
     return responder.close_connection(read.error());
+  }
   answer(context, caller, Kept<Request>(kept, &kept->second), std::move(responder));
 }
 

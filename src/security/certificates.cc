@@ -51,8 +51,9 @@ std::string escaped_value(std::string_view value) {
   const std::size_t last = value.find_last_not_of(" \r");
   std::string escaped;
   for (std::size_t i = 0; i < value.size(); ++i) {
-    if (i < first || i > last || value[i] == '\0' || std::string_view(R"(,=+<>#;"\)").contains(value[i]))
+    if (i < first || i > last || value[i] == '\0' || std::string_view(R"(,=+<>#;"\)").contains(value[i])) {
       escaped += '\\';
+    }
     escaped += value[i] == '\0' ? "00" : std::string(1, value[i]);
   }
   return escaped;
@@ -62,8 +63,9 @@ std::string escaped_value(std::string_view value) {
 std::string attribute_text(const X509_NAME_ENTRY* entry) {
   const ASN1_OBJECT* const kind = X509_NAME_ENTRY_get_object(entry);
   const ASN1_STRING* const value = X509_NAME_ENTRY_get_data(entry);
-  if (const char* keyword = keyword_of(OBJ_obj2nid(kind)))
+  if (const char* keyword = keyword_of(OBJ_obj2nid(kind))) {
     return fmt::format("{}={}", keyword, escaped_value(text_of(value)));
+  }
   std::array<char, 128> number{};
   OBJ_obj2txt(number.data(), number.size(), kind, 1);
   unsigned char* der = nullptr;

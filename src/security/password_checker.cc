@@ -34,8 +34,9 @@ Status PasswordChecker::check(const std::string& address, ScramHash hash, ScramC
     if (!is_known(credential, shown)) {
       const auto row = waiting_.find(address);
       const bool row_is_full = row != waiting_.end() && row->second.size() >= limits::kMaxAddressPasswordChecks;
-      if (row_is_full || waiting_checks_ >= limits::kMaxPasswordChecks)
+      if (row_is_full || waiting_checks_ >= limits::kMaxPasswordChecks) {
         return fail(ErrorCode::kOverloaded, "too many logins");
+      }
       waiting_[address].push_back({hash, std::move(credential), std::move(password), std::move(done)});
       ++waiting_checks_;
       work_.notify_one();

@@ -120,8 +120,9 @@ class RecordWalk {
     std::int64_t offset_delta = 0;
     std::int64_t key = 0;
     std::int64_t value = 0;
-    if (!bytes_.skip(1) || !bytes_.take_long(time_delta) || !bytes_.take(offset_delta))
+    if (!bytes_.skip(1) || !bytes_.take_long(time_delta) || !bytes_.take(offset_delta)) {
       return malformed("record cut off");
+    }
     if (offset_delta != index) return malformed("offsets are not dense");
     if (!skip_sized(key) || !skip_sized(value)) return malformed("key or value cut off");
     if (rules_.needs_keys && key < 0) return forbidden("each record of a compacted topic needs a key");

@@ -27,13 +27,15 @@ class Costs(NodeCase):
         commit = OffsetCommitRequest[2]("group", -1, "", -1, [("wide", [(0, 1, "m" * 4000)])])
         until(lambda: self.asking.call(commit).topics[0][1][0][1] == 0, "the group has a coordinator")
         for ask in (lambda n: MetadataRequest[1](["wide"] * n), lambda n: DescribeGroupsRequest[0](["group"] * n),
-                    lambda n: DescribeConfigsRequest[0]([(2, "wide", None)] * n), lambda n: OffsetFetchRequest[2]("group", [("wide", [0] * n)]),
+                    lambda n: DescribeConfigsRequest[0]([(2, "wide", None)] * n),
+                    lambda n: OffsetFetchRequest[2]("group", [("wide", [0] * n)]),
                     lambda n: OffsetFetchRequest[2]("group", [("wide", [0])] * n)):
             with self.subTest(type(ask(1)).__name__):
                 self.asking.call(ask(1))
                 once = self.asking.answer_bytes
-                self.assertIsNotNone(self.asking.call(ask(3000)))
-                self.assertLess(self.asking.answer_bytes, once + 2 * len((many := ask(3000)).encode()), many.API_KEY)
+                many = ask(3000)
+                self.assertIsNotNone(self.asking.call(many))
+                self.assertLess(self.asking.answer_bytes, once + 2 * len(many.encode()))
 
     def test_more_items_than_a_cluster_can_have_cost_their_connection_alone(self):
         names = [str(number) for number in range(30_000)]

@@ -76,8 +76,9 @@ void alter(const Context& context, const Caller& caller, const Kept<Request>& re
       admin::configure_topic(context.metadata, place.name, *std::move(change),
                              [&place, what, user = asking.user, done = steps.call()](const auto& changed) {
                                audit(user, what, changed);
-                               if (!changed)
+                               if (!changed) {
                                  refuse(place, config_error(changed.error().code), changed.error().message());
+                               }
                                done();
                              });
     }

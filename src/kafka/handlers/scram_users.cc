@@ -106,24 +106,23 @@ void answer_alter_scram_users(const Context& context, const Caller& caller,
   for (const auto& upsertion : request.upsertions) add(changes[std::string(upsertion.name)], upsertion);
   AlterUserScramCredentialsResponse outline;
   for (const auto& [name, change] : changes) outline.results.push_back({.user = name, .error = change.error});
-  with_current_rights(context, caller,
-                      [&context, changes = std::move(changes), outline = std::move(outline),
-                       responder = std::move(responder)](const Caller& now, const Status& current) mutable {
-                        auto alter = [&context, changes = std::move(changes), current](
-                                         const Caller& asking, AlterUserScramCredentialsResponse& response,
-                                         std::size_t i, Steps& steps) mutable {
-                          AlterUserScramCredentialsResponse::Result& place = response.results[i];
-                          if (!may_administer(asking, "change passwords of user " + place.user, place)) return;
-                          if (!protocol::valid_topic_name(place.user))
-                            place.error = KafkaError::kUnacceptableCredential;
-                          if (!current) refuse(place, current.error());
-                          if (place.error == KafkaError::kNone)
-                            propose(context, asking, std::move(changes[place.user].command), place, steps);
-                        };
-                        const std::size_t count = outline.results.size();
-                        answer_in_steps(context, now, std::move(outline), std::move(responder), count,
-                                        AtOnce::kUserChanges, std::move(alter));
-                      });
+  auto carry_out = [&context, changes = std::move(changes), outline = std::move(outline),
+                    responder = std::move(responder)](const Caller& now, const Status& current) mutable {
+    auto alter = [&context, changes = std::move(changes), current](const Caller& asking,
+                                                                   AlterUserScramCredentialsResponse& response,
+                                                                   std::size_t i, Steps& steps) mutable {
+      AlterUserScramCredentialsResponse::Result& place = response.results[i];
+      if (!may_administer(asking, "change passwords of user " + place.user, place)) return;
+      if (!protocol::valid_topic_name(place.user)) place.error = KafkaError::kUnacceptableCredential;
+      if (!current) refuse(place, current.error());
+      if (place.error != KafkaError::kNone) return;
+      propose(context, asking, std::move(changes[place.user].command), place, steps);
+    };
+    const std::size_t count = outline.results.size();
+    answer_in_steps(context, now, std::move(outline), std::move(responder), count, AtOnce::kUserChanges,
+                    std::move(alter));
+  };
+  with_current_rights(context, caller, std::move(carry_out));
 }
 
 }  // namespace walrus::kafka

@@ -95,8 +95,9 @@ class RunningNode {
 std::string with_harmless_address(std::uint8_t type, std::string_view header) {
   static const std::string unused = "127.0.0.1:" + std::to_string(test::free_port());
   peer::Join join;
-  if (type != peer::JOIN || !join.ParseFromArray(header.data(), static_cast<int>(header.size())))
+  if (type != peer::JOIN || !join.ParseFromArray(header.data(), static_cast<int>(header.size()))) {
     return std::string(header);
+  }
   join.set_peer_address(unused);
   return join.SerializeAsString();
 }

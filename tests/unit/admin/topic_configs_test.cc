@@ -101,8 +101,9 @@ TEST(TopicConfigs, ThatPromiseTooMuchOrMakeNoSenseAreRefusedWithTheReason) {
 TEST(TopicConfigs, CanBeWrittenBackAsTheyWereRead) {
   for (const std::uint32_t replicas : {1u, 2u, 3u}) {
     TopicConfigs all;
-    for (const TopicConfig& config : all_configs(*metadata::View::empty(), topic_with({}, replicas)))
+    for (const TopicConfig& config : all_configs(*metadata::View::empty(), topic_with({}, replicas))) {
       all[config.name] = config.value;
+    }
     EXPECT_TRUE(settings_from(all, replicas)) << replicas;
   }
 }
