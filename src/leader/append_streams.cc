@@ -75,12 +75,12 @@ void AppendStreams::tell_outcome(NodeId from, const io::Message& message, io::Re
   if (!request) return reply(fail(request.error()));
   const auto unknown = [&reply] { reply(outcome_message(fail(ErrorCode::kOutcomeUnknown))); };
   Stream& stream = streams_[{TopicId(request->topic_id()), from}];
-  const bool may_be_forgotten = leaders_.from_before(Epoch(request->epoch())) || !stream.takes(request->stream(), 0);
-  if (stream.number != request->stream() && may_be_forgotten) return unknown();
+  if (stream.number != request->stream() && !stream.takes(request->stream(), 0)) return unknown();
   stream.follow(request->stream());
   if (request->sequence() >= stream.next) {
     stream.closed = true;  // it may still lie in the old connection
-    return reply(outcome_message(fail(ErrorCode::kUnavailable)));
+    // A stream that did not begin in this process may have begun in an earlier one.
+    return stream.next == 0 ? unknown() : reply(outcome_message(fail(ErrorCode::kUnavailable)));
   }
   const auto found = std::ranges::find(stream.recent, request->sequence(), &Appended::sequence);
   if (found == stream.recent.end()) return unknown();

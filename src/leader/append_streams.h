@@ -34,7 +34,7 @@ class AppendStreams {
   struct Stream {
     std::uint64_t number = 0;
     std::uint64_t next = 0;  // sequence
-    bool closed = false;     // its sender was told that the next batch is not stored
+    bool closed = false;     // its sender has asked for the next batch, and may send its records anew
     std::vector<std::shared_ptr<Appended>> recent = {};
 
     bool takes(std::uint64_t of_stream, std::uint64_t sequence) const;

@@ -22,7 +22,7 @@ Result<TopicLeader*> LeaderTable::find(const metadata::TopicInfo& topic) {
   if (const auto it = leaders_.find(topic.id); it != leaders_.end() && it->second->epoch() == last.epoch) {
     return it->second.get();
   }
-  WALRUS_ASSIGN(auto leader, TopicLeader::open(context_, topic, from_before(last.epoch)));
+  WALRUS_ASSIGN(auto leader, TopicLeader::open(context_, topic, last.epoch.value() <= begun_at_));
   return (leaders_[topic.id] = std::move(leader)).get();
 }
 

@@ -41,8 +41,6 @@ class LeaderTable {
   /// The first version of the metadata that has reached this process. Segments that it shows may have been led by an
   /// earlier one.
   void begin_at(metadata::Version version) { begun_at_ = version; }
-  /// An earlier process of this node may have led the segment with this epoch.
-  bool from_before(Epoch epoch) const { return epoch.value() <= begun_at_; }
 
   /// Retires every leader whose segment is no longer the last one of its topic.
   void follow(const metadata::View& view);
