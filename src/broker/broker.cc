@@ -13,7 +13,6 @@
 #include "broker/view_change.h"
 #include "leader/message_address.h"
 #include "leader/replica_identity.h"
-#include "metadata/state/placement.h"
 #include "metadata/state/topic_settings.h"
 #include "producers/producer_handshake.h"
 
@@ -83,7 +82,7 @@ void Broker::start() {
 
 /// Topics follow a change of the nodes soon, and leave a node that is in trouble without delay.
 io::Duration Broker::monitor_interval() const {
-  if (!settling()) return options_.monitor_interval;
+  if (!settling() && !balance_.under_way()) return options_.monitor_interval;
   const metadata::NodeInfo* self = metadata_.view()->find_node(options_.self);
   const bool in_trouble = self != nullptr && self->trouble != metadata::Trouble::kNone;
   return std::min<io::Duration>(options_.monitor_interval, in_trouble ? kHandOverPause : kWakePause);
@@ -278,9 +277,9 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   // A leader may have been opened from a later view already.
   if (change.topics()) leaders_.follow(*metadata_.view());
   if (change.deletions()) forget_deleted(*now);
-  if (change.nodes() && metadata::another_began_to_serve(before->nodes(), now->nodes(), options_.self)) {
-    balance_before_ = now->version();
-  }
+  const bool was_balancing = balance_.under_way();
+  balance_.on_view(*before, *now, loop_.now());
+  if (balance_.under_way() && !was_balancing && !stopping_) arm_monitor();
   if (change.nodes() && !stopping_) look_at_placement();
   if (!change.topics_or_nodes()) return;
   std::erase_if(active_, [](const Topic* entry) { return entry->queues.empty() && !entry->dirty; });
@@ -302,19 +301,12 @@ void Broker::look_at_placement() {
   wake_leaders();
 }
 
-/// Gives topics to a node that has joined or come back, until this one leads no more than its share. At other times the
-/// load is left to the rolls of full segments: leaders that take turns are uneven for moments, which is no reason to
-/// seal.
 void Broker::balance_leaders() {
-  const metadata::ViewPtr view = metadata_.view();
-  if (!balance_before_ || view->level() < metadata::kBalanceLevel) return;
-  // All shards find the same list, and each moves its part.
-  const std::vector<metadata::TopicPtr> logs = metadata::logs_to_give_away(*view, options_.self, *balance_before_);
-  if (logs.empty()) balance_before_.reset();
+  const LeaderBalance::Moves moves = balance_.moves(*metadata_.view(), loop_.now());
   std::uint64_t left = kMovedAtATime;
-  for (const metadata::TopicPtr& log : logs) {
+  for (const metadata::TopicPtr& log : moves.logs) {
     if (directory_.shard_of(log->name) != options_.shard) continue;
-    if (const auto leader = leaders_.find(*log)) (*leader)->move_elsewhere();
+    if (const auto leader = leaders_.find(*log)) (*leader)->move_elsewhere(moves.avoid);
     if (--left == 0) return;
   }
 }

@@ -9,7 +9,6 @@
 #pragma once
 
 #include <memory>
-#include <optional>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
@@ -17,6 +16,7 @@
 
 #include "broker/internal_writer.h"
 #include "broker/known_topic.h"
+#include "broker/leader_balance.h"
 #include "broker/log_tails.h"
 #include "broker/offset_resolver.h"
 #include "broker/put_batch.h"
@@ -142,8 +142,8 @@ class Broker {
   io::Timer monitor_;
   io::Timer waking_;
   io::TimePoint settling_until_{};
-  std::optional<metadata::Version> balance_before_;  // when a node began to serve, until the load is even again
-  std::size_t next_to_wake_ = 0;                     // bucket of the view
+  LeaderBalance balance_{options_.self};
+  std::size_t next_to_wake_ = 0;  // bucket of the view
   io::Timer idle_poll_;
   bool pump_posted_ = false;
   bool some_deleted_ = false;

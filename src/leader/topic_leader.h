@@ -107,8 +107,8 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   /// Called by the monitor, and when the cluster's nodes have changed. Starts the roll if the segment is full, due for
   /// retention, or could be placed better and has been open for `regrow_delay`; frees memory that groups do not use.
   void check(io::Duration regrow_delay);
-  /// This node leads more than its share: the next segment is better led elsewhere.
-  void move_elsewhere();
+  /// This node leads more than its share: the next segment is better led by a node that is not in `avoid`.
+  void move_elsewhere(std::vector<NodeId> avoid);
   /// The topic now begins at `start`.
   void on_trim(Offset start) { groups_.on_trim(start); }
   /// The view shows another open segment, or a recoverer for this one. `topic` is from that view; null if it was
@@ -208,7 +208,7 @@ class TopicLeader : public std::enable_shared_from_this<TopicLeader> {
   groups::GroupTable groups_;
   CommitWaiters waiters_;
   std::optional<Error> missing_records_;  // the error of appends, if records are missing here
-  bool gives_lead_away_ = false;          // the next segment is better led elsewhere
+  std::vector<NodeId> avoid_;             // as the leader of the next segment
   State state_ = State::kLeading;
   io::TimePoint no_roll_before_{};
   io::Timer ask_again_;  // for another replica to find the end

@@ -30,9 +30,9 @@ void TopicLeader::check(io::Duration regrow_delay) {
   if (entries() >= max_entries_ || due_for_retention() || better_elsewhere) start_roll();
 }
 
-void TopicLeader::move_elsewhere() {
+void TopicLeader::move_elsewhere(std::vector<NodeId> avoid) {
   if (state_ != State::kLeading || missing_records_ || !leader_.opened() || !may_roll()) return;
-  gives_lead_away_ = true;
+  avoid_ = std::move(avoid);
   start_roll();
 }
 
@@ -57,7 +57,7 @@ bool TopicLeader::leave_full_disk() {
   const bool other_leads = topic && metadata::can_avoid_slow_replicas(*view, *topic, {&self, 1});
   if (!other_leads || !can_leave_full_disk() || !may_roll()) return false;
   log::info("topic {}: rolls segment {}, since the disk here is full", name_, segment_id_);
-  gives_lead_away_ = true;
+  avoid_ = {self};
   start_roll();
   return true;
 }
@@ -122,7 +122,7 @@ io::Flow<> TopicLeader::roll() {
   if (!co_await next_can_open()) {
     no_roll_before_ = context_.loop.now() + limits::kSuspectAfter;
     state_ = State::kLeading;
-    gives_lead_away_ = false;
+    avoid_.clear();
     co_return;
   }
   while (!leader_.drained()) co_await drained_.next();  // on_progress() sends it once everything appended is committed
@@ -229,7 +229,7 @@ metadata::Command TopicLeader::seal_command() const {
   seal.set_latest_ms(segment_.times().value_or(storage::TimeRange{}).latest_ms);
   for (const NodeId holder : leader_.holders()) seal.add_holders(holder.value());
   for (const NodeId slow : leader_.lagging()) seal.add_avoid(slow.value());
-  if (gives_lead_away_) seal.add_avoid(context_.options.self.value());
+  for (const NodeId node : avoid_) seal.add_avoid(node.value());
   return command;
 }
 

@@ -1,7 +1,6 @@
 #include "metadata/state/placement.h"
 
 #include <algorithm>
-#include <limits>
 #include <ranges>
 
 namespace walrus::metadata {
@@ -87,41 +86,6 @@ NodeId leader_in_turn(const Nodes& nodes, const SegmentsLed& led, NodeId present
   const NodeId other = least_loaded(nodes, led, passed_over);
   if (other == NodeId() || !nodes.at(other).serves()) return order.front();
   return count_led(led, order.front()) > count_led(led, other) + 1 ? other : order.front();
-}
-
-std::vector<TopicPtr> logs_to_give_away(const View& view, NodeId node, Version before) {
-  SegmentsLed led;
-  std::vector<TopicPtr> older;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, log] : bucket.topics) {
-      const SegmentInfo& last = log->last();
-      ++led[last.leader];
-      if (last.leader == node && last.state == SegmentState::kOpen && last.epoch.value() < before) older.push_back(log);
-    }
-  }
-  std::uint64_t total = 0;
-  std::uint64_t serving = 0;
-  std::uint64_t fewest = std::numeric_limits<std::uint64_t>::max();
-  for (const auto& [id, info] : view.nodes()) {
-    if (!info.stays() || !info.serves()) continue;
-    total += led[id];
-    fewest = std::min(fewest, led[id]);
-    ++serving;
-  }
-  const std::uint64_t leads = led[node];
-  const bool too_many = serving > 0 && leads * serving * 5 > total * 6 && leads > fewest + 1;
-  if (!too_many) return {};
-  const std::uint64_t share = (total + serving - 1) / serving;
-  older.resize(std::min<std::size_t>(older.size(), std::max<std::uint64_t>(leads - share, 1)));
-  return older;
-}
-
-bool another_began_to_serve(const Nodes& before, const Nodes& now, NodeId self) {
-  const auto takes_topics = [](const NodeInfo& node) { return node.stays() && node.serves(); };
-  return std::ranges::any_of(std::views::values(now), [&](const NodeInfo& node) {
-    const auto earlier = before.find(node.id);
-    return node.id != self && takes_topics(node) && (earlier == before.end() || !takes_topics(earlier->second));
-  });
 }
 
 std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted) {

@@ -38,13 +38,6 @@ NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId present
 /// The same for a log whose leaders take turns: the node after the present leader, unless another one leads fewer.
 NodeId leader_in_turn(const Nodes& nodes, const SegmentsLed& led, NodeId present, std::span<const NodeId> avoid);
 
-/// The logs that the node leads beyond its share, of those whose open segment is older than `before`. None while it
-/// leads at most 1.2 times the average, or one more than another node.
-std::vector<TopicPtr> logs_to_give_away(const View& view, NodeId node, Version before);
-
-/// A node other than `self` can take topics in `now` that could not in `before`.
-bool another_began_to_serve(const Nodes& before, const Nodes& now, NodeId self);
-
 /// A segment does not open on fewer nodes than this: a majority of the copies that are wanted, or of the voters that
 /// can hold copies if those are fewer. So acknowledged records survive the loss of one disk in every cluster that is
 /// large enough. The rule does not make topics wait longer than Raft does: with fewer voters up there is no Raft

@@ -1,0 +1,42 @@
+// Evens out how many topics the nodes lead, after a node has joined or come back, or a leader was lost.
+//
+// At other times the load is left to the rolls of full segments: leaders that take turns are uneven for moments, which
+// is no reason to seal (R1). Each shard has an object of its own; all come to the same list of topics, and each moves
+// its part. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "io/loop.h"
+#include "metadata/state/view.h"
+
+namespace walrus::broker {
+
+class LeaderBalance {
+ public:
+  struct Moves {
+    std::vector<metadata::TopicPtr> logs;  ///< that this node leads beyond its share
+    std::vector<NodeId> avoid;             ///< nodes that have their share, this one among them
+  };
+
+  explicit LeaderBalance(NodeId self) : self_(self) {}
+
+  void on_view(const metadata::View& before, const metadata::View& now, io::TimePoint time);
+  /// moves() is to be asked often.
+  bool under_way() const { return cause_.has_value(); }
+  /// None while this node leads at most 1.2 times the average, or one more than another node.
+  Moves moves(const metadata::View& view, io::TimePoint time);
+
+ private:
+  struct Cause {
+    metadata::Version version = 0;
+    io::TimePoint settled_at;  // until then other rolls that it has caused may change the load
+  };
+
+  const NodeId self_;
+  std::optional<Cause> cause_;  // the last one, until the load is even
+};
+
+}  // namespace walrus::broker
