@@ -68,12 +68,15 @@ class KafkaPort:
         self.send(request)
         return self.receive()
 
-    def begin_login(self, user, password):
+    def choose_plain(self):
         assert self.call(SaslHandShakeRequest[1]("PLAIN")).error_code == 0
+        return self
+
+    def send_password(self, user, password):
         self.send(SaslAuthenticateRequest[0](f"\0{user}\0{password}".encode()))
 
     def log_in(self, user, password):
-        self.begin_login(user, password)
+        self.choose_plain().send_password(user, password)
         return self.receive().error_code
 
     def create(self, topic, partitions=1, replicas=1, configs=()):

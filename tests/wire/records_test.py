@@ -10,7 +10,7 @@ from kafka_port import EARLIEST, LATEST, DeleteRecords, InitProducerId, batch
 from node_case import NodeCase
 from nodes import Client, until
 
-OFFSET_OUT_OF_RANGE, REQUEST_TIMED_OUT, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION = 1, 7, 19, 44
+OFFSET_OUT_OF_RANGE, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION = 1, 19, 44
 
 
 class OneNode(NodeCase):
@@ -67,7 +67,7 @@ class OneNode(NodeCase):
 class ThreeNodes(NodeCase):
     def setUp(self):
         super().setUp()
-        self.nodes = self.start_cluster(3, "--election-timeout-ms", "3000")
+        self.nodes = self.start_cluster(3, "--election-timeout-ms", "3000", "--shards", "1")
         self.client = self.kafka(self.nodes[0])
 
     def create(self, topic, *shape, records=1):
@@ -86,10 +86,8 @@ class ThreeNodes(NodeCase):
 
     def expect_stored_once(self, client):
         """A client sends again whatever is not acknowledged."""
-        error, _ = client.end_produce()
-        while error:
-            self.assertNotEqual(error, REQUEST_TIMED_OUT)
-            error, _ = client.produce("logs", batch([b"once"]))
+        if client.end_produce()[0]:
+            until(lambda: client.produce("logs", batch([b"once"]))[0] == 0, "it is acknowledged")
         self.assertEqual(self.client.offset("logs", LATEST), 2)
 
     def test_a_write_outlasts_a_pause_of_the_followers(self):

@@ -1,5 +1,6 @@
 """A DENY denies, a revocation revokes, and the right password gets in."""
 
+import concurrent.futures
 import signal
 import socket
 import ssl
@@ -108,16 +109,17 @@ class Logins(SecuredCase):
         for _ in range(3):
             stale = [self.kafka(self.one, self.tls) for _ in range(8)]
             for client in stale:
-                client.begin_login("root", "the old password")
+                client.choose_plain().send_password("root", "the old password")
             self.logged_in("root", ROOT_PASSWORD)
             self.assertEqual({client.receive().error_code for client in stale}, {SASL_AUTHENTICATION_FAILED})
 
     def test_a_burst_of_logins_gets_in(self):
         self.secure()
         self.set_password("add", "shop", "a password")
-        clients = [self.kafka(self.one, self.tls) for _ in range(150)]
+        with concurrent.futures.ThreadPoolExecutor(150) as threads:  # each connection has ten seconds to log in
+            clients = list(threads.map(lambda _: self.kafka(self.one, self.tls).choose_plain(), range(150)))
         for client in clients:
-            client.begin_login("shop", "a password")
+            client.send_password("shop", "a password")
         self.assertEqual({client.receive().error_code for client in clients}, {0})
 
 
