@@ -1,12 +1,12 @@
 // What a real walrusd needs of memory when nothing happens, and that nobody can make it need more than it says.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <nlohmann/json.hpp>
 #include <sys/resource.h>
 
 #include <algorithm>
 #include <filesystem>
 #include <fstream>
-#include <nlohmann/json.hpp>
 #include <vector>
 
 #include "base/limits.h"
