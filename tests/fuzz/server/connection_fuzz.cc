@@ -231,7 +231,8 @@ class Target {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  static Target target;
+  // Not static: at exit the node must stop before the static objects that it uses are destroyed.
+  thread_local Target target;
   if (size > 0) target.run({reinterpret_cast<const char*>(data), size});
   return 0;
 }
