@@ -54,34 +54,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
                                              config.node_id, owns, context.may_have_lost || !config.fsync.always());
   self->open_repair(context, owns);
   context.directory.shards.at(number) = {.loop = &loop, .broker = self->broker_.get()};
-  self->node_admin_ = std::make_unique<admin::NodeAdmin>(*metadata);
-  self->topic_admin_ = std::make_unique<admin::TopicAdmin>(*metadata);
-  self->user_admin_ = std::make_unique<admin::UserAdmin>(*metadata, config.require_login);
-  self->access_ = std::make_unique<access::Front>(loop, *metadata, context.security.passwords(),
-                                                  context.security.logins(), context.access_at_start);
-  self->router_ = std::make_unique<broker::Router>(
-      number, context.directory,
-      [&context, &loop](std::move_only_function<void(Result<std::string>)> done) {
-        context.metrics(loop, std::move(done));
-      },
-      self->node_admin_.get(), self->topic_admin_.get(), self->user_admin_.get());
-  self->requests_ = self->router_.get();
-  if (config.bare_json) {
-    self->bare_json_ = std::make_unique<BareJson>(*self->router_);
-    self->requests_ = self->bare_json_.get();
-  }
-  self->kafka_ = std::make_unique<KafkaFront>(loop, *metadata, *self->transport_, context.directory,
-                                              context.coordinators, number, config, context.kafka_address);
-  context.coordinators.shards.at(number) = {.loop = &loop, .coordinator = &self->kafka_->coordinator};
-  self->sessions_ =
-      std::make_unique<net::SessionGroup>(loop.context(),
-                                          net::SessionOptions{.max_frame_bytes = config.max_frame_bytes,
-                                                              .bytes_per_second = config.client_bytes_per_second,
-                                                              .node = config.node_id,
-                                                              .user_rates = &context.security.user_rates(),
-                                                              .tls = context.security.certificates().clients()},
-                                          context.connections);
-  self->access_->gate.on_change([sessions = self->sessions_.get()] { sessions->on_access_change(); });
+  self->open_client_side(context);
   self->transport_->set_handler(
       [broker = self->broker_.get(), kafka = self->kafka_.get()](NodeId from, io::Message message, io::Reply reply) {
         if (!reply) return;  // all messages to a shard are calls
@@ -98,6 +71,39 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
   self->scrubber_->start();
   self->file_deletion_->start();
   return self;
+}
+
+/// What stands between a client and the broker: connections, logins, and the two protocols.
+void Shard::open_client_side(ShardContext& context) {
+  const Config& config = context.config;
+  node_admin_ = std::make_unique<admin::NodeAdmin>(*metadata_);
+  topic_admin_ = std::make_unique<admin::TopicAdmin>(*metadata_);
+  user_admin_ = std::make_unique<admin::UserAdmin>(*metadata_, config.require_login);
+  access_ = std::make_unique<access::Front>(loop_, *metadata_, context.security.passwords(), context.security.logins(),
+                                            context.access_at_start);
+  router_ = std::make_unique<broker::Router>(
+      number_, context.directory,
+      [&context, this](std::move_only_function<void(Result<std::string>)> done) {
+        context.metrics(loop_, std::move(done));
+      },
+      node_admin_.get(), topic_admin_.get(), user_admin_.get());
+  requests_ = router_.get();
+  if (config.bare_json) {
+    bare_json_ = std::make_unique<BareJson>(*router_);
+    requests_ = bare_json_.get();
+  }
+  kafka_ = std::make_unique<KafkaFront>(loop_, *metadata_, *transport_, context.directory, context.coordinators,
+                                        number_, config, context.kafka_address);
+  context.coordinators.shards.at(number_) = {.loop = &loop_, .coordinator = &kafka_->coordinator};
+  sessions_ =
+      std::make_unique<net::SessionGroup>(loop_.context(),
+                                          net::SessionOptions{.max_frame_bytes = config.max_frame_bytes,
+                                                              .bytes_per_second = config.client_bytes_per_second,
+                                                              .node = config.node_id,
+                                                              .user_rates = &context.security.user_rates(),
+                                                              .tls = context.security.certificates().clients()},
+                                          context.connections);
+  access_->gate.on_change([sessions = sessions_.get()] { sessions->on_access_change(); });
 }
 
 /// While the cluster has one node, no other could take over from a disk that hangs: the loop may wait for it.

@@ -85,6 +85,7 @@ class Shard {
  private:
   Shard(std::uint32_t number, io::AsioLoop& loop) : number_(number), loop_(loop) {}
   void follow_cluster_size();
+  void open_client_side(ShardContext& context);
   void open_repair(ShardContext& context, const std::function<bool(std::string_view topic)>& owns);
   io::Flow<> answer_and_close_clients(std::move_only_function<void()> done);
   io::Flow<> answer_nodes_and_close_store(std::move_only_function<void()> done);
