@@ -190,15 +190,34 @@ void ShardRead::fail_for_now(std::uint32_t number, const Error& error) {
   if (!part || part->batches.empty()) part = fail(ErrorCode::kNotLeader, error.message());
 }
 
+/// Without an answer of the leader, the best end that this node knows is where the open segment begins. A reader that
+/// reached it would believe that it has read everything, so the batch that ends there is held back.
+void ShardRead::settle_end(std::uint32_t number) {
+  Log& log = logs_[number];
+  Result<LogReader::Part>& part = part_of(number);
+  if (!part) return;
+  if (log.end) {
+    part->end = std::max(part->end, *log.end);
+    return;
+  }
+  if (!part->batches.empty() && log.next >= part->end) {
+    const SharedBytes& last = part->batches.back();
+    given_ -= last.size();
+    log.bytes += last.size();
+    log.next = std::max(part->start, storage::parse_batch_header(last.view())->base_offset);
+    part->batches.pop_back();
+    part->epochs.pop_back();
+  }
+  if (part->batches.empty()) fail_for_now(number, {ErrorCode::kUnavailable, "its end is not known"});
+}
+
 void ShardRead::end_pass() {
   if (passed_.empty()) return;
+  for (const std::uint32_t number : passed_) settle_end(number);
   const bool waits = terms_.waits && given_ < terms_.min_bytes;
   for (const std::uint32_t number : std::exchange(passed_, {})) {
     Log& log = logs_[number];
-    Result<LogReader::Part>& part = part_of(number);
     const std::optional<Offset> end = std::exchange(log.end, std::nullopt);
-    if (part && end) part->end = std::max(part->end, *end);
-    if (part && !end && part->batches.empty()) fail_for_now(number, {ErrorCode::kUnavailable, "its end is not known"});
     log.news = kNone;
     log.end_asked = false;
     if (!waits || log.ended || log.bytes == 0) continue;

@@ -70,6 +70,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   void fail_for_now(std::uint32_t log, const Error& error);
   /// What this pass reports about the log.
   Result<LogReader::Part>& part_of(std::uint32_t log);
+  void settle_end(std::uint32_t log);
   void end_pass();
   std::size_t bytes_left() const;
 

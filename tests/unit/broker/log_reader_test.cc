@@ -86,6 +86,26 @@ TEST_F(LogReaderTest, TellsNoEndThatItDoesNotKnow) {
   }
 }
 
+TEST_F(LogReaderTest, LetsNoReaderReachAnEndThatTheLeaderHasNotTold) {
+  put_all("a", {"1", "2", "3", "4", "5", "6"});  // four of them in a sealed segment
+  const NodeId leader = cluster_.view()->find_topic("a")->last().leader;
+  const std::size_t other = leader.value() % 3 + 1;
+  network_.cut(leader);
+  const auto parts = read(other, {place("a", 0)});
+  const auto last = read(other, {place("a", 3)});
+  const auto waiting = read(other, {place("a", 3)}, {.max_wait = 30s});
+  world_.run_for(5s);
+  ASSERT_EQ(values(parts->at(0)), "123");
+  EXPECT_EQ(parts->at(0)->end, Offset(4));
+  ASSERT_FALSE(last->at(0));
+  EXPECT_EQ(last->at(0).error().code, ErrorCode::kNotLeader);
+
+  network_.heal(leader);
+  world_.run_for(5s);
+  ASSERT_EQ(values(waiting->at(0)), "456");
+  EXPECT_EQ(waiting->at(0)->end, Offset(6));
+}
+
 TEST_F(LogReaderTest, GivesWhatIsThereInTheOrderOfThePlaces) {
   put_all("a", {"1", "2"});
   put_all("b", {"3"});
