@@ -23,7 +23,8 @@ SessionOptions impatient() {
   return options;
 }
 
-/// Writes `bytes` over and over until nothing has been taken for a while; returns how much went.
+/// Writes `bytes` over and over until nothing has been taken for a while; returns how much went. A slow server may
+/// still be at work on them.
 std::size_t send_until_stuck(RawClient& client, const std::string& bytes) {
   std::size_t sent = 0;
   int refused = 0;
@@ -56,12 +57,14 @@ TEST(SessionLimits, HalfAFrameEndsItsConnectionAndNoOther) {
 }
 
 TEST(SessionLimits, ASlowSenderIsServedAsLongAsItSends) {
-  SessionServer server(impatient());
+  SessionOptions options = impatient();
+  options.partial_frame_timeout = milliseconds(500);  // less than the frame takes, far more than a pause
+  SessionServer server(options);
   RawClient slow(server.port());
   slow.set_no_delay();
   for (const char byte : frame("GET slow")) {
     ASSERT_TRUE(slow.send({&byte, 1}));
-    std::this_thread::sleep_for(milliseconds(20));
+    std::this_thread::sleep_for(milliseconds(60));
   }
   EXPECT_EQ(slow.reply(), "OK slow");
 }
@@ -73,8 +76,8 @@ TEST(SessionLimits, UnansweredRequestsStopTheReadingAndCostBoundedMemory) {
   std::string requests;
   for (int i = 0; i < 64; ++i) requests += frame("PUT t " + std::string(1000, 'x'));
   send_until_stuck(client, requests);
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.sink().payload_bytes >= limits::kMaxPipelinedBytes / 2; }));
   EXPECT_LE(server.run([](auto& s) { return s.sink().payload_bytes; }), limits::kMaxPipelinedBytes);
-  EXPECT_GE(server.run([](auto& s) { return s.sink().payload_bytes; }), limits::kMaxPipelinedBytes / 2);
   EXPECT_LE(server.run([](auto& s) { return s.group().held_bytes(); }),
             limits::kMaxPipelinedBytes + limits::kClientReadBytes + limits::kMaxFrameBytes);
   EXPECT_EQ(RawClient(server.port()).ask("nonsense"), "ERR unknown command");
@@ -95,6 +98,8 @@ TEST(SessionLimits, NoMoreThanTheLimitOfRequestsIsInFlight) {
   std::string requests;
   for (int i = 0; i < 64; ++i) requests += frame("PUT t x");
   send_until_stuck(client, requests);
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.sink().held.size() >= limits::kMaxPipelinedRequests; }));
+  EXPECT_EQ(RawClient(server.port()).ask("nonsense"), "ERR unknown command");  // the first has had another turn
   EXPECT_EQ(server.run([](auto& s) { return s.sink().held.size(); }), limits::kMaxPipelinedRequests);
 }
 
@@ -151,8 +156,7 @@ TEST(SessionLimits, AllSessionsTogetherHoldABoundedAmount) {
   EXPECT_LE(server.run([](auto& s) { return s.sink().payload_bytes; }),
             options.max_client_bytes + 8 * (limits::kFairClientBytes + 4 * limits::kClientReadBytes));
   // Each still has its fair share.
-  const auto fair = limits::kFairClientBytes / 1000 * 8;
-  EXPECT_GE(server.run([](auto& s) { return s.sink().held.size(); }), fair);
+  EXPECT_TRUE(server.wait_until([](auto& s) { return s.sink().held.size() >= limits::kFairClientBytes / 1000 * 8; }));
 }
 
 TEST(SessionLimits, AConnectionTooManyIsToldSo) {
