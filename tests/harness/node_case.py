@@ -68,6 +68,11 @@ class NodeCase(unittest.TestCase):
         until(lambda: all(node.metrics().get("voters") == size for node in nodes), "all nodes vote")
         return nodes
 
+    def freeze(self, node):
+        """Returns when all its threads have stopped: some go on for a moment after the signal."""
+        node.process.send_signal(signal.SIGSTOP)
+        os.waitid(os.P_PID, node.process.pid, os.WSTOPPED)
+
     # Clients.
 
     def kafka(self, node, tls=None):

@@ -78,7 +78,7 @@ class ThreeNodes(NodeCase):
 
     def pause(self, nodes, seconds, meanwhile):
         for node in nodes:
-            node.process.send_signal(signal.SIGSTOP)
+            self.freeze(node)
         meanwhile()
         time.sleep(seconds)
         for node in nodes:

@@ -131,7 +131,7 @@ class LaggingNode(NodeCase):
         first, lagging = self.kafka(nodes[0]), self.kafka(nodes[2])
         for number in range(5):
             acl = (TOPIC, f"topic{number}", LITERAL, "User:shop", "*", READ, ALLOW)
-            nodes[2].process.send_signal(signal.SIGSTOP)
+            self.freeze(nodes[2])
             self.assertEqual(first.call(CreateAclsRequest[1]([acl])).creation_responses[0][0], 0)
             lagging.send(DeleteAclsRequest[1]([acl]))
             nodes[2].process.send_signal(signal.SIGCONT)
