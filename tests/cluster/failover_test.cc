@@ -1,6 +1,7 @@
 // Replicated topics whose nodes are killed, frozen or wiped: they go on elsewhere, nothing acknowledged is lost, and
 // who cannot know says so.
 #include <gtest/gtest.h>
+#include <sys/wait.h>
 
 #include <algorithm>
 #include <chrono>
@@ -36,7 +37,12 @@ class Failover : public ::testing::Test {
     }
     return 0;
   }
-  void freeze(std::size_t node) { ASSERT_EQ(::kill(cluster_.node(node).pid(), SIGSTOP), 0); }
+  /// Returns when all its threads have stopped: some go on for a moment after the signal.
+  void freeze(std::size_t node) {
+    const pid_t pid = cluster_.node(node).pid();
+    ASSERT_EQ(::kill(pid, SIGSTOP), 0);
+    ASSERT_EQ(::waitpid(pid, nullptr, WUNTRACED), pid);
+  }
   void thaw(std::size_t node) { ASSERT_EQ(::kill(cluster_.node(node).pid(), SIGCONT), 0); }
 
   /// The reply to a request that changes nothing, as soon as it is no error.
