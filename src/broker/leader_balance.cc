@@ -4,6 +4,7 @@
 #include <ranges>
 
 #include "base/limits.h"
+#include "broker/view_change.h"
 #include "metadata/state/placement.h"
 
 namespace walrus::broker {
@@ -17,7 +18,6 @@ constexpr std::size_t kRollsOfACause = 3;
 bool takes_topics(const metadata::NodeInfo& node) { return node.stays() && node.serves(); }
 
 bool node_began_to_serve(const metadata::View& before, const metadata::View& now) {
-  if (&before.nodes() == &now.nodes()) return false;
   return std::ranges::any_of(std::views::values(now.nodes()), [&](const metadata::NodeInfo& node) {
     const metadata::NodeInfo* earlier = before.find_node(node.id);
     return takes_topics(node) && (earlier == nullptr || !takes_topics(*earlier));
@@ -26,7 +26,6 @@ bool node_began_to_serve(const metadata::View& before, const metadata::View& now
 
 /// Also one that is restarted so quickly that it never counts as down.
 bool leader_is_lost(const metadata::View& before, const metadata::View& now) {
-  if (now.same_topics(before)) return false;
   for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
     if (&now.bucket(i) == &before.bucket(i)) continue;
     for (const auto& [name, log] : now.bucket(i).topics) {
@@ -47,8 +46,10 @@ bool may_move(const metadata::TopicInfo& log, metadata::Version cause) {
 }  // namespace
 
 void LeaderBalance::on_view(const metadata::View& before, const metadata::View& now, io::TimePoint time) {
-  if (!node_began_to_serve(before, now) && !leader_is_lost(before, now)) return;
-  cause_ = {.version = now.version(), .settled_at = time + kSettleTime};
+  const ViewChange change(before, now);
+  if ((change.nodes() && node_began_to_serve(before, now)) || (change.topics() && leader_is_lost(before, now))) {
+    cause_ = {.version = now.version(), .settled_at = time + kSettleTime};
+  }
 }
 
 LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePoint time) {
