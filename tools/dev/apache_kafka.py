@@ -114,7 +114,7 @@ def main() -> None:
     with ApacheKafka(str(chosen.directory.resolve()), jars, chosen.port, chosen.advertised, chosen.synced) as kafka:
         print(f"bootstrap.servers=127.0.0.1:{kafka.port}", flush=True)
         try:
-            while kafka.process.poll() is None:
+            while kafka.process is not None and kafka.process.poll() is None:
                 time.sleep(0.2)
         except KeyboardInterrupt:
             pass

@@ -16,21 +16,23 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
+from typing import Any
 
-from bench_servers import free_ports
+from bench_servers import Programs, free_ports
 
 LOADS = [(1, 1), (16, 1), (64, 1), (16, 64)]  # connections, depth
 SIZES = [100, 1024]
 
 
 class Cluster:
-    def __init__(self, programs, directory):
+    def __init__(self, programs: Programs, directory: str) -> None:
         self.programs = programs
         self.directory = directory
-        self.clients = []
-        self.nodes = []
+        self.clients: list[int] = []
+        self.nodes: list[subprocess.Popen[bytes]] = []
 
-    def start(self):
+    def start(self) -> None:
         ports = free_ports(6)
         self.clients, rafts = ports[:3], ports[3:]
         for index in range(3):
@@ -44,14 +46,15 @@ class Cluster:
             self.wait(lambda: self.ask(index, "metrics")["cluster_size"] == index + 1, f"node {index + 1} joins")
         self.wait(lambda: self.ask(0, "metrics")["voters"] == 3, "three voters")
 
-    def ask(self, index, *words):
+    def ask(self, index: int, *words: str) -> Any:
+        """What walrus-cli prints; parsed, if that is JSON."""
         answer = subprocess.run([self.programs["walrus-cli"], "--addr", f"127.0.0.1:{self.clients[index]}", *words],
                                 capture_output=True, text=True, check=False)
         if answer.returncode != 0:
             raise LookupError(answer.stderr)
         return json.loads(answer.stdout) if answer.stdout.startswith("{") else answer.stdout
 
-    def wait(self, is_true, what):
+    def wait(self, is_true: Callable[[], object], what: str) -> None:
         deadline = time.monotonic() + 30
         while True:
             try:
@@ -63,7 +66,7 @@ class Cluster:
                 sys.exit(f"waited 30 s in vain: {what}; logs in {self.directory}")
             time.sleep(0.05)
 
-    def make_topic(self, name, replicas):
+    def make_topic(self, name: str, replicas: int) -> int:
         """The index of the node that leads it."""
         request = f"REGISTER {name} replicas={replicas}".encode()
         with socket.create_connection(("127.0.0.1", self.clients[0])) as link:
@@ -74,9 +77,9 @@ class Cluster:
         segment = self.ask(0, "state", name)["segments"][0]
         if len(segment["replicas"]) != replicas:
             sys.exit(f"{name} has {len(segment['replicas'])} replicas in place of {replicas}")
-        return segment["leader_node"] - 1
+        return int(segment["leader_node"]) - 1
 
-    def put(self, index, prefix, connections, depth, size, seconds):
+    def put(self, index: int, prefix: str, connections: int, depth: int, size: int, seconds: float) -> dict[str, str]:
         command = [self.programs["walrus-bench"], "put", "--addr", f"127.0.0.1:{self.clients[index]}", "-c",
                    str(connections), "-d", str(depth), "-s", str(size), "--topic-prefix", prefix, "--duration",
                    str(seconds), "--csv"]
@@ -88,18 +91,18 @@ class Cluster:
             print(f"not all went well, look twice at the next row: {done.stderr.strip()} {row['errors']}", file=sys.stderr)
         return row
 
-    def stop(self):
+    def stop(self) -> None:
         for node in self.nodes:
             node.send_signal(signal.SIGTERM)
         for node in self.nodes:
             node.wait()
 
 
-def as_ms(nanoseconds):
+def as_ms(nanoseconds: str) -> str:
     return f"{float(nanoseconds) / 1e6:.2f}" if nanoseconds else "–"
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], prog="./dev bench cluster")
     parser.add_argument("--programs", nargs=3, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--directory", required=True, help=argparse.SUPPRESS)
@@ -115,7 +118,7 @@ def main():
             cluster.stop()
 
 
-def report(cluster, seconds):
+def report(cluster: Cluster, seconds: float) -> None:
     leader = cluster.make_topic("three-0", 3)
     alone = cluster.make_topic("one-0", 1)
     ways = [("leader", leader, "three"), ("follower", (leader + 1) % 3, "three"), ("one replica", alone, "one")]

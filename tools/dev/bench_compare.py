@@ -11,8 +11,11 @@ import shutil
 import statistics
 import sys
 import tempfile
+from collections.abc import Callable, Sequence
+from typing import NamedTuple
 
-from bench_servers import Echo, Nats, Redis, Trouble, Walrus, busy, draw, first_line, machine, measure
+from bench_servers import (Argument, Echo, Nats, Programs, Redis, Result, Series, Server, Trouble, Walrus, busy, draw, first_line,
+                           machine, measure)
 
 BEGIN, END = "<!-- compare: begin -->", "<!-- compare: end -->"
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -20,43 +23,64 @@ ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 SYNCED = "echo that syncs"  # each round of requests is on the disk before it is answered: a limit of its own
 OTHER = "the other walrusd"
 
-# name, title, arguments of walrus-bench, who takes part beside walrusd, goal as (text, the other system, factor)
+Results = dict[str, list[Result]]  # of one row: the rounds of each system, by its label
+
+
+class Goal(NamedTuple):
+    text: str
+    other: str | None  # the system whose rate is multiplied; None: the factor is the rate
+    factor: float
+
+
+class Row(NamedTuple):
+    name: str
+    title: str
+    arguments: list[Argument]  # of walrus-bench, the workload first
+    who: str  # takes part beside walrusd
+    goals: Sequence[Goal] = ()
+
+
+class System(NamedTuple):
+    label: str
+    make: Callable[[str], Server]  # with its data in that folder
+    durable: str  # before the answer?
+
+
 ROWS = [
-    ("put-1x1", "PUT, 1 connection, one at a time", ["put", "-c", 1, "-d", 1], "all", None),
-    ("put-64x1", "PUT, 64 connections, one at a time", ["put", "-c", 64, "-d", 1], "all",
-     [("3 × Redis always", "redis always", 3), ("0.45 × echo", "echo", 0.45)]),
-    ("put-16x64", "PUT, 16 connections × 64", ["put", "-c", 16, "-d", 64], "all", [("1.2 M/s", None, 1.2e6)]),
-    ("put-16x64-1k", "PUT of 1 KiB, 16 connections × 64", ["put", "-c", 16, "-d", 64, "-s", 1024], "all",
-     [("400 k/s", None, 4e5)]),
-    ("topics-1000", "PUT into 1,000 topics in turn, 16 × 64", ["many-topics", "-c", 16, "-d", 64], "all",
-     [("0.8 × one topic", "walrusd put-16x64", 0.8)]),
-    ("get-64x1", "GET, 64 connections, one at a time", ["get", "-c", 64, "-d", 1, "--prefill", 1_000_000], "echo",
-     [("0.5 × echo", "echo", 0.5)]),
-    ("fetch", "batch reads from the start, one consumer", ["fetch"], "redis", [("6 M/s", None, 6e6)]),
-    ("fetch-tail", "batch reads of what 16 connections × 64 write meanwhile", ["fetch", "--from", "end", "-d", 64],
-     "redis", None),
+    Row("put-1x1", "PUT, 1 connection, one at a time", ["put", "-c", 1, "-d", 1], "all"),
+    Row("put-64x1", "PUT, 64 connections, one at a time", ["put", "-c", 64, "-d", 1], "all",
+        [Goal("3 × Redis always", "redis always", 3), Goal("0.45 × echo", "echo", 0.45)]),
+    Row("put-16x64", "PUT, 16 connections × 64", ["put", "-c", 16, "-d", 64], "all", [Goal("1.2 M/s", None, 1.2e6)]),
+    Row("put-16x64-1k", "PUT of 1 KiB, 16 connections × 64", ["put", "-c", 16, "-d", 64, "-s", 1024], "all",
+        [Goal("400 k/s", None, 4e5)]),
+    Row("topics-1000", "PUT into 1,000 topics in turn, 16 × 64", ["many-topics", "-c", 16, "-d", 64], "all",
+        [Goal("0.8 × one topic", "walrusd put-16x64", 0.8)]),
+    Row("get-64x1", "GET, 64 connections, one at a time", ["get", "-c", 64, "-d", 1, "--prefill", 1_000_000], "echo",
+        [Goal("0.5 × echo", "echo", 0.5)]),
+    Row("fetch", "batch reads from the start, one consumer", ["fetch"], "redis", [Goal("6 M/s", None, 6e6)]),
+    Row("fetch-tail", "batch reads of what 16 connections × 64 write meanwhile", ["fetch", "--from", "end", "-d", 64], "redis"),
 ]
 
 
-def systems(programs):
-    """(label, maker of a server with its data in a folder, durable before the answer?)"""
-    found = [("walrusd", lambda folder: Walrus(folder, programs), "yes")]
+def systems(programs: Programs) -> tuple[list[System], list[str]]:
+    """Those that can be measured here, and the programs that are not installed."""
+    found = [System("walrusd", lambda folder: Walrus(folder, programs), "yes")]
     missing = []
     if shutil.which("redis-server"):
-        found.append(("redis always", lambda folder: Redis(folder, "always"), "yes"))
-        found.append(("redis everysec", lambda folder: Redis(folder, "everysec"), "no: within a second"))
+        found.append(System("redis always", lambda folder: Redis(folder, "always"), "yes"))
+        found.append(System("redis everysec", lambda folder: Redis(folder, "everysec"), "no: within a second"))
     else:
         missing.append("redis-server")
     if shutil.which("nats-server"):
-        found.append(("nats", lambda folder: Nats(folder), "no: synced every two minutes"))
+        found.append(System("nats", lambda folder: Nats(folder), "no: synced every two minutes"))
     else:
         missing.append("nats-server")
-    found.append(("echo", lambda folder: Echo(folder, programs), "keeps nothing"))
-    found.append((SYNCED, lambda folder: Echo(folder, programs, synced=True), "yes, and nothing else"))
+    found.append(System("echo", lambda folder: Echo(folder, programs), "keeps nothing"))
+    found.append(System(SYNCED, lambda folder: Echo(folder, programs, synced=True), "yes, and nothing else"))
     return found, missing
 
 
-def takes_part(label, who, workload, name):
+def takes_part(label: str, who: str, workload: Argument, name: str) -> bool:
     if label in ("walrusd", OTHER):
         return True
     if label == SYNCED:
@@ -66,12 +90,12 @@ def takes_part(label, who, workload, name):
     return who == "all" or label.startswith(who)
 
 
-def measure_row(programs, found, row, rounds, seconds, folder):
+def measure_row(programs: Programs, found: list[System], row: Row, rounds: int, seconds: float, folder: str) -> Results:
     """{label: [results]}; round by round, so that other load on the machine hits all systems. Their data stays until the
     last one is done: after many files were removed, a file system is slow to make new ones (ext4 without a journal looks
     at each inode that was freed in the last minute), and that would count for the next system."""
     name, _, arguments, who, _ = row
-    results = {}
+    results: Results = {}
     for number in range(rounds):
         for label, make, _ in found:
             if not takes_part(label, who, arguments[0], name):
@@ -88,22 +112,22 @@ def measure_row(programs, found, row, rounds, seconds, folder):
     return results
 
 
-def rate(results):
-    return statistics.median(each["records_per_second"] for each in results)
+def rate(results: list[Result]) -> float:
+    return statistics.median(float(each["records_per_second"]) for each in results)
 
 
-def median_round(results):
-    return sorted(results, key=lambda each: each["records_per_second"])[len(results) // 2]
+def median_round(results: list[Result]) -> Result:
+    return sorted(results, key=lambda each: float(each["records_per_second"]))[len(results) // 2]
 
 
-def as_ms(nanoseconds):
+def as_ms(nanoseconds: float | None) -> str:
     return "–" if not nanoseconds else f"{nanoseconds / 1e6:.2f} ms" if nanoseconds < 1e7 else f"{nanoseconds / 1e6:.0f} ms"
 
 
-def goal_text(row, results, all_results):
+def goal_text(row: Row, results: Results, all_results: dict[str, Results]) -> str:
     texts = []
     own = rate(results["walrusd"])
-    for text, other, factor in row[4] or []:
+    for text, other, factor in row.goals:
         if other is None:
             goal = factor
         else:
@@ -116,8 +140,8 @@ def goal_text(row, results, all_results):
     return "; ".join(texts)
 
 
-def table(row, results, found, all_results):
-    lines = [f"### {row[1]}", "", "| system | records/s (least – most) | p50 | p99 | p99.9 | on the disk before the answer |",
+def table(row: Row, results: Results, found: list[System], all_results: dict[str, Results]) -> str:
+    lines = [f"### {row.title}", "", "| system | records/s (least – most) | p50 | p99 | p99.9 | on the disk before the answer |",
              "|---|---|---|---|---|---|"]
     for label, _, durable in found:
         if label not in results:
@@ -125,15 +149,15 @@ def table(row, results, found, all_results):
         each = results[label]
         rates = [one["records_per_second"] for one in each]
         latency = median_round(each)["latency_ns"]
-        of_records = row[2][0] != "fetch"
+        of_records = row.arguments[0] != "fetch"
         times = [as_ms(latency[share]) if of_records else "–" for share in ("p50", "p99", "p99.9")]
         lines.append(f"| {label} | {rate(each):,.0f} ({min(rates):,.0f} – {max(rates):,.0f}) | {times[0]} | {times[1]} | "
-                     f"{times[2]} | {'–' if not of_records or row[2][0] == 'get' else durable} |")
+                     f"{times[2]} | {'–' if not of_records or row.arguments[0] == 'get' else durable} |")
     goal = goal_text(row, results, all_results)
     return "\n".join(lines) + (f"\n\nGoal, {goal}.\n" if goal else "\n")
 
 
-def lone_writer_goal(all_results, raw):
+def lone_writer_goal(all_results: dict[str, Results], raw: list[Result]) -> str:
     """The row of one connection against one synced write and one round trip."""
     row = all_results.get("put-1x1", {})
     if "walrusd" not in row or "echo" not in row:
@@ -148,24 +172,23 @@ def lone_writer_goal(all_results, raw):
             f"{p99 / raw_p99:.2f} times the p99 of the write alone (goal 1.5 at most).\n")
 
 
-def plots(programs, all_results, target):
+def plots(programs: Programs, all_results: dict[str, Results], target: pathlib.Path) -> str:
     """Latency by percentile and throughput over time, for the two loads that tell most."""
     written = []
     for name in ("put-64x1", "put-16x64"):
         results = all_results.get(name)
         if not results:
             continue
-        title = next(row[1] for row in ROWS if row[0] == name)
+        title = next(row.title for row in ROWS if row.name == name)
         shares = [("p50", 2), ("p90", 10), ("p99", 100), ("p99.9", 1000), ("p99.99", 10000)]
-        latency = [{"name": label, "points": [[at, median_round(each)["latency_ns"][share]] for share, at in shares]}
+        latency = [Series(name=label, points=[(at, median_round(each)["latency_ns"][share]) for share, at in shares])
                    for label, each in results.items()]
-        time = [{"name": label,
-                 "points": [[(i + 1) / 10, count * 10] for i, count in enumerate(median_round(each)["series"][:-1])]}
+        time = [Series(name=label, points=[((i + 1) / 10, count * 10) for i, count in enumerate(median_round(each)["series"][:-1])])
                 for label, each in results.items()]
         path = target / f"compare-{name}.svg"
         draw(programs, path, title, [
             {"title": "latency by percentile", "x": {"label": "share of requests", "log": True, "ticks": [
-                [2, "50 %"], [10, "90 %"], [100, "99 %"], [1000, "99.9 %"], [10000, "99.99 %"]]},
+                (2, "50 %"), (10, "90 %"), (100, "99 %"), (1000, "99.9 %"), (10000, "99.99 %")]},
              "y": {"label": "latency", "log": True, "unit": "ns"}, "series": latency},
             {"title": "throughput over time", "x": {"label": "seconds"}, "y": {"label": "records/s", "log": True},
              "series": time}])
@@ -173,18 +196,18 @@ def plots(programs, all_results, target):
     return "\n\n".join(written)
 
 
-def chosen_rows(arguments):
-    return [row for row in ROWS if not arguments.only or row[0] in arguments.only]
+def chosen_rows(arguments: argparse.Namespace) -> list[Row]:
+    return [row for row in ROWS if not arguments.only or row.name in arguments.only]
 
 
-def report(arguments, programs, found, missing, folder):
+def report(arguments: argparse.Namespace, programs: Programs, found: list[System], missing: list[str], folder: str) -> str:
     about = machine(ROOT)
     versions = [text for text in (first_line("redis-server", "--version"), first_line("nats-server", "--version")) if text]
     rows = chosen_rows(arguments)
-    all_results = {}
+    all_results: dict[str, Results] = {}
     for row in rows:
         with tempfile.TemporaryDirectory(dir=folder) as of_row:
-            all_results[row[0]] = measure_row(programs, found, row, arguments.rounds, arguments.duration, of_row)
+            all_results[row.name] = measure_row(programs, found, row, arguments.rounds, arguments.duration, of_row)
     raw = [measure(programs, None, "raw-sync", "--dir", folder, "--duration", arguments.duration)[0]
            for _ in range(arguments.rounds)]
     rates = [each["writes_per_second"] for each in raw]
@@ -197,31 +220,32 @@ def report(arguments, programs, found, missing, folder):
         parts.append("Redis did not rewrite its append-only file meanwhile (`auto-aof-rewrite-percentage 0`).\n")
     if missing:
         parts.append(f"Not installed here, so not compared: {', '.join(missing)}.\n")
-    parts += [table(row, all_results[row[0]], found, all_results) for row in rows if "walrusd" in all_results[row[0]]]
+    parts += [table(row, all_results[row.name], found, all_results) for row in rows if "walrusd" in all_results[row.name]]
     parts.append(lone_writer_goal(all_results, raw))
     parts.append(plots(programs, all_results, pathlib.Path(folder if arguments.print else ROOT / "docs/plots")))
     return "\n".join(part for part in parts if part)
 
 
-def against(arguments, programs, folder):
+def against(arguments: argparse.Namespace, programs: Programs, folder: str) -> str:
     """This walrusd beside another build of it. They take turns in going first."""
     other = {**programs, "walrusd": arguments.against}
-    found = [("walrusd", lambda place: Walrus(place, programs), "yes"), (OTHER, lambda place: Walrus(place, other), "yes")]
+    found = [System("walrusd", lambda place: Walrus(place, programs), "yes"),
+             System(OTHER, lambda place: Walrus(place, other), "yes")]
     lines = ["| row | this walrusd, records/s | the other | ratio: median of the rounds (least – most) |", "|---|---|---|---|"]
     for row in chosen_rows(arguments):
         with tempfile.TemporaryDirectory(dir=folder) as of_row:
             rounds = [measure_row(programs, found[::-1] if number % 2 else found, row, 1, arguments.duration, of_row)
                       for number in range(arguments.rounds)]
         if any(len(each) < len(found) for each in rounds):
-            sys.exit(f"{row[0]}: a server did not take part in every round")
+            sys.exit(f"{row.name}: a server did not take part in every round")
         own, others = ([rate(each[label]) for each in rounds] for label in ("walrusd", OTHER))
         ratios = [mine / theirs for mine, theirs in zip(own, others)]
-        lines.append(f"| {row[0]} | {statistics.median(own):,.0f} | {statistics.median(others):,.0f} | "
+        lines.append(f"| {row.name} | {statistics.median(own):,.0f} | {statistics.median(others):,.0f} | "
                      f"{statistics.median(ratios):.2f} ({min(ratios):.2f} – {max(ratios):.2f}) |")
     return "\n".join(lines)
 
 
-def write_between_markers(path, text):
+def write_between_markers(path: pathlib.Path, text: str) -> None:
     before, begin, rest = path.read_text(encoding="utf-8").partition(BEGIN)
     _, end, after = rest.partition(END)
     if not begin or not end:
@@ -229,17 +253,17 @@ def write_between_markers(path, text):
     path.write_text(f"{before}{BEGIN}\n{text.strip()}\n{END}{after}", encoding="utf-8")
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], prog="./dev bench compare")
     parser.add_argument("--programs", nargs=2, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--directory", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--rounds", type=int, default=3, help="of everything (3)")
     parser.add_argument("--duration", type=float, default=4, help="measured seconds each (4)")
-    parser.add_argument("--only", type=lambda text: text.split(","), help=f"rows: {', '.join(row[0] for row in ROWS)}")
+    parser.add_argument("--only", type=lambda text: text.split(","), help=f"rows: {', '.join(row.name for row in ROWS)}")
     parser.add_argument("--print", action="store_true", help="on stdout, and no file is changed")
     parser.add_argument("--against", metavar="WALRUSD", help="compare with this other walrusd alone, on stdout")
     arguments = parser.parse_args()
-    unknown = set(arguments.only or []) - {row[0] for row in ROWS}
+    unknown = set(arguments.only or []) - {row.name for row in ROWS}
     if unknown:
         parser.error(f"no such row: {', '.join(sorted(unknown))}")
     programs = {pathlib.Path(path).name: path for path in arguments.programs}

@@ -13,15 +13,42 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections.abc import Callable
+from typing import NamedTuple
 
-from bench_servers import Trouble, Walrus, ask, busy, draw, machine, measure
+from bench_servers import Argument, Panel, Programs, Series, Server, Trouble, Walrus, ask, busy, draw, machine, measure
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 COLUMNS = ["x", "records_per_second", "p50_ns", "p99_ns", "bytes_per_second", "restart_ns", "fetch_per_second"]
 METADATA_COLUMNS = ["x", "roll_ns", "snapshot_ns", "restore_ns", "snapshot_bytes"]
 
+Point = dict[str, float]  # by the name of the column
 
-def loaded(context, arguments, *flags):
+
+class Context(NamedTuple):
+    programs: Programs
+    folder: str
+    duration: float  # measured seconds of a point
+    seconds: float  # after which a curve takes no further point
+    gigabytes: float  # the most that the curve over data writes
+    machine: str
+
+
+class Column(NamedTuple):
+    name: str
+    label: str
+    unit: str
+
+
+class Curve(NamedTuple):
+    about: str  # what x is
+    unit: str  # of x
+    points: list[int]
+    point_of: Callable[[Context, int], Point]
+    panels: list[tuple[str, list[Column]]]  # each with its title
+
+
+def loaded(context: Context, arguments: list[Argument], *flags: str) -> Point:
     """One point: a load on a fresh node."""
     with Walrus(context.folder, context.programs, *flags) as server:
         result = measure(context.programs, server, *arguments, "--duration", context.duration)[0]
@@ -30,7 +57,7 @@ def loaded(context, arguments, *flags):
             "bytes_per_second": result["bytes_per_second"]}
 
 
-def restart_ns(server):
+def restart_ns(server: Server) -> int:
     """From the end of the process, which was killed, to the first record that is taken again."""
     server.end_process(hard=True)
     began = time.monotonic_ns()
@@ -41,54 +68,54 @@ def restart_ns(server):
     return time.monotonic_ns() - began
 
 
-def filled(context, put, records, *flags):
+def filled(context: Context, put: list[Argument], records: int, *flags: str) -> Point:
     """One point: a node that holds much; the fill, a read of all of it, and a start after a kill."""
     with Walrus(context.folder, context.programs, *flags) as server:
         fill = measure(context.programs, server, *put, "--requests", records)[0]
         point = {"records_per_second": fill["records_per_second"], "p99_ns": fill["latency_ns"]["p99"],
                  "p50_ns": fill["latency_ns"]["p50"], "bytes_per_second": fill["bytes_per_second"]}
         point["restart_ns"] = restart_ns(server)
-        read = ["backlog", "--gb", 0.001, "--writers", 0, "-s", put[put.index("-s") + 1]]
+        read: list[Argument] = ["backlog", "--gb", 0.001, "--writers", 0, "-s", put[put.index("-s") + 1]]
         point["fetch_per_second"] = measure(context.programs, server, *read)[0]["records_per_second"]
     return point
 
 
-def connections(context, x):
+def connections(context: Context, x: int) -> Point:
     return loaded(context, ["put", "-c", x, "-d", 1])
 
 
-def topics(context, x):
+def topics(context: Context, x: int) -> Point:
     return loaded(context, ["put", "-c", 16, "-d", 64, "-t", x])
 
 
-def payload(context, x):
+def payload(context: Context, x: int) -> Point:
     return loaded(context, ["put", "-c", 16, "-d", 16, "-s", x], "--max-frame-bytes", str(2 << 20))
 
 
-def depth(context, x):
+def depth(context: Context, x: int) -> Point:
     return loaded(context, ["put", "-c", 16, "-d", x])
 
 
-def shards(context, x):
+def shards(context: Context, x: int) -> Point:
     return loaded(context, ["put", "-c", 32, "-d", 32, "-t", 64], "--shards", str(x))
 
 
-def segments(context, x):
+def segments(context: Context, x: int) -> Point:
     records = max(100_000, 20 * x)
-    put = ["put", "-c", 16, "-d", 64, "-s", 100, "--register", f"segment_entries={records // x}"]
+    put: list[Argument] = ["put", "-c", 16, "-d", 64, "-s", 100, "--register", f"segment_entries={records // x}"]
     return filled(context, put, records)
 
 
-def data(context, x):
+def data(context: Context, x: int) -> Point:
     size = 1000
     return filled(context, ["put", "-c", 16, "-d", 64, "-s", size], x // size)
 
 
-def metadata(context, x):
+def metadata(context: Context, x: int) -> Point:
     """One point: a topic of x segments in the state that Raft replicates, without disk and network; CPU time."""
     run = subprocess.run([context.programs["metadata_benchmark"], f"--benchmark_filter=/segments:{x}(/|$)",
                           "--benchmark_format=json"], check=True, capture_output=True, text=True)
-    point = {}
+    point: Point = {}
     for row in json.loads(run.stdout)["benchmarks"]:
         what = row["name"].removeprefix("bm_").split("/")[0]
         point[f"{what}_ns"] = row["cpu_time"]
@@ -97,48 +124,48 @@ def metadata(context, x):
     return point
 
 
-THROUGHPUT = ("records_per_second", "records/s", "number")
-BYTES = ("bytes_per_second", "payload per second", "bytes")
-LATENCIES = [("p50_ns", "p50", "ns"), ("p99_ns", "p99", "ns")]
-RESTART = ("restart_ns", "start after a kill", "ns")
-READ = ("fetch_per_second", "records/s read", "number")
+THROUGHPUT = Column("records_per_second", "records/s", "number")
+BYTES = Column("bytes_per_second", "payload per second", "bytes")
+LATENCIES = [Column("p50_ns", "p50", "ns"), Column("p99_ns", "p99", "ns")]
+RESTART = Column("restart_ns", "start after a kill", "ns")
+READ = Column("fetch_per_second", "records/s read", "number")
 
-# name: (what x is, unit of x, points, how a point is measured, panels of (title, columns))
 CURVES = {
-    "connections": ("connections, one request at a time", "number", [1, 4, 16, 64, 256, 1000, 4000, 10000], connections,
+    "connections": Curve("connections, one request at a time", "number", [1, 4, 16, 64, 256, 1000, 4000, 10000], connections,
+                         [("throughput", [THROUGHPUT]), ("latency", LATENCIES)]),
+    "topics": Curve("topics, 16 connections × 64", "number", [1, 10, 100, 1000, 10000], topics,
                     [("throughput", [THROUGHPUT]), ("latency", LATENCIES)]),
-    "topics": ("topics, 16 connections × 64", "number", [1, 10, 100, 1000, 10000], topics,
-               [("throughput", [THROUGHPUT]), ("latency", LATENCIES)]),
-    "payload": ("bytes of a record, 16 connections × 16", "bytes", [16, 64, 256, 1024, 4096, 16384, 65536, 262144, 1 << 20],
-                payload, [("throughput", [THROUGHPUT]), ("bytes", [BYTES]), ("latency", LATENCIES)]),
-    "depth": ("requests in flight on each of 16 connections", "number", [1, 4, 16, 64, 256, 1024], depth,
-              [("throughput", [THROUGHPUT]), ("latency", LATENCIES)]),
-    "shards": ("shards, 64 topics, 32 connections × 32", "number", [1, 2, 4, 8], shards,
-               [("throughput", [THROUGHPUT]), ("latency", LATENCIES)]),
-    "segments": ("segments of one topic", "number", [1, 10, 100, 1000, 10000], segments,
-                 [("throughput of the fill", [THROUGHPUT]), ("latency of the fill", LATENCIES), ("restart", [RESTART]),
-                  ("reading all of it", [READ])]),
-    "data": ("bytes of payload in one topic", "bytes", [10**8, 10**9, 4 * 10**9, 10**10, 5 * 10**10], data,
-             [("throughput of the fill", [THROUGHPUT]), ("restart", [RESTART]), ("reading all of it", [READ])]),
-    "metadata": ("segments of one topic, three holders each", "number", [1, 10, 100, 1000, 10000, 100000], metadata,
-                 [("CPU time", [("roll_ns", "a roll, applied", "ns"), ("snapshot_ns", "a Raft snapshot, written to memory", "ns"),
-                                ("restore_ns", "the state, read from one", "ns")]),
-                  ("size", [("snapshot_bytes", "bytes of the snapshot", "bytes")])]),
+    "payload": Curve("bytes of a record, 16 connections × 16", "bytes", [16, 64, 256, 1024, 4096, 16384, 65536, 262144, 1 << 20],
+                     payload, [("throughput", [THROUGHPUT]), ("bytes", [BYTES]), ("latency", LATENCIES)]),
+    "depth": Curve("requests in flight on each of 16 connections", "number", [1, 4, 16, 64, 256, 1024], depth,
+                   [("throughput", [THROUGHPUT]), ("latency", LATENCIES)]),
+    "shards": Curve("shards, 64 topics, 32 connections × 32", "number", [1, 2, 4, 8], shards,
+                    [("throughput", [THROUGHPUT]), ("latency", LATENCIES)]),
+    "segments": Curve("segments of one topic", "number", [1, 10, 100, 1000, 10000], segments,
+                      [("throughput of the fill", [THROUGHPUT]), ("latency of the fill", LATENCIES), ("restart", [RESTART]),
+                       ("reading all of it", [READ])]),
+    "data": Curve("bytes of payload in one topic", "bytes", [10**8, 10**9, 4 * 10**9, 10**10, 5 * 10**10], data,
+                  [("throughput of the fill", [THROUGHPUT]), ("restart", [RESTART]), ("reading all of it", [READ])]),
+    "metadata": Curve("segments of one topic, three holders each", "number", [1, 10, 100, 1000, 10000, 100000], metadata,
+                      [("CPU time", [Column("roll_ns", "a roll, applied", "ns"),
+                                     Column("snapshot_ns", "a Raft snapshot, written to memory", "ns"),
+                                     Column("restore_ns", "the state, read from one", "ns")]),
+                       ("size", [Column("snapshot_bytes", "bytes of the snapshot", "bytes")])]),
 }
 
 
-def panel(title, columns, about, unit, rows):
-    series = [{"name": name, "points": [[row["x"], row.get(column)] for row in rows]} for column, name, _ in columns]
-    y_unit = columns[0][2]
+def panel(title: str, columns: list[Column], about: str, unit: str, rows: list[Point]) -> Panel:
+    series = [Series(name=column.label, points=[(row["x"], row.get(column.name)) for row in rows]) for column in columns]
+    y_unit = columns[0].unit
     return {"title": title, "x": {"label": about, "log": True, "unit": unit},
-            "y": {"label": title if len(columns) > 1 else columns[0][1], "log": y_unit == "ns", "unit": y_unit},
+            "y": {"label": title if len(columns) > 1 else columns[0].label, "log": y_unit == "ns", "unit": y_unit},
             "series": series}
 
 
-def run_curve(context, name, target):
+def run_curve(context: Context, name: str, target: pathlib.Path) -> None:
     about, unit, points, point_of, panels = CURVES[name]
     deadline = time.monotonic() + context.seconds
-    rows = []
+    rows: list[Point] = []
     for x in points:
         if time.monotonic() > deadline:
             print(f"{name}: the time is up before {x:,}; --seconds gives it more", file=sys.stderr)
@@ -162,7 +189,7 @@ def run_curve(context, name, target):
     print(f"{target}/curve-{name}.csv, .svg: {json.dumps(rows[-1])}")
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], prog="./dev bench curves")
     parser.add_argument("--programs", nargs=3, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--directory", required=True, help=argparse.SUPPRESS)
@@ -180,9 +207,8 @@ def main():
         print("the machine is busy: the figures will not be its own", file=sys.stderr)
     arguments.out.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory(dir=arguments.directory, prefix="bench-curves-") as folder:
-        context = argparse.Namespace(programs={pathlib.Path(path).name: path for path in arguments.programs}, folder=folder,
-                                     duration=arguments.duration, seconds=arguments.seconds, gigabytes=arguments.gb,
-                                     machine=machine(ROOT))
+        context = Context(programs={pathlib.Path(path).name: path for path in arguments.programs}, folder=folder,
+                          duration=arguments.duration, seconds=arguments.seconds, gigabytes=arguments.gb, machine=machine(ROOT))
         for name in names:
             run_curve(context, name, arguments.out)
 

@@ -21,8 +21,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 WIDTH, ROW, LEAST = 1200, 17, 0.0015  # pixels, pixels, share of a box that is still drawn
 SAMPLES_PER_SECOND = 999
 
+Stacks = collections.Counter[tuple[str, ...]]
 
-def short(name):
+
+def short(name: str) -> str:
     """A C++ name without its arguments, templates and clutter."""
     name = re.sub(r"\[clone [^]]*\]", "", name)
     depth, kept = 0, []
@@ -40,10 +42,10 @@ def short(name):
 PLUMBING = re.compile(r"^(std::(__|_|move_only|function|invoke|unique|shared)|__libc_start|_start$|clone|start_thread|\[unknown)")
 
 
-def stacks_of(script):
+def stacks_of(script: str) -> Stacks:
     """Stacks of `perf script`, outermost function first, with their number of samples."""
-    stacks = collections.Counter()
-    frames = []
+    stacks = Stacks()
+    frames: list[str] = []
     for line in script.splitlines() + [""]:
         if line.startswith(("\t", " ")) and line.strip():
             match = re.match(r"\s*[0-9a-f]+ (.*?)(\+0x[0-9a-f]+)? \(([^()]*)\)$", line)
@@ -58,12 +60,12 @@ def stacks_of(script):
 
 
 class Box:
-    def __init__(self):
+    def __init__(self) -> None:
         self.samples = 0
-        self.children = {}
+        self.children: dict[str, Box] = {}
 
 
-def tree_of(stacks):
+def tree_of(stacks: Stacks) -> Box:
     root = Box()
     for stack, samples in stacks.items():
         root.samples += samples
@@ -74,17 +76,18 @@ def tree_of(stacks):
     return root
 
 
-def colour(name):
+def colour(name: str) -> str:
     if name.endswith("[k]"):
         return "#9db7d5"
     shade = sum(map(ord, name.split("::")[0])) % 5
     return ("#f2b47e", "#efa56a", "#f5c28f", "#e89c72", "#f0cd9a")[shade]
 
 
-def svg_of(root, title):
-    rows, boxes = [0], []
+def svg_of(root: Box, title: str) -> str:
+    rows = [0]
+    boxes: list[tuple[str, float, float, int]] = []
 
-    def place(name, box, left, depth):
+    def place(name: str, box: Box, left: float, depth: int) -> None:
         share = box.samples / root.samples
         if share < LEAST:
             return
@@ -112,16 +115,16 @@ def svg_of(root, title):
     return "\n".join(lines + ["</svg>\n"])
 
 
-def table_of(stacks, count):
+def table_of(stacks: Stacks, count: int) -> list[str]:
     """Functions by the samples in themselves."""
-    own = collections.Counter()
+    own: collections.Counter[str] = collections.Counter()
     for stack, samples in stacks.items():
         own[stack[-1]] += samples
     total = sum(own.values())
     return [f"| {samples / total:5.1%} | `{name}` |" for name, samples in own.most_common(count)]
 
 
-def main():
+def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench flame", description=__doc__,
                                      formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--connections", "-c", type=int, default=16)
@@ -141,7 +144,7 @@ def main():
             [bench, options.workload, "--addr", f"127.0.0.1:{node.port}", "-c", str(options.connections), "-d",
              str(options.depth), "-s", str(options.size), "--duration", str(options.duration + 2)])
         recorded = subprocess.run(
-            ["perf", "record", "--freq", str(SAMPLES_PER_SECOND), "--call-graph", "fp", "--pid", str(node.process.pid),
+            ["perf", "record", "--freq", str(SAMPLES_PER_SECOND), "--call-graph", "fp", "--pid", str(node.pid),
              "--output", f"{folder}/perf.data", "--", "sleep", str(options.duration)], capture_output=True, text=True)
         load.wait()
         if recorded.returncode != 0:

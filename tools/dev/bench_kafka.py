@@ -12,10 +12,11 @@ import statistics
 import subprocess
 import sys
 import tempfile
+from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from apache_kafka import LIBRARIES, VERSION, ApacheKafka, fetch_jars
-from bench_servers import Server, Trouble, Walrus, busy, free_ports, machine
+from bench_servers import Programs, Server, Trouble, Walrus, busy, free_ports, machine
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
 TOOLS = f"org.apache.kafka:kafka-tools:{VERSION}"
@@ -46,7 +47,7 @@ class WalrusForKafka(Walrus):
 
     kind = "walrusd"
 
-    def __init__(self, parent: str, programs: dict[str, str]) -> None:
+    def __init__(self, parent: str, programs: Programs) -> None:
         kafka_port = free_ports(1)[0]
         super().__init__(parent, programs, "--kafka-port", str(kafka_port))
         self.text_command = super().command()  # names the port for text clients
@@ -80,13 +81,17 @@ class Client:
         arguments = ["--addr", f"127.0.0.1:{server.port}", "--partitions", str(row.partitions), "--records", str(records)]
         if what == "produce":
             arguments += ["--size", str(row.size), "--producers", str(row.producers), *(["--wait"] if row.waits else [])]
-        return json.loads(self.run(self.program, what, *arguments))
+        result: dict[str, Any] = json.loads(self.run(self.program, what, *arguments))
+        return result
 
 
 def resident_mib(server: Server) -> float:
     """The most memory that the server has had."""
-    status = pathlib.Path(f"/proc/{server.process.pid}/status").read_text(encoding="utf-8")
-    return int(re.search(r"VmHWM:\s+(\d+)", status).group(1)) / 1024
+    status = pathlib.Path(f"/proc/{server.pid}/status").read_text(encoding="utf-8")
+    peak = re.search(r"VmHWM:\s+(\d+)", status)
+    if peak is None:  # a process that has ended has no memory
+        raise Trouble("the server has ended before its memory was read")
+    return int(peak[1]) / 1024
 
 
 def measure(client: Client, server: Server, row: Row, records: int) -> dict[str, float]:
@@ -138,7 +143,7 @@ def main() -> None:
         sys.exit(f"not measured: {trouble}")
     client = Client(programs["kafka-load"], tools)
     with tempfile.TemporaryDirectory(dir=chosen.directory, prefix="bench-kafka-") as folder:
-        servers = {
+        servers: dict[str, Callable[[], Server]] = {
             "walrusd": lambda: WalrusForKafka(folder, programs),
             "Kafka, synced": lambda: ApacheKafka(folder, jars, synced=True),
             "Kafka, not synced": lambda: ApacheKafka(folder, jars),

@@ -10,15 +10,20 @@ import socket
 import subprocess
 import tempfile
 import time
+from typing import Any, NotRequired, Self, TypedDict
 
 PATIENCE = 60  # seconds for a server to start
+
+Programs = dict[str, str]  # the path of each, by its name
+Argument = str | float  # of walrus-bench
+Result = dict[str, Any]  # a line of JSON from walrus-bench
 
 
 class Trouble(Exception):
     """Said to the user; the run goes on with the next measurement or ends."""
 
 
-def free_ports(count):
+def free_ports(count: int) -> list[int]:
     held = [socket.socket() for _ in range(count)]
     for each in held:
         each.bind(("127.0.0.1", 0))
@@ -28,7 +33,7 @@ def free_ports(count):
     return ports
 
 
-def ask(port, text, patience=PATIENCE):
+def ask(port: int, text: str, patience: float = PATIENCE) -> str:
     """One request of walrusd's protocol; the text of the reply."""
     data = text.encode()
     with socket.create_connection(("127.0.0.1", port), timeout=patience) as link:
@@ -49,19 +54,25 @@ class Server:
     keep = False  # the data, after stop(): whoever gave the folder removes it
     patience = PATIENCE
 
-    def __init__(self, parent):
+    def __init__(self, parent: str) -> None:
         self.folder = tempfile.mkdtemp(prefix="bench-server-", dir=parent)
         self.port = 0
-        self.process = None
+        self.process: subprocess.Popen[bytes] | None = None
 
-    def command(self):
+    @property
+    def pid(self) -> int:
+        if self.process is None:
+            raise Trouble("the server is not running")
+        return self.process.pid
+
+    def command(self) -> list[str]:
         raise NotImplementedError
 
-    def answers(self):
+    def answers(self) -> bool:
         with socket.create_connection(("127.0.0.1", self.port), timeout=1):
             return True
 
-    def start(self):
+    def start(self) -> Self:
         command = self.command()
         with open(f"{self.folder}/output", "ab") as output:
             self.process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output, stderr=output,
@@ -79,7 +90,7 @@ class Server:
                 raise Trouble(f"{command[0]} did not start: {tail}")
             time.sleep(0.01)
 
-    def end_process(self, hard=False):
+    def end_process(self, hard: bool = False) -> None:
         if self.process is None:
             return
         if self.process.poll() is None:
@@ -87,53 +98,53 @@ class Server:
         self.process.wait()
         self.process = None
 
-    def stop(self):
+    def stop(self) -> None:
         self.end_process()
         if not self.keep:
             shutil.rmtree(self.folder, ignore_errors=True)
 
-    def __enter__(self):
+    def __enter__(self) -> Self:
         return self.start()
 
-    def __exit__(self, *_):
+    def __exit__(self, *_: object) -> None:
         self.stop()
 
 
 class Walrus(Server):
-    def __init__(self, parent, programs, *flags):
+    def __init__(self, parent: str, programs: Programs, *flags: str) -> None:
         super().__init__(parent)
         self.programs = programs
         self.flags = list(flags)
         self.port, self.raft_port = free_ports(2)
 
-    def command(self):
+    def command(self) -> list[str]:
         return [self.programs["walrusd"], "--data-dir", f"{self.folder}/data", "--client-port", str(self.port),
                 "--raft-port", str(self.raft_port), "--log-file", f"{self.folder}/node.log", *self.flags]
 
-    def answers(self):
+    def answers(self) -> bool:
         return json.loads(ask(self.port, "METRICS")[3:])["leader_id"] is not None
 
 
 class Echo(Server):
-    def __init__(self, parent, programs, synced=False):
+    def __init__(self, parent: str, programs: Programs, synced: bool = False) -> None:
         super().__init__(parent)
         self.programs = programs
         self.flags = ["--sync-in", self.folder] if synced else []
         self.port = free_ports(1)[0]
 
-    def command(self):
+    def command(self) -> list[str]:
         return [self.programs["walrus-bench"], "echo-server", "--listen", f"127.0.0.1:{self.port}", *self.flags]
 
 
 class Redis(Server):
     kind = "redis"
 
-    def __init__(self, parent, fsync):
+    def __init__(self, parent: str, fsync: str) -> None:
         super().__init__(parent)
         self.fsync = fsync
         self.port = free_ports(1)[0]
 
-    def command(self):
+    def command(self) -> list[str]:
         # 0: it would rewrite the append-only file in the background whenever that has doubled, in the middle of a run.
         return ["redis-server", "--bind", "127.0.0.1", "--port", str(self.port), "--dir", self.folder, "--save", "",
                 "--appendonly", "yes", "--appendfsync", self.fsync, "--auto-aof-rewrite-percentage", "0",
@@ -143,16 +154,16 @@ class Redis(Server):
 class Nats(Server):
     kind = "nats"
 
-    def __init__(self, parent):
+    def __init__(self, parent: str) -> None:
         super().__init__(parent)
         self.port = free_ports(1)[0]
 
-    def command(self):
+    def command(self) -> list[str]:
         return ["nats-server", "--addr", "127.0.0.1", "--port", str(self.port), "--jetstream", "--store_dir",
                 f"{self.folder}/store"]
 
 
-def measure(programs, server, *arguments):
+def measure(programs: Programs, server: Server | None, *arguments: Argument) -> list[Result]:
     """walrus-bench against `server`: the results it tells as JSON."""
     command = [programs["walrus-bench"], *map(str, arguments), "--json"]
     if server is not None:
@@ -166,20 +177,41 @@ def measure(programs, server, *arguments):
     return lines
 
 
-def draw(programs, path, title, panels):
-    pathlib.Path(path).parent.mkdir(parents=True, exist_ok=True)
+class Axis(TypedDict):
+    label: str
+    log: NotRequired[bool]
+    unit: NotRequired[str]
+    ticks: NotRequired[list[tuple[float, str]]]
+
+
+class Series(TypedDict):
+    name: str
+    points: list[tuple[float, float | None]]
+
+
+class Panel(TypedDict):
+    """As `walrus-bench chart` reads it."""
+
+    title: str
+    x: Axis
+    y: Axis
+    series: list[Series]
+
+
+def draw(programs: Programs, path: pathlib.Path, title: str, panels: list[Panel]) -> None:
+    path.parent.mkdir(parents=True, exist_ok=True)
     subprocess.run([programs["walrus-bench"], "chart", "--out", str(path)], check=True, text=True,
                    input=json.dumps({"title": title, "panels": panels}))
 
 
-def first_line(*command):
+def first_line(*command: str) -> str:
     try:
         return subprocess.run(command, capture_output=True, text=True, check=True).stdout.splitlines()[0].strip()
     except (OSError, subprocess.CalledProcessError, IndexError):
         return ""
 
 
-def machine(root):
+def machine(root: pathlib.Path) -> str:
     """A sentence on what was measured, on what, and how busy that was."""
     model = next((line.split(":", 1)[1].strip() for line in open("/proc/cpuinfo", encoding="utf-8")
                   if line.startswith("model name")), "unknown processor")
@@ -190,5 +222,5 @@ def machine(root):
             f"machine; commit {commit}{changed}; load average before the run {os.getloadavg()[0]:.2f}.")
 
 
-def busy():
-    return os.getloadavg()[0] > 0.3 * os.cpu_count()
+def busy() -> bool:
+    return os.getloadavg()[0] > 0.3 * (os.cpu_count() or 1)

@@ -186,6 +186,7 @@ def run(name: str, folder: pathlib.Path, checks: list[str], cluster: KafkaNode |
         environment |= {"LOGIN": cluster.login, "CA": str(folder.parent / "ca.crt")}
     with subprocess.Popen([*command.split(), *checks], cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
                           text=True, env=environment) as program:
+        assert program.stdout is not None  # a pipe
         late = threading.Timer(PATIENCE, program.kill)
         late.start()
         try:
@@ -238,7 +239,7 @@ def main() -> int:
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # stops the servers, too
     directory = chosen.directory.resolve()
     directory.mkdir(parents=True, exist_ok=True)
-    cluster = None
+    cluster: KafkaNode | WalrusCluster | None = None
     failed = 1
     try:
         cluster = (KafkaNode(directory) if chosen.against == "kafka" else
