@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "io/message.h"
 #include "metadata/service/membership.h"
 #include "metadata/service/metadata_core.h"
 #include "metadata/state/uuid_bytes.h"
