@@ -18,4 +18,13 @@ Result<Uuid> Uuid::parse(std::string_view hex) {
 
 std::string Uuid::hex() const { return fmt::format("{:016x}{:016x}", high_, low_); }
 
+fmt::format_context::iterator NumberFormatter::write(std::uint64_t number, fmt::format_context& context) const {
+  return format(number, context);
+}
+
 }  // namespace walrus
+
+fmt::format_context::iterator fmt::formatter<walrus::Uuid>::format(const walrus::Uuid& id,
+                                                                   fmt::format_context& context) const {
+  return fmt::formatter<std::string>::format(id.hex(), context);
+}

@@ -67,6 +67,11 @@ class Uuid {
   std::uint64_t low_ = 0;
 };
 
+/// fmt's formatter of numbers, compiled once: inline it would add 10 KiB of code to each module that prints an id.
+struct NumberFormatter : fmt::formatter<std::uint64_t> {
+  fmt::format_context::iterator write(std::uint64_t number, fmt::format_context& context) const;
+};
+
 }  // namespace walrus
 
 template <class Tag>
@@ -75,22 +80,16 @@ struct std::hash<walrus::StrongId<Tag>> {
 };
 
 template <class Tag>
-struct fmt::formatter<walrus::StrongId<Tag>> : fmt::formatter<std::uint64_t> {
-  auto format(walrus::StrongId<Tag> id, fmt::format_context& context) const {
-    return fmt::formatter<std::uint64_t>::format(id.value(), context);
-  }
+struct fmt::formatter<walrus::StrongId<Tag>> : walrus::NumberFormatter {
+  auto format(walrus::StrongId<Tag> id, fmt::format_context& context) const { return write(id.value(), context); }
 };
 
 template <>
-struct fmt::formatter<walrus::Offset> : fmt::formatter<std::uint64_t> {
-  auto format(walrus::Offset offset, fmt::format_context& context) const {
-    return fmt::formatter<std::uint64_t>::format(offset.value(), context);
-  }
+struct fmt::formatter<walrus::Offset> : walrus::NumberFormatter {
+  auto format(walrus::Offset offset, fmt::format_context& context) const { return write(offset.value(), context); }
 };
 
 template <>
 struct fmt::formatter<walrus::Uuid> : fmt::formatter<std::string> {
-  auto format(const walrus::Uuid& id, fmt::format_context& context) const {
-    return fmt::formatter<std::string>::format(id.hex(), context);
-  }
+  fmt::format_context::iterator format(const walrus::Uuid& id, fmt::format_context& context) const;
 };
