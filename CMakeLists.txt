@@ -38,6 +38,7 @@ if(server IN_LIST WALRUS_COMPONENTS)
 endif()
 if(tests IN_LIST WALRUS_COMPONENTS)
   enable_testing()
+  include(WalrusTests)
   if(NOT WALRUS_SANITIZE)  # what measures a node is built and tested without sanitizers only
     list(APPEND parts bench examples)
   endif()

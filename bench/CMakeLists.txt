@@ -1,4 +1,4 @@
-walrus_room(bench PUBLIC walrus_client walrus_protocol PRIVATE walrus_base walrus_security walrus_store Threads::Threads CLI11::CLI11
+walrus_room(bench COLD PUBLIC walrus_client walrus_protocol PRIVATE walrus_base walrus_security walrus_store Threads::Threads CLI11::CLI11
   nlohmann_json::nlohmann_json PkgConfig::URING)
 get_target_property(sources walrus_bench SOURCES)
 list(FILTER sources EXCLUDE REGEX "/(micro|kafka)/")  # programs of their own
@@ -14,6 +14,7 @@ else()
 endif()
 add_executable(walrus-bench main.cc)
 target_link_libraries(walrus-bench PRIVATE walrus_bench)
+walrus_compile_as(walrus-bench cold)
 install(TARGETS walrus-bench RUNTIME)
 add_subdirectory(micro)
 add_subdirectory(kafka)

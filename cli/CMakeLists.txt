@@ -1,6 +1,7 @@
-walrus_room(cli PUBLIC walrus_client PRIVATE walrus_base walrus_settings walrus_security walrus_protocol walrus_client_batches walrus_metadata CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::EDIT)
+walrus_room(cli COLD PUBLIC walrus_client PRIVATE walrus_base walrus_settings walrus_security walrus_protocol walrus_client_batches walrus_metadata CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::EDIT)
 add_executable(walrus-cli main.cc)
 target_link_libraries(walrus-cli PRIVATE walrus_cli)
+walrus_compile_as(walrus-cli cold)
 # It reads the metadata, but is no member of the Raft group: without this it would need libraft where it runs.
 target_link_options(walrus-cli PRIVATE LINKER:--as-needed)
 target_include_directories(walrus_cli PUBLIC ${PROJECT_SOURCE_DIR})

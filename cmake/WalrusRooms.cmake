@@ -24,18 +24,23 @@ if(WALRUS_FUZZ)
   target_compile_options(walrus_options INTERFACE -fsanitize=fuzzer-no-link)
 endif()
 
-include(WalrusPrecompiled)
+include(WalrusCompile)
 
-# walrus_room(<name> [PUBLIC lib...] [PRIVATE lib...] [WITHOUT file...]): the files WITHOUT belong to another library.
+# walrus_room(<name> [COLD] [PUBLIC lib...] [PRIVATE lib...] [WITHOUT file...]): a COLD room is not on the data path (see
+# walrus_compile_as). The files WITHOUT belong to another library.
 function(walrus_room name)
-  cmake_parse_arguments(ARG "" "" "PUBLIC;PRIVATE;WITHOUT" ${ARGN})
+  cmake_parse_arguments(ARG "COLD" "" "PUBLIC;PRIVATE;WITHOUT" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
   list(TRANSFORM ARG_WITHOUT PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
   list(REMOVE_ITEM sources ${ARG_WITHOUT})
   add_library(walrus_${name} STATIC ${sources})
   target_link_libraries(walrus_${name} PUBLIC walrus_options ${ARG_PUBLIC} PRIVATE ${ARG_PRIVATE})
-  walrus_use_precompiled(walrus_${name})
+  if(ARG_COLD)
+    walrus_compile_as(walrus_${name} cold)
+  else()
+    walrus_compile_as(walrus_${name} data_path)
+  endif()
 endfunction()
 
 # Protobuf messages of a room, as walrus_<name>_proto; generated headers are included as "<file>.pb.h".
@@ -50,81 +55,4 @@ function(walrus_proto name)
   if(WALRUS_SANITIZE)
     target_compile_options(walrus_${name}_proto PRIVATE -fsanitize=${WALRUS_SANITIZE})
   endif()
-endfunction()
-
-# gtest_discover_tests() drops all but the first element of a list in PROPERTIES, so the labels of a test are one word
-# such as "unit,threads"; ctest's --label-regex finds a label in it all the same.
-function(walrus_joined_labels out)
-  string(JOIN "," joined ${ARGN})
-  set(${out} ${joined} PARENT_SCOPE)
-endfunction()
-
-# Target tests_<label> builds all test programs with that label.
-function(walrus_build_with_label name)
-  foreach(label ${ARGN})
-    if(NOT TARGET tests_${label})
-      add_custom_target(tests_${label})
-    endif()
-    add_dependencies(tests_${label} ${name})
-  endforeach()
-endfunction()
-
-# walrus_test(<name> SOURCES file... LIBS lib... [TIMEOUT seconds] [PROCESSORS number] [LABELS label...]): a GoogleTest
-# program, one ctest entry per test case, which counts as PROCESSORS tests of those that ctest runs together; under
-# sanitizers four per program. Labels that mean something to ./dev ci: threads (also run under TSan), sim, slow (release
-# only).
-function(walrus_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT;PROCESSORS" "SOURCES;LIBS;LABELS" ${ARGN})
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 120)
-  endif()
-  if(NOT ARG_PROCESSORS)
-    set(ARG_PROCESSORS 1)
-  endif()
-  add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE walrus_options ${ARG_LIBS} GTest::gtest GTest::gmock GTest::gtest_main)
-  target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR})
-  walrus_use_precompiled_tests(${name})
-  walrus_build_with_label(${name} ${ARG_LABELS})
-  walrus_joined_labels(labels unit ${ARG_LABELS})
-  if(NOT WALRUS_SANITIZE)
-    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST PROPERTIES TIMEOUT ${ARG_TIMEOUT} LABELS ${labels}
-      PROCESSORS ${ARG_PROCESSORS})
-    return()
-  endif()
-  # A process of its own for each case costs more than most cases: a tenth of a second.
-  set(parts 4)
-  foreach(part RANGE 1 ${parts})
-    math(EXPR index "${part} - 1")
-    add_test(NAME ${name}.${part} COMMAND ${name} --gtest_brief=1)
-    set_tests_properties(${name}.${part} PROPERTIES TIMEOUT 600 LABELS ${labels}
-      ENVIRONMENT "GTEST_TOTAL_SHARDS=${parts};GTEST_SHARD_INDEX=${index}")
-  endforeach()
-endfunction()
-include(GoogleTest)
-
-# walrus_process_test(<name> SOURCES file... [LIBS lib...] [TIMEOUT seconds] [PROCESSORS number] [LABELS label...]): a
-# GoogleTest program that drives real walrusd processes (tests/harness). Each case runs twice, with --shards 1 and 2; it
-# counts as PROCESSORS tests of those that ctest runs together. ctest starts these cases first (COST): they
-# mostly wait, so unit tests run beside them. Nothing while walrusd is not built.
-function(walrus_process_test name)
-  cmake_parse_arguments(ARG "" "TIMEOUT;PROCESSORS" "SOURCES;LIBS;LABELS" ${ARGN})
-  if(NOT TARGET walrusd OR NOT TARGET walrus-cli)
-    return()
-  endif()
-  if(NOT ARG_TIMEOUT)
-    set(ARG_TIMEOUT 180)
-  endif()
-  if(NOT ARG_PROCESSORS)
-    set(ARG_PROCESSORS 1)
-  endif()
-  add_executable(${name} ${ARG_SOURCES})
-  target_link_libraries(${name} PRIVATE walrus_harness ${ARG_LIBS} GTest::gtest GTest::gmock GTest::gtest_main)
-  walrus_use_precompiled_tests(${name})
-  walrus_build_with_label(${name} ${ARG_LABELS})
-  walrus_joined_labels(labels process ${ARG_LABELS})
-  foreach(shards 1 2)
-    gtest_discover_tests(${name} DISCOVERY_MODE PRE_TEST TEST_PREFIX "shards${shards}." TEST_LIST ${name}_${shards}
-      PROPERTIES TIMEOUT ${ARG_TIMEOUT} PROCESSORS ${ARG_PROCESSORS} COST 10 LABELS ${labels} ENVIRONMENT WALRUS_TEST_SHARDS=${shards})
-  endforeach()
 endfunction()

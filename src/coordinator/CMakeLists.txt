@@ -1,1 +1,1 @@
-walrus_room(coordinator PUBLIC walrus_metadata)
+walrus_room(coordinator COLD PUBLIC walrus_metadata)

@@ -1,10 +1,10 @@
-walrus_room(server
+walrus_room(server COLD
   PUBLIC walrus_net walrus_broker walrus_controller walrus_metadata walrus_storage
   PRIVATE walrus_settings CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 add_executable(walrusd main.cc)
 target_link_libraries(walrusd PRIVATE walrus_server)
-walrus_use_precompiled(walrusd)
+walrus_compile_as(walrusd cold)
 # Buffers of batches come and go by the hundred thousand a second (docs/performance.md). Sanitizers bring their own.
 if(NOT WALRUS_SANITIZE)
   target_link_libraries(walrusd PRIVATE PkgConfig::JEMALLOC)

@@ -4,11 +4,11 @@ add_library(walrus_budget OBJECT budget_file.cc counting.cc counts.cc lockstep_c
 target_link_libraries(walrus_budget PUBLIC walrus_options walrus_net walrus_broker walrus_storage walrus_protocol
   walrus_metadata walrus_io walrus_base walrus_harness fmt::fmt)
 target_include_directories(walrus_budget PUBLIC ${PROJECT_SOURCE_DIR})
-walrus_use_precompiled(walrus_budget)
+walrus_compile_as(walrus_budget data_path)
 
 add_executable(walrus-budget main.cc)
 target_link_libraries(walrus-budget PRIVATE walrus_budget CLI11::CLI11)
-walrus_use_precompiled_tests(walrus-budget)
+walrus_compile_as(walrus-budget test)
 # Debian 12's valgrind stumbles over DWARF 5; names of functions stay.
 target_link_options(walrus-budget PRIVATE -Wl,--strip-debug)
 

@@ -13,9 +13,8 @@ function(walrus_fuzz name)
 
   add_executable(${name}_replay ${ARG_SOURCES} $<TARGET_OBJECTS:walrus_replay_main>)
   target_link_libraries(${name}_replay PRIVATE walrus_options ${ARG_LIBS})
-  walrus_use_precompiled_tests(${name}_replay)
-  add_test(NAME fuzz.${name} COMMAND ${name}_replay ${corpus})
-  set_tests_properties(fuzz.${name} PROPERTIES TIMEOUT 60 LABELS fuzz)
+  walrus_compile_as(${name}_replay test)
+  walrus_command_test(fuzz.${name} COMMAND ${name}_replay ${corpus} NEEDS ${name}_replay PROPERTIES TIMEOUT 60 LABELS fuzz)
 
   if(WALRUS_FUZZ)
     add_executable(${name} ${ARG_SOURCES})
@@ -26,6 +25,7 @@ endfunction()
 
 add_library(walrus_replay_main OBJECT replay_main.cc)
 target_link_libraries(walrus_replay_main PRIVATE walrus_options)
+walrus_compile_as(walrus_replay_main test)
 
 file(GLOB rooms RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} CONFIGURE_DEPENDS */CMakeLists.txt)
 foreach(room ${rooms})

@@ -2,6 +2,5 @@
 walrus_process_test(secured_test TIMEOUT 300
   SOURCES secured_node_test.cc kafka_logins_test.cc change_to_tls_test.cc)
 target_compile_definitions(secured_test PRIVATE WALRUS_SECURITY_TESTS="${CMAKE_CURRENT_SOURCE_DIR}")
-add_test(NAME tools.security_examples COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/document_test)
-set_tests_properties(tools.security_examples PROPERTIES TIMEOUT 120
-  ENVIRONMENT "WALRUS_PROGRAMS=$<TARGET_FILE_DIR:walrusd>:$<TARGET_FILE_DIR:walrus-cli>")
+walrus_command_test(tools.security_examples COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/document_test NEEDS walrusd walrus-cli
+  PROPERTIES TIMEOUT 120 ENVIRONMENT "WALRUS_PROGRAMS=$<TARGET_FILE_DIR:walrusd>:$<TARGET_FILE_DIR:walrus-cli>")

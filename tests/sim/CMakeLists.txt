@@ -2,7 +2,7 @@ add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.
   newer_version.cc pledges.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc workload.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_broker walrus_controller walrus_coordinator walrus_metadata walrus_storage)
-walrus_use_precompiled(walrus_sim)
+walrus_compile_as(walrus_sim data_path)
 
 # A red seed names the commit that it was found with.
 set(commit_header ${CMAKE_CURRENT_BINARY_DIR}/generated/commit.h)
@@ -13,7 +13,7 @@ add_executable(walrus-sim main.cc hunt.cc)
 add_dependencies(walrus-sim walrus_commit)
 target_include_directories(walrus-sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(walrus-sim PRIVATE walrus_sim CLI11::CLI11)
-walrus_use_precompiled_tests(walrus-sim)
+walrus_compile_as(walrus-sim test)
 
 # The same with the bugs of base/planted_bug.h in it. Its own build of what may have one stands before the libraries that
 # hold the same without, from which then nothing of that is taken: so it must not be joined with what is.
@@ -24,7 +24,7 @@ add_dependencies(walrus-sim-planted walrus_commit)
 target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)
 target_include_directories(walrus-sim-planted PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11)
-walrus_use_precompiled(walrus-sim-planted)
+walrus_compile_as(walrus-sim-planted data_path)
 
 walrus_test(sim_test SOURCES cluster_sim_test.cc dead_letters_test.cc history_test.cc leader_trouble_test.cc roll_cause_test.cc useless_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core

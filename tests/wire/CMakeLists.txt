@@ -2,7 +2,7 @@
 file(GLOB scripts CONFIGURE_DEPENDS *_test.py)
 foreach(script ${scripts})
   get_filename_component(name ${script} NAME_WE)
-  add_test(NAME wire.${name} COMMAND /usr/bin/python3 -B -m unittest --verbose ${name} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(wire.${name} PROPERTIES TIMEOUT 600 COST 10 LABELS process ENVIRONMENT
+  walrus_command_test(wire.${name} COMMAND /usr/bin/python3 -B -m unittest --verbose ${name} NEEDS walrusd walrus-cli
+    PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} TIMEOUT 600 COST 10 LABELS process ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>")
 endforeach()

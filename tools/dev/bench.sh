@@ -6,8 +6,6 @@
 # nodes. `kafka` prints walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
 # cost) and `flame` (processor time of a node) write into docs/.
 
-program() { find "$(build_dir release)" -type f -name "$1" -perm -u+x | head -n 1; }
-
 answers() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 free_port() {
@@ -21,7 +19,7 @@ start_bench_node() {
   BENCH_PORT=$(free_port 9391)
   say "starting a node on 127.0.0.1:$BENCH_PORT, data in $BENCH_DATA"
   # shellcheck disable=SC2094  # the node and its stderr both append to the log
-  "$(program walrusd)" --data-dir "$BENCH_DATA" --client-port "$BENCH_PORT" --raft-port "$(free_port 6391)" \
+  "$(program release walrusd)" --data-dir "$BENCH_DATA" --client-port "$BENCH_PORT" --raft-port "$(free_port 6391)" \
     --log-file "$BENCH_DATA/node.log" </dev/null >/dev/null 2>>"$BENCH_DATA/node.log" &
   BENCH_NODE=$!
   trap stop_bench_node EXIT
@@ -50,16 +48,17 @@ needs_node() {
   done
 }
 
-# These counts do not depend on the load of the machine, so the gate checks them.
+# These counts do not depend on the load of the machine, so the gate checks them. All that they count is optimized in
+# the preset dev, too.
 bench_budget() {
-  build release walrus-budget
-  "$(program walrus-budget)" --budget "$ROOT/tests/budget/budget.txt" --dir "$BUILD_ROOT" "$@"
+  build dev walrus-budget
+  "$(program dev walrus-budget)" --budget "$ROOT/tests/budget/budget.txt" --dir "$BUILD_ROOT" "$@"
 }
 
 bench_cluster() {
   build release walrusd walrus-cli walrus-bench
   "$ROOT/tools/dev/bench_cluster.py" "$@" --directory "$BUILD_ROOT" \
-    --programs "$(program walrusd)" "$(program walrus-cli)" "$(program walrus-bench)"
+    --programs "$(program release walrusd)" "$(program release walrus-cli)" "$(program release walrus-bench)"
 }
 
 # bench_script <name> [arguments…]
@@ -69,13 +68,10 @@ bench_script() {
   local each programs=(walrusd walrus-bench) paths=()
   case $name in
     curves) programs+=(metadata_benchmark) ;;
-    kafka)
-      [ -e /usr/include/librdkafka/rdkafka.h ] || fail "./dev bench kafka needs librdkafka-dev" "./dev deps installs it"
-      programs+=(kafka-load)
-      ;;
+    kafka) programs+=(kafka-load) ;;
   esac
   build release "${programs[@]}"
-  for each in "${programs[@]}"; do paths+=("$(program "$each")"); done
+  for each in "${programs[@]}"; do paths+=("$(program release "$each")"); done
   "$ROOT/tools/dev/bench_$name.py" "$@" --directory "$BUILD_ROOT" --programs "${paths[@]}"
 }
 
@@ -103,5 +99,5 @@ dev_bench() {
   fi
   # Without --dir, data goes beside the build: a disk, not a tmpfs.
   if [[ "${1:-}" = engine || "${1:-}" = restart ]] && [[ " $* " != *" --dir"* ]]; then set -- "$@" --dir "$BUILD_ROOT"; fi
-  "$(program walrus-bench)" "${@:---help}"
+  "$(program release walrus-bench)" "${@:---help}"
 }

@@ -1,54 +1,61 @@
 # shellcheck shell=bash
-# Configures and builds a preset below $WALRUS_BUILD_DIR.
+# Configures and builds a preset (CMakePresets.json) below $WALRUS_BUILD_DIR.
 
 BUILD_ROOT=${WALRUS_BUILD_DIR:-$ROOT/build}
-JOBS=${WALRUS_JOBS:-$(nproc)}
+JOBS=${WALRUS_JOBS:-$(nproc 2>/dev/null || getconf _NPROCESSORS_ONLN)}
+# With jemalloc and huge pages clang takes an eighth less time.
+FAST_MALLOC=(env LD_PRELOAD=libjemalloc.so.2 MALLOC_CONF=thp:always)
 
 build_dir() { printf '%s/%s\n' "$BUILD_ROOT" "$1"; }
 
-# configure <preset> [-D…]: runs CMake only if the preset or the definitions have changed. Ninja watches CMake's own files.
+# program <preset> <name>: the path of a program that was built.
+program() { find "$(build_dir "$1")" -type f -name "$2" -perm -u+x -print -quit; }
+
+# The words before each compiler command, as a CMake list.
+compiler_launcher() {
+  local words=("${FAST_MALLOC[@]}") IFS=';'
+  # Without the sloppiness ccache does not cache what uses precompiled headers.
+  ! command -v ccache >/dev/null || words+=('CCACHE_SLOPPINESS=pch_defines,time_macros' CCACHE_DEPEND=1 ccache)
+  printf '%s' "${words[*]}"
+}
+
+# configure <preset>: runs CMake only if its input or the installed packages have changed. Ninja watches CMake's own files.
 configure() {
-  local preset=$1 dir stamp wish launcher=
-  shift
+  local preset=$1 dir stamp input launcher definitions=()
   dir=$(build_dir "$preset")
   stamp=$dir/dev.configured
-  # Without this ccache does not cache what uses precompiled headers.
-  ! command -v ccache >/dev/null || launcher='env;CCACHE_SLOPPINESS=pch_defines,time_macros;ccache'
-  wish="$preset $launcher $* $(cksum <CMakePresets.json)"
-  if [ -f "$dir/build.ninja" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$wish" ]; then return; fi
+  launcher=$(compiler_launcher)
+  if [ "$preset" != package ]; then
+    definitions=("-DWALRUS_COMPONENTS=client;store;server$(! has_packages test || printf ';tests')")
+  fi
+  # shellcheck disable=SC2206  # the flags are words
+  definitions+=(${WALRUS_CMAKE_FLAGS:-})
+  input="$preset $launcher ${definitions[*]} $(cksum <CMakePresets.json) $(! has_packages bench || printf bench)"
+  if [ -f "$dir/build.ninja" ] && [ "$(cat "$stamp" 2>/dev/null)" = "$input" ]; then return; fi
   mkdir -p "$dir"
   say "configuring $preset in $dir"
-  if ! WALRUS_COMPILER_LAUNCHER=$launcher cmake --preset "$preset" -B "$dir" "$@" >"$dir/configure.log" 2>&1; then
+  if ! WALRUS_COMPILER_LAUNCHER=$launcher cmake --preset "$preset" -B "$dir" "${definitions[@]}" >"$dir/configure.log" 2>&1; then
     tail -n 30 "$dir/configure.log" >&2
     fail "configuring $preset failed" "the whole log: $dir/configure.log" "./dev clean starts afresh"
   fi
-  printf '%s' "$wish" >"$stamp"
+  printf '%s' "$input" >"$stamp"
 }
 
-# build_with <preset> "<-D…>" [target…]
-build_with() {
-  local preset=$1 definitions=$2 dir started=$SECONDS
-  shift 2
+# build <preset> [target…]
+build() {
+  local preset=$1 dir started=$SECONDS
+  shift
   dir=$(build_dir "$preset")
-  # shellcheck disable=SC2086  # definitions are words
-  configure "$preset" $definitions
-  say "building $preset in $dir (${*:-everything}, $JOBS jobs)"
-  local quiet=()
-  [ -t 1 ] || quiet=(--quiet)  # without a terminal only warnings and errors are worth lines
-  ninja -C "$dir" -j "$JOBS" "${quiet[@]}" "$@" >&2 ||
+  configure "$preset"
+  say "building ${*:-everything} in $dir, $JOBS jobs"
+  ninja_with_progress -C "$dir" -j "$JOBS" "$@" ||
     fail "the build of $preset failed" "the compiler's messages are above; compile commands: $dir/compile_commands.json"
   say "built $preset: $((SECONDS - started)) s"
 }
 
-build() {
-  local preset=$1
-  shift
-  build_with "$preset" "${WALRUS_CMAKE_FLAGS:-}" "$@"
-}
-
 clean() {
   local preset
-  for preset in release package released lint lint-joined asan tsan fuzz; do
+  for preset in dev release package released lint asan tsan fuzz; do
     [ ! -d "$(build_dir "$preset")" ] || rm -r "$(build_dir "$preset")"
   done
   say "removed the builds in $BUILD_ROOT (data in ./data is left alone)"

@@ -3,9 +3,9 @@
 # beside the build (a disk, not a tmpfs), and is kept after a failure.
 
 dev_chaos() {
-  build release walrusd walrus-cli walrus-chaos
+  build dev walrusd walrus-cli walrus-chaos
   local program arguments=()
-  program=$(find "$(build_dir release)" -type f -name walrus-chaos -perm -u+x | head -n 1)
+  program=$(program dev walrus-chaos)
   while [ $# -gt 0 ]; do
     case $1 in
       --minutes)

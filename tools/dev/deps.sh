@@ -1,15 +1,17 @@
 # shellcheck shell=bash
 # Installs missing Debian packages. The usual case, nothing missing, is one dpkg-query.
 
-# Lines "name[|name…] version" of tools/dependencies.txt; version is "-" if any version will do.
+# wanted_packages <group…>: their lines "name[|name…] version" of tools/dependencies.txt; version is "-" if any will do.
 wanted_packages() {
-  awk '/^[^#]/ { split($1, p, ">="); print p[1], (p[2] ? p[2] : "-") }' "${DEPENDENCIES:-$ROOT/tools/dependencies.txt}"
+  awk -v groups=" $* " '
+    /^\[/ { wanted = index(groups, " " substr($1, 2, length($1) - 2) " ") }
+    wanted && /^[a-z]/ { split($1, p, ">="); print p[1], (p[2] ? p[2] : "-") }' "$ROOT/tools/dependencies.txt"
 }
 
-# Prints the lines of wanted_packages() that are not installed (or too old).
+# missing_packages <group…>: the lines of wanted_packages() that are not installed (or too old).
 missing_packages() {
   local wanted installed names version name found have
-  wanted=$(wanted_packages)
+  wanted=$(wanted_packages "$@")
   # shellcheck disable=SC2046  # one word per package
   installed=$(dpkg-query -W -f '${db:Status-Abbrev}|${Package}|${Version}\n' \
     $(cut -d' ' -f1 <<<"$wanted" | tr '|' ' ') 2>/dev/null | awk -F'|' '$1 ~ /^ii/ { print $2, $3 }') || true
@@ -82,13 +84,25 @@ install_versioned() {
   apt_get install -y --no-install-recommends "${packages[@]}"
 }
 
-ensure_deps() {
-  command -v dpkg-query >/dev/null || fail "this is not a Debian system: dpkg-query is missing" \
-    "install what tools/dependencies.txt names, then use WALRUS_NO_DEPS=1"
-  local missing
-  missing=$(missing_packages)
-  [ -n "$missing" ] || return 0
+# has_packages <group…>. Where ./dev does not look for packages, it takes them for installed.
+has_packages() { [ "${WALRUS_NO_DEPS:-}" = 1 ] || [ -z "$(missing_packages "$@")" ]; }
 
+# Ends ./dev on a system whose packages it cannot install. It runs in the bash 3.2 of macOS, too.
+require_debian() {
+  local ID='' VERSION_ID='' PRETTY_NAME='' release=${WALRUS_OS_RELEASE:-/etc/os-release}
+  # shellcheck source=/dev/null
+  [ ! -f "$release" ] || source "$release"
+  if [ "$ID" = debian ] && [ "${VERSION_ID:-12}" -ge 12 ]; then return; fi
+  fail "./dev needs Debian 12 or 13, whose packages it installs (tools/dependencies.txt); this is ${PRETTY_NAME:-$(uname -s)}" \
+    "on any system with Docker, 'docker compose up' builds Walrus and starts three nodes, for Kafka clients on 127.0.0.1:9092"
+}
+
+# ensure_deps <group…>
+ensure_deps() {
+  ! has_packages "$@" || return 0
+  require_debian
+  local missing
+  missing=$(missing_packages "$@")
   say "installing missing packages: $(cut -d' ' -f1 <<<"$missing" | tr '\n' ' ')"
   apt_get update
   local names version name plain=() versioned=()
@@ -108,6 +122,17 @@ ensure_deps() {
     install_versioned $name
   done
 
-  missing=$(missing_packages)
+  missing=$(missing_packages "$@")
   [ -z "$missing" ] || fail "still missing after the installation: $missing" "see apt's output above"
+}
+
+# ./dev deps [group…]
+dev_deps() {
+  local group
+  [ $# -gt 0 ] || set -- product test bench lint sanitizers package
+  for group in "$@"; do
+    [ -n "$(wanted_packages "$group")" ] || fail "tools/dependencies.txt has no group $group"
+  done
+  ensure_deps "$@"
+  say "the packages are installed: $*"
 }

@@ -7,8 +7,8 @@ dev_ecosystem() {
   case " $* " in
     *" --against kafka "* | *" --help "* | *" -h "*) ;;
     *)
-      build release walrusd walrus-cli
-      programs=(--walrusd "$(find "$(build_dir release)" -type f -name walrusd -perm -u+x | head -n 1)")
+      build dev walrusd walrus-cli
+      programs=(--walrusd "$(program dev walrusd)")
       ;;
   esac
   exec "$ROOT/tools/dev/ecosystem.py" --directory "$BUILD_ROOT/ecosystem" "${programs[@]}" "$@"

@@ -4,6 +4,6 @@
 dev_failover() {
   build release walrusd walrus-cli walrus-failover
   local program
-  program=$(find "$(build_dir release)" -type f -name walrus-failover -perm -u+x | head -n 1)
+  program=$(program release walrus-failover)
   "$program" --folder "$BUILD_ROOT" "$@"
 }

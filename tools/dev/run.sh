@@ -121,9 +121,9 @@ listen_to_interrupts() {
 dev_run() {
   listen_to_interrupts
   check_ports
-  build release walrusd walrus-cli
-  WALRUSD=$(find "$(build_dir release)" -type f -name walrusd -perm -u+x | head -n 1)
-  WALRUS_CLI=$(find "$(build_dir release)" -type f -name walrus-cli -perm -u+x | head -n 1)
+  build dev walrusd walrus-cli
+  WALRUSD=$(program dev walrusd)
+  WALRUS_CLI=$(program dev walrus-cli)
   mkdir -p "$RUN_DATA" || fail "cannot create $RUN_DATA"
   trap stop_nodes EXIT
   trap 'exit 130' INT TERM HUP

@@ -22,9 +22,9 @@ sim_on_all_cores() {
 
 # The program of tests/unit/store/power_cuts.h, with the power cut at every change.
 cut_embedded_store() {
-  build release store_power_cut_test
+  build dev store_power_cut_test
   say "power cuts of the embedded store, at every change: about ten minutes for each program"
-  WALRUS_POWER_CUT_RUNS=${WALRUS_POWER_CUT_RUNS:-1} "$(build_dir release)/tests/unit/store/store_power_cut_test" \
+  WALRUS_POWER_CUT_RUNS=${WALRUS_POWER_CUT_RUNS:-1} "$(build_dir dev)/tests/unit/store/store_power_cut_test" \
     --gtest_filter='*NothingThatWasAcknowledged*'
 }
 
@@ -42,8 +42,8 @@ dev_sim() {
   elif [ "$program" = walrus-sim ] && [ $# -eq 0 ]; then
     set -- --all-cores 200
   fi
-  build release "$program"
-  program=$(find "$(build_dir release)" -type f -name "$program" -perm -u+x | head -n 1)
+  build dev "$program"
+  program=$(program dev "$program")
   if [ "${1:-}" = --all-cores ]; then
     sim_on_all_cores "$program" "${@:2}"
   else

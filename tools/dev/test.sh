@@ -15,11 +15,19 @@ run_ctest() {
 }
 
 dev_test() {
-  build release
-  local filter=()
-  if [ $# -gt 0 ]; then
-    filter=(--tests-regex "$1")
-    shift
+  if [ $# -eq 0 ]; then
+    build dev all_tests
+    run_ctest dev
+    return
   fi
-  run_ctest release "${filter[@]}" "$@"
+  local regex=$1 targets
+  shift
+  configure dev
+  # Brings the list of tests up to date, if files have come or gone.
+  ninja -C "$(build_dir dev)" build.ninja >"$(build_dir dev)/configure.log" 2>&1 ||
+    fail "configuring dev failed" "$(tail -n 30 "$(build_dir dev)/configure.log")"
+  targets=$("$ROOT/tools/dev/test_targets.py" "$(build_dir dev)" "$regex")
+  # shellcheck disable=SC2086  # targets are words
+  [ -z "$targets" ] || build dev $targets
+  run_ctest dev --tests-regex "$regex" --exclude-regex '_NOT_BUILT$' "$@"
 }

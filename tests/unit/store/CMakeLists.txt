@@ -4,6 +4,7 @@ add_library(walrus_store_test_support STATIC ${PROJECT_SOURCE_DIR}/tests/harness
 target_link_libraries(walrus_store_test_support PUBLIC walrus_options walrus_store)
 target_include_directories(walrus_store_test_support PUBLIC ${PROJECT_SOURCE_DIR})
 target_compile_definitions(walrus_store_test_support PRIVATE WALRUSD_BUILT="" WALRUS_CLI_BUILT="")
+walrus_compile_as(walrus_store_test_support test)
 
 walrus_test(store_test SOURCES catalog_test.cc in_flight_barrier_test.cc store_test.cc cursor_test.cc retention_test.cc reopen_test.cc
   full_disk_test.cc segment_removal_test.cc
@@ -18,6 +19,7 @@ walrus_test(store_threads_test SOURCES threads_test.cc LIBS walrus_store_test_su
 add_executable(store_crash_writer crash_writer.cc)
 target_link_libraries(store_crash_writer PRIVATE walrus_options walrus_store)
 target_include_directories(store_crash_writer PRIVATE ${PROJECT_SOURCE_DIR})
+walrus_compile_as(store_crash_writer test)
 walrus_test(store_crash_test SOURCES crash_test.cc LIBS walrus_store_test_support TIMEOUT 300)
 target_compile_definitions(store_crash_test PRIVATE WALRUS_CRASH_WRITER="$<TARGET_FILE:store_crash_writer>")
 add_dependencies(store_crash_test store_crash_writer)
