@@ -1,7 +1,7 @@
 # shellcheck shell=bash
-# ./dev ci: everything that must hold before a change lands. Stops at the first step that fails.
+# ./dev ci [--quick | --readme-first] [--full]: what must hold before a change lands. Stops at the first step that fails.
 
-# ci_sanitized <preset> <target> [ctest arguments…]. Only the release build runs
+# ci_sanitized <preset> <target> [ctest arguments…]. Only the build without sanitizers runs
 #   - tests labelled `slow`, which wait for clocks and repeat loops;
 #   - the second run of process tests, with one shard;
 #   - targets that CMakeLists.txt leaves out here: benchmarks, chaos, examples;
@@ -10,6 +10,7 @@
 ci_sanitized() {
   local preset=$1 target=$2
   shift 2
+  ensure_deps sanitizers
   build "$preset" "$target"
   ASAN_OPTIONS=detect_stack_use_after_return=1:strict_string_checks=1:quarantine_size_mb=16:malloc_context_size=6 \
     UBSAN_OPTIONS=print_stacktrace=1 \
@@ -20,22 +21,51 @@ ci_sanitized() {
     run_ctest "$preset" --label-exclude slow --exclude-regex '^shards1\.|^shards2\.(Repair|Identity|Failover\.OfAFrozen)' "$@"
 }
 
+ci_quick() {
+  step "format" "$ROOT/dev" format --check
+  step "layers, sizes, links, scripts and their types" "$ROOT/dev" lint --text
+}
+
+ci_readme() {
+  step "./dev run and the README's examples" ci_readme_examples
+  step "./dev test" "$ROOT/dev" test
+}
+
+# The script needs Python, which ./dev run does not install.
+ci_readme_examples() {
+  command -v python3 >/dev/null || ensure_deps test
+  "$ROOT/tests/tools/readme_test"
+}
+
+ci_gate() {
+  step "what a request costs" "$ROOT/dev" bench budget
+  step "planted bugs that the simulator must find" "$ROOT/dev" sim --planted-bugs
+  step "clang-tidy" lint_product
+  step "missing includes" lint_includes sources
+}
+
+ci_full() {
+  step "100 seeds of simulated clusters" "$ROOT/dev" sim --all-cores 100 --time 10
+  step "a minute of real nodes under real faults" "$ROOT/dev" chaos
+  step "the programs that no test needs" build dev
+  step "missing includes of tests" lint_includes tests
+  step "ASan and UBSan" ci_sanitized asan all_tests
+  step "TSan where threads meet" ci_sanitized tsan tests_threads --label-regex threads
+}
+
 dev_ci() {
+  local parts=(quick readme gate) full=() option part started=$SECONDS
+  for option in "$@"; do
+    case $option in
+      --quick) parts=(quick) ;;
+      --readme-first) parts=(readme quick gate) ;;
+      --full) full=(full) ;;
+      *) fail "./dev ci takes --quick, --readme-first and --full, not $option" ;;
+    esac
+  done
   # shellcheck source=/dev/null
-  for part in test format lint bench sim chaos; do source "$ROOT/tools/dev/$part.sh"; done
-  export WALRUS_CMAKE_FLAGS=-DWALRUS_WERROR=ON WALRUS_TIDY_SCOPE=product
-  local started=$SECONDS
-  # The README's commands come first. They compile each source alone. Lint and sanitizers join sources, which hides a
-  # missing #include.
-  step "1/10 ./dev test" dev_test
-  step "2/10 ./dev run and the README's examples" "$ROOT/tests/tools/readme_test"
-  step "3/10 format" dev_format --check
-  step "4/10 lint" dev_lint
-  step "5/10 what a request costs" dev_bench budget
-  step "6/10 planted bugs that the simulator must find" dev_sim --planted-bugs
-  step "7/10 100 seeds of simulated clusters" dev_sim --all-cores 100 --time 10
-  step "8/10 a minute of real nodes under real faults" dev_chaos
-  step "9/10 ASan and UBSan" ci_sanitized asan all
-  step "10/10 TSan where threads meet" ci_sanitized tsan tests_threads --label-regex threads
+  for part in test lint; do source "$ROOT/tools/dev/$part.sh"; done
+  export WALRUS_CMAKE_FLAGS=-DWALRUS_WERROR=ON
+  for part in "${parts[@]}" "${full[@]}"; do "ci_$part"; done
   say "ci passed in $((SECONDS - started)) s"
 }

@@ -1,60 +1,14 @@
 # shellcheck shell=bash
-# ./dev lint [file…]: layers, sizes, links, scripts; then clang-tidy over everything, or over the given files only.
+# ./dev lint [--text | file…]: the checks of text; then clang-tidy and missing includes, of all sources or of the given files.
 
-# tidy_files <preset> product|tests: prints our own sources that the preset compiles. Headers are checked through them.
-tidy_files() {
-  python3 - "$(build_dir "$1")" "$2" <<'PY'
-import json, pathlib, sys
-here, build = pathlib.Path.cwd(), pathlib.Path(sys.argv[1]).resolve()
-for entry in json.load(open(build / "compile_commands.json")):
-    path = pathlib.Path(entry["directory"], entry["file"]).resolve()
-    joined = build in path.parents and path.name.startswith("unity_")
-    ours = here in path.parents and build not in path.parents
-    part = path.relative_to(build if joined else here).parts[0] if joined or ours else None
-    if part is not None and (part == "tests") == (sys.argv[2] == "tests"):
-        print(path)
-PY
-}
-
-# tidy <preset> <files…>
-tidy() {
-  local preset=$1 log checks=
-  shift
-  # A joined source includes others on purpose.
-  [ "$preset" = lint ] || checks=--checks=-bugprone-suspicious-include
-  log=$(build_dir "$preset")/clang-tidy.log
-  if ! printf '%s\n' "$@" | xargs -P "$JOBS" -n 1 clang-tidy-19 -p "$(build_dir "$preset")" --config-file="$ROOT/.clang-tidy" --quiet $checks >"$log" 2>&1; then
-    grep -vE 'warnings generated|Processing file' "$log" | head -n 100 >&2
-    fail "clang-tidy found something" "all of it: $log" "the checks and their limits: .clang-tidy"
-  fi
-  say "clang-tidy: $# sources are clean"
-}
-
-# tidy_ready <preset>: makes the generated headers, which clang-tidy needs.
-tidy_ready() {
-  # shellcheck disable=SC2086
-  configure "$1" ${WALRUS_CMAKE_FLAGS:-}
-  build "$1" walrus_peer_proto walrus_metadata_proto
-}
-
-# System headers take most of the time, so the product's sources are checked a dozen at a time, joined as by
-# CMAKE_UNITY_BUILD. Single files and tests are checked alone and without precompiled headers, which also finds missing
-# includes. The gate leaves out the tests (WALRUS_TIDY_SCOPE=product).
-tidy_all() {
-  local sources
-  tidy_ready lint-joined
-  mapfile -t sources < <(tidy_files lint-joined product)
-  [ ${#sources[@]} -gt 0 ] || fail "lint: no files to check"
-  tidy lint-joined "${sources[@]}"
-  [ "${WALRUS_TIDY_SCOPE:-}" != product ] || return 0
-  tidy_ready lint
-  mapfile -t sources < <(tidy_files lint tests)
-  tidy lint "${sources[@]}"
-}
+python_files() { { git ls-files '*.py' && git grep -l '^#!.*python3$'; } | sort -u; }
 
 lint_scripts() {
-  git grep -lE '^(#!.*bash|#!/bin/sh|# shellcheck shell=bash)$' | xargs shellcheck --severity=warning &&
-    { git ls-files '*.py' && git grep -l '^#!.*python3$'; } | sort -u | xargs flake8 --max-line-length=140
+  local failed=0
+  git grep -lE '^(#!.*bash|#!/bin/sh|# shellcheck shell=bash)$' | xargs shellcheck --severity=warning || failed=1
+  python_files | xargs flake8 --max-line-length=140 || failed=1
+  python_files | grep -v '^tests/' | xargs mypy --cache-dir "$BUILD_ROOT/mypy" || failed=1
+  return $failed
 }
 
 lint_text() {
@@ -67,9 +21,38 @@ lint_text() {
   [ $failed -eq 0 ] || fail "lint: see the lines above" "the rules: docs/ARCHITECTURE.md, CONTRIBUTING.md"
 }
 
+# The preset lint builds nothing but the generated headers. It tells how each source is compiled alone.
+generate_headers() { build lint src/protocol/peer.pb.h src/metadata/metadata.pb.h walrus_commit; }
+
+# lint_includes sources|tests
+lint_includes() {
+  generate_headers
+  "${FAST_MALLOC[@]}" "$ROOT/tools/dev/check_includes.py" "$(build_dir lint)" "$JOBS" "$1" ||
+    fail "a source does not compile alone: an #include is missing, or a name hides another" "one file again: ./dev lint FILE"
+}
+
+lint_product() {
+  generate_headers
+  "${FAST_MALLOC[@]}" "$ROOT/tools/dev/tidy_product.py" "$(build_dir lint)" ||
+    fail "clang-tidy found something" "the checks and their limits: .clang-tidy" "one file again: ./dev lint FILE"
+}
+
+# Each file alone and without precompiled headers, which also finds missing includes. They may be tests.
+lint_files() {
+  generate_headers
+  printf '%s\n' "$@" | xargs -P "$JOBS" -n 1 clang-tidy-19 -p "$(build_dir lint)" --config-file="$ROOT/.clang-tidy" --quiet ||
+    fail "clang-tidy found something" "the checks and their limits: .clang-tidy"
+  say "clang-tidy: $# sources are clean"
+}
+
 dev_lint() {
   lint_text
-  [ $# -gt 0 ] || { tidy_all; return; }
-  tidy_ready lint
-  tidy lint "$@"
+  case ${1:-} in
+    --text) ;;
+    '')
+      lint_product
+      lint_includes sources
+      ;;
+    *) lint_files "$@" ;;
+  esac
 }

@@ -1,0 +1,124 @@
+"""The parts of ./dev that decide what is installed, built and checked. The variable BUILD names the build directory."""
+
+import json
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import test_targets
+
+ROOT = pathlib.Path(__file__).resolve().parents[2]
+BUILD = os.environ["BUILD"]
+
+
+def run(*command, **options):
+    return subprocess.run(command, text=True, capture_output=True, check=False, **options)
+
+
+def shell(script, **options):
+    parts = "".join(f"source tools/dev/{part}.sh; " for part in ("say", "deps", "progress"))
+    return run("bash", "-euo", "pipefail", "-c", f"ROOT=.; {parts}{script}", cwd=ROOT, **options)
+
+
+class InFolder(unittest.TestCase):
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def write(self, name, text):
+        path = self.folder / name
+        path.write_text(text)
+        path.chmod(0o755)
+        return path
+
+
+class Packages(InFolder):
+    def test_the_product_needs_no_tool_of_tests_or_lints(self):
+        wanted = shell("wanted_packages product").stdout
+        self.assertIn("libraft-dev 0.22.1\n", wanted)
+        self.assertNotRegex(wanted, "rocksdb|spin|valgrind|tidy|format|flake8|mypy|gtest|python|kafka")
+
+    def test_another_system_is_told_the_way_in_two_lines(self):
+        for name in "bash", "env", "dirname", "awk", "cut", "tr", "uname", "cat":  # no dpkg-query: nothing is installed
+            (self.folder / name).symlink_to(shutil.which(name))
+        systems = {'ID=ubuntu\nVERSION_ID="24.04"\nPRETTY_NAME="Ubuntu 24.04"': "Ubuntu 24.04",
+                   'ID=fedora\nVERSION_ID=42\nPRETTY_NAME="Fedora Linux 42"': "Fedora Linux 42",
+                   'ID=debian\nVERSION_ID="11"\nPRETTY_NAME="Debian 11"': "Debian 11", None: os.uname().sysname}
+        for release, name in systems.items():
+            path = self.write("os-release", release) if release else self.folder / "none"
+            done = run(ROOT / "dev", "run", env={"PATH": str(self.folder), "WALRUS_OS_RELEASE": str(path)})
+            self.assertEqual(done.returncode, 1)
+            self.assertRegex(done.stderr, rf"\Aerror: ./dev needs Debian 12 or 13.* {name}\n.*docker compose up.*\n\Z")
+
+
+class Progress(InFolder):
+    def build(self, last_command):
+        self.write("build.ninja", "rule run\n  command = $command_line\n"
+                   "build a: run\n  command_line = true\n"
+                   "build b: run a\n  command_line = sleep 3\n"
+                   f"build c: run b\n  command_line = {last_command}\n")
+        return shell(f"PROGRESS_INTERVAL=1; ninja_with_progress -C {self.folder}")
+
+    def test_is_shown_without_a_terminal_while_a_step_lasts(self):
+        done = self.build("true")
+        self.assertEqual(done.returncode, 0)
+        self.assertRegex(done.stderr, r"1 of 3 steps in \d:\d\d, .* left\n")
+
+    def test_keeps_the_messages_and_the_failure_of_a_step(self):
+        done = self.build("echo no such $$((6 * 7)); false")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("\nno such 42\n", done.stderr)
+
+    def test_the_estimate_follows_the_pace_so_far(self):
+        self.assertEqual(shell("progress_line 10 40 61").stdout, "    10 of 40 steps in 1:01, about 3 min left")
+
+
+class TestTargets(unittest.TestCase):
+    def targets(self, regex):
+        return run(ROOT / "tools/dev/test_targets.py", BUILD, regex).stdout.split()
+
+    def test_only_what_a_test_needs_is_built(self):
+        self.assertEqual(self.targets("^LogReader"), ["broker_test"])
+        self.assertEqual(self.targets(r"^shards2\.Roll\."), ["cluster_test"])
+        self.assertEqual(self.targets("wire.costs"), ["walrus-cli", "walrusd"])
+        self.assertEqual(self.targets("^spec_models$"), [])
+
+    def test_a_parameterized_test_is_found_by_its_whole_name_or_its_parameter(self):
+        self.assertEqual(self.targets("Seeds/UselessNode.WithASlowDisk/1"), ["sim_test"])
+        self.assertIn("sim_test", self.targets("F16Seed1"))
+
+    def test_a_wrong_regex_is_named(self):
+        self.assertIn("( is not a regular expression", run(ROOT / "tools/dev/test_targets.py", BUILD, "(").stderr)
+
+    def test_every_test_is_declared_in_a_way_that_is_read(self):
+        """Another way would be passed over by ./dev test REGEX in a fresh clone."""
+        for path in ROOT.glob("tests/**/*.cc"):
+            text = path.read_text(encoding="utf-8")
+            read = len(test_targets.TEST.findall(text)) + len(test_targets.INSTANTIATION.findall(text))
+            self.assertEqual(read, len(re.findall(r"\b(?:\w+_)?TEST(?:_\w+)?\(|RegisterTest", text)), path)
+
+
+class Includes(InFolder):
+    def check(self, last_source):
+        """Enough sources with a heavy header that they share a precompiled one."""
+        self.write("heavy.h", "#pragma once\n#include <regex>\ninline int heavy() { return 1; }\n")
+        sources = [self.write(f"{n}.cc", '#include "heavy.h"\nint f() { return heavy(); }\n') for n in range(6)]
+        sources.append(self.write("last.cc", last_source))
+        (self.folder / "build").mkdir()
+        self.write("build/compile_commands.json",
+                   json.dumps([{"file": str(each), "command": f"clang++ -std=c++23 -Wshadow -c {each}"} for each in sources]))
+        return run(ROOT / "tools/dev/check_includes.py", self.folder / "build", "2", "sources")
+
+    def test_complete_sources_pass(self):
+        self.assertEqual(self.check("#include <vector>\nstd::vector<int> v;\n").stdout, "7 sources compile alone\n")
+
+    def test_a_header_of_ours_that_others_include_is_missed(self):
+        done = self.check("#include <regex>\nint g() { return heavy(); }\n")
+        self.assertEqual(done.returncode, 1)
+        self.assertIn("last.cc:2:18: error: use of undeclared identifier 'heavy'", done.stderr)
+
+    def test_a_standard_header_that_others_include_is_missed(self):
+        self.assertIn("last.cc:1:1: error", self.check("std::regex r;\n").stderr)

@@ -1,0 +1,122 @@
+#!/usr/bin/env python3
+"""check_includes.py BUILD JOBS sources|tests: compiles each of these files alone, without generating code, and prints the errors.
+
+The build joins the sources of a module and gives all of them one precompiled header, so it does not notice a missing
+#include. To be quick all the same, sources that include the same heavy headers share a precompiled header of exactly those,
+and subsets of them a larger one: no source sees a header that it does not include itself, directly or through our headers.
+"""
+
+import collections
+import concurrent.futures
+import functools
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+from typing import NamedTuple
+
+from compile_commands import Project, read_project
+
+COMPILER = "clang++-19"
+INCLUDE = re.compile(r'^#include ([<"])(.+?)[>"]', re.MULTILINE)
+CONDITIONAL = re.compile(r"^#if.*?^#endif", re.MULTILINE | re.DOTALL)
+OWN_BYTE_COST = 10  # our headers instantiate templates, where those of libraries mostly define them
+MIN_SAVING = 3_000_000  # bytes of library headers that a precompiled header must save its sources from parsing
+
+Header = str  # the absolute path of one of ours, or <name>
+Errors = concurrent.futures.Future[str]
+
+
+class Precompiled(NamedTuple):
+    flags: list[str]  # with which a source uses it
+    headers: frozenset[Header]
+    errors: Errors | None
+
+
+NOTHING = Precompiled([], frozenset(), None)
+
+
+class Check:
+    def __init__(self, project: Project, work: pathlib.Path, pool: concurrent.futures.Executor) -> None:
+        self.project, self.work, self.pool = project, work, pool
+        self.results: list[Errors] = []
+
+    @functools.cache
+    def includes(self, file: Header) -> frozenset[Header]:
+        """All that the file includes, itself or through our headers."""
+        found: set[Header] = set()
+        path = pathlib.Path(file)
+        for bracket, name in INCLUDE.findall("" if file[0] == "<" else CONDITIONAL.sub("", path.read_text(encoding="utf-8"))):
+            directories = [path.parent] * (bracket == '"') + self.project.include_directories
+            header = next((str(each / name) for each in directories if (each / name).is_file()), f"<{name}>")
+            found |= {header} | self.includes(header)
+        return frozenset(found)
+
+    @functools.cache
+    def files(self, header: Header) -> frozenset[str]:
+        """All files that the compiler reads for the header."""
+        if header[0] != "<":
+            return frozenset([header]).union(*map(self.files, self.includes(header)))
+        rule = subprocess.run([COMPILER, *self.project.flags, "-M", "-xc++", "-"], input=f"#include {header}\n", text=True,
+                              capture_output=True, check=False).stdout
+        return frozenset(word for word in rule.split() if word.startswith("/") and pathlib.Path(word).is_file())
+
+    @functools.cache
+    def cost(self, file: str) -> int:
+        return pathlib.Path(file).stat().st_size * (1 if file.startswith(("/usr/include/", "/usr/lib/", "/usr/bin/")) else OWN_BYTE_COST)
+
+    def compile(self, base: Precompiled, *arguments: str) -> Errors:
+        """The pool begins its jobs in order, so that of `base` is done or running."""
+        def job() -> str:
+            if base.errors and base.errors.result():
+                return "\n"  # it is told once
+            done = subprocess.run([COMPILER, *self.project.flags, "-Werror", *base.flags, *arguments], text=True,
+                                  capture_output=True, check=False)
+            return "" if done.returncode == 0 else done.stderr or f"{COMPILER} ended with {done.returncode}: {arguments[-1]}\n"
+
+        self.results.append(self.pool.submit(job))
+        return self.results[-1]
+
+    def precompile(self, headers: frozenset[Header]) -> Precompiled:
+        """From scratch: clang 19 loses macros when one precompiled header builds on another."""
+        path = self.work / f"{len(self.results)}.h"
+        # Ours first, and the largest first: then each comes before what it includes, and has to name that itself.
+        order = sorted(headers, key=lambda each: (-len(self.includes(each)), each))
+        path.write_text("".join(f"#include {each}\n" if each[0] == "<" else f'#include "{each}"\n' for each in order), encoding="utf-8")
+        errors = self.compile(NOTHING, "-fpch-instantiate-templates", "-o", f"{path}.pch", "-xc++-header", str(path))
+        return Precompiled(["-include-pch", f"{path}.pch"], headers, errors)
+
+    def check(self, sources: list[str], base: Precompiled) -> None:
+        """Gives a precompiled header to the sources that gain most by one, and so on, while that pays."""
+        parsed = frozenset[str]().union(*map(self.files, base.headers))
+        cost = functools.cache(lambda header: sum(map(self.cost, self.files(header) - parsed)))
+        subsets: list[tuple[list[str], Precompiled]] = []
+        while True:
+            users = collections.Counter(header for source in sources for header in self.includes(source) - base.headers)
+            saving, best = max((((count - 2) * cost(header), header) for header, count in users.items() if count > 2), default=(0, ""))
+            if saving < MIN_SAVING + sum(map(self.cost, parsed)):
+                break
+            subset = [source for source in sources if best in self.includes(source)]
+            sources = [source for source in sources if best not in self.includes(source)]
+            subsets.append((subset, self.precompile(frozenset.intersection(*map(self.includes, subset)))))
+        for source in sources:
+            self.compile(base, "-fsyntax-only", source)
+        for subset, precompiled in subsets:
+            self.check(subset, precompiled)
+
+
+def main() -> None:
+    build, jobs = pathlib.Path(sys.argv[1]), int(sys.argv[2])
+    project = read_project(build, tests=sys.argv[3] == "tests")
+    with tempfile.TemporaryDirectory(dir=build) as work, concurrent.futures.ThreadPoolExecutor(jobs) as pool:
+        check = Check(project, pathlib.Path(work), pool)
+        check.check([str(source) for source in project.sources], NOTHING)
+        errors = "".join(result.result() for result in check.results)
+    if errors:
+        sys.exit(errors.strip())
+    print(f"{len(project.sources)} {sys.argv[3]} compile alone")
+
+
+if __name__ == "__main__":
+    main()

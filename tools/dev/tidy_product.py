@@ -1,0 +1,50 @@
+#!/usr/bin/env python3
+"""tidy_product.py BUILD: runs clang-tidy over all sources but the tests, and prints what it finds.
+
+Its checks also walk the headers of libraries, which takes longer than our code. So the sources are joined into two files.
+"""
+
+import concurrent.futures
+import pathlib
+import re
+import subprocess
+import sys
+
+from compile_commands import ROOT, read_project
+
+
+def is_program(source: pathlib.Path) -> bool:
+    return re.search(r"^(int main\(|BENCHMARK)", source.read_text(encoding="utf-8"), re.MULTILINE) is not None
+
+
+def parts(sources: list[pathlib.Path]) -> list[list[pathlib.Path]]:
+    """Two halves, and each example alone. Programs come last: their using-directives would reach the sources after them."""
+    examples = [each for each in sources if each.is_relative_to(ROOT / "examples")]
+    ordered = sorted((each for each in sources if each not in examples), key=is_program)
+    middle = len(ordered) // 2
+    while ordered[middle].parent == ordered[middle - 1].parent:
+        middle += 1
+    return [ordered[:middle], ordered[middle:], *([each] for each in examples)]
+
+
+def tidy(joined: pathlib.Path, sources: list[pathlib.Path], flags: list[str]) -> str:
+    joined.write_text("".join(f'#define main main_{number}\n#include "{source}"\n#undef main\n' for number, source in enumerate(sources)),
+                      encoding="utf-8")
+    done = subprocess.run(["clang-tidy-19", f"--config-file={ROOT}/.clang-tidy", "--checks=-bugprone-suspicious-include", "--quiet",
+                           str(joined), "--", *flags, "-w"], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, check=False)
+    return "" if done.returncode == 0 else done.stdout or f"clang-tidy-19 ended with {done.returncode}\n"
+
+
+def main() -> None:
+    build = pathlib.Path(sys.argv[1])
+    project = read_project(build, tests=False)
+    sources = project.sources
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        jobs = [pool.submit(tidy, build / f"joined_{number}.cc", part, project.flags) for number, part in enumerate(parts(sources))]
+    if findings := "".join(job.result() for job in jobs):
+        sys.exit(findings)
+    print(f"clang-tidy: {len(sources)} sources are clean")
+
+
+if __name__ == "__main__":
+    main()
