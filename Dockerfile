@@ -1,0 +1,22 @@
+# Walrus from source, on any system with Docker: `docker compose up` builds this image and starts three nodes.
+# packaging/container/Dockerfile makes the same image from an archive that is built already.
+FROM debian:13-slim AS build
+WORKDIR /src
+# The packages first: their layer stays when a source changes.
+COPY dev ./
+COPY tools/dependencies.txt tools/
+COPY tools/dev/say.sh tools/dev/deps.sh tools/dev/build.sh tools/dev/progress.sh tools/dev/
+RUN ./dev deps product package
+COPY . .
+RUN ./dev package
+RUN mkdir /opt/walrus && tar -xzf build/dist/walrus-*.tar.gz -C /opt/walrus --strip-components=1 --exclude=share
+
+FROM debian:13-slim
+COPY --from=build /opt/walrus /opt/walrus
+RUN install -d -o 10001 -g 10001 /var/lib/walrus
+ENV PATH=/opt/walrus/bin:$PATH
+USER 10001:10001
+VOLUME /var/lib/walrus
+# Text clients, Kafka clients, /healthz and /metrics, other nodes.
+EXPOSE 9091 9092 9190 6000
+ENTRYPOINT ["/opt/walrus/bin/walrus-start"]
