@@ -13,3 +13,5 @@ hidden byte I1 = 1, I2 = 2, I3 = 3, I4 = 4, I5 = 5, I6 = 6, I7 = 7, I8 = 8, I9 =
 hidden byte L1 = 21;     /* asserted where nothing more can happen; every run is finite, so it needs no fairness */
 hidden byte FRESH = 22;  /* an answer that needs the truth of now is true */
 hidden byte SILENT = 23; /* a planned roll shows no error to any client */
+hidden byte L4 = 24;     /* asserted as L1 is */
+hidden byte T1 = 31, T2 = 32, T3 = 33, T4 = 34, T5 = 35;
