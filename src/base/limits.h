@@ -174,6 +174,18 @@ inline constexpr std::size_t kProducerBatches = 5;
 inline constexpr std::uint64_t kProducerWindowRecords = 65'536;
 inline constexpr std::size_t kProducerWindowSegments = 64;  ///< the same in segments
 
+// Transactions.
+inline constexpr std::size_t kMaxTransactionalIdBytes = 1 * kKiB;
+inline constexpr std::size_t kMaxTransactionalIds = 65'536;  ///< at this bound one that is long idle is forgotten
+inline constexpr auto kTransactionalIdLife = 7 * 24h;        ///< after its last transaction, as in Kafka
+inline constexpr std::chrono::milliseconds kMaxTransactionTimeout = 15min;  ///< default of its setting
+inline constexpr std::size_t kMaxUnfinishedTransactions = 64;               ///< of one id: open, or waiting for markers
+inline constexpr std::size_t kMaxPartitionTransactions = 8'192;             ///< unfinished ones in one partition
+inline constexpr std::size_t kMaxTransactionEntries = 500'000;  ///< partitions and groups of all unfinished ones
+inline constexpr std::size_t kMaxTransactionGroups = 64;        ///< of one transaction
+/// A segment with transactions rolls at this size, since a new leader may have to read it.
+inline constexpr std::uint64_t kTransactionalSegmentBytes = 256 * kMiB;
+
 // Logins and ACLs.
 inline constexpr std::uint32_t kMinScramIterations = 4'096;   ///< of a password's hash, as in Kafka
 inline constexpr std::uint32_t kMaxScramIterations = 16'384;  ///< likewise

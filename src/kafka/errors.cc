@@ -57,6 +57,8 @@ KafkaError write_error(ErrorCode code) {
       return KafkaError::kOutOfOrderSequenceNumber;
     case ErrorCode::kDuplicate:
       return KafkaError::kDuplicateSequenceNumber;
+    case ErrorCode::kInvalidTransactionState:
+      return KafkaError::kInvalidTxnState;
     case ErrorCode::kLoginFailed:
       return KafkaError::kSaslAuthenticationFailed;
     case ErrorCode::kNotAllowed:

@@ -50,7 +50,12 @@ namespace walrus::kafka {
   X(kOutOfOrderSequenceNumber, 45)                       \
   X(kDuplicateSequenceNumber, 46)                        \
   X(kInvalidProducerEpoch, 47)                           \
+  X(kInvalidTxnState, 48)                                \
+  X(kInvalidProducerIdMapping, 49)                       \
+  X(kInvalidTransactionTimeout, 50)                      \
+  X(kConcurrentTransactions, 51)                         \
   X(kTransactionalIdAuthorizationFailed, 53)             \
+  X(kOperationNotAttempted, 55)                          \
   X(kKafkaStorageError, 56)                              \
   X(kSaslAuthenticationFailed, 58)                       \
   X(kUnknownProducerId, 59)                              \
@@ -69,13 +74,18 @@ namespace walrus::kafka {
   X(kElectionNotNeeded, 84)                              \
   X(kGroupSubscribedToTopic, 86)                         \
   X(kInvalidRecord, 87)                                  \
+  X(kUnstableOffsetCommit, 88)                           \
+  X(kProducerFenced, 90)                                 \
   X(kResourceNotFound, 91)                               \
   X(kDuplicateResource, 92)                              \
   X(kUnacceptableCredential, 93)                         \
   X(kUnknownTopicId, 100)                                \
+  X(kTransactionalIdNotFound, 105)                       \
   X(kFetchSessionTopicIdError, 106)                      \
   X(kMismatchedEndpointType, 114)                        \
-  X(kUnsupportedEndpointType, 115)
+  X(kUnsupportedEndpointType, 115)                       \
+  X(kTransactionAbortable, 120)                          \
+  X(kInvalidRegularExpression, 128)
 
 enum class KafkaError : std::int16_t {
 #define WALRUS_KAFKA_ERROR_ENUM(name, number) name = (number),

@@ -17,6 +17,7 @@ namespace walrus::metadata {
 struct Applied {
   Version version = 0;
   Status status;
+  std::string results = {};  ///< serialized ChangeResults; see ClusterState::results()
 };
 /// Whether a proposal took effect, with the error of either kind when it did not.
 inline Status outcome_of(const Result<Applied>& applied) { return applied ? applied->status : fail(applied.error()); }

@@ -18,9 +18,6 @@
 
 namespace walrus::producers {
 
-inline constexpr std::uint64_t kFirstKafkaProducerId = 1ULL << 62;
-inline constexpr std::uint64_t kIdsOfACommand = 1024;
-
 /// The producer raises its epoch by itself, and may begin with any sequence.
 constexpr bool is_kafka_producer(ProducerId id) { return id.value() >= kFirstKafkaProducerId; }
 
@@ -43,7 +40,7 @@ class KafkaProducerIds {
     command.mutable_noop();
     metadata_.propose(std::move(command), guard_.wrap([this](const Result<metadata::Applied>& applied) {
       if (applied) {
-        next_ = kFirstKafkaProducerId + applied->version * kIdsOfACommand;
+        next_ = kafka_producer_id(applied->version, 0).value();
         end_ = next_ + kIdsOfACommand;
       }
       for (Done& done : std::exchange(waiting_, {})) {

@@ -83,7 +83,7 @@ class FakeMetadata {
     for (FakeMetadataClient* client : clients_) {
       if (!client->held_back_) client->see(state_.view());
     }
-    return {.version = index, .status = std::move(status)};
+    return {.version = index, .status = std::move(status), .results = state_.results().SerializeAsString()};
   }
 
   metadata::ViewPtr view() { return state_.view(); }

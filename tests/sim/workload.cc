@@ -233,7 +233,7 @@ class Workload::KafkaClient : public IdempotentClient {
  public:
   KafkaClient(Workload& workload, Topic& topic, std::size_t producer) : IdempotentClient(workload, topic, producer) {
     const std::uint64_t sequence = workload.cluster_.world().random().below(kSequences);
-    stamp_ = ProducerStamp{.id = ProducerId(producers::kFirstKafkaProducerId + producer),
+    stamp_ = ProducerStamp{.id = ProducerId(kFirstKafkaProducerId + producer),
                            .epoch = 0,
                            .sequence = static_cast<std::uint32_t>(sequence)};
   }

@@ -133,7 +133,7 @@ Status MetadataCore::apply(std::uint64_t index, std::uint64_t term, std::string_
     return fail(ErrorCode::kUnsupported,
                 fmt::format("{}: entry {}: {}", options_.directory, index, outcome.error().detail));
   }
-  proposals_.applied(index, term, std::move(outcome));
+  proposals_.applied(index, term, std::move(outcome), state_.results());
   return {};
 }
 

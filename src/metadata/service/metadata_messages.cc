@@ -81,7 +81,7 @@ void MetadataCore::on_propose(io::Message message, io::Reply reply) {
       response.set_error(static_cast<std::uint32_t>(result->status.error().code));
       response.set_detail(result->status.error().detail);
     }
-    (*shared)(io::make_message(peer::PROPOSE_REPLY, response));
+    (*shared)(io::make_message(peer::PROPOSE_REPLY, response, SharedBytes(std::move(result->results))));
   };
   if (message.body.size() > limits::kMaxCommandBytes) return (*shared)(fail(ErrorCode::kTooLarge));
   if (auto status = accept_proposal(std::string(message.body.view()), done); !status) (*shared)(fail(status.error()));

@@ -56,13 +56,13 @@ void Proposals::submit(raft::Consensus& member) {
   waiting_.clear();
 }
 
-void Proposals::applied(std::uint64_t index, std::uint64_t term, Status status) {
+void Proposals::applied(std::uint64_t index, std::uint64_t term, Status status, const ChangeResults& results) {
   const auto found = in_log_.find(index);
   if (found == in_log_.end()) return;
   InLog proposal = std::move(found->second);
   in_log_.erase(found);
   if (proposal.term == term) {
-    resolve(std::move(proposal.done), Applied{index, std::move(status)}, proposal.bytes);
+    resolve(std::move(proposal.done), Applied{index, std::move(status), results.SerializeAsString()}, proposal.bytes);
   } else {
     resolve(std::move(proposal.done), fail(ErrorCode::kUnavailable, "another leader has replaced the entry"),
             proposal.bytes);

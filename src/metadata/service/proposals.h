@@ -33,7 +33,7 @@ class Proposals {
   void submit(raft::Consensus& member);
 
   /// The entry at `index` was applied. For an entry that is not a command, `status` does not matter.
-  void applied(std::uint64_t index, std::uint64_t term, Status status);
+  void applied(std::uint64_t index, std::uint64_t term, Status status, const ChangeResults& results = {});
   /// A snapshot up to `index` has replaced the entries.
   void snapshot_installed(std::uint64_t index);
   void expire(io::TimePoint now);

@@ -108,7 +108,7 @@ void Proposer::on_reply(AttemptPtr attempt, const io::Message& message) {
   const auto reply = io::parse_header<peer::ProposeReply>(message, peer::PROPOSE_REPLY);
   if (!reply) return on_unknown(std::move(attempt), reply.error().detail);
   if (reply->version() == 0) return retry_later(std::move(attempt));  // not the leader
-  Applied applied{reply->version(), {}};
+  Applied applied{reply->version(), {}, std::string(message.body.view())};
   if (reply->error() != 0) {
     applied.status = fail(error_from_number(static_cast<std::uint16_t>(reply->error())), reply->detail());
   }

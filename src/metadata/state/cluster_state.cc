@@ -14,6 +14,8 @@
 #include "metadata/state/producer_table.h"
 #include "metadata/state/segment_table.h"
 #include "metadata/state/topic_table.h"
+#include "metadata/state/transaction_index.h"
+#include "metadata/state/transaction_table.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::metadata {
@@ -42,6 +44,7 @@ Status put_access(Draft& draft, Result<AccessPtr> after) {
 
 Status ClusterState::apply(Version index, const Command& command) {
   advance(index);
+  results_.Clear();
   switch (command.kind_case()) {
     case Command::kNoop:
       return {};
@@ -92,7 +95,9 @@ Status ClusterState::apply(Version index, const Command& command) {
     case Command::kOpenConsumerGroup:
       return open_consumer_group(draft_, index, command.open_consumer_group());
     case Command::kCommitOffsets:
-      return commit_offsets(draft_, index, command.commit_offsets());
+      return commit_offsets(draft_, index, command.commit_offsets(), results_);
+    case Command::kChangeTransactions:
+      return change_transactions(draft_, index, command.change_transactions(), results_);
     case Command::kSetUser:
       return put_access(draft_, set_user(draft_.access(), command.set_user(), draft_.partition_count() > 0));
     case Command::kDeleteUser:
@@ -130,6 +135,7 @@ std::string ClusterState::snapshot() const {
   write_topics(draft_, to);
   write_producers(draft_, to);
   write_consumer_groups(draft_, to);
+  write_transactions(draft_, to);
   if (draft_.access()) write_access(*draft_.access(), *to.mutable_access());
   return to.SerializeAsString();
 }
@@ -153,6 +159,7 @@ Status ClusterState::restore(std::string_view bytes) {
   WALRUS_TRY(restore_topics(fresh.draft_, from));
   WALRUS_TRY(restore_producers(fresh.draft_, from));
   WALRUS_TRY(restore_consumer_groups(fresh.draft_, from));
+  WALRUS_TRY(restore_transactions(fresh.draft_, from));
   if (from.has_access()) WALRUS_TRY(put_access(fresh.draft_, read_access(from.access())));
   if (const std::string broken = fresh.broken_invariant(); !broken.empty()) {
     return fail(ErrorCode::kCorrupt, "snapshot: " + broken);
@@ -169,6 +176,7 @@ std::string ClusterState::broken_invariant() const {
       }
     }
   }
+  if (std::string broken = broken_transactions(draft_); !broken.empty()) return broken;
   return broken_consumer_groups(draft_);
 }
 

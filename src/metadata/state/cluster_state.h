@@ -5,7 +5,8 @@
 // separately). A segment gets one end, once (I2); the next segment starts there (I6) and exists only from then on (I7).
 //
 // It is made of tables, each with its commands, its part of the snapshot and its invariants: nodes, topics, segments,
-// holders, cursors, producers and consumer groups (<name>_table.h), and users with their ACLs (access_changes.h).
+// holders, cursors, producers, consumer groups and transactions (<name>_table.h), and users with their ACLs
+// (access_changes.h).
 //
 // Happy path: apply() each committed command with its Raft index, then view() once for the whole batch. Views are
 // immutable and share everything that did not change since the view before.
@@ -39,6 +40,8 @@ class ClusterState {
 
   /// `index` is the command's index in the Raft log, above every earlier one.
   Status apply(Version index, const Command& command);
+  /// Of the last command, if it consists of changes that succeed or fail separately; otherwise empty.
+  const ChangeResults& results() const { return results_; }
   /// Advances the version for an entry that is not a command (a membership change, a leader's first entry).
   void advance(Version index);
   /// The members of the Raft group and their votes, from a committed membership entry.
@@ -58,6 +61,7 @@ class ClusterState {
  private:
   Draft draft_;
   ViewPtr published_;
+  ChangeResults results_;
 };
 
 }  // namespace walrus::metadata

@@ -9,7 +9,9 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "metadata/state/change_results.h"
 #include "metadata/state/consumer_groups.h"
+#include "metadata/state/transaction_table.h"
 
 namespace walrus::metadata {
 namespace {
@@ -61,17 +63,77 @@ void write_pieces(const StoredMembers& stored, Snapshot::ConsumerGroup& to) {
   }
 }
 
-/// kOverloaded when the cluster would keep too many offsets. A null `after` deletes the group.
-Status put_consumer_group(Draft& draft, const std::string& name, ConsumerGroupPtr after) {
-  const ConsumerGroupPtr before = find_consumer_group(draft, name);
+using PositionMessages = google::protobuf::RepeatedPtrField<Snapshot::ConsumerPosition>;
+using PositionChanges = std::vector<ConsumerPositions::Change>;
+
+void write_positions(const ConsumerPositions& from, PositionMessages& to) {
+  from.each([&](const ConsumerPosition& position) {
+    Snapshot::ConsumerPosition& one = *to.Add();
+    one.set_log(position.partition.value());
+    one.set_offset(position.offset.value());
+    one.set_leader_epoch(position.leader_epoch);
+    one.set_metadata(position.metadata);
+    one.set_committed_ms(position.committed_ms);
+  });
+}
+
+Status restore_positions(const std::string& group, const PositionMessages& from, ConsumerPositions& to) {
+  PositionChanges positions;
+  for (const Snapshot::ConsumerPosition& one : from) {
+    if (!positions.empty() && positions.back().position.partition >= PartitionId(one.log())) {
+      return fail(ErrorCode::kCorrupt, fmt::format("snapshot: positions of group {} are out of order", group));
+    }
+    positions.push_back({.position = {.partition = PartitionId(one.log()),
+                                      .offset = Offset(one.offset()),
+                                      .leader_epoch = one.leader_epoch(),
+                                      .metadata = one.metadata(),
+                                      .committed_ms = one.committed_ms()}});
+  }
+  to.apply(positions);
+  return {};
+}
+
+/// Removes the pending offsets of these partitions; with `producer`, only its own.
+void drop_pending(const PositionChanges& newer, std::optional<ProducerId> producer, ConsumerGroup& group) {
+  for (PendingPositions& pending : group.pending) {
+    if (producer && pending.producer != *producer) continue;
+    PositionChanges dropped;
+    for (const ConsumerPositions::Change& change : newer) {
+      if (pending.positions.find(change.position.partition) == nullptr) continue;
+      dropped.push_back({.position = {.partition = change.position.partition}, .forget = true});
+    }
+    if (!dropped.empty()) pending.positions.apply(dropped);
+  }
+  std::erase_if(group.pending, [](const PendingPositions& pending) { return pending.positions.size() == 0; });
+}
+
+void set_positions(const PositionChanges& positions, ConsumerGroup& group) {
+  group.positions.apply(positions);
+  drop_pending(positions, std::nullopt, group);
+}
+
+void add_pending(const PositionChanges& positions, ProducerId producer, ConsumerGroup& group) {
+  drop_pending(positions, producer, group);
+  PendingPositions pending{.producer = producer};
+  pending.positions.apply(positions);
+  if (pending.positions.size() > 0) group.pending.push_back(std::move(pending));
+}
+
+/// The weight of all groups once `after` has replaced `before`. kOverloaded when the cluster would keep too many
+/// offsets.
+Result<std::size_t> weight_after(const Draft& draft, const ConsumerGroup* before, const ConsumerGroup* after) {
   const std::size_t old_weight = before == nullptr ? 0 : before->weight();
   const std::size_t new_weight = after == nullptr ? 0 : after->weight();
   const std::size_t weight = draft.consumer_weight - old_weight + new_weight;
-  if (weight > limits::kMaxConsumerPositions && new_weight > old_weight) {
-    return fail(ErrorCode::kOverloaded,
-                fmt::format("the cluster keeps {} positions of consumer groups", limits::kMaxConsumerPositions));
-  }
-  draft.consumer_weight = weight;
+  if (weight <= limits::kMaxConsumerPositions || new_weight <= old_weight) return weight;
+  return fail(ErrorCode::kOverloaded,
+              fmt::format("the cluster keeps {} positions of consumer groups", limits::kMaxConsumerPositions));
+}
+
+/// Fails as weight_after(). A null `after` deletes the group.
+Status put_consumer_group(Draft& draft, const std::string& name, ConsumerGroupPtr after) {
+  const ConsumerGroupPtr before = find_consumer_group(draft, name);
+  WALRUS_ASSIGN(draft.consumer_weight, weight_after(draft, before.get(), after.get()));
   draft.stored_members_bytes += (after ? after->stored_bytes() : 0) - (before ? before->stored_bytes() : 0);
   auto& groups = draft.bucket_for_writing(name).consumer_groups;
   if (after == nullptr) {
@@ -94,10 +156,19 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
   if (change.has_generation() && change.generation() < before->generation) {
     return fail(ErrorCode::kConflict, fmt::format("group {} has generation {}", change.group(), before->generation));
   }
+  if (change.forget() && !before->pending.empty()) {
+    return fail(ErrorCode::kRefused, fmt::format("group {} has offsets in an open transaction", change.group()));
+  }
   if (change.forget()) return put_consumer_group(draft, change.group(), nullptr);
   WALRUS_ASSIGN(const auto positions, positions_from(change, draft));
   auto after = std::make_shared<ConsumerGroup>(*before);
-  after->positions.apply(positions);
+  if (change.has_transaction()) {
+    add_pending(positions, ProducerId(change.transaction().id()), *after);
+    WALRUS_TRY(weight_after(draft, before.get(), after.get()));
+    WALRUS_TRY(join_transaction(draft, index, change));
+  } else {
+    set_positions(positions, *after);
+  }
   after->revision = std::max(before->revision, change.revision());
   after->changed = index;
   if (change.has_generation()) {
@@ -139,14 +210,34 @@ Status open_consumer_group(Draft& draft, Version index, const OpenConsumerGroup&
   return put_consumer_group(draft, command.group(), std::move(after));
 }
 
-Status commit_offsets(Draft& draft, Version index, const CommitOffsets& command) {
+Status commit_offsets(Draft& draft, Version index, const CommitOffsets& command, ChangeResults& results) {
   // Groups are independent: each change is checked separately, and the first refusal is reported.
   Status result;
   for (const CommitOffsets::Change& change : command.changes()) {
     Status one = change_consumer_group(draft, index, change);
+    add_result(one, results);
     if (!one && result) result = std::move(one);
   }
   return result;
+}
+
+void end_pending_positions(Draft& draft, Version index, const std::string& group, ProducerId producer,
+                           Outcome outcome) {
+  const ConsumerGroupPtr before = find_consumer_group(draft, group);
+  if (!before) return;
+  auto after = std::make_shared<ConsumerGroup>(*before);
+  after->changed = index;
+  after->pending.clear();
+  for (const PendingPositions& pending : before->pending) {
+    if (pending.producer != producer) {
+      after->pending.push_back(pending);
+    } else if (outcome == Outcome::kCommit) {
+      PositionChanges positions;
+      pending.positions.each([&](const ConsumerPosition& position) { positions.push_back({.position = position}); });
+      set_positions(positions, *after);
+    }
+  }
+  (void)put_consumer_group(draft, group, std::move(after));  // pending offsets were counted, so it is not refused
 }
 
 void forget_consumer_positions(Draft& draft, PartitionId partition) {
@@ -154,11 +245,11 @@ void forget_consumer_positions(Draft& draft, PartitionId partition) {
   for (std::size_t i = 0; i < View::kBuckets; ++i) {
     std::vector<std::string> concerned;
     for (const auto& [name, group] : draft.bucket(i).consumer_groups) {
-      if (group->positions.find(partition) != nullptr) concerned.push_back(name);
+      if (group->positions.find(partition) != nullptr || group->is_pending(partition)) concerned.push_back(name);
     }
     for (const std::string& name : concerned) {
       auto after = std::make_shared<ConsumerGroup>(*find_consumer_group(draft, name));
-      after->positions.apply(forget);
+      set_positions(forget, *after);
       (void)put_consumer_group(draft, name, std::move(after));  // smaller than before, so it is not refused
     }
   }
@@ -177,31 +268,18 @@ void write_consumer_groups(const Draft& draft, Snapshot& to) {
       written.set_revision(group->revision);
       written.set_changed(group->changed);
       if (group->stored) write_pieces(*group->stored, written);
-      group->positions.each([&](const ConsumerPosition& position) {
-        Snapshot::ConsumerPosition& one = *written.add_positions();
-        one.set_log(position.partition.value());
-        one.set_offset(position.offset.value());
-        one.set_leader_epoch(position.leader_epoch);
-        one.set_metadata(position.metadata);
-        one.set_committed_ms(position.committed_ms);
-      });
+      write_positions(group->positions, *written.mutable_positions());
+      for (const PendingPositions& pending : group->pending) {
+        Snapshot::PendingPositions& one = *written.add_pending();
+        one.set_producer_id(pending.producer.value());
+        write_positions(pending.positions, *one.mutable_positions());
+      }
     }
   }
 }
 
 Status restore_consumer_groups(Draft& draft, const Snapshot& from) {
   for (const Snapshot::ConsumerGroup& read : from.consumer_groups()) {
-    std::vector<ConsumerPositions::Change> positions;
-    for (const Snapshot::ConsumerPosition& one : read.positions()) {
-      if (!positions.empty() && positions.back().position.partition >= PartitionId(one.log())) {
-        return fail(ErrorCode::kCorrupt, fmt::format("snapshot: positions of group {} are out of order", read.name()));
-      }
-      positions.push_back({.position = {.partition = PartitionId(one.log()),
-                                        .offset = Offset(one.offset()),
-                                        .leader_epoch = one.leader_epoch(),
-                                        .metadata = one.metadata(),
-                                        .committed_ms = one.committed_ms()}});
-    }
     auto group = std::make_shared<ConsumerGroup>(ConsumerGroup{.epoch = Epoch(read.epoch()),
                                                                .coordinator = NodeId(read.coordinator()),
                                                                .generation = read.generation(),
@@ -209,7 +287,11 @@ Status restore_consumer_groups(Draft& draft, const Snapshot& from) {
                                                                .protocol_type = read.protocol_type(),
                                                                .revision = read.revision(),
                                                                .changed = read.changed()});
-    group->positions.apply(positions);
+    WALRUS_TRY(restore_positions(read.name(), read.positions(), group->positions));
+    for (const Snapshot::PendingPositions& one : read.pending()) {
+      group->pending.push_back({.producer = ProducerId(one.producer_id())});
+      WALRUS_TRY(restore_positions(read.name(), one.positions(), group->pending.back().positions));
+    }
     for (const MembersPiece& piece : read.members_pieces()) {
       add_piece(piece, kMaxStoredMembersBytes - draft.stored_members_bytes, *group);
     }

@@ -72,6 +72,16 @@ const ConsumerPosition* ConsumerPositions::find(PartitionId partition) const {
   return found == chunk.end() || found->partition != partition ? nullptr : &*found;
 }
 
+std::size_t ConsumerGroup::weight() const {
+  std::size_t weight = 1 + positions.weight();
+  for (const PendingPositions& one : pending) weight += one.positions.weight();
+  return weight;
+}
+
+bool ConsumerGroup::is_pending(PartitionId partition) const {
+  return std::ranges::any_of(pending, [&](const auto& one) { return one.positions.find(partition) != nullptr; });
+}
+
 ConsumerGroupPtr find_consumer_group(const View& view, std::string_view name) {
   const auto& groups = view.bucket(View::bucket_of(name)).consumer_groups;
   const auto found = groups.find(name);

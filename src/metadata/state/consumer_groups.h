@@ -83,6 +83,12 @@ struct StoredMembers {
   std::vector<SharedBytes> pieces = {};
 };
 
+/// Offsets that take effect if the open transaction of this producer commits.
+struct PendingPositions {
+  ProducerId producer;
+  ConsumerPositions positions = {};  ///< never empty
+};
+
 struct ConsumerGroup {
   Epoch epoch;  ///< Raft index of the command that named the coordinator
   NodeId coordinator;
@@ -93,11 +99,14 @@ struct ConsumerGroup {
   Version changed = 0;           ///< Raft index of the last change
   ConsumerPositions positions;
   std::shared_ptr<const StoredMembers> stored = {};  ///< of that generation; null: none
+  /// In the order of arrival. An offset that takes effect removes those of its partition that arrived before it.
+  std::vector<PendingPositions> pending = {};
 
   bool has_stored_members() const { return stored && stored->bytes == stored->total_bytes; }
   std::size_t stored_bytes() const { return stored ? stored->total_bytes : 0; }
   /// A group counts as a position, too.
-  std::size_t weight() const { return 1 + positions.weight(); }
+  std::size_t weight() const;
+  bool is_pending(PartitionId partition) const;
 };
 using ConsumerGroupPtr = std::shared_ptr<const ConsumerGroup>;
 

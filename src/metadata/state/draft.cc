@@ -8,6 +8,7 @@ ViewPtr Draft::publish() {
   own_buckets_.reset();
   own_ids_.reset();
   own_groups_.clear();
+  if (!own_parts_.empty()) own_parts_ = std::unordered_set<const void*>();  // clear() keeps a large table
   own_nodes_ = false;
   own_deleted_ = false;
   return std::make_shared<const View>(*this);

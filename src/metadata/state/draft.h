@@ -10,6 +10,7 @@
 
 #include "base/result.h"
 #include "metadata.pb.h"
+#include "metadata/state/transactions.h"
 #include "metadata/state/view.h"
 #include "raft/entry.h"
 
@@ -34,6 +35,16 @@ class Draft : public View {
   Groups& groups_for_writing(const PartitionInfo& partition);
   std::map<NodeId, NodeInfo>& nodes_for_writing();
   std::map<PartitionId, DeletedPartition>& deleted_for_writing();
+  Transactions& transactions_for_writing() { return for_writing(transactions_); }
+  /// Replaces `part` by a copy, unless no view shares it; a null one is created. Its owner must be writable.
+  template <class Part>
+  Part& for_writing(std::shared_ptr<const Part>& part) {
+    if (!own_parts_.contains(part.get())) {
+      part = part ? std::make_shared<Part>(*part) : std::make_shared<Part>();
+      own_parts_.insert(part.get());
+    }
+    return const_cast<Part&>(*part);
+  }
   std::uint64_t& lost_segments_for_writing() { return lost_segments_; }
 
   // What views and snapshots do not have.
@@ -51,6 +62,7 @@ class Draft : public View {
   std::bitset<kBuckets> own_buckets_;
   std::bitset<kBuckets> own_ids_;
   std::unordered_set<PartitionId> own_groups_;
+  std::unordered_set<const void*> own_parts_;
   bool own_nodes_ = false;
   bool own_deleted_ = false;
   std::shared_ptr<const std::map<NodeId, NodeInfo>> replaced_nodes_;  // by the copy that is written now

@@ -14,6 +14,7 @@
 #include "metadata/state/placement.h"
 #include "metadata/state/racks.h"
 #include "metadata/state/sealing.h"
+#include "metadata/state/transaction_index.h"
 
 namespace walrus::metadata {
 namespace {
@@ -249,8 +250,10 @@ Status trim_topic(Draft& draft, const TrimTopic& command) {
   const PartitionPtr before = draft.find_partition(PartitionId(command.topic_id()));
   if (before == nullptr) return fail(ErrorCode::kTopicNotFound);
   const Offset limit(command.before());
-  const auto kept = std::ranges::find_if(
-      before->segments, [&](const SegmentInfo& segment) { return !segment.sealed() || segment.end > limit; });
+  const std::optional<SegmentId> floor = draft.transaction_floor(*before);
+  const auto kept = std::ranges::find_if(before->segments, [&](const SegmentInfo& segment) {
+    return !segment.sealed() || segment.end > limit || segment.id == floor;
+  });
   const bool cuts = command.exact() && limit > before->start();
   if (kept == before->segments.begin() && !cuts) return {};
   draft.lost_segments_for_writing() -=
@@ -258,6 +261,7 @@ Status trim_topic(Draft& draft, const TrimTopic& command) {
   auto partition = std::make_shared<PartitionInfo>(*before);
   partition->segments.drop_front(static_cast<std::size_t>(kept - before->segments.begin()));
   if (cuts) partition->first_kept = limit;
+  forget_old_aborts(draft, *partition);
   // Creates the shared cursor, so that it begins at the partition's start from now on, not at 0.
   draft.groups_for_writing(*partition)[std::string(kSharedGroup)];
   advance_groups_to_start(draft, *partition);

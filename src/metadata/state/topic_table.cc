@@ -15,6 +15,7 @@
 #include "metadata/state/cursor_table.h"
 #include "metadata/state/segment_table.h"
 #include "metadata/state/topic_settings.h"
+#include "metadata/state/transaction_index.h"
 
 namespace walrus::metadata {
 namespace {
@@ -100,6 +101,7 @@ void delete_partition(Draft& draft, const PartitionInfo& partition) {
       static_cast<std::uint64_t>(std::ranges::count_if(partition.segments, &SegmentInfo::lost));
   draft.erase_partition(partition);
   forget_consumer_positions(draft, partition.id);
+  forget_partition_transactions(draft, partition.id);
 }
 
 void write_partition(const Draft& draft, const PartitionInfo& from, Snapshot::Topic& to) {

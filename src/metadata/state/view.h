@@ -131,6 +131,7 @@ struct ProducerInfo {
 using ProducerPtr = std::shared_ptr<const ProducerInfo>;
 
 struct ConsumerGroup;  // metadata/state/consumer_groups.h
+struct Transactions;   // metadata/state/transactions.h
 class Access;          // metadata/state/access.h
 
 class View {
@@ -176,6 +177,12 @@ class View {
   const std::map<PartitionId, DeletedPartition>& deleted_partitions() const { return *deleted_; }
   /// Null while everybody may do everything.
   const std::shared_ptr<const Access>& access() const { return access_; }
+  /// Changes of transactions leave same_partitions() true; this is another object after one.
+  const Transactions& transactions() const;
+  /// The first segment that may have records of an unfinished transaction. From it on nothing is trimmed or cleaned.
+  std::optional<SegmentId> transaction_floor(const PartitionInfo& partition) const;
+  /// The base of that segment, or else of the open one: this view knows the outcome of all records below it.
+  Offset stable_base(const PartitionInfo& partition) const;
   /// Sealed segments whose records no node has any more.
   std::uint64_t lost_segments() const { return lost_segments_; }
   const Bucket& bucket(std::size_t i) const { return *buckets_[i]; }
@@ -209,6 +216,7 @@ class View {
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const Access> access_;
+  std::shared_ptr<const Transactions> transactions_;             // null before the first one
   std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by name, of a partition or a producer
   std::array<std::shared_ptr<const Ids>, kBuckets> ids_;         // the same by id
 };

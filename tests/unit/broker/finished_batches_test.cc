@@ -19,7 +19,7 @@ namespace {
 using namespace std::chrono_literals;
 
 ProducerStamp kafka(std::uint64_t producer, std::uint16_t epoch, std::uint32_t sequence) {
-  return {.id = ProducerId(producers::kFirstKafkaProducerId + producer), .epoch = epoch, .sequence = sequence};
+  return {.id = ProducerId(kFirstKafkaProducerId + producer), .epoch = epoch, .sequence = sequence};
 }
 
 class FinishedBatches : public BrokerTest {

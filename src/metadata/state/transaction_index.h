@@ -1,0 +1,36 @@
+// Writes the two tables of transactions.h in a draft, and keeps them in step: a partition lists exactly the unfinished
+// transactions that name it. The rules of the protocol are in transaction_table.h.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "metadata/state/draft.h"
+
+namespace walrus::metadata {
+
+/// Both create what is missing.
+TransactionalId& id_for_writing(Draft& draft, std::string_view name);
+PartitionTransactions& partition_transactions_for_writing(Draft& draft, PartitionId partition);
+/// REQUIRES: it exists, and has no unfinished transaction.
+void erase_id(Draft& draft, std::string_view name);
+
+/// REQUIRES: the id's last unfinished transaction lacks the partition.
+void list_in_partition(Draft& draft, TransactionalId& id, PartitionId partition, SegmentId from);
+/// Copies the outcome to the transaction's partitions.
+void list_outcome(Draft& draft, const Transaction& decided);
+/// Finishes a decided transaction with its last partition.
+void unlist(Draft& draft, PartitionId partition, ListedTransaction transaction);
+
+/// The partition is deleted. Its transactions go on without it.
+void forget_partition_transactions(Draft& draft, PartitionId partition);
+/// Segments were trimmed or cleaned: drops the aborted ranges that lay in them.
+void forget_old_aborts(Draft& draft, const PartitionInfo& partition);
+
+void write_transactions(const Draft& draft, Snapshot& to);
+/// REQUIRES: the topics are restored.
+Status restore_transactions(Draft& draft, const Snapshot& from);
+/// The first broken invariant; empty when all hold.
+std::string broken_transactions(const Draft& draft);
+
+}  // namespace walrus::metadata
