@@ -59,7 +59,7 @@ Status LocalSegment::append(SharedBytes batch) {
   }
   if (!vital_) WALRUS_TRY(flusher_.admit(header.size, end_.location.position == 0));
   WALRUS_TRY(wal_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.location.position, batch, sync_,
-                          header.records, vital_}));
+                          header.last_offset_delta + 1, vital_}));
   logged_ = true;
   tail_.add(end_, std::move(batch));
   if (end_.location.position == 0) first_ms_ = header.first_timestamp_ms;
@@ -125,8 +125,8 @@ void LocalSegment::notify() {
 bool LocalSegment::on_durable(const WalEntry& entry) {
   if (!status_) return false;                     // callers were told that the outcome is unknown, and it stays unknown
   if (cuts_.cover(entry.position)) return false;  // truncate() has cut it off since
-  WALRUS_ASSERT(entry.position == durable_.position && entry.records > 0);
-  durable_ = {durable_.offset + entry.records, entry.position + entry.batch.size()};
+  WALRUS_ASSERT(entry.position == durable_.position && entry.offsets > 0);
+  durable_ = {durable_.offset + entry.offsets, entry.position + entry.batch.size()};
   WALRUS_ASSERT(durable_.offset <= end());
   return true;
 }

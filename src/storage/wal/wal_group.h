@@ -29,7 +29,7 @@ struct WalEntry {
   std::uint64_t position = 0;
   SharedBytes batch;
   SyncPolicy sync = {};
-  std::uint32_t records = 0;  ///< in the batch
+  std::uint32_t offsets = 0;  ///< that the batch covers, with or without a record
   bool vital = false;         ///< Segment::set_vital()
 
   /// Its size in the WAL.

@@ -234,7 +234,7 @@ bool WalWriter::is_for_loop(const WalGroup& group) const {
     case LoopWrites::kNone:
       return false;
     case LoopWrites::kLone:  // one client that waits for each response: there is nothing else to do meanwhile
-      return pending_.empty() && group.entries.size() == 1 && group.entries.front().records <= 1;
+      return pending_.empty() && group.entries.size() == 1 && group.entries.front().offsets <= 1;
     case LoopWrites::kSmall:
       return group.header.payload_bytes < limits::kWalLoopWrite;
   }
