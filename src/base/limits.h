@@ -254,6 +254,20 @@ inline constexpr auto kRepairRetryDelay = 5s;                    ///< between tw
 inline constexpr std::uint64_t kScrubBytesPerSecond = 8 * kMiB;  ///< that a shard reads to find damage
 inline constexpr auto kScrubInterval = 24h * 7;                  ///< default of --scrub-interval-s
 
+// Retention and compaction.
+/// Retention deletes whole segments. With this many in a partition, at most a quarter more than its bound is kept.
+inline constexpr std::uint64_t kRetentionShares = 4;
+inline constexpr std::int64_t kDeleteRetentionMs = 86'400'000;  ///< default of delete.retention.ms, as in Kafka
+inline constexpr double kMinDirtyRatio = 0.5;                   ///< default of min.cleanable.dirty.ratio, likewise
+inline constexpr std::size_t kKeyMapBytes = 128 * kMiB;         ///< default of --cleaner-map-bytes; one map per node
+inline constexpr std::size_t kSmallKeyMapBytes = 1 * kMiB;      ///< each pass may have a map of this size
+inline constexpr std::size_t kPassesInFlight = 4;               ///< per shard
+inline constexpr std::size_t kMaxAssignedPasses = 32;           ///< per node, running or waiting
+inline constexpr std::size_t kCleanerReadBytes = 256 * kKiB;
+inline constexpr std::size_t kCleanerStepBytes = 32 * kKiB;        ///< then the loop serves clients
+inline constexpr std::uint64_t kCleanedSegmentBytes = 128 * kMiB;  ///< segments are merged up to this size
+inline constexpr std::size_t kMaxTombstoneCheckpoints = 16;        ///< per partition
+
 // Metadata.
 inline constexpr std::size_t kMaxCommandBytes = 256 * kKiB;  ///< one Raft entry; a work queue at all its bounds fits
 inline constexpr std::size_t kMaxVoters = 5;

@@ -1,6 +1,6 @@
-// Bugs that the simulator plants, one at a time, to show that it would find them: each drops one rule that replication
-// rests on (spec/fence_and_seal.pml has the same mutants). Only walrus-sim-planted (tests/sim) contains them; elsewhere
-// planted() is false at compile time, and the code is optimized away.
+// Bugs that the simulator plants, one at a time, to show that it would find them: each drops one rule that the
+// invariants rest on (spec/ has the same mutants for replication). Only walrus-sim-planted (tests/sim) contains them;
+// elsewhere planted() is false at compile time, and the code is optimized away.
 #pragma once
 
 #include <array>
@@ -10,18 +10,25 @@ namespace walrus {
 
 enum class PlantedBug {
   kNone,
-  kAckBeforeSync,         ///< a batch counts as durable when its write is issued
-  kAckAfterFence,         ///< a replica still accepts the old epoch after it has acknowledged a fence
-  kPromiseNotPersisted,   ///< a fence is acknowledged before its promise is durable
-  kSmallestEnd,           ///< the end of a lost leader's segment is the smallest one that a replica reported
-  kOneFenceAnswer,        ///< the recoverer uses its own response without waiting for a quorum
-  kNoCopyBeforeSeal,      ///< the end is proposed before a quorum holds everything below it
-  kWipedDiskKeepsItsName  ///< an emptied disk comes back under the identity that has made promises
+  kAckBeforeSync,            ///< a batch counts as durable when its write is issued
+  kAckAfterFence,            ///< a replica still accepts the old epoch after it has acknowledged a fence
+  kPromiseNotPersisted,      ///< a fence is acknowledged before its promise is durable
+  kSmallestEnd,              ///< the end of a lost leader's segment is the smallest one that a replica reported
+  kOneFenceAnswer,           ///< the recoverer uses its own response without waiting for a quorum
+  kNoCopyBeforeSeal,         ///< the end is proposed before a quorum holds everything below it
+  kWipedDiskKeepsItsName,    ///< an emptied disk comes back under the identity that has made promises
+  kCleanerClosesGaps,        ///< the records that remain of a batch get consecutive offsets
+  kUnmappedRecordsGo,        ///< records past the point at which the key map was full are removed
+  kFullKeyMapIsIgnored,      ///< keys for which the map has no space count as cleaned
+  kTombstoneGoesAtOnce,      ///< a tombstone is removed together with the older records of its key
+  kStaleViewIsRead,          ///< a node that is cut off goes on serving a compacted topic
+  kCleanerForgetsProducers,  ///< no cleaned batch keeps its producer
 };
 
-inline constexpr std::array<std::string_view, 8> kPlantedBugNames = {
-    "none",         "ack-before-sync",  "ack-after-fence",     "promise-not-persisted",
-    "smallest-end", "one-fence-answer", "no-copy-before-seal", "wiped-disk-keeps-its-name"};
+inline constexpr auto kPlantedBugNames = std::to_array<std::string_view>(
+    {"none", "ack-before-sync", "ack-after-fence", "promise-not-persisted", "smallest-end", "one-fence-answer",
+     "no-copy-before-seal", "wiped-disk-keeps-its-name", "cleaner-closes-gaps", "unmapped-records-go",
+     "full-key-map-is-ignored", "tombstone-goes-at-once", "stale-view-is-read", "cleaner-forgets-producers"});
 
 #ifdef WALRUS_PLANTED_BUGS
 inline PlantedBug planted_bug = PlantedBug::kNone;

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "metadata/state/access_changes.h"
+#include "metadata/state/cleaning_table.h"
 #include "metadata/state/consumer_group_table.h"
 #include "metadata/state/cursor_table.h"
 #include "metadata/state/holder_table.h"
@@ -104,6 +105,16 @@ Status ClusterState::apply(Version index, const Command& command) {
       return put_access(draft_, delete_user(draft_.access(), command.delete_user()));
     case Command::kChangeRights:
       return put_access(draft_, change_acls(draft_.access(), command.change_rights()));
+    case Command::kBeginCleaning:
+      return begin_cleaning(draft_, index, command.begin_cleaning());
+    case Command::kClaimCleaning:
+      return claim_cleaning(draft_, command.claim_cleaning());
+    case Command::kStageCleaned:
+      return stage_cleaned(draft_, command.stage_cleaned());
+    case Command::kSwapCleaned:
+      return swap_cleaned(draft_, command.swap_cleaned());
+    case Command::kEndCleaning:
+      return end_cleaning(draft_, index, command.end_cleaning());
     case Command::KIND_NOT_SET:
       break;
   }
@@ -171,7 +182,7 @@ Status ClusterState::restore(std::string_view bytes) {
 std::string ClusterState::broken_invariant() const {
   for (const View::Bucket& bucket : draft_.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      for (const auto check : {broken_segments, broken_cursors, broken_topic}) {
+      for (const auto check : {broken_segments, broken_cleaning, broken_cursors, broken_topic}) {
         if (std::string broken = check(draft_, *partition); !broken.empty()) return broken;
       }
     }

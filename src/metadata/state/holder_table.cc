@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "metadata/state/cleaning_table.h"
 #include "metadata/state/placement.h"
 
 namespace walrus::metadata {
@@ -14,7 +15,7 @@ namespace {
 
 struct Holding {
   PartitionPtr partition;
-  std::size_t position;  // of the segment in the partition
+  const SegmentInfo* segment;
   NodeId node;
 };
 
@@ -28,16 +29,14 @@ Result<Holding> find_holding(const Draft& draft, const Command& command) {
   const NodeInfo* node = draft.find_node(NodeId(command.node_id()));
   if (node == nullptr || node->state == NodeState::kRemoved) return fail(ErrorCode::kNotFound, "no such node");
   if (node->incarnation != command.incarnation()) return fail(ErrorCode::kConflict, "another disk by now");
-  return Holding{.partition = partition,
-                 .position = segment->id.value() - partition->segments.front().id.value(),
-                 .node = node->id};
+  return Holding{.partition = partition, .segment = segment, .node = node->id};
 }
 
 }  // namespace
 
 Status add_holder(Draft& draft, const AddHolder& command) {
   WALRUS_ASSIGN(const Holding holding, find_holding(draft, command));
-  const SegmentInfo& segment = holding.partition->segments[holding.position];
+  const SegmentInfo& segment = *holding.segment;
   if (segment.hash != command.hash()) return fail(ErrorCode::kConflict, "the segment was sealed with another content");
   if (segment.has_replica(holding.node)) return {};
   if (command.version() < segment.discarded) {
@@ -48,7 +47,7 @@ Status add_holder(Draft& draft, const AddHolder& command) {
   if (discard != nullptr && !segment.lost()) return fail(ErrorCode::kConflict, "the copy is to be discarded");
   if (segment.lost()) --draft.lost_segments_for_writing();
   auto partition = std::make_shared<PartitionInfo>(*holding.partition);
-  SegmentInfo& held = partition->segments.change(holding.position);
+  SegmentInfo& held = segment_for_writing(*partition, holding.segment->id);
   held.replicas.push_back(holding.node);
   std::erase_if(held.discards, [&](const Discard& each) { return each.node == holding.node; });
   draft.put_partition(std::move(partition));
@@ -57,12 +56,12 @@ Status add_holder(Draft& draft, const AddHolder& command) {
 
 Status drop_holder(Draft& draft, Version index, const DropHolder& command) {
   WALRUS_ASSIGN(const Holding holding, find_holding(draft, command));
-  const SegmentInfo& segment = holding.partition->segments[holding.position];
+  const SegmentInfo& segment = *holding.segment;
   if (!segment.has_replica(holding.node)) return {};
   // Each node that drops its replica has seen another holder up, but two may do so at once.
   if (!held_beside(draft, segment, holding.node)) return fail(ErrorCode::kConflict, "no other holder is up");
   auto partition = std::make_shared<PartitionInfo>(*holding.partition);
-  SegmentInfo& changed = partition->segments.change(holding.position);
+  SegmentInfo& changed = segment_for_writing(*partition, holding.segment->id);
   std::erase(changed.replicas, holding.node);
   changed.discarded = index;  // an AddHolder from before may still be in flight
   draft.put_partition(std::move(partition));
@@ -71,7 +70,7 @@ Status drop_holder(Draft& draft, Version index, const DropHolder& command) {
 
 Status discard_copy(Draft& draft, Version index, const DiscardCopy& command) {
   WALRUS_ASSIGN(const Holding holding, find_holding(draft, command));
-  const SegmentInfo& segment = holding.partition->segments[holding.position];
+  const SegmentInfo& segment = *holding.segment;
   if (segment.has_replica(holding.node)) return fail(ErrorCode::kConflict, "the node is a holder");
   if (segment.discard_of(holding.node) != nullptr) return {};
   if (!enough_holders(draft, *holding.partition, segment)) {
@@ -79,7 +78,7 @@ Status discard_copy(Draft& draft, Version index, const DiscardCopy& command) {
                 fmt::format("fewer than {} other holders are up", holding.partition->topic->replicas_wanted));
   }
   auto partition = std::make_shared<PartitionInfo>(*holding.partition);
-  SegmentInfo& changed = partition->segments.change(holding.position);
+  SegmentInfo& changed = segment_for_writing(*partition, holding.segment->id);
   changed.discards.push_back({.node = holding.node, .version = index});
   changed.discarded = index;
   draft.put_partition(std::move(partition));
@@ -88,10 +87,10 @@ Status discard_copy(Draft& draft, Version index, const DiscardCopy& command) {
 
 Status confirm_discard(Draft& draft, const ConfirmDiscard& command) {
   WALRUS_ASSIGN(const Holding holding, find_holding(draft, command));
-  const Discard* discard = holding.partition->segments[holding.position].discard_of(holding.node);
+  const Discard* discard = holding.segment->discard_of(holding.node);
   if (discard == nullptr || discard->version != command.version()) return {};
   auto partition = std::make_shared<PartitionInfo>(*holding.partition);
-  std::erase(partition->segments.change(holding.position).discards, *discard);
+  std::erase(segment_for_writing(*partition, holding.segment->id).discards, *discard);
   draft.put_partition(std::move(partition));
   return {};
 }
@@ -100,14 +99,20 @@ void remove_from_holders(Draft& draft, NodeId node) {
   const auto concerned = [node](const SegmentInfo& segment) {
     return segment.sealed() && (segment.has_replica(node) || segment.discard_of(node) != nullptr);
   };
+  const auto holds_staged = [&](const PartitionInfo& partition) {
+    return partition.cleaning->staged() != nullptr && concerned(*partition.cleaning->staged());
+  };
   std::vector<PartitionPtr> partitions;
   for (const View::Bucket& bucket : draft.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      if (std::ranges::any_of(partition->segments, concerned)) partitions.push_back(partition);
+      if (holds_staged(*partition) || std::ranges::any_of(partition->segments, concerned)) {
+        partitions.push_back(partition);
+      }
     }
   }
   for (const PartitionPtr& before : partitions) {
     auto partition = std::make_shared<PartitionInfo>(*before);
+    if (holds_staged(*partition)) cancel_cleaning(*partition);
     std::vector<SegmentInfo> segments(partition->segments.begin(), partition->segments.end());
     for (SegmentInfo& segment : segments) {
       if (!concerned(segment)) continue;

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "metadata/state/cleaning_table.h"
 #include "metadata/state/cursor_table.h"
 #include "metadata/state/placement.h"
 #include "metadata/state/racks.h"
@@ -32,31 +33,6 @@ std::vector<NodeId> node_ids(const google::protobuf::RepeatedField<std::uint64_t
   std::vector<NodeId> ids;
   for (const std::uint64_t number : numbers) ids.emplace_back(number);
   return ids;
-}
-
-Result<SegmentInfo> read_segment(const Snapshot::Segment& from) {
-  if (from.state() > static_cast<std::uint32_t>(SegmentState::kSealed)) {
-    return fail(ErrorCode::kCorrupt,
-                fmt::format("snapshot: segment {} has the unknown state {}", from.id(), from.state()));
-  }
-  SegmentInfo segment{.id = SegmentId(from.id()),
-                      .base = Offset(from.base()),
-                      .end = Offset(from.end()),
-                      .epoch = Epoch(from.epoch()),
-                      .state = static_cast<SegmentState>(from.state()),
-                      .leader = NodeId(from.leader()),
-                      .seal_epoch = Epoch(from.seal_epoch()),
-                      .recoverer = NodeId(from.recoverer()),
-                      .lose_data = from.lose_data(),
-                      .hash = from.hash(),
-                      .bytes = from.bytes(),
-                      .latest_ms = from.latest_ms(),
-                      .discarded = from.discarded()};
-  for (const Snapshot::Discard& discard : from.discards()) {
-    segment.discards.push_back({.node = NodeId(discard.node_id()), .version = discard.version()});
-  }
-  for (const std::uint64_t replica : from.replicas()) segment.replicas.emplace_back(replica);
-  return segment;
 }
 
 /// A new open segment on the first `wanted` nodes of `order`, the first of them its leader; on draining ones, too, when
@@ -261,6 +237,8 @@ Status trim_topic(Draft& draft, const TrimTopic& command) {
   auto partition = std::make_shared<PartitionInfo>(*before);
   partition->segments.drop_front(static_cast<std::size_t>(kept - before->segments.begin()));
   if (cuts) partition->first_kept = limit;
+  const SegmentInfo* staged = partition->cleaning->staged();
+  if (staged != nullptr && staged->epoch < partition->segments.front().epoch) cancel_cleaning(*partition);
   forget_old_aborts(draft, *partition);
   // Creates the shared cursor, so that it begins at the partition's start from now on, not at 0.
   draft.groups_for_writing(*partition)[std::string(kSharedGroup)];
@@ -288,28 +266,56 @@ Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32
 }
 
 void write_segments(const PartitionInfo& from, Snapshot::Topic& to) {
-  for (const SegmentInfo& segment : from.segments) {
-    Snapshot::Segment& written = *to.add_segments();
-    written.set_id(segment.id.value());
-    written.set_base(segment.base.value());
-    written.set_end(segment.end.value());
-    written.set_epoch(segment.epoch.value());
-    written.set_state(static_cast<std::uint32_t>(segment.state));
-    written.set_leader(segment.leader.value());
-    for (const NodeId replica : segment.replicas) written.add_replicas(replica.value());
-    written.set_seal_epoch(segment.seal_epoch.value());
-    written.set_recoverer(segment.recoverer.value());
-    written.set_lose_data(segment.lose_data);
-    written.set_hash(segment.hash);
-    written.set_bytes(segment.bytes);
-    written.set_latest_ms(segment.latest_ms);
-    for (const Discard& discard : segment.discards) {
-      Snapshot::Discard& to_discard = *written.add_discards();
-      to_discard.set_node_id(discard.node.value());
-      to_discard.set_version(discard.version);
-    }
-    written.set_discarded(segment.discarded);
+  for (const SegmentInfo& segment : from.segments) write_segment(segment, *to.add_segments());
+}
+
+void write_segment(const SegmentInfo& segment, Snapshot::Segment& written) {
+  written.set_id(segment.id.value());
+  written.set_base(segment.base.value());
+  written.set_end(segment.end.value());
+  written.set_epoch(segment.epoch.value());
+  written.set_state(static_cast<std::uint32_t>(segment.state));
+  written.set_leader(segment.leader.value());
+  for (const NodeId replica : segment.replicas) written.add_replicas(replica.value());
+  written.set_seal_epoch(segment.seal_epoch.value());
+  written.set_recoverer(segment.recoverer.value());
+  written.set_lose_data(segment.lose_data);
+  written.set_hash(segment.hash);
+  written.set_bytes(segment.bytes);
+  written.set_latest_ms(segment.latest_ms);
+  for (const Discard& discard : segment.discards) {
+    Snapshot::Discard& to_discard = *written.add_discards();
+    to_discard.set_node_id(discard.node.value());
+    to_discard.set_version(discard.version);
   }
+  written.set_discarded(segment.discarded);
+  written.set_last_input(segment.last_input.value());
+}
+
+Result<SegmentInfo> read_segment(const Snapshot::Segment& from) {
+  if (from.state() > static_cast<std::uint32_t>(SegmentState::kSealed)) {
+    return fail(ErrorCode::kCorrupt,
+                fmt::format("snapshot: segment {} has the unknown state {}", from.id(), from.state()));
+  }
+  SegmentInfo segment{.id = SegmentId(from.id()),
+                      .base = Offset(from.base()),
+                      .end = Offset(from.end()),
+                      .epoch = Epoch(from.epoch()),
+                      .state = static_cast<SegmentState>(from.state()),
+                      .leader = NodeId(from.leader()),
+                      .seal_epoch = Epoch(from.seal_epoch()),
+                      .recoverer = NodeId(from.recoverer()),
+                      .lose_data = from.lose_data(),
+                      .hash = from.hash(),
+                      .bytes = from.bytes(),
+                      .latest_ms = from.latest_ms(),
+                      .discarded = from.discarded(),
+                      .last_input = SegmentId(from.last_input())};
+  for (const Snapshot::Discard& discard : from.discards()) {
+    segment.discards.push_back({.node = NodeId(discard.node_id()), .version = discard.version()});
+  }
+  for (const std::uint64_t replica : from.replicas()) segment.replicas.emplace_back(replica);
+  return segment;
 }
 
 Result<SegmentList> restore_segments(Draft& draft, const Snapshot::Topic& from) {
@@ -343,10 +349,15 @@ std::string broken_segments(const Draft& draft, const PartitionInfo& partition) 
     if (segment.replicas.empty() && !segment.sealed()) {
       return fmt::format("{} is open without replicas", partition.name);
     }
+    if (segment.cleaned() != (i < partition.segments.cleaned().size())) {
+      return fmt::format("{} has a cleaned segment that is not at its front", partition.name);
+    }
     if (is_last) break;
     const SegmentInfo& next = partition.segments[i + 1];
     if (next.base != segment.end) return fmt::format("I6: {} has a gap or an overlap", partition.name);
-    if (next.id.value() != segment.id.value() + 1) return fmt::format("{} misses a segment", partition.name);
+    if (next.number() <= segment.number() || (!next.cleaned() && next.id.value() != segment.number().value() + 1)) {
+      return fmt::format("{} misses a segment", partition.name);
+    }
     if (next.epoch <= segment.epoch) return fmt::format("{}: an epoch does not grow", partition.name);
   }
   return {};

@@ -16,6 +16,8 @@ Status fence_topic(Draft& draft, const FenceTopic& command);
 Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted);
 
 void write_segments(const PartitionInfo& from, Snapshot::Topic& to);
+void write_segment(const SegmentInfo& segment, Snapshot::Segment& written);
+Result<SegmentInfo> read_segment(const Snapshot::Segment& from);
 Result<SegmentList> restore_segments(Draft& draft, const Snapshot::Topic& from);
 /// The first broken invariant; empty when all hold.
 std::string broken_segments(const Draft& draft, const PartitionInfo& partition);

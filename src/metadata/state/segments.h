@@ -4,6 +4,9 @@
 // Costs: a copy of the list needs a pointer for each SegmentList::kChunk segments, a change copies one chunk. So the
 // cost of a roll, and of each_changed(), hardly grows with the number of segments.
 //
+// Compaction replaces segments at the front by cleaned ones (docs/internals/adr/0030). Such a one is sealed, and stands
+// for its inputs: it has the base and epoch of the first, and the end, leader and number() of the last.
+//
 // Any thread may copy and read a list; only its sole owner may change it.
 #pragma once
 
@@ -13,6 +16,8 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
+#include <span>
 #include <vector>
 
 #include "base/ids.h"
@@ -21,6 +26,10 @@ namespace walrus::metadata {
 
 /// The Raft index up to which commands are applied. Versions of two nodes can be compared.
 using Version = std::uint64_t;
+
+/// Cleaned segments have ids from here on, in the order in which they were written. JavaScript still reads them
+/// exactly.
+inline constexpr SegmentId kFirstCleanedId{1'000'000'000'000'000};
 
 enum class SegmentState { kOpen, kSealing, kSealed };
 
@@ -48,7 +57,12 @@ struct SegmentInfo {
   std::int64_t latest_ms = 0;          ///< sealed: time of the latest record, since the Unix epoch; 0: not known
   std::vector<Discard> discards = {};  ///< sealed: those that their nodes have not confirmed
   Version discarded = 0;               ///< when a replica was last dropped or discarded, confirmed or not
+  SegmentId last_input = {};           ///< cleaned: see number()
 
+  bool cleaned() const { return id >= kFirstCleanedId; }
+  /// Its id, or that of the last segment that was cleaned into it. It rises along a partition, and is Kafka's leader
+  /// epoch.
+  SegmentId number() const { return cleaned() ? last_input : id; }
   bool has_replica(NodeId node) const;
   /// The discard of this node's replica; null when there is none.
   const Discard* discard_of(NodeId node) const;
@@ -57,7 +71,7 @@ struct SegmentInfo {
   bool lost() const { return sealed() && replicas.empty() && end > base; }
 };
 
-/// Ordered by id, without gaps.
+/// Ordered by offset: first the cleaned segments, then the others, whose ids have no gaps.
 class SegmentList {
  public:
   static constexpr std::size_t kChunk = 32;
@@ -86,20 +100,26 @@ class SegmentList {
   SegmentList() = default;
   explicit SegmentList(std::vector<SegmentInfo> segments);
 
-  std::size_t size() const {
-    return chunks_.empty() ? 0 : (chunks_.size() - 1) * kChunk + chunks_.back()->size() - skip_;
-  }
+  std::size_t size() const { return cleaned().size() + uncleaned_size(); }
   bool empty() const { return size() == 0; }
   const SegmentInfo& operator[](std::size_t position) const {
-    return (*chunks_[(skip_ + position) / kChunk])[(skip_ + position) % kChunk];
+    return position < cleaned().size() ? cleaned()[position] : uncleaned(position - cleaned().size());
   }
   const SegmentInfo& front() const { return (*this)[0]; }
   const SegmentInfo& back() const { return chunks_.back()->back(); }
   Iterator begin() const { return {*this, 0}; }
   Iterator end() const { return {*this, size()}; }
+  std::span<const SegmentInfo> cleaned() const {
+    return cleaned_ ? std::span(*cleaned_) : std::span<const SegmentInfo>();
+  }
+  /// All with a lower id were trimmed or cleaned.
+  const SegmentInfo& first_uncleaned() const { return uncleaned(0); }
 
   /// Null when it is not in the list.
   const SegmentInfo* find(SegmentId id) const;
+  std::optional<std::size_t> position_of(SegmentId id) const;
+  /// The first one with this number() or a higher one.
+  Iterator from_number(SegmentId number) const;
   /// Calls `visit(segment, earlier)` for each segment that differs from the one in `before`, and perhaps for some that
   /// do not. `earlier` is null for a segment that was not in `before`. A null `before` counts as an empty list.
   template <class Visit>
@@ -110,29 +130,43 @@ class SegmentList {
   SegmentInfo& change(std::size_t position);
   SegmentInfo& change_back() { return change(size() - 1); }
   void drop_front(std::size_t count);
+  /// Puts a cleaned segment in place of those at the positions from `first` up to `end`. REQUIRES: all before `first`
+  /// are cleaned, and the last of the list stays.
+  void replace(std::size_t first, std::size_t end, SegmentInfo segment);
 
  private:
   /// Begins at an id that is a multiple of kChunk, so that chunks of two lists of one partition can be compared. If the
   /// list begins within a chunk, empty segments pad its front.
   using Chunk = std::vector<SegmentInfo>;
 
+  std::size_t uncleaned_size() const {
+    return chunks_.empty() ? 0 : (chunks_.size() - 1) * kChunk + chunks_.back()->size() - skip_;
+  }
+  const SegmentInfo& uncleaned(std::size_t i) const { return (*chunks_[(skip_ + i) / kChunk])[(skip_ + i) % kChunk]; }
+  std::vector<SegmentInfo>& cleaned_for_writing();
+  /// As for replace().
+  void erase(std::size_t first, std::size_t end);
   /// The one with this id; null when it is not in the list.
   const Chunk* chunk_of(SegmentId id) const;
   static std::size_t position_in_chunk(SegmentId id) { return id.value() % kChunk; }
 
-  std::vector<std::shared_ptr<const Chunk>> chunks_;  // all but the last one are full
-  std::size_t skip_ = 0;                              // unused slots at the front of the first chunk
+  std::shared_ptr<const std::vector<SegmentInfo>> cleaned_;  // may be null
+  std::vector<std::shared_ptr<const Chunk>> chunks_;         // all but the last one are full
+  std::size_t skip_ = 0;                                     // unused slots at the front of the first chunk
 };
 
 template <class Visit>
 void SegmentList::each_changed(const SegmentList* before, Visit&& visit) const {
   const SegmentList none;
   const SegmentList& old = before != nullptr ? *before : none;
-  for (std::size_t position = 0; position < size();) {
+  if (cleaned_ != old.cleaned_) {
+    for (const SegmentInfo& segment : cleaned()) visit(segment, old.find(segment.id));
+  }
+  for (std::size_t position = 0; position < uncleaned_size();) {
     const std::size_t chunk = (skip_ + position) / kChunk;
-    const std::size_t next = std::min((chunk + 1) * kChunk - skip_, size());
-    const bool shared = chunks_[chunk].get() == old.chunk_of((*this)[position].id);
-    for (; position < next && !shared; ++position) visit((*this)[position], old.find((*this)[position].id));
+    const std::size_t next = std::min((chunk + 1) * kChunk - skip_, uncleaned_size());
+    const bool shared = chunks_[chunk].get() == old.chunk_of(uncleaned(position).id);
+    for (; position < next && !shared; ++position) visit(uncleaned(position), old.find(uncleaned(position).id));
     position = next;
   }
 }

@@ -11,6 +11,7 @@
 
 #include "base/limits.h"
 #include "base/partition_id.h"
+#include "metadata/state/cleaning_table.h"
 #include "metadata/state/consumer_group_table.h"
 #include "metadata/state/cursor_table.h"
 #include "metadata/state/segment_table.h"
@@ -82,6 +83,7 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
   }
   for (std::uint32_t number = 0; number < before; ++number) {
     auto partition = std::make_shared<PartitionInfo>(*draft.find_partition(*topic, number));
+    if (partition->topic->options_version != topic->options_version) cancel_cleaning(*partition);
     partition->topic = topic;
     draft.put_partition(std::move(partition));
   }
@@ -111,6 +113,7 @@ void write_partition(const Draft& draft, const PartitionInfo& from, Snapshot::To
   to.set_token(from.token);
   to.set_first_kept(from.first_kept.value());
   write_segments(from, to);
+  write_cleaning(from, to);
   write_cursors(draft, from, to);
   // Each partition repeats the options of its topic, as released versions read them.
   to.set_segment_entries(topic.segment_entries);
@@ -156,6 +159,7 @@ Status restore_partition(Draft& draft, const Snapshot::Topic& from) {
   WALRUS_ASSIGN(partition.topic, topic_of(draft, from));
   if (from.head() != 0) partition.index = split_partition_name(from.name())->index;
   WALRUS_ASSIGN(partition.segments, restore_segments(draft, from));
+  WALRUS_TRY(restore_cleaning(partition, from));
   WALRUS_TRY(restore_cursors(draft, partition, from));
   draft.put_partition(std::make_shared<const PartitionInfo>(std::move(partition)));
   return {};

@@ -170,7 +170,7 @@ void forget_partition_transactions(Draft& draft, PartitionId partition) {
 }
 
 void forget_old_aborts(Draft& draft, const PartitionInfo& partition) {
-  const auto is_old = [&](const AbortEntry& entry) { return entry.marker < partition.segments.front().base; };
+  const auto is_old = [&](const AbortEntry& entry) { return entry.marker < partition.segments.first_uncleaned().base; };
   const PartitionTransactionsPtr found = draft.transactions().partitions.find(partition.id);
   if (!found || std::ranges::none_of(*found->aborts, is_old)) return;
   std::erase_if(draft.for_writing(partition_transactions_for_writing(draft, partition.id).aborts), is_old);

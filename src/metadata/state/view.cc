@@ -32,9 +32,14 @@ std::string not_a_topic(const PartitionInfo& partition) {
 }
 
 const SegmentInfo& PartitionInfo::after(const SegmentInfo& sealed) const {
-  const SegmentInfo* next = find(SegmentId(sealed.id.value() + 1));
-  WALRUS_ASSERT(next != nullptr, "a sealed segment is followed by another one");
+  const auto next = segments.from_number(SegmentId(sealed.number().value() + 1));
+  WALRUS_ASSERT(next != segments.end(), "a sealed segment is followed by another one");
   return *next;
+}
+
+bool PartitionInfo::has_dropped(SegmentId segment) const {
+  if (segment < kFirstCleanedId) return segment < segments.first_uncleaned().id;
+  return segment < cleaning->next_id && segments.find(segment) == nullptr;
 }
 
 Offset PartitionInfo::readable_start() const {

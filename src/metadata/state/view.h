@@ -19,6 +19,7 @@
 #include "base/partition_id.h"
 #include "base/producer.h"
 #include "base/sync_policy.h"
+#include "metadata/state/cleaning.h"
 #include "metadata/state/degradation.h"
 #include "metadata/state/groups.h"
 #include "metadata/state/segments.h"
@@ -73,7 +74,7 @@ struct TopicOptions {
   std::uint64_t max_bytes_per_second = 0;  ///< that each node accepts for the topic
   std::uint32_t max_message_bytes = 0;     ///< of a Kafka client's batch; 0: the protocol's limit
   bool log_append_time = false;            ///< records of Kafka clients get the time of the leader, not their own
-  bool compacted = false;                  ///< records of Kafka clients must have a key
+  bool compacted = false;                  ///< see compaction.h; records of Kafka clients must have a key
 
   bool retains_all() const { return retention_ms == 0 && retention_bytes == 0 && retention_records == 0; }
   friend bool operator==(const TopicOptions&, const TopicOptions&) = default;
@@ -105,13 +106,19 @@ struct PartitionInfo {
   std::uint64_t token = 0;    ///< writers that carry a lower one are refused
   SegmentList segments = {};  ///< from the first one kept; the last one is the open (or sealing) one
   Offset first_kept = {};     ///< records before it were deleted by offset; their segment may be there still
+  std::shared_ptr<const Cleaning> cleaning = never_cleaned();  ///< never null
 
   /// The first offset that is kept; records before it were trimmed.
   Offset start() const { return std::max(segments.front().base, first_kept); }
   /// The same without segments that are lost as a whole. New readers begin here.
   Offset readable_start() const;
   const SegmentInfo& last() const { return segments.back(); }
-  const SegmentInfo* find(SegmentId segment) const { return segments.find(segment); }
+  /// Also finds the cleaned segment that is staged.
+  const SegmentInfo* find(SegmentId segment) const {
+    return segment == cleaning->next_id ? cleaning->staged() : segments.find(segment);
+  }
+  /// The segment was trimmed, replaced or given up, and no later view has it.
+  bool has_dropped(SegmentId segment) const;
   /// The segment that follows a sealed one of this partition.
   const SegmentInfo& after(const SegmentInfo& sealed) const;
   /// The segment that holds `offset`; the last one for every offset from its base on; null when it was trimmed.
