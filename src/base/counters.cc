@@ -10,15 +10,14 @@ Traffic& Traffic::operator+=(const Traffic& other) {
   return *this;
 }
 
+Traffic& Counters::traffic_of(std::string_view partition) {
+  const auto found = by_partition.find(partition);
+  return found != by_partition.end() ? found->second : by_partition[std::string(partition)];
+}
+
 void Counters::add_traffic(FrontEnd protocol, Direction direction, std::string_view partition, std::uint64_t records,
                            std::uint64_t bytes) {
-  if (records == 0) return;
-  auto found = by_partition.find(partition);
-  if (found == by_partition.end()) found = by_partition.emplace(partition, Traffic()).first;
-  for (Traffic* traffic : {&found->second, &by_protocol[std::to_underlying(protocol)]}) {
-    traffic->records[std::to_underlying(direction)] += records;
-    traffic->bytes[std::to_underlying(direction)] += bytes;
-  }
+  TrafficCounter().add(*this, protocol, direction, partition, records, bytes);
 }
 
 void Counters::add_error(FrontEnd protocol, ErrorCode code) {

@@ -31,6 +31,10 @@ struct Traffic {
   std::array<std::uint64_t, 2> records = {};
   std::array<std::uint64_t, 2> bytes = {};
 
+  void add(Direction direction, std::uint64_t more_records, std::uint64_t more_bytes) {
+    records[std::to_underlying(direction)] += more_records;
+    bytes[std::to_underlying(direction)] += more_bytes;
+  }
   Traffic& operator+=(const Traffic& other);
 };
 
@@ -58,15 +62,40 @@ struct Counters {
   // By the name of a partition. operator+=() leaves these out.
   std::unordered_map<std::string, Traffic, NameHash, std::equal_to<>> by_partition = {};
   std::map<std::pair<std::string, std::string>, std::uint64_t> dead_letters = {};  ///< and of a work queue
+  std::uint64_t generation = 1;                                                    ///< take() raises it
 
   DurationHistogram& durations(FrontEnd protocol, RequestClass kind) {
     return requests[std::to_underlying(protocol)][std::to_underlying(kind)];
   }
+  /// The reference is valid until take().
+  Traffic& traffic_of(std::string_view partition);
   void add_traffic(FrontEnd protocol, Direction direction, std::string_view partition, std::uint64_t records,
                    std::uint64_t bytes);
   void add_error(FrontEnd protocol, ErrorCode code);
 
+  /// Returns the counts, and starts again from zero.
+  Counters take() { return std::exchange(*this, {.generation = generation + 1}); }
   Counters& operator+=(const Counters& other);
+};
+
+/// Counters::add_traffic() for a caller that always names the same counters and partition. It looks the partition up
+/// only once after each take().
+class TrafficCounter {
+ public:
+  void add(Counters& counters, FrontEnd protocol, Direction direction, std::string_view partition,
+           std::uint64_t records, std::uint64_t bytes) {
+    if (records == 0) return;
+    if (generation_ != counters.generation) {
+      generation_ = counters.generation;
+      traffic_ = &counters.traffic_of(partition);
+    }
+    traffic_->add(direction, records, bytes);
+    counters.by_protocol[std::to_underlying(protocol)].add(direction, records, bytes);
+  }
+
+ private:
+  std::uint64_t generation_ = 0;
+  Traffic* traffic_ = nullptr;
 };
 
 }  // namespace walrus

@@ -75,7 +75,7 @@ void GetQueue::deliver(const cursors::Taken& taken, std::uint32_t requested) {
   replies = std::min(replies, waiters_.size());
   std::size_t bytes = 0;
   for (const auto& payload : taken.payloads) bytes += payload.size();
-  context_.counters->add_traffic(FrontEnd::kText, Direction::kOut, partition_.name(), taken.payloads.size(), bytes);
+  traffic_.add(*context_.counters, FrontEnd::kText, Direction::kOut, partition_.name(), taken.payloads.size(), bytes);
   for (std::size_t i = 0; i < replies; ++i) {
     const Waiter waiter = waiters_.take_first().waiter;
     if (i < taken.payloads.size()) {

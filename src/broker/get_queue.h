@@ -41,6 +41,7 @@ class GetQueue : public PartitionQueue, public std::enable_shared_from_this<GetQ
   QueueContext context_;
   const Scope scope_;
   KnownPartition partition_;
+  TrafficCounter traffic_;
   HeldRequests<HeldWaiter> waiters_;  // those of the TAKE in flight first
   bool taking_ = false;
   std::shared_ptr<GetQueue> partition_0_;  // if this queue serves a topic with several partitions

@@ -183,8 +183,8 @@ void PutQueue::on_response(PutBatchPtr batch, Result<Offset> first) {
     ready_.cancel_retry();
     stored_at_ = context_.loop.turn_time();
     if (batch->source) {
-      context_.counters->add_traffic(*batch->source, Direction::kIn, partition_.name(), batch->conditions.records,
-                                     batch->sent_bytes);
+      traffic_.add(*context_.counters, *batch->source, Direction::kIn, partition_.name(), batch->conditions.records,
+                   batch->sent_bytes);
     }
     batch->complete(first);
   } else if (was_not_executed(first.error().code) || (unknown && batch->conditions.producer)) {

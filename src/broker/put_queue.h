@@ -66,6 +66,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
 
   QueueContext context_;
   KnownPartition partition_;
+  TrafficCounter traffic_;
   std::uint64_t segment_entries_;  // no batch has more records
   storage::BatchBuilder open_;
   PutBatchPtr open_batch_;            // for the records in open_; null while there are none

@@ -1,13 +1,11 @@
 #include "broker/shard_sample.h"
 
-#include <utility>
-
 #include "broker/broker.h"
 
 namespace walrus::broker {
 
 ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, NodeId self) {
-  ShardSample sample{.counters = std::exchange(broker.counters(), {})};
+  ShardSample sample{.counters = broker.counters().take()};
   if (!broker.check_accepting()) return sample;  // the store may be closed
   const metadata::ViewPtr view = broker.metadata().view();
   for (const PartitionId id : idle) {

@@ -76,7 +76,7 @@ void Collector::sample_loops(std::function<void()> done) {
     std::vector<PartitionId>& of_shard = idle[sources_.shards.shard_of(partition->name)];
     if (of_shard.size() < kIdlePerSample) of_shard.push_back(partition->id);
   }
-  absorb(std::exchange(sources_.own_counters, {}));
+  absorb(sources_.own_counters.take());
   const auto responded = [this, done = std::move(done)](std::size_t loop) {
     awaited_[loop] = false;
     if (std::ranges::count(awaited_, true) == 0) done();
@@ -132,7 +132,7 @@ void Collector::await_tick() {
 std::int64_t Collector::settled_tick() const { return (sources_.loop.wall_ms() - kSettleMs) / kTickInterval.count(); }
 
 std::vector<float> Collector::node_rates(double seconds) {
-  const Counters counted = std::exchange(since_tick_, {});
+  const Counters counted = since_tick_.take();
   const auto rate = [seconds](std::uint64_t count) { return static_cast<float>(static_cast<double>(count) / seconds); };
   Traffic traffic;
   for (const Traffic& of_protocol : counted.by_protocol) traffic += of_protocol;
