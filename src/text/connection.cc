@@ -103,7 +103,7 @@ bool may_wait(const protocol::Request& request) {
     if constexpr (requires { arguments.wait_ms; }) return arguments.wait_ms > 0;
     return false;
   };
-  return std::visit(waits, request.arguments);
+  return request.verb != Verb::kGet && std::visit(waits, request.arguments);
 }
 
 }  // namespace

@@ -118,8 +118,14 @@ Router::Router(std::uint32_t shard, const broker::ShardDirectory& directory, Met
       crossings_(directory.shards.size()) {}
 
 void Router::submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) {
+  const bool is_plain =
+      request.verb != protocol::Verb::kMetrics && request.verb != protocol::Verb::kStats && !moves_group(request.verb);
+  is_plain ? route(request, sink, slot) : submit_administrative(request, sink, slot);
+}
+
+void Router::submit_administrative(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink,
+                                   std::uint64_t slot) {
   if (request.verb == protocol::Verb::kMetrics) return metrics_(reply_with_json(sink, slot));
-  if (request.verb != protocol::Verb::kStats && !moves_group(request.verb)) return route(request, sink, slot);
   admin::Call call = sink->admin_call(directory_.shards[shard_].service->metadata());
   if (request.verb == protocol::Verb::kStats) {
     return stats_ && call.caller ? stats_(*call.caller, reply_with_json(sink, slot))
