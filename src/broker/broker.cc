@@ -24,6 +24,12 @@ constexpr std::chrono::milliseconds kWakePause{200};
 constexpr std::chrono::milliseconds kHandOverPause{20};
 constexpr std::uint64_t kMovedAtATime = 100;
 
+bool in_same_topic(const metadata::View& view, std::string_view one, std::string_view other) {
+  const metadata::PartitionPtr first = view.find_partition(one);
+  const metadata::PartitionPtr second = view.find_partition(other);
+  return first && second ? first->topic->id == second->topic->id : one == other;
+}
+
 }  // namespace
 
 Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataClient& metadata, io::Transport& transport,
@@ -183,6 +189,10 @@ void Broker::fetch(std::string_view name, FetchRequest request) {
 }
 
 void Broker::group(std::string_view name, GroupRequest request) {
+  if (const auto& dead = request.call.queue.dead_topic; dead && in_same_topic(*metadata_.view(), name, *dead)) {
+    return request.done(fail(ErrorCode::kInvalidArgument,
+                             "dead names the queue's own topic, so a dead letter would be delivered forever"));
+  }
   accepts() ? queue<GroupQueue>(name).add(std::move(request)) : request.done(fail(refusal()));
 }
 

@@ -36,6 +36,7 @@ class Groups(ApiCase):
 
     def test_a_record_fails_dies_and_is_sent_back(self):
         api = self.api
+        self.refused(api.send(f"PUT {GROUP}", {"dead": "t"}), 400, "own topic")
         api(f"PUT {GROUP}", {"tries": 2, "visible": 600_000, "dead": "t.dead"})
         self.assertEqual(values(api(f"POST {GROUP}/lease", max=4)), list("abcd"))
         api(f"POST {GROUP}/ack", {"offsets": [0, "2-3"]})
