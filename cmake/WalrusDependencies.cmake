@@ -30,11 +30,13 @@ if(server IN_LIST WALRUS_COMPONENTS)
   find_package(CLI11 REQUIRED)
   find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h REQUIRED)  # its headers alone; Debian's CMake target links a library
   pkg_check_modules(CODECS REQUIRED IMPORTED_TARGET zlib snappy liblz4 libzstd)
+  pkg_check_modules(RE2 REQUIRED re2)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
   pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)
   pkg_check_modules(RAFT REQUIRED IMPORTED_TARGET raft=0.22.1)
   if(WALRUS_PORTABLE)
     set_target_properties(PkgConfig::RAFT PROPERTIES INTERFACE_LINK_LIBRARIES ${RAFT_LIBDIR}/libraft.a)
+    list(TRANSFORM RE2_LINK_LIBRARIES REPLACE "libre2\\.so$" libre2.a)
   endif()
 endif()
 
