@@ -167,6 +167,8 @@ class BatchReader {
   /// records.
   Result<std::optional<RecordView>> next();
   const BatchHeader& header() const { return header_; }
+  /// From now on a control batch is read like any other.
+  void include_control_records() { header_.attributes &= ~kControlBit; }
 
  private:
   BatchHeader header_;

@@ -73,7 +73,8 @@ class Segment {
   /// while there is no space. Nothing is appended on an error.
   virtual Status append(SharedBytes batch) = 0;
 
-  /// For later appends. Without it they have the engine's policy.
+  /// For later appends. Without it they have the engine's policy. Batches of transactions are always synced: a commit
+  /// must not outlive its records.
   virtual void set_sync(SyncPolicy) {}
 
   /// Marks later appends as vital: they record what may be deleted, and so free space. On a full disk they are written

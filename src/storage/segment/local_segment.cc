@@ -58,7 +58,8 @@ Status LocalSegment::append(SharedBytes batch) {
                 fmt::format("the batch begins with offset {}, the segment ends at {}", header.base_offset, end()));
   }
   if (!vital_) WALRUS_TRY(flusher_.admit(header.size, end_.location.position == 0));
-  WALRUS_TRY(wal_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.location.position, batch, sync_,
+  const SyncPolicy sync = header.transactional() ? SyncPolicy() : sync_;
+  WALRUS_TRY(wal_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.location.position, batch, sync,
                           header.last_offset_delta + 1, vital_}));
   logged_ = true;
   tail_.add(end_, std::move(batch));
@@ -66,7 +67,8 @@ Status LocalSegment::append(SharedBytes batch) {
   end_ = {.location = {header.end_offset(), end_.location.position + header.size},
           .hash = extend_hash(end_.hash, header),
           .latest_ms = std::max(end_.latest_ms, header.max_timestamp_ms)};
-  if (!sync_.always() && context_->options.sync.always()) count_as_durable();
+  if (header.transactional()) transactional_end_ = end();
+  if (!sync_.always() && context_->options.sync.always() && transactional_end_ <= durable_.offset) count_as_durable();
   return {};
 }
 

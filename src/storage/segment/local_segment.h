@@ -141,7 +141,8 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   bool logged_ = false;
   bool vital_ = false;  // set_vital()
   bool damaged_ = false;
-  Offset weak_durable_end_;  // end of the records that count as durable by the segment's policy, weaker than the WAL's
+  Offset transactional_end_;  // of the last transactional batch: up to there only the WAL makes records durable
+  Offset weak_durable_end_;   // end of the records that count as durable by the segment's policy, weaker than the WAL's
   std::int64_t first_ms_ = 0;
   SegmentCuts cuts_;
   Status status_;                    // why the segment accepts no appends
