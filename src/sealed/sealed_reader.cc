@@ -12,6 +12,7 @@
 #include "peer.pb.h"
 #include "replication/batch_body.h"
 #include "storage/record_search.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::sealed {
 
@@ -54,6 +55,35 @@ void SealedReader::read_local(const metadata::PartitionInfo& partition, const me
                     if (!batches && batches.error().code == ErrorCode::kCorrupt) damaged_(key);
                     done(std::move(batches));
                   });
+}
+
+void SealedReader::read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
+                                  Offset from, std::size_t max_bytes, storage::BatchesDone done) {
+  read_sealed(partition, segment, from, max_bytes,
+              [this, id = partition.id, done = std::move(done)](Result<storage::Batches> batches) mutable {
+                empty_aborted(id, std::move(batches), 0, std::move(done));
+              });
+}
+
+void SealedReader::empty_aborted(PartitionId partition, Result<storage::Batches> batches, metadata::Version version,
+                                 storage::BatchesDone done) {
+  if (!batches || !storage::any_transactional(*batches)) return done(std::move(batches));
+  aborts_.find(partition, *batches, version,
+               [read = *batches, done = std::move(done)](Result<AbortedRanges> aborted) mutable {
+                 if (!aborted) return done(fail(aborted.error()));
+                 storage::empty_aborted(*std::move(aborted), read);
+                 done(std::move(read));
+               });
+}
+
+void SealedReader::read_batch(const metadata::PartitionInfo& partition, Offset offset, storage::BatchesDone done) {
+  const metadata::SegmentInfo& segment = *partition.holding(offset);
+  if (segment.sealed()) return read_sealed(partition, segment, offset, 1, std::move(done));
+  if (segment.leader != self_) return fetch(partition.id, segment.id, {segment.leader}, offset, 1, std::move(done));
+  const auto opened = store_.open_segment({partition.id, segment.id}, segment.base);
+  if (!opened || (*opened)->end() <= offset)
+    return done(fail(ErrorCode::kUnavailable, "the open segment is being recovered"));
+  (*opened)->read(offset, (*opened)->end(), 1, std::move(done));
 }
 
 storage::Segment* SealedReader::open_replica(const metadata::PartitionInfo& partition) const {

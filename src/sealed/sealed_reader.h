@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
+#include "sealed/abort_index.h"
 #include "storage/plain_batch.h"
 #include "storage/shard_store.h"
 
@@ -33,6 +34,14 @@ class SealedReader {
   void read_local(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
                   std::size_t max_bytes, storage::BatchesDone done);
 
+  /// As read_sealed(), but aborted batches are empty. REQUIRES: the segment is before View::transaction_floor().
+  void read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
+                      std::size_t max_bytes, storage::BatchesDone done);
+  /// Passes the batches on, with the aborted ones emptied. REQUIRES: as AbortIndex::find().
+  void empty_aborted(PartitionId partition, Result<storage::Batches> batches, metadata::Version version,
+                     storage::BatchesDone done);
+  AbortIndex& aborts() { return aborts_; }
+
   /// This node's replica of the open segment, if it is loaded and intact; else null. Replicas are prefixes of each
   /// other, so it can be read up to any high watermark that the segment's leader has announced.
   storage::Segment* open_replica(const metadata::PartitionInfo& partition) const;
@@ -51,6 +60,8 @@ class SealedReader {
   storage::DecompressionBudget& decompressed() { return decompressed_; }
 
  private:
+  /// One batch of any segment. REQUIRES: the offset is not trimmed, and below the high watermark.
+  void read_batch(const metadata::PartitionInfo& partition, Offset offset, storage::BatchesDone done);
   /// This node's replica of a sealed segment. It is complete, or it is the only one and has the record at `from`.
   Result<storage::Segment*> open_local(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                                        Offset from);
@@ -67,6 +78,7 @@ class SealedReader {
   io::Transport& transport_;
   const NodeId self_;
   storage::DecompressionBudget decompressed_;
+  AbortIndex aborts_{metadata_, std::bind_front(&SealedReader::read_batch, this)};
   OnDamage damaged_ = [](storage::SegmentKey) {};
 };
 
