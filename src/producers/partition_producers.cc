@@ -20,12 +20,15 @@ Result<std::uint64_t> PartitionProducers::registration(const ProducerStamp& stam
 
 Result<std::optional<Offset>> PartitionProducers::check(const ProducerStamp& stamp, std::uint32_t records) {
   WALRUS_ASSIGN(const std::uint64_t registered, registration(stamp));
-  if (!table_) {
-    read_history();
-    if (!table_) return fail(ErrorCode::kUnavailable, "what its producers wrote is being read");
-  }
+  if (!table_) WALRUS_TRY(load());
   if (is_kafka_producer(stamp.id) && !table_->knows(stamp.id)) WALRUS_TRY(evict_if_full(stamp));
   return table_->check(stamp, records, registered);
+}
+
+Result<ProducerTable*> PartitionProducers::load() {
+  if (!table_) read_history();
+  if (!table_) return fail(ErrorCode::kUnavailable, "what its producers wrote is being read");
+  return &*table_;
 }
 
 Status PartitionProducers::evict_if_full(const ProducerStamp& stamp) {
@@ -96,6 +99,7 @@ void PartitionProducers::read_partition(const metadata::PartitionPtr& partition,
     if (table) {
       table_ = std::move(*table);
       count_kafka_producers();
+      loaded_();
     } else {
       log::warn("topic {}: the last batches of its producers cannot be read: {}", name, table.error().message());
     }

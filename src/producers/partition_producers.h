@@ -41,6 +41,12 @@ class PartitionProducers {
   void note(const ProducerStamp& stamp, std::uint32_t records, Offset first);
   /// Keeps the table for the next leader. REQUIRES: the segment was sealed with exactly the batches in the table.
   void hand_over(SegmentId segment);
+  /// Null until it is filled, and after hand_over().
+  ProducerTable* table() { return table_ ? &*table_ : nullptr; }
+  /// The same, and begins to fill it. kUnavailable until then.
+  Result<ProducerTable*> load();
+  /// `loaded` runs when the table is filled, possibly within load() or check().
+  void on_loaded(std::function<void()> loaded) { loaded_ = std::move(loaded); }
   /// Forgets Kafka producers that have expired. To be called periodically.
   void forget_silent();
 
@@ -63,6 +69,7 @@ class PartitionProducers {
   ProducerHistory::ReadOpen read_open_;
   std::optional<ProducerTable> table_;  // empty until it is filled
   std::size_t kafka_producers_ = 0;     // as counted last
+  std::function<void()> loaded_ = [] {};
   bool reading_ = false;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -5,6 +5,7 @@
 
 #include "base/assert.h"
 #include "storage/record_batch.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::producers {
 
@@ -18,6 +19,13 @@ io::TimePoint time_of(const storage::BatchHeader& batch, const io::Loop& loop) {
   return loop.turn_time() -
          std::chrono::milliseconds(now_ms - std::clamp(batch.max_timestamp_ms, now_ms - kMaxMs, now_ms));
 }
+const metadata::SegmentInfo& first_to_read(const metadata::View& view, const metadata::PartitionInfo& partition) {
+  const metadata::SegmentInfo& window = producer_window(partition);
+  const std::optional<SegmentId> floor = view.transaction_floor(partition);
+  const metadata::SegmentInfo* const oldest = floor ? partition.find(*floor) : nullptr;
+  return oldest != nullptr && oldest->base < window.base ? *oldest : window;
+}
+
 }  // namespace
 
 const metadata::SegmentInfo& producer_window(const metadata::PartitionInfo& partition) {
@@ -42,7 +50,7 @@ ProducerHistory::ProducerHistory(io::Loop& loop, sealed::SealedReader& reader, m
       read_open_(std::move(read_open)) {}
 
 void ProducerHistory::read(Done done, std::optional<ProducerTable> known) {
-  const metadata::SegmentInfo& first = known ? partition_->last() : producer_window(*partition_);
+  const metadata::SegmentInfo& first = known ? partition_->last() : first_to_read(*metadata_.view(), *partition_);
   // No record is older than the first segment ever.
   table_ = known ? *std::move(known) : ProducerTable(first.id == SegmentId(0) ? 0 : first.epoch.value());
   next_ = first.base;
@@ -75,6 +83,7 @@ void ProducerHistory::on_batches(Result<storage::Batches> batches) {
   Status noted = batches ? Status() : skip_damaged(batches.error());
   for (std::size_t i = 0; batches && noted && i < batches->size(); ++i) noted = note((*batches)[i].view());
   if (!noted) return std::exchange(done_, {})(fail(noted.error()));
+  table_.transactions().forget_finished(metadata_.view()->transactions().partitions.find(partition_->id).get());
   if (in_call_) {
     completed_ = true;
   } else {
@@ -86,7 +95,9 @@ void ProducerHistory::on_batches(Result<storage::Batches> batches) {
 Status ProducerHistory::skip_damaged(const Error& error) {
   const metadata::SegmentInfo* segment = partition_->holding(next_);
   if (error.code != ErrorCode::kCorrupt || !segment->sealed()) return fail(error);
+  TransactionRanges transactions = std::move(table_.transactions());
   table_ = ProducerTable(partition_->after(*segment).epoch.value());
+  table_.transactions() = std::move(transactions);
   next_ = segment->end;
   return {};
 }
@@ -95,8 +106,13 @@ Status ProducerHistory::note(std::string_view batch) {
   WALRUS_ASSIGN(const auto header, storage::parse_batch_header(batch));
   if (header.base_offset != next_) return fail(ErrorCode::kCorrupt, "a batch does not follow the previous one");
   next_ = header.end_offset();
+  if (header.control()) {
+    WALRUS_ASSIGN(const storage::Marker marker, storage::parse_marker(batch));
+    table_.transactions().note_marker(marker.producer, marker.serial, header.base_offset);
+  }
   const auto stamp = storage::producer_of(header);
   if (!stamp) return {};
+  if (header.transactional()) table_.transactions().note_batch(stamp->id, header.base_offset);
   const metadata::ProducerPtr known = metadata_.view()->find_producer(stamp->id);
   // A producer with an old epoch, or without a name by now, cannot write again, so its registration does not matter.
   const bool current = known != nullptr && known->epoch == stamp->epoch;

@@ -89,6 +89,7 @@ const ProducerTable::Producers& ProducerTable::of_same_kind(ProducerId id) const
 
 void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
   to.set_horizon(horizon_);
+  transactions_.write(to);
   for (const Producers* producers : {&registered_, &kafka_}) {
     for (const auto& [id, producer] : producers->by_id) {
       peer::ProducerState& state = *to.add_producers();
@@ -111,6 +112,7 @@ void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
 Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::TimePoint now) {
   constexpr std::uint64_t kLifeMs = limits::kKafkaProducerLife / std::chrono::milliseconds(1);
   ProducerTable table(from.horizon());
+  table.transactions_ = TransactionRanges::read(from);
   for (const peer::ProducerState& state : from.producers()) {
     const ProducerId id(state.id());
     Producers& producers = is_kafka_producer(id) ? table.kafka_ : table.registered_;

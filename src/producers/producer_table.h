@@ -25,6 +25,7 @@
 #include "base/producer.h"
 #include "base/result.h"
 #include "io/loop.h"
+#include "producers/transaction_ranges.h"
 
 namespace walrus::peer {
 class ProducersReply;
@@ -52,6 +53,8 @@ class ProducerTable {
   bool knows(ProducerId id) const { return of_same_kind(id).by_id.contains(id); }
   /// Forgets the Kafka producer with the oldest last batch, unless that was written after `time`.
   bool forget_one_silent_since(io::TimePoint time);
+
+  TransactionRanges& transactions() { return transactions_; }
 
   /// For another node, which has a different clock. read() returns kCorrupt if write() cannot have made the message.
   void write(peer::ProducersReply& to, io::TimePoint now) const;
@@ -86,6 +89,7 @@ class ProducerTable {
   std::uint64_t horizon_;  // of registered_
   Producers registered_;
   Producers kafka_;
+  TransactionRanges transactions_;
 };
 
 }  // namespace walrus::producers

@@ -1,0 +1,61 @@
+#include "producers/transaction_ranges.h"
+
+#include <algorithm>
+
+#include "peer.pb.h"
+#include "storage/transaction_batch.h"
+
+namespace walrus::producers {
+
+void TransactionRanges::note_marker(ProducerId producer, std::uint64_t serial, Offset offset) {
+  closed_[{producer, storage::marker_serial(serial)}] = {.first = open(producer), .marker = offset};
+  open_.erase(producer);
+}
+
+std::optional<Offset> TransactionRanges::open(ProducerId producer) const {
+  const auto found = open_.find(producer);
+  return found == open_.end() ? std::nullopt : std::optional(found->second);
+}
+
+const TransactionRanges::Closed* TransactionRanges::closed(const metadata::TransactionHeader& transaction) const {
+  const auto found = closed_.find({transaction.producer.id, storage::marker_serial(transaction.serial)});
+  return found == closed_.end() ? nullptr : &found->second;
+}
+
+void TransactionRanges::forget_finished(const metadata::PartitionTransactions* listed) {
+  std::erase_if(closed_, [listed](const auto& entry) {
+    const auto is_it = [&](const auto& one) { return storage::marker_serial(one.serial) == entry.first.second; };
+    return listed == nullptr || std::ranges::none_of(listed->of(entry.first.first), is_it);
+  });
+}
+
+void TransactionRanges::write(peer::ProducersReply& to) const {
+  for (const auto& [producer, first] : open_) {
+    peer::TransactionRange& range = *to.add_transactions();
+    range.set_producer_id(producer.value());
+    range.set_first(first.value());
+  }
+  for (const auto& [key, closed] : closed_) {
+    peer::TransactionRange& range = *to.add_transactions();
+    range.set_producer_id(key.first.value());
+    if (closed.first) range.set_first(closed.first->value());
+    range.set_marker(closed.marker.value());
+    range.set_marker_serial(key.second);
+  }
+}
+
+TransactionRanges TransactionRanges::read(const peer::ProducersReply& from) {
+  TransactionRanges ranges;
+  for (const peer::TransactionRange& range : from.transactions()) {
+    const ProducerId producer(range.producer_id());
+    const auto first = range.has_first() ? std::optional(Offset(range.first())) : std::nullopt;
+    if (range.has_marker()) {
+      ranges.closed_[{producer, range.marker_serial()}] = {.first = first, .marker = Offset(range.marker())};
+    } else if (first) {
+      ranges.note_batch(producer, *first);
+    }
+  }
+  return ranges;
+}
+
+}  // namespace walrus::producers
