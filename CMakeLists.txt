@@ -30,7 +30,7 @@ if(client IN_LIST WALRUS_COMPONENTS)
   list(APPEND parts src/security src/protocol client)
 endif()
 if(server IN_LIST WALRUS_COMPONENTS)
-  foreach(module settings replication raft metadata access sealed producers cursors leader admin broker consumer_groups
+  foreach(module settings replication raft metadata access sealed producers transactions cursors leader admin broker consumer_groups
           controller net text kafka stats http server)
     list(APPEND parts src/${module})
   endforeach()

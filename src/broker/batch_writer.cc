@@ -35,7 +35,8 @@ class ShardWrites : public std::enable_shared_from_this<ShardWrites> {
                     .outcome_wait = write.outcome_wait,
                     .needs_min_insync = write.needs_min_insync,
                     .partition = write.id,
-                    .source = FrontEnd::kKafka});
+                    .source = FrontEnd::kKafka,
+                    .transaction = write.transaction});
     }
     broker.flush();
   }

@@ -49,6 +49,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
           .transport = transport,
           .reader = reader_,
           .producers = producers_,
+          .transactions = transaction_changes_,
           .seals = seals_,
           .options = options_,
           .group_changed = [this](const std::shared_ptr<cursors::Group>& group,
@@ -117,10 +118,7 @@ void Broker::wake_leaders() {
   std::size_t woken = 0;
   for (; next_to_wake_ < metadata::View::kBuckets && woken < kWokenAtATime; ++next_to_wake_) {
     for (const auto& [name, partition] : view->bucket(next_to_wake_).partitions) {
-      const metadata::SegmentInfo& last = partition->last();
-      if (last.leader != options_.self || last.state != metadata::SegmentState::kOpen) continue;
-      if (directory_.shard_of(name) != options_.shard) continue;
-      if (leaders_.wake(*view, *partition)) ++woken;
+      if (leads(*partition) && leaders_.wake(*view, *partition)) ++woken;
     }
   }
   const bool whole_round = next_to_wake_ == metadata::View::kBuckets;
@@ -128,6 +126,12 @@ void Broker::wake_leaders() {
   const io::Duration interval = monitor_interval();
   waking_ =
       loop_.after(whole_round ? interval : std::min<io::Duration>(interval, kWakePause), [this] { wake_leaders(); });
+}
+
+bool Broker::leads(const metadata::PartitionInfo& partition) const {
+  const metadata::SegmentInfo& last = partition.last();
+  return last.leader == options_.self && last.state == metadata::SegmentState::kOpen &&
+         directory_.shard_of(partition.name) == options_.shard;
 }
 
 QueueContext Broker::queue_context() {
@@ -276,6 +280,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   if (before->version() == 0) leaders_.begin_at(now->version());
   // A leader may have been opened from a later view already.
   if (change.partitions()) leaders_.follow(*metadata_.view());
+  transaction_watch_.on_view(*before, *now);
   if (change.deletions()) forget_deleted(*now);
   const bool was_balancing = balance_.in_flight();
   balance_.on_view(*before, *now, loop_.now());
@@ -361,6 +366,7 @@ void Broker::stop(io::Duration timeout, io::Done done) {
   stopping_ = true;
   monitor_.cancel();
   waking_.cancel();
+  transaction_watch_.stop();
   const Error stopping{ErrorCode::kShuttingDown, {}};
   for (auto& [name, entry] : partitions_) entry->queues.drop_unsent(stopping);
   partition_reader_.stop_waiting();

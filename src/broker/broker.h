@@ -27,6 +27,8 @@
 #include "broker/shard_directory.h"
 #include "cursors/cursor_flusher.h"
 #include "leader/peer_service.h"
+#include "leader/transaction_watch.h"
+#include "transactions/coordinator.h"
 
 namespace walrus::broker {
 
@@ -62,6 +64,8 @@ class Broker {
   Status check_accepting();
   /// For fetches of many partitions, of any shard.
   PartitionReader& partition_reader() { return partition_reader_; }
+  /// For any transactional id.
+  transactions::Coordinator& transactions() { return transactions_; }
   io::Loop& loop() { return loop_; }
   metadata::MetadataClient& metadata() { return metadata_; }
   /// Writes and GETs are counted here by the broker; other reads by the front end, which knows what it has sent.
@@ -99,6 +103,8 @@ class Broker {
   };
 
   QueueContext queue_context();
+  /// The view names this node as the leader of the open segment, and the partition belongs to this shard.
+  bool leads(const metadata::PartitionInfo& partition) const;
   Partition& partition(std::string_view name);
   /// Whether requests are accepted; refusal() says why not.
   bool accepts();
@@ -129,9 +135,12 @@ class Broker {
   const leader::LeaderOptions options_;
   sealed::SealedReader reader_;
   producers::ProducerHandover producers_;
+  transactions::ChangeProposer transaction_changes_{loop_, metadata_};
+  transactions::Coordinator transactions_{loop_, metadata_, transaction_changes_};
   leader::SealRequests seals_;
   PutBatchPool put_batches_;  // outlives the leaders, which fail their batches when destroyed
   leader::LeaderTable leaders_;
+  leader::TransactionWatch transaction_watch_{loop_, metadata_, leaders_, std::bind_front(&Broker::leads, this)};
   replication::ReplicaTable replicas_;
   leader::LeaderClient leader_client_;
   OffsetResolver offsets_;

@@ -7,6 +7,7 @@
 #include "broker/offset_resolver.h"
 #include "broker/read_partition.h"
 #include "storage/plain_batch.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::broker {
 
@@ -46,7 +47,7 @@ void FetchQueue::start(Fetch fetch) {
       fetch.position = {.kind = Position::Kind::kOffset, .value = offset->value()};
       self->start(std::move(fetch));
     };
-    return context_.offsets.find(*partition, position, std::move(on_resolved));
+    return context_.offsets.find(*partition, position, Isolation::kReadCommitted, std::move(on_resolved));
   }
   if (Offset(position.value) < partition->start()) {
     return finish(std::move(fetch.requests),
@@ -54,7 +55,7 @@ void FetchQueue::start(Fetch fetch) {
   }
   ++in_flight_;
   const std::size_t bytes = fetch.bounds.bytes;
-  read_partition(context_, *partition, Offset(position.value), bytes,
+  read_partition(context_, *partition, Offset(position.value), bytes, Isolation::kReadCommitted,
                  [self = shared_from_this(), fetch = std::move(fetch)](Result<leader::TailRead> read) mutable {
                    --self->in_flight_;
                    self->on_read(std::move(fetch), std::move(read));
@@ -62,6 +63,7 @@ void FetchQueue::start(Fetch fetch) {
 }
 
 void FetchQueue::on_read(Fetch fetch, Result<leader::TailRead> read) {
+  if (read && !read->aborted.empty()) storage::empty_aborted(std::move(read->aborted), read->batches);
   if (read && !fetch.bounds.compressed) {
     auto batches = storage::plain(std::move(read->batches), context_.reader.decompressed());
     batches ? void(read->batches = std::move(*batches)) : void(read = fail(batches.error()));
@@ -102,10 +104,13 @@ void FetchQueue::wait(const Range& range, Requests requests) {
   if (covered) return;
   waiting.read = std::make_shared<bool>();
   const auto& [from, bounds] = range;
-  context_.partition_reader.read(
-      {{.partition = partition_, .from = from, .max_bytes = bounds.bytes, .at_end = true}},
-      {.max_bytes = bounds.bytes, .max_wait = std::max(until - context_.loop.now(), io::Duration(0))}, waiting.read,
-      [this, range](std::vector<Result<PartitionReader::Part>> parts) { on_waited(range, std::move(parts.front())); });
+  context_.partition_reader.read({{.partition = partition_, .from = from, .max_bytes = bounds.bytes, .at_end = true}},
+                                 {.max_bytes = bounds.bytes,
+                                  .max_wait = std::max(until - context_.loop.now(), io::Duration(0)),
+                                  .isolation = Isolation::kReadCommitted},
+                                 waiting.read, [this, range](std::vector<Result<PartitionReader::Part>> parts) {
+                                   on_waited(range, std::move(parts.front()));
+                                 });
 }
 
 void FetchQueue::on_waited(const Range& range, Result<PartitionReader::Part> part) {
@@ -113,8 +118,10 @@ void FetchQueue::on_waited(const Range& range, Result<PartitionReader::Part> par
   Requests requests = std::move(waiting_.extract(range).mapped().requests);
   if (!part && part.error().code != ErrorCode::kNotLeader) return finish(std::move(requests), fail(part.error()));
   if (part && !part->batches.empty()) {
-    return on_read(fetch_of(range, std::move(requests)),
-                   leader::TailRead{.batches = std::move(part->batches), .end = part->end});
+    return on_read(fetch_of(range, std::move(requests)), leader::TailRead{.batches = std::move(part->batches),
+                                                                          .end = part->end,
+                                                                          .last_stable = part->last_stable,
+                                                                          .aborted = std::move(part->aborted)});
   }
   Requests expired = take_expired(requests);
   wait(range, std::move(requests));

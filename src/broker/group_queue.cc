@@ -120,7 +120,7 @@ void GroupQueue::resolve(const std::string& group, const metadata::PartitionInfo
   ++in_flight_;
   auto seek = std::make_shared<Pending>(std::move(backlog.requests.front()));
   backlog.requests.pop_front();
-  context_.offsets.find(partition, seek->position,
+  context_.offsets.find(partition, seek->position, Isolation::kReadCommitted,
                         [self = shared_from_this(), group, seek](const Result<Offset>& offset) {
                           --self->in_flight_;
                           Backlog& here = self->backlogs_[group];

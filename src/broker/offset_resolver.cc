@@ -6,14 +6,15 @@ namespace walrus::broker {
 
 using protocol::Position;
 
-void OffsetResolver::find(const metadata::PartitionInfo& partition, Position position, storage::OffsetDone done) {
+void OffsetResolver::find(const metadata::PartitionInfo& partition, Position position, Isolation isolation,
+                          storage::OffsetDone done) {
   switch (position.kind) {
     case Position::Kind::kOffset:
       return done(Offset(position.value));
     case Position::Kind::kEarliest:
       return done(partition.readable_start());
     case Position::Kind::kLatest:
-      return leader_.find_end(partition, std::move(done));
+      return leader_.find_end(partition, isolation, std::move(done));
     case Position::Kind::kTime:
       return find_time(partition, 0, static_cast<std::int64_t>(position.value), std::move(done));
   }

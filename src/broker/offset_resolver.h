@@ -16,7 +16,8 @@ class OffsetResolver {
   OffsetResolver(leader::LeaderClient& leader, sealed::SealedReader& reader) : leader_(leader), reader_(reader) {}
 
   /// A time stands for the first record that is not older, or the end. `done` may run before the call returns.
-  void find(const metadata::PartitionInfo& partition, protocol::Position position, storage::OffsetDone done);
+  void find(const metadata::PartitionInfo& partition, protocol::Position position, Isolation isolation,
+            storage::OffsetDone done);
 
  private:
   void find_time(const metadata::PartitionInfo& partition, std::size_t segment, std::int64_t timestamp_ms,

@@ -89,18 +89,19 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   }
 
   void find(protocol::Position position, const metadata::PartitionPtr& partition) {
-    context_.offsets.find(*partition, position, [self = shared_from_this(), partition](const Result<Offset>& offset) {
-      if (!offset) return self->end(fail(offset.error()));
-      const Offset at = std::max(*offset, partition_start(*partition));
-      if (self->query_.what != OffsetQuery::What::kTime) return self->found(at, *partition);
-      self->read_record(at, 1, partition);
-    });
+    context_.offsets.find(*partition, position, query_.isolation,
+                          [self = shared_from_this(), partition](const Result<Offset>& offset) {
+                            if (!offset) return self->end(fail(offset.error()));
+                            const Offset at = std::max(*offset, partition_start(*partition));
+                            if (self->query_.what != OffsetQuery::What::kTime) return self->found(at, *partition);
+                            self->read_record(at, 1, partition);
+                          });
   }
 
   /// The index may only identify the batch, so the record and its timestamp are read. If that record was deleted, the
   /// following ones are scanned until one is late enough.
   void read_record(Offset at, std::size_t bytes, const metadata::PartitionPtr& partition) {
-    read_partition(context_, *partition, at, bytes,
+    read_partition(context_, *partition, at, bytes, query_.isolation,
                    [self = shared_from_this(), at, partition](const Result<leader::TailRead>& read) {
                      if (!read) return self->end(fail(read.error()));
                      if (read->batches.empty()) return self->found(at, *partition);

@@ -17,6 +17,7 @@ struct OffsetQuery {
   What what = What::kStart;
   std::int64_t timestamp_ms = 0;  ///< kTime
   SegmentId epoch = {};           ///< kEpochEnd
+  Isolation isolation = Isolation::kReadUncommitted;
 };
 
 void search_offset(io::Loop& loop, const ShardDirectory& directory, OffsetQuery query, PartitionReader::FoundDone done);

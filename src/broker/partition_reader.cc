@@ -32,6 +32,8 @@ void append_part(Result<PartitionReader::Part> more, Result<PartitionReader::Par
   std::ranges::copy(more->epochs, std::back_inserter(to->epochs));
   to->start = more->start;
   to->end = more->end;
+  to->last_stable = more->last_stable;
+  std::ranges::copy(more->aborted, std::back_inserter(to->aborted));
 }
 
 }  // namespace
@@ -88,12 +90,13 @@ void PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bo
   read->done = std::move(done);
   partitions_in_flight_ += requests.size();
   reads_.insert(read);
-  begin(read, std::move(requests), std::min(bounds.max_bytes, kMaxBytes));
+  begin(read, std::move(requests), std::min(bounds.max_bytes, kMaxBytes), bounds.isolation);
   arm(read);
   if (!drop_abandoned_.armed()) drop_abandoned_ = loop_.after(kAbandonedCheck, [this] { drop_abandoned(); });
 }
 
-void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, std::size_t max_bytes) {
+void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, std::size_t max_bytes,
+                            Isolation isolation) {
   std::vector<std::vector<ShardRead::PartitionState>> by_shard(directory_.shards.size());
   for (std::uint32_t i = 0; i < requests.size(); ++i) {
     PartitionRead& request = requests[i];
@@ -104,14 +107,17 @@ void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requ
                                .bytes = std::max<std::size_t>(request.max_bytes, 1),
                                .id = request.id,
                                .own_replica = request.own_replica,
-                               .end = request.at_end ? std::optional(request.from) : std::nullopt});
+                               .end = request.at_end ? std::optional(Watermarks{request.from}) : std::nullopt,
+                               .end_assumed = request.at_end});
   }
   const auto shards = std::ranges::count_if(by_shard, [](const auto& of_shard) { return !of_shard.empty(); });
   const std::size_t share = std::max<std::size_t>(max_bytes / static_cast<std::size_t>(shards), 1);
   read->min_bytes = std::min(read->min_bytes, share);  // one shard may have all the data
   read->shards_pending = static_cast<std::size_t>(shards);
-  const ShardRead::Limits read_limits{
-      .min_bytes = read->min_bytes, .max_bytes = share, .may_wait = read->wait_until > loop_.now()};
+  const ShardRead::Limits read_limits{.min_bytes = read->min_bytes,
+                                      .max_bytes = share,
+                                      .may_wait = read->wait_until > loop_.now(),
+                                      .isolation = isolation};
   const std::weak_ptr<Read> weak = read;
   for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
     if (by_shard[shard].empty()) continue;
@@ -178,20 +184,32 @@ void PartitionReader::find_start(const std::string& partition, FoundDone done) {
   search_offset(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kStart}, std::move(done));
 }
 
-void PartitionReader::find_end(const std::string& partition, FoundDone done) {
-  search_offset(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kEnd}, std::move(done));
-}
-
-void PartitionReader::find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done) {
-  search_offset(loop_, directory_,
-                {.partition = partition,
-                 .what = OffsetQuery::What::kTime,
-                 .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0)},
+void PartitionReader::find_end(const std::string& partition, FoundDone done, Isolation isolation) {
+  search_offset(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kEnd, .isolation = isolation},
                 std::move(done));
 }
 
-void PartitionReader::find_max_time(const std::string& partition, FoundDone done) {
-  search_offset(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kMaxTime}, std::move(done));
+void PartitionReader::find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done,
+                                Isolation isolation) {
+  search_offset(loop_, directory_,
+                {.partition = partition,
+                 .what = OffsetQuery::What::kTime,
+                 .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0),
+                 .isolation = isolation},
+                std::move(done));
+}
+
+void PartitionReader::find_max_time(const std::string& partition, FoundDone done, Isolation isolation) {
+  search_offset(loop_, directory_,
+                {.partition = partition, .what = OffsetQuery::What::kMaxTime, .isolation = isolation}, std::move(done));
+}
+
+void PartitionReader::describe_producers(const metadata::PartitionPtr& partition,
+                                         leader::LeaderClient::ProducersDone done) {
+  directory_.post_to_owner(partition->name,
+                           [partition, done = io::on_loop(loop_, std::move(done))](Broker& broker) mutable {
+                             broker.tails().context().leader.describe_producers(*partition, std::move(done));
+                           });
 }
 
 void PartitionReader::measure(const std::string& partition, std::move_only_function<void(std::uint64_t)> done) {

@@ -7,9 +7,9 @@
 //
 //   PartitionReader → for each shard one ShardRead → PartitionTails, where it waits
 //
-// Only records below the high watermark are returned, as in Kafka. An empty result is not confirmed by a quorum
-// (fetch_queue.h adds that). Failure: each partition has its own result. kNotLeader stands for all retriable errors:
-// the client retries, here or on another node. Loop thread only.
+// Only records below the high watermark, or the last stable offset, are returned, as in Kafka. An empty result is not
+// confirmed by a quorum (fetch_queue.h adds that). Failure: each partition has its own result. kNotLeader stands for
+// all retriable errors: the client retries, here or on another node. Loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +21,11 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "base/transaction.h"
 #include "broker/shard_directory.h"
 #include "io/loop.h"
+#include "metadata/state/view.h"
+#include "peer.pb.h"
 #include "storage/segment.h"
 
 namespace walrus::broker {
@@ -35,18 +38,21 @@ class PartitionReader {
     std::size_t max_bytes = 0;  ///< the last batch may exceed it
     PartitionId id = {};        ///< a re-created partition of that name is not read; none: any
     bool own_replica = false;   ///< a follower reads its own replica of the open segment, up to its end
-    bool at_end = false;        ///< the leader has just reported `from` as the high watermark
+    bool at_end = false;        ///< the leader has just reported `from` as the readable end, or past it
   };
   struct Bounds {
     std::size_t min_bytes = 1;
     std::size_t max_bytes = 0;  ///< in total, at most 16 MiB; the last batch of each shard may exceed it
     io::Duration max_wait{0};   ///< for min_bytes
+    Isolation isolation = Isolation::kReadUncommitted;
   };
   struct Part {
     storage::Batches batches;       ///< the first one may begin before `from`
     std::vector<SegmentId> epochs;  ///< of each batch; see sent_batches()
     Offset start;                   ///< of the partition
     Offset end;                     ///< high watermark, as far as this node knows
+    Offset last_stable = {};        ///< likewise
+    AbortedRanges aborted = {};     ///< of a committed read: those that overlap the batches, each once
   };
   /// In the order of the requests. kOffsetOutOfRange before the start or past the end; kTopicNotFound; kCorrupt, kIo …
   using Done = std::move_only_function<void(std::vector<Result<Part>>)>;
@@ -69,15 +75,19 @@ class PartitionReader {
 
   /// The first record that is kept.
   void find_start(const std::string& partition, FoundDone done);
-  /// The high watermark.
-  void find_end(const std::string& partition, FoundDone done);
+  /// The high watermark, or the last stable offset.
+  void find_end(const std::string& partition, FoundDone done, Isolation isolation = Isolation::kReadUncommitted);
   /// The first record that is not older; the end, without a timestamp, when there is none.
-  void find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done);
+  void find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done,
+                 Isolation isolation = Isolation::kReadUncommitted);
   /// The first record with the greatest timestamp; the end, without a timestamp, when there is no record.
-  void find_max_time(const std::string& partition, FoundDone done);
+  void find_max_time(const std::string& partition, FoundDone done, Isolation isolation = Isolation::kReadUncommitted);
   /// Where the records of a leader epoch end. kOffsetOutOfRange for an epoch that has not begun.
   void find_epoch_end(const std::string& partition, SegmentId epoch, FoundDone done);
 
+  /// What the leader knows of the partition's producers.
+  void describe_producers(const metadata::PartitionPtr& partition,
+                          std::move_only_function<void(Result<peer::ProducersReply>)> done);
   /// The size of the partition on this node, in bytes. Never fails: 0 for an unknown partition.
   void measure(const std::string& partition, std::move_only_function<void(std::uint64_t)> done);
 
@@ -88,7 +98,7 @@ class PartitionReader {
   struct Read;
   using ReadPtr = std::shared_ptr<Read>;
 
-  void begin(const ReadPtr& read, std::vector<PartitionRead> requests, std::size_t max_bytes);
+  void begin(const ReadPtr& read, std::vector<PartitionRead> requests, std::size_t max_bytes, Isolation isolation);
   void complete_if_ready(const ReadPtr& read);
   void complete(const ReadPtr& read);
   void arm(const ReadPtr& read);

@@ -25,25 +25,28 @@ void notify_waiters(const std::vector<PartitionTails::Waiter>& waiters) {
 
 }  // namespace
 
-std::optional<Offset> PartitionTails::known_end(const metadata::PartitionInfo& partition) const {
-  if (context_.leader.local(partition)) return context_.leader.local_high_watermark(partition);
-  const auto found = tails_.find(partition.id);
+std::optional<Watermarks> PartitionTails::known_end(const metadata::PartitionInfo& partition,
+                                                    Isolation isolation) const {
+  if (context_.leader.local(partition)) return context_.leader.local_watermarks(partition, isolation);
+  const auto found = tails_.find({partition.id, isolation});
   return found == tails_.end() ? std::nullopt : found->second.end;
 }
 
-void PartitionTails::wait(PartitionId id, const std::string& partition, Offset beyond, bool at_end, Waiter waiter) {
-  Tail& tail = tails_[id];
+void PartitionTails::wait(PartitionId id, const std::string& partition, Isolation isolation, Offset beyond,
+                          const std::optional<Watermarks>& at_end, Waiter waiter) {
+  const Key key(id, isolation);
+  Tail& tail = tails_[key];
   if (!tail.watch) {
-    tail.watch = std::make_shared<TailWatch>(context_, partition);
+    tail.watch = std::make_shared<TailWatch>(context_, partition, isolation);
     tail.bucket = metadata::View::bucket_of(partition);
     tail.cleanup_at = kFirstCleanupSize;
   }
   const bool is_lowest = tail.waiters.empty() || beyond < tail.lowest_awaited;
   tail.waiters.push_back(std::move(waiter));
-  if (at_end) tail.end = std::max(tail.end.value_or(beyond), beyond);
+  if (at_end && (!tail.end || tail.end->high < beyond)) tail.end = at_end;
   if (is_lowest) {
     tail.lowest_awaited = beyond;
-    tail.watch->wait_for_more(beyond, [this, id] { on_moved(id); });
+    tail.watch->wait_for_more(beyond, [this, key] { on_moved(key); });
   }
   if (tail.waiters.size() >= tail.cleanup_at) {
     remove_expired(tail.waiters);
@@ -52,8 +55,8 @@ void PartitionTails::wait(PartitionId id, const std::string& partition, Offset b
   if (!drop_unused_.armed()) drop_unused_ = context_.loop.after(limits::kWatchHold, [this] { drop_unused(); });
 }
 
-void PartitionTails::on_moved(PartitionId id) {
-  const auto found = tails_.find(id);
+void PartitionTails::on_moved(Key key) {
+  const auto found = tails_.find(key);
   if (found == tails_.end()) return;
   found->second.end.reset();
   notify_waiters(std::exchange(found->second.waiters, {}));

@@ -1,15 +1,15 @@
-// Where fetches wait for new records (long polling). Each partition has one TailWatch, shared by all reads that wait
-// for it. The leader may be on this node or on another one.
+// Where fetches wait for new records (long polling). Each partition has one TailWatch for each isolation level, shared
+// by all reads that wait for it. The leader may be on this node or on another one.
 //
 // A Waiter is notified once, when there are records past its offset, and then removed. If its read completes or is
 // cancelled first, the expired Waiter (24 bytes) stays in the list until the next cleanup. Loop thread only.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_map>
 #include <vector>
 
 #include "broker/partition_queue.h"
@@ -33,12 +33,13 @@ class PartitionTails {
   /// Expires when the broker is destroyed; callbacks in flight must not use this object after that. Any thread.
   std::weak_ptr<const void> life() const { return life_; }
 
-  /// The high watermark, without a request to another node. With a remote leader it is known only while the partition
+  /// The watermarks, without a request to another node. With a remote leader they are known only while the partition
   /// is watched, and may be slightly stale: wait() then notifies.
-  std::optional<Offset> known_end(const metadata::PartitionInfo& partition) const;
+  std::optional<Watermarks> known_end(const metadata::PartitionInfo& partition, Isolation isolation) const;
   /// ShardRead::on_tail_moved() runs once the partition has records past `beyond`, or spuriously; never before the call
-  /// returns. `at_end`: the leader has reported `beyond` as the high watermark.
-  void wait(PartitionId id, const std::string& partition, Offset beyond, bool at_end, Waiter waiter);
+  /// returns. `at_end`: what the leader has reported, if both watermarks were `beyond`.
+  void wait(PartitionId id, const std::string& partition, Isolation isolation, Offset beyond,
+            const std::optional<Watermarks>& at_end, Waiter waiter);
   /// Notifies the waiter after a short pause.
   void retry(Waiter waiter);
 
@@ -50,19 +51,21 @@ class PartitionTails {
  private:
   struct Tail {
     std::shared_ptr<TailWatch> watch;
-    std::size_t bucket = 0;          // metadata::View::bucket_of()
-    Offset lowest_awaited;           // of the offsets of all waiters
-    std::optional<Offset> end = {};  // last known high watermark; cleared when it moves
+    std::size_t bucket = 0;              // metadata::View::bucket_of()
+    Offset lowest_awaited;               // of the offsets of all waiters
+    std::optional<Watermarks> end = {};  // as last known; cleared when it moves
     std::vector<Waiter> waiters = {};
     std::size_t cleanup_at = 0;  // remove expired waiters when there are this many
   };
 
-  void on_moved(PartitionId id);
+  using Key = std::pair<PartitionId, Isolation>;
+
+  void on_moved(Key key);
   void drop_unused();
 
   QueueContext context_;
   const std::shared_ptr<const void> life_ = std::make_shared<const int>();
-  std::unordered_map<PartitionId, Tail> tails_;
+  std::map<Key, Tail> tails_;
   std::vector<Waiter> retried_;
   io::Timer retry_;
   io::Timer drop_unused_;

@@ -45,6 +45,7 @@ void PutQueue::add(FinishedBatch finished) {
   batch->conditions.producer = finished.producer;
   batch->conditions.expected_end = finished.expected_end;
   batch->conditions.token = finished.token;
+  batch->conditions.transaction = finished.transaction;
   batch->conditions.outcome_wait = finished.outcome_wait;
   if (finished.waiter.sink) batch->waiters.push_back(std::move(finished.waiter));
   batch->needs_min_insync = finished.needs_min_insync;

@@ -26,15 +26,12 @@ constexpr bool is_retriable(ErrorCode code) {
 /// Batches of one segment with records from `from` on, up to about `bytes` but at least one when there is one. The end
 /// is that of the segment if it is sealed. An empty result is confirmed by a quorum. `done` may run before the call
 /// returns. REQUIRES: the partition has not been trimmed past `from`.
-inline void read_partition(const QueueContext& context, const metadata::PartitionInfo& partition, Offset from,
-                           std::size_t bytes, leader::TailReadDone done) {
-  const metadata::SegmentInfo& segment = *partition.holding(from);
-  if (!segment.sealed()) return context.leader.read(partition, from, bytes, std::move(done));
-  auto of_sealed = [end = segment.end, done = std::move(done)](Result<storage::Batches> batches) mutable {
-    if (!batches) return done(fail(batches.error()));
-    done(leader::TailRead{.batches = std::move(*batches), .end = end});
-  };
-  context.reader.read_sealed(partition, segment, from, bytes, std::move(of_sealed));
-}
+///
+/// A committed read ends at the last stable offset, and has the aborted ranges that overlap its batches.
+void read_partition(const QueueContext& context, const metadata::PartitionInfo& partition, Offset from,
+                    std::size_t bytes, Isolation isolation, leader::TailReadDone done);
+
+/// Wraps the callback of a read that ends at the last stable offset: it gets the aborted ranges, too.
+leader::TailReadDone adding_aborted(sealed::SealedReader& reader, PartitionId partition, leader::TailReadDone done);
 
 }  // namespace walrus::broker

@@ -53,6 +53,7 @@ struct FinishedBatch {
   bool needs_min_insync = true;         ///< likewise
   PartitionId partition = {};           ///< likewise
   std::optional<FrontEnd> source = {};  ///< whose traffic it counts as; none for the node's own writes
+  TransactionTicket transaction = {};   ///< of a transactional batch
 };
 
 struct Fetched {

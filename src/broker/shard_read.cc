@@ -69,7 +69,8 @@ void ShardRead::run() {
 
 void ShardRead::poll(std::uint32_t index) {
   PartitionState& entry = partitions_[index];
-  const metadata::PartitionPtr partition = tails_.context().metadata.view()->find_partition(entry.name);
+  const metadata::ViewPtr view = tails_.context().metadata.view();
+  const metadata::PartitionPtr partition = view->find_partition(entry.name);
   if (!partition) return refresh_metadata(index);
   if (entry.id != PartitionId() && created_at(partition->id) < created_at(entry.id)) return refresh_metadata(index);
   if (entry.id != PartitionId() && partition->id != entry.id) {
@@ -80,13 +81,15 @@ void ShardRead::poll(std::uint32_t index) {
   if (entry.next < start) {
     return fail_permanently(index, {ErrorCode::kOffsetOutOfRange, fmt::format("the topic begins at {}", start)});
   }
-  entry.end = std::max(entry.end, tails_.known_end(*partition));
+  if (const auto known = tails_.known_end(*partition, limits_.isolation)) entry.learn(*known);
   Result<PartitionReader::Part>& part = part_of(index);
   if (part) {
     part->start = start;
     part->end = std::max(part->end, partition->last().base);
+    if (!entry.end) part->last_stable = std::max(part->last_stable, view->stable_base(*partition));
   }
-  const bool at_end = entry.end == entry.next;
+  const bool at_end =
+      entry.end && entry.end->readable_end(limits_.isolation) <= entry.next && entry.next <= entry.end->high;
   if (at_end) entry.failures = 0;
   const bool reads = !at_end && entry.bytes > 0 && bytes_left() > 0;
   const bool reads_open = reads && entry.next >= partition->last().base;
@@ -109,15 +112,13 @@ bool ShardRead::request_high_watermark(std::uint32_t index, const metadata::Part
   if (std::exchange(partitions_[index].end_requested, true)) return false;
   if (!tails_.context().metadata.view()->is_up(partition.last().leader)) return false;
   ++end_requests_;
-  tails_.context().leader.await_high_watermark(
-      partition, Offset(0), io::Duration(0),
-      [self = shared_from_this(), index, poll_again](const Result<Offset>& high_watermark) {
-        --self->end_requests_;
-        std::optional<Offset>& end = self->partitions_[index].end;
-        if (high_watermark) end = std::max(end, std::optional(*high_watermark));
-        if (poll_again) self->to_poll_.push_front(index);
-        self->run();
-      });
+  tails_.context().leader.await_end(partition, limits_.isolation, Offset(0), io::Duration(0),
+                                    [self = shared_from_this(), index, poll_again](const Result<Watermarks>& marks) {
+                                      --self->end_requests_;
+                                      if (marks) self->partitions_[index].learn(*marks);
+                                      if (poll_again) self->to_poll_.push_front(index);
+                                      self->run();
+                                    });
   return true;
 }
 
@@ -152,26 +153,32 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
     self->on_read(index, *partition->holding(from), std::move(read));
     self->run();
   };
-  storage::Segment* const replica = entry.end && entry.next < *entry.end ? own_replica(entry, *partition) : nullptr;
-  if (replica == nullptr) return read_partition(tails_.context(), *partition, entry.next, bytes, std::move(done));
-  replica->read(entry.next, std::min(*entry.end, replica->end()), bytes,
-                [self = shared_from_this(), partition, from = entry.next, end = *entry.end, bytes,
-                 done = std::move(done)](Result<storage::Batches> batches) mutable {
-                  if (!batches) return read_partition(self->tails_.context(), *partition, from, bytes, std::move(done));
-                  done(leader::TailRead{.batches = std::move(*batches), .end = end});
-                });
+  const Offset end = entry.end ? entry.end->readable_end(limits_.isolation) : Offset(0);
+  storage::Segment* const replica = entry.next < end ? own_replica(entry, *partition) : nullptr;
+  if (replica == nullptr)
+    return read_partition(tails_.context(), *partition, entry.next, bytes, limits_.isolation, std::move(done));
+  auto on_batches = [self = shared_from_this(), partition, from = entry.next, marks = *entry.end, bytes,
+                     done = leader::TailReadDone(std::move(done))](Result<storage::Batches> batches) mutable {
+    const QueueContext& context = self->tails_.context();
+    const Isolation isolation = self->limits_.isolation;
+    if (!batches) return read_partition(context, *partition, from, bytes, isolation, std::move(done));
+    if (isolation == Isolation::kReadCommitted) done = adding_aborted(context.reader, partition->id, std::move(done));
+    done(leader::TailRead::of(std::move(*batches), marks));
+  };
+  replica->read(entry.next, std::min(end, replica->end()), bytes, std::move(on_batches));
 }
 
 void ShardRead::on_read(std::uint32_t index, const metadata::SegmentInfo& segment, Result<leader::TailRead> read) {
   if (!read && is_retriable(read.error().code)) return fail_retriably(index, read.error());
   if (!read) return fail_permanently(index, read.error());
   PartitionState& entry = partitions_[index];
-  if (!segment.sealed()) entry.end = std::max(entry.end, std::optional(read->end));
+  if (!segment.sealed()) entry.learn(read->watermarks());
   if (read->batches.empty()) {
     if (entry.next > read->end) {
       return fail_permanently(index, {ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", read->end)});
     }
-    if (entry.next < read->end) fail_retriably(index, {ErrorCode::kUnavailable, "records are missing in an answer"});
+    if (entry.next < read->watermarks().readable_end(limits_.isolation))
+      fail_retriably(index, {ErrorCode::kUnavailable, "records are missing in an answer"});
     return;
   }
   const auto last = storage::parse_batch_header(read->batches.back().view());
@@ -183,6 +190,12 @@ void ShardRead::on_read(std::uint32_t index, const metadata::SegmentInfo& segmen
   Result<PartitionReader::Part>& part = part_of(index);
   if (!part) part = PartitionReader::Part{};
   part->end = std::max(part->end, read->end);
+  part->last_stable = std::max(part->last_stable, read->last_stable);
+  for (const AbortedRange& range : read->aborted) {
+    part->aborted.push_back(range);
+    // A client drops the producer's batches until it sees the marker, which may be compacted away before the next read.
+    if (range.marker >= entry.next) entry.bytes = 0;
+  }
   for (SharedBytes& batch : read->batches) {
     bytes_read_ += batch.size();
     entry.bytes -= std::min(entry.bytes, batch.size());
@@ -221,16 +234,19 @@ void ShardRead::set_result_end(std::uint32_t index) {
   Result<PartitionReader::Part>& part = part_of(index);
   if (!part) return;
   if (entry.end) {
-    part->end = std::max(part->end, *entry.end);
+    part->end = std::max(part->end, entry.end->high);
+    part->last_stable = std::max(part->last_stable, entry.end->last_stable);
     return;
   }
-  if (!part->batches.empty() && entry.next >= part->end) {
+  if (!part->batches.empty() &&
+      entry.next >= Watermarks{part->end, part->last_stable}.readable_end(limits_.isolation)) {
     const SharedBytes& last = part->batches.back();
     bytes_read_ -= last.size();
     entry.bytes += last.size();
     entry.next = std::max(part->start, storage::parse_batch_header(last.view())->base_offset);
     part->batches.pop_back();
     part->epochs.pop_back();
+    if (!part->aborted.empty()) entry.bytes = 0;  // the next read would repeat its ranges
   }
   if (part->batches.empty()) fail_retriably(index, {ErrorCode::kUnavailable, "its end is not known"});
 }
@@ -241,7 +257,9 @@ void ShardRead::end_pass() {
   const bool may_wait = limits_.may_wait && bytes_read_ < limits_.min_bytes;
   for (const std::uint32_t index : std::exchange(polled_, {})) {
     PartitionState& entry = partitions_[index];
-    const std::optional<Offset> end = std::exchange(entry.end, std::nullopt);
+    std::optional<Watermarks> at_end = std::exchange(entry.end, std::nullopt);
+    const bool assumed = std::exchange(entry.end_assumed, false);
+    if (at_end && (assumed || at_end->high != entry.next || at_end->last_stable != entry.next)) at_end.reset();
     entry.result_index = kNone;
     entry.end_requested = false;
     if (!may_wait || entry.failed || entry.bytes == 0) continue;
@@ -249,7 +267,8 @@ void ShardRead::end_pass() {
     if (entry.failures > 1 || entry.id == PartitionId()) {
       tails_.retry({.read = weak_from_this(), .index = index});
     } else {
-      tails_.wait(entry.id, entry.name, entry.next, end == entry.next, {.read = weak_from_this(), .index = index});
+      tails_.wait(entry.id, entry.name, limits_.isolation, entry.next, at_end,
+                  {.read = weak_from_this(), .index = index});
     }
   }
   report_(std::exchange(results_, {}), std::exchange(first_, false));

@@ -4,8 +4,11 @@
 
 namespace walrus::broker {
 
-TailWatch::TailWatch(const QueueContext& context, std::string partition)
-    : context_(context), partition_(std::move(partition)), retry_(context.loop, [this] { send_query(); }) {}
+TailWatch::TailWatch(const QueueContext& context, std::string partition, Isolation isolation)
+    : context_(context),
+      partition_(std::move(partition)),
+      isolation_(isolation),
+      retry_(context.loop, [this] { send_query(); }) {}
 
 void TailWatch::wait_for_more(Offset beyond, std::function<void()> moved) {
   beyond_ = beyond;
@@ -30,20 +33,19 @@ void TailWatch::send_query() {
   in_flight_ = true;
   query_epoch_ = partition->last().epoch;
   query_beyond_ = beyond_;
-  context_.leader.await_high_watermark(
-      *partition, beyond_, limits::kWatchHold,
-      [weak = weak_from_this(), query = ++query_](const Result<Offset>& high_watermark) {
-        if (const auto self = weak.lock()) self->on_response(query, high_watermark);
-      });
+  context_.leader.await_end(*partition, isolation_, beyond_, limits::kWatchHold,
+                            [weak = weak_from_this(), query = ++query_](const Result<Watermarks>& marks) {
+                              if (const auto self = weak.lock()) self->on_response(query, marks);
+                            });
 }
 
-void TailWatch::on_response(std::uint64_t query, const Result<Offset>& high_watermark) {
+void TailWatch::on_response(std::uint64_t query, const Result<Watermarks>& marks) {
   if (query != query_) return;
   in_flight_ = false;
   if (!moved_) return;
-  if (!high_watermark) return retry_.arm();
+  if (!marks) return retry_.arm();
   retry_.cancel();
-  if (*high_watermark > beyond_) {
+  if (marks->readable_end(isolation_) > beyond_) {
     report();
   } else {
     send_query();

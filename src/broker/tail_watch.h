@@ -1,5 +1,5 @@
 // Tells the readers that wait at the end of a partition when it has more records. The leader of the open segment, here
-// or on another node, is sent one query (WATCH) for all readers of this node; it responds when the high watermark
+// or on another node, is sent one query (WATCH) for all readers of this node; it responds when the readable end
 // moves, or after limits::kWatchHold, and is then asked again. Nothing is asked while no reader waits.
 //
 // Failure: when a leader is lost the next one is asked, after a change of the view or a pause. Loop thread only.
@@ -16,7 +16,7 @@ namespace walrus::broker {
 
 class TailWatch : public std::enable_shared_from_this<TailWatch> {
  public:
-  TailWatch(const QueueContext& context, std::string partition);
+  TailWatch(const QueueContext& context, std::string partition, Isolation isolation);
 
   /// `moved` runs once the partition's readable end is past `beyond`, or earlier: readers that still wait then call
   /// again. It never runs before the call returns. A later call replaces an earlier one.
@@ -26,11 +26,12 @@ class TailWatch : public std::enable_shared_from_this<TailWatch> {
 
  private:
   void send_query();
-  void on_response(std::uint64_t query, const Result<Offset>& high_watermark);
+  void on_response(std::uint64_t query, const Result<Watermarks>& marks);
   void report();
 
   QueueContext context_;
   const std::string partition_;
+  const Isolation isolation_;
   Offset beyond_;
   std::function<void()> moved_;  // empty: no reader waits
   bool in_flight_ = false;

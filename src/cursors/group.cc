@@ -194,16 +194,16 @@ std::optional<io::TimePoint> Group::expire(io::TimePoint now) {
 
 void Group::commit(Offset offset, GroupDone done) {
   if (work_) return done(fail(ErrorCode::kInvalidArgument, "the group is a work queue: ACK says what is done"));
-  if (offset > readable_end()) {
-    return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", readable_end())));
+  if (const Offset end = context_->records.high_watermark(); offset > end) {
+    return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", end)));
   }
   cursor_->skip_to(offset);
   respond_when_written(std::move(done));
 }
 
 void Group::seek(Offset offset, GroupDone done) {
-  if (offset > readable_end()) {
-    return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", readable_end())));
+  if (const Offset end = context_->records.high_watermark(); offset > end) {
+    return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", end)));
   }
   record_.begin_generation();
   if (work_) work_->restart(offset);

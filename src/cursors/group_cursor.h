@@ -40,6 +40,7 @@ class GroupCursor : public std::enable_shared_from_this<GroupCursor> {
     std::function<Offset()> readable_end;
     std::function<void(Offset from, storage::BatchesDone done)> read;
     std::function<void()> moved;
+    std::function<Offset()> high_watermark = readable_end;  ///< higher while a transaction is open
   };
 
   GroupCursor(Offset position, Source source) : position_(position), source_(std::move(source)) {}

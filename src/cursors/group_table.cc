@@ -43,7 +43,7 @@ std::shared_ptr<Group> GroupTable::open(const std::string& name, const metadata:
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
   const Offset start = partition ? partition->readable_start() : Offset(0);
   auto group =
-      Group::make(context_, name, stored, std::min(std::max(stored.offset, start), context_->records.readable_end()));
+      Group::make(context_, name, stored, std::min(std::max(stored.offset, start), context_->records.high_watermark()));
   if (frozen_) group->freeze();
   return groups_[name] = std::move(group);
 }
@@ -113,7 +113,7 @@ std::string GroupTable::list() const {
   for (const auto& [name, group] : groups_) {
     if (!group->record().deleted()) rows[name] = {group->position(), group->record().stored().offset};
   }
-  const Offset end = context_->records.readable_end();
+  const Offset end = context_->records.high_watermark();
   auto list = nlohmann::ordered_json::array();
   for (const auto& [name, row] : rows) {
     list.push_back({{"group", name},

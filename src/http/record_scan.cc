@@ -7,6 +7,8 @@
 #include <queue>
 #include <utility>
 
+#include "storage/transaction_batch.h"
+
 namespace walrus::http {
 namespace {
 
@@ -78,7 +80,8 @@ io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
   }
   if (reads.empty()) co_return Status();
   if (wait > io::Duration(0)) exchange_.channel.park();
-  const Reader::Bounds bounds{.max_bytes = kMaxRunBytes, .max_wait = std::max(wait, io::Duration(0))};
+  const Reader::Bounds bounds{
+      .max_bytes = kMaxRunBytes, .max_wait = std::max(wait, io::Duration(0)), .isolation = Isolation::kReadCommitted};
   auto parts = co_await io::completion<std::vector<Result<Reader::Part>>>(
       [&](auto done) { exchange_.context.reader.read(std::move(reads), bounds, alive_, done); });
   run.retriable.reset();
@@ -91,7 +94,8 @@ io::Flow<Status> RecordScan::refill(Run& run, io::Duration wait) {
       run.retriable = error;
       continue;
     }
-    range.end = std::max(range.end, parts[k]->end);
+    range.end = std::max(range.end, parts[k]->last_stable);
+    storage::empty_aborted(std::move(parts[k]->aborted), parts[k]->batches);
     for (SharedBytes& batch : parts[k]->batches) {
       run.bytes += batch.size();
       run.all_bytes += batch.size();

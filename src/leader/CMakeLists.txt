@@ -1,1 +1,1 @@
-walrus_module(leader PUBLIC walrus_producers walrus_cursors)
+walrus_module(leader PUBLIC walrus_transactions walrus_cursors)

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "base/ids.h"
 #include "base/producer.h"
+#include "base/transaction.h"
 #include "io/loop.h"
 
 namespace walrus::leader {
@@ -18,6 +19,7 @@ struct AppendConditions {
   std::optional<ProducerStamp> producer = {};  ///< as in the batch's header
   /// How long to wait for an outcome that is unknown at first; see append_outcomes.h.
   io::Duration outcome_wait{0};
+  TransactionTicket transaction = {};  ///< of a transactional batch, which also has a producer
 
   /// The leader may refuse the batch, or find it in the partition already.
   bool conditional() const { return expected_end || token || producer; }
@@ -34,6 +36,7 @@ constexpr bool is_verdict(ErrorCode code) {
     case ErrorCode::kDuplicate:
     case ErrorCode::kTooLarge:
     case ErrorCode::kTooManyProducers:
+    case ErrorCode::kInvalidTransactionState:
       return true;
     default:
       return false;

@@ -5,23 +5,24 @@
 
 namespace walrus::leader {
 
-void HighWatermarkWaiters::add(Offset beyond, io::Duration hold, Offset high_watermark, HighWatermarkDone done) {
-  high_watermark_ = high_watermark;
-  if (high_watermark > beyond || hold <= io::Duration(0)) return done(high_watermark);
-  waiting_.push_back({.beyond = beyond, .until = loop_.now() + hold, .done = std::move(done)});
+void HighWatermarkWaiters::add(Isolation isolation, Offset beyond, io::Duration hold, const Watermarks& now,
+                               WatermarksDone done) {
+  now_ = now;
+  if (now.readable_end(isolation) > beyond || hold <= io::Duration(0)) return done(now);
+  waiting_.push_back({.isolation = isolation, .beyond = beyond, .until = loop_.now() + hold, .done = std::move(done)});
   arm();
 }
 
-void HighWatermarkWaiters::moved(Offset high_watermark) {
-  high_watermark_ = high_watermark;
+void HighWatermarkWaiters::moved(const Watermarks& now) {
+  now_ = now;
   if (waiting_.empty()) return;
   std::list<Waiting> due;
   for (auto at = waiting_.begin(); at != waiting_.end();) {
     const auto next = std::next(at);
-    if (at->beyond < high_watermark) due.splice(due.end(), waiting_, at);
+    if (at->beyond < now.readable_end(at->isolation)) due.splice(due.end(), waiting_, at);
     at = next;
   }
-  for (Waiting& waiting : due) waiting.done(high_watermark);
+  for (Waiting& waiting : due) waiting.done(now);
 }
 
 void HighWatermarkWaiters::end(const Error& error) {
@@ -44,7 +45,7 @@ void HighWatermarkWaiters::expire() {
     at = next;
   }
   arm();
-  for (Waiting& waiting : due) waiting.done(high_watermark_);
+  for (Waiting& waiting : due) waiting.done(now_);
 }
 
 }  // namespace walrus::leader

@@ -29,11 +29,20 @@ Result<cursors::Taken> taken_from(const io::Message& message) {
   return taken;
 }
 
+Watermarks watermarks_in(const auto& reply, std::uint64_t high) {
+  return {Offset(high), Offset(reply.has_last_stable() ? reply.last_stable() : high), reply.aborts_version()};
+}
+
+Result<Watermarks> watermarks_from(const io::Message& message) {
+  WALRUS_ASSIGN(const auto reply, io::parse_header<peer::WatchReply>(message, peer::WATCH_REPLY));
+  return watermarks_in(reply, reply.commit());
+}
+
 Result<TailRead> tail_from(const io::Message& message) {
   const auto header = io::parse_header<peer::FetchReply>(message, peer::FETCH_REPLY);
   auto batches = replication::split_batches(message.body);
   if (!header || !batches) return fail(ErrorCode::kUnavailable, "malformed answer from the topic's leader");
-  return TailRead{.batches = std::move(*batches), .end = Offset(header->readable_end())};
+  return TailRead::of(std::move(*batches), watermarks_in(*header, header->readable_end()));
 }
 
 Result<Offset> outcome_from(const Result<io::Message>& message) {
@@ -91,11 +100,12 @@ void LeaderClient::ask(const metadata::PartitionInfo& partition, std::uint16_t t
                   });
 }
 
-std::optional<Offset> LeaderClient::local_high_watermark(const metadata::PartitionInfo& partition) {
+std::optional<Watermarks> LeaderClient::local_watermarks(const metadata::PartitionInfo& partition,
+                                                         Isolation isolation) {
   if (!local(partition)) return std::nullopt;
   const auto leader = leaders_.find(partition);
-  if (!leader) return std::nullopt;
-  return (*leader)->high_watermark();
+  if (!leader || !(*leader)->serves(isolation)) return std::nullopt;
+  return (*leader)->watermarks();
 }
 
 void LeaderClient::append(const metadata::PartitionInfo& partition, const std::shared_ptr<std::string>& batch,
@@ -128,6 +138,9 @@ void LeaderClient::append(const metadata::PartitionInfo& partition, const std::s
   request.set_records(conditions.records);
   if (conditions.expected_end) request.set_expected_end(conditions.expected_end->value());
   if (conditions.token) request.set_token(*conditions.token);
+  request.set_transaction_serial(conditions.transaction.serial);
+  request.set_transaction_version(conditions.transaction.version);
+  request.set_starts_at_zero(conditions.transaction.starts_at_zero);
   request.set_outcome_wait_ms(static_cast<std::uint32_t>(conditions.outcome_wait / std::chrono::milliseconds(1)));
   transport_.call(partition.last().leader, io::make_message(peer::APPEND, request, SharedBytes(batch, *batch)),
                   std::max<io::Duration>(conditions.outcome_wait, limits::kCallTimeout), std::move(on_reply));
@@ -180,29 +193,31 @@ void LeaderClient::state(const metadata::PartitionInfo& partition, StateDone don
 }
 
 void LeaderClient::read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes,
-                        TailReadDone done) {
+                        Isolation isolation, TailReadDone done) {
   ask<peer::Fetch>(
       partition, peer::FETCH, std::move(done),
-      [&](PartitionLeader& leader, TailReadDone read) { leader.read(from, max_bytes, std::move(read)); },
+      [&](PartitionLeader& leader, TailReadDone read) { leader.read(from, max_bytes, isolation, std::move(read)); },
       [&](peer::Fetch& request) {
         request.set_from(from.value());
+        request.set_read_committed(isolation == Isolation::kReadCommitted);
         request.set_max_bytes(static_cast<std::uint32_t>(max_bytes));
       },
       tail_from);
 }
 
-void LeaderClient::await_high_watermark(const metadata::PartitionInfo& partition, Offset beyond, io::Duration hold,
-                                        HighWatermarkDone done) {
+void LeaderClient::await_end(const metadata::PartitionInfo& partition, Isolation isolation, Offset beyond,
+                             io::Duration hold, WatermarksDone done) {
   ask<peer::Watch>(
       partition, peer::WATCH, std::move(done),
-      [&](PartitionLeader& leader, HighWatermarkDone moved) {
-        leader.await_high_watermark(beyond, hold, std::move(moved));
+      [&](PartitionLeader& leader, WatermarksDone moved) {
+        leader.await_end(isolation, beyond, hold, std::move(moved));
       },
       [&](peer::Watch& request) {
         request.set_beyond(beyond.value());
+        request.set_read_committed(isolation == Isolation::kReadCommitted);
         request.set_hold_ms(static_cast<std::uint32_t>(hold / std::chrono::milliseconds(1)));
       },
-      offset_reader(peer::WATCH_REPLY, &peer::WatchReply::commit), hold + limits::kCallTimeout);
+      watermarks_from, hold + limits::kCallTimeout);
 }
 
 void LeaderClient::group(const metadata::PartitionInfo& partition, cursors::GroupCall call, cursors::GroupDone done) {
@@ -213,11 +228,22 @@ void LeaderClient::group(const metadata::PartitionInfo& partition, cursors::Grou
       [&](peer::Group& request) { cursors::write_call(call, request); }, cursors::group_response_from, timeout);
 }
 
-void LeaderClient::find_end(const metadata::PartitionInfo& partition, storage::OffsetDone done) {
+void LeaderClient::describe_producers(const metadata::PartitionInfo& partition, ProducersDone done) {
+  ask<peer::Producers>(
+      partition, peer::PRODUCERS, std::move(done),
+      [](PartitionLeader& leader, ProducersDone callback) { callback(leader.describe_producers()); },
+      [](peer::Producers&) {},
+      [](const io::Message& reply) { return io::parse_header<peer::ProducersReply>(reply, peer::PRODUCERS_REPLY); });
+}
+
+void LeaderClient::find_end(const metadata::PartitionInfo& partition, Isolation isolation, storage::OffsetDone done) {
   ask<peer::Locate>(
       partition, peer::LOCATE, std::move(done),
-      [](PartitionLeader& leader, storage::OffsetDone found) { leader.find_end(std::move(found)); },
-      [](peer::Locate& request) { request.set_end(true); },
+      [&](PartitionLeader& leader, storage::OffsetDone found) { leader.find_end(isolation, std::move(found)); },
+      [&](peer::Locate& request) {
+        request.set_end(true);
+        request.set_read_committed(isolation == Isolation::kReadCommitted);
+      },
       offset_reader(peer::LOCATE_REPLY, &peer::LocateReply::offset));
 }
 

@@ -35,9 +35,9 @@ class LeaderClient {
 
   bool local(const metadata::PartitionInfo& partition) const { return partition.last().leader == self_; }
 
-  /// The high watermark, if this node leads the partition. Not confirmed: a leader that was replaced a moment ago may
-  /// have a lower one than the next.
-  std::optional<Offset> local_high_watermark(const metadata::PartitionInfo& partition);
+  /// Nothing unless this node leads the partition and serves such readers. Not confirmed: a leader that was replaced a
+  /// moment ago may have lower ones than the next.
+  std::optional<Watermarks> local_watermarks(const metadata::PartitionInfo& partition, Isolation isolation);
 
   /// Sends a finished batch; see PartitionLeader::append. After kNotLeader or kUnavailable `batch` is unchanged and can
   /// be sent again. A leader on this node takes ownership of the bytes of a batch that it accepts. `done` may run
@@ -55,12 +55,15 @@ class LeaderClient {
   void take(const metadata::PartitionInfo& partition, std::uint32_t max_records, std::size_t max_bytes,
             cursors::TakeDone done);
   void state(const metadata::PartitionInfo& partition, StateDone done);
-  void read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes, TailReadDone done);
-  void await_high_watermark(const metadata::PartitionInfo& partition, Offset beyond, io::Duration hold,
-                            HighWatermarkDone done);
-  void find_end(const metadata::PartitionInfo& partition, storage::OffsetDone done);
+  void read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes, Isolation isolation,
+            TailReadDone done);
+  void await_end(const metadata::PartitionInfo& partition, Isolation isolation, Offset beyond, io::Duration hold,
+                 WatermarksDone done);
+  void find_end(const metadata::PartitionInfo& partition, Isolation isolation, storage::OffsetDone done);
   void group(const metadata::PartitionInfo& partition, cursors::GroupCall call, cursors::GroupDone done);
   void find_time(const metadata::PartitionInfo& partition, std::int64_t timestamp_ms, storage::OffsetDone done);
+  using ProducersDone = std::move_only_function<void(Result<peer::ProducersReply>)>;
+  void describe_producers(const metadata::PartitionInfo& partition, ProducersDone done);
   using TimeDone = std::move_only_function<void(Result<std::int64_t>)>;
   void find_max_time(const metadata::PartitionInfo& partition, TimeDone done);
   void await_appended(const metadata::PartitionInfo& partition, storage::OffsetDone done);

@@ -22,6 +22,12 @@ Result<PartitionLeader*> LeaderTable::find(const metadata::PartitionInfo& partit
   if (const auto it = leaders_.find(partition.id); it != leaders_.end() && it->second->epoch() == last.epoch) {
     return it->second.get();
   }
+  // A request that waited for this view runs before its subscribers. The old leader must hand over its producers first.
+  if (leaders_.contains(partition.id) && !following_) {
+    follow(*context_.metadata.view());
+    if (const auto it = leaders_.find(partition.id); it != leaders_.end() && it->second->epoch() == last.epoch)
+      return it->second.get();
+  }
   WALRUS_ASSIGN(auto leader, PartitionLeader::open(context_, partition, last.epoch.value() <= begun_at_));
   return (leaders_[partition.id] = std::move(leader)).get();
 }
@@ -50,6 +56,7 @@ bool LeaderTable::wake(const metadata::View& view, const metadata::PartitionInfo
 }
 
 void LeaderTable::follow(const metadata::View& view) {
+  following_ = true;
   for (auto it = leaders_.begin(); it != leaders_.end();) {
     const metadata::PartitionPtr partition = view.find_partition(it->first);
     if (partition && partition->last().epoch == it->second->epoch() &&
@@ -65,6 +72,7 @@ void LeaderTable::follow(const metadata::View& view) {
     context_.loop.post([retired = std::move(it->second)] {});
     it = leaders_.erase(it);
   }
+  following_ = false;
   context_.outcomes->check();
 }
 

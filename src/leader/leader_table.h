@@ -48,6 +48,7 @@ class LeaderTable {
   /// This node's replica of the segment was fenced with `epoch`: a leader with a lower epoch ends.
   void fence(storage::SegmentKey key, Epoch epoch);
 
+  bool is_open(PartitionId partition) const { return leaders_.contains(partition); }
   void for_each(const std::function<void(PartitionLeader&)>& visit) const;
   /// Every append to these partitions is committed, or has failed.
   bool drained() const;
@@ -55,6 +56,7 @@ class LeaderTable {
  private:
   LeaderContext context_;
   bool ended_ = false;
+  bool following_ = false;
   metadata::Version begun_at_ = 0;
   std::unordered_map<PartitionId, std::shared_ptr<PartitionLeader>> leaders_;
 };

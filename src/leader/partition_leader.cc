@@ -12,6 +12,7 @@
 #include "metadata/state/known_end.h"
 #include "metadata/state/topic_settings.h"
 #include "storage/record_search.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::leader {
 
@@ -93,6 +94,7 @@ Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderConte
   leader->leader_.watch([raw = leader.get()] { raw->on_progress(); });
   leader->leader_.watch_lagging([raw = leader.get()] { raw->roll_without_slow_replicas(); });
   leader->on_progress();  // its promise may have failed already
+  leader->transactions_.follow();
   return leader;
 }
 
@@ -117,6 +119,12 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
                  [this](Offset from, storage::BatchesDone done) {
                    leader_.read(from, limits::kGroupReadBytes, std::move(done));
                  }),
+      transactions_(context.loop, context.metadata, producers_, context.transactions,
+                    {.partition = partition.id,
+                     .epoch = partition.last().epoch,
+                     .append = [this](std::string marker) { return append_marker(std::move(marker)); },
+                     .high_watermark = [this] { return high_watermark(); },
+                     .last_stable_moved = [this] { wake_readers(); }}),
       groups_(cursors::GroupContext{
                   .loop = context.loop,
                   .partition = partition.id,
@@ -131,9 +139,10 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
       waiters_(context.loop) {}
 
 cursors::GroupCursor::Source PartitionLeader::records() {
-  return {.readable_end = [this] { return leader_.high_watermark(); },
+  return {.readable_end = [this] { return watermarks().last_stable; },
           .read = [this](Offset from, storage::BatchesDone done) { read_anywhere(from, std::move(done)); },
-          .moved = [] {}};
+          .moved = [] {},
+          .high_watermark = [this] { return high_watermark(); }};
 }
 
 void PartitionLeader::report_missing_records() {
@@ -155,7 +164,7 @@ void PartitionLeader::report_missing_records() {
 }
 
 Status PartitionLeader::may_read(std::string_view group) const {
-  if (!missing_records_) return {};
+  if (!missing_records_) return serves(Isolation::kReadCommitted);
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::PartitionPtr partition = view->find_partition(partition_);
   if (!partition) return fail(ErrorCode::kNotLeader);
@@ -167,6 +176,10 @@ Status PartitionLeader::may_read(std::string_view group) const {
 
 Status PartitionLeader::append(std::string& batch, const AppendConditions& conditions,
                                replication::SegmentLeader::AppendDone& done) {
+  if (conditions.transaction) {
+    transactions_.follow();  // the marker of the producer's last transaction comes first
+    max_bytes_ = std::min(max_bytes_, limits::kTransactionalSegmentBytes);
+  }
   if (state_ != State::kLeading) return fail(ErrorCode::kNotLeader);
   if (missing_records_) return fail(*missing_records_);
   if (conditions.conditional()) {
@@ -184,8 +197,24 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   }
   if (first == leader_.base()) filled_since_ = context_.loop.turn_time();
   if (conditions.producer) producers_.note(*conditions.producer, conditions.records, first);
+  if (conditions.transaction) transactions_.note(conditions.producer->id, first);
   if (!has_capacity_for(1)) start_roll();
   return {};
+}
+
+Result<Offset> PartitionLeader::append_marker(std::string marker) {
+  const Offset offset = leader_.end();
+  replication::SegmentLeader::AppendDone unwatched = [](const Result<Offset>&) {};
+  WALRUS_TRY(append(marker, {.records = 1}, unwatched));
+  return offset;
+}
+
+Result<peer::ProducersReply> PartitionLeader::describe_producers() {
+  if (over()) return fail(ErrorCode::kNotLeader);
+  WALRUS_ASSIGN(const producers::ProducerTable* table, producers_.load());
+  peer::ProducersReply described;
+  table->write(described, context_.loop.now());
+  return described;
 }
 
 replication::SegmentLeader::AppendDone PartitionLeader::awaiting_outcome(const AppendConditions& conditions,
@@ -221,7 +250,10 @@ Result<bool> PartitionLeader::answered_unwritten(const AppendConditions& conditi
                              });
       return true;
     }
-    if (!found) refused = found.error();
+    const Status accepted =
+        found ? transactions_.check(*conditions.producer, conditions.transaction) : fail(found.error());
+    if (!accepted && !is_verdict(accepted.error().code)) return fail(accepted.error());
+    if (!accepted) refused = accepted.error();
   }
   if (conditions.token && !(refused && refused->code == ErrorCode::kDuplicate)) {
     const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(partition_);
@@ -321,33 +353,43 @@ void PartitionLeader::state(StateDone done) {
   });
 }
 
-void PartitionLeader::read(Offset from, std::size_t max_bytes, TailReadDone done) {
+void PartitionLeader::read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done) {
   if (from < leader_.base()) return done(fail(ErrorCode::kNotLeader, "an earlier segment holds it"));
-  if (from < leader_.high_watermark()) return read_committed(from, max_bytes, std::move(done));
-  when_confirmed([from, max_bytes, done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    if (!self) return done(fail(self.error()));
-    if (from < (*self)->high_watermark()) return (*self)->read_committed(from, max_bytes, std::move(done));
-    done(TailRead{.end = (*self)->high_watermark()});
+  if (Status served = serves(isolation); !served) return done(fail(served.error()));
+  if (from < watermarks().readable_end(isolation)) return read_up_to_end(from, max_bytes, isolation, std::move(done));
+  when_confirmed([from, max_bytes, isolation, done = std::move(done)](Result<PartitionLeader*> self) mutable {
+    self ? (*self)->read_up_to_end(from, max_bytes, isolation, std::move(done)) : done(fail(self.error()));
   });
 }
 
-void PartitionLeader::read_committed(Offset from, std::size_t max_bytes, TailReadDone done) {
-  leader_.read(from, max_bytes,
-               [end = high_watermark(), done = std::move(done)](Result<storage::Batches> batches) mutable {
-                 if (!batches) return done(fail(batches.error()));
-                 done(TailRead{.batches = std::move(*batches), .end = end});
-               });
+void PartitionLeader::read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done) {
+  const Watermarks marks = watermarks();
+  if (from >= marks.readable_end(isolation)) return done(TailRead::of({}, marks));
+  segment_.read(from, marks.readable_end(isolation), max_bytes,
+                [marks, done = std::move(done)](Result<storage::Batches> batches) mutable {
+                  if (!batches) return done(fail(batches.error()));
+                  done(TailRead::of(std::move(*batches), marks));
+                });
 }
 
-void PartitionLeader::await_high_watermark(Offset beyond, io::Duration hold, HighWatermarkDone done) {
+void PartitionLeader::await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done) {
   if (over()) return done(fail(ErrorCode::kNotLeader));
-  waiters_.add(beyond, hold, high_watermark(), std::move(done));
+  if (Status served = serves(isolation); !served) return done(fail(served.error()));
+  waiters_.add(isolation, beyond, hold, watermarks(), std::move(done));
 }
 
-void PartitionLeader::find_end(storage::OffsetDone done) {
-  when_confirmed([done = std::move(done)](Result<PartitionLeader*> self) mutable {
+void PartitionLeader::find_end(Isolation isolation, storage::OffsetDone done) {
+  if (Status served = serves(isolation); !served) return done(fail(served.error()));
+  auto respond = [isolation, done = std::move(done)](Result<PartitionLeader*> self) mutable {
     if (!self) return done(fail(self.error()));
-    done((*self)->high_watermark());
+    (*self)->transactions_.follow();
+    done((*self)->watermarks().readable_end(isolation));
+  };
+  if (watermarks().readable_end(isolation) == high_watermark()) return when_confirmed(std::move(respond));
+  // The transaction that holds it back may have been committed a moment ago.
+  context_.metadata.barrier([weak = weak_from_this(), respond = std::move(respond)](const Status& caught_up) mutable {
+    const auto self = weak.lock();
+    self&& caught_up ? self->when_confirmed(std::move(respond)) : respond(fail(ErrorCode::kNotLeader));
   });
 }
 
@@ -360,9 +402,14 @@ void PartitionLeader::find_time(std::int64_t timestamp_ms, storage::OffsetDone d
 }
 
 void PartitionLeader::read_anywhere(Offset from, storage::BatchesDone on_plain) {
-  auto done = [&budget = context_.reader.decompressed(),
+  auto done = [&reader = context_.reader, id = partition_, marks = watermarks(),
                on_plain = std::move(on_plain)](Result<storage::Batches> batches) mutable {
-    on_plain(batches ? storage::plain(std::move(*batches), budget) : std::move(batches));
+    if (batches && marks.last_stable < marks.high) storage::drop_from(marks.last_stable, *batches);
+    reader.empty_aborted(
+        id, std::move(batches), marks.aborts_version,
+        [&reader, on_plain = std::move(on_plain)](Result<storage::Batches> committed) mutable {
+          on_plain(committed ? storage::plain(std::move(*committed), reader.decompressed()) : std::move(committed));
+        });
   };
   if (from >= leader_.base()) return leader_.read(from, limits::kGroupReadBytes, std::move(done));
   const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(partition_);
@@ -380,7 +427,9 @@ Result<std::string> PartitionLeader::state_json() const {
                                            .high_watermark = leader_.high_watermark(),
                                            .cursor = groups_.shared().position(),
                                            .default_fsync = context_.options.fsync,
-                                           .damage = missing_records_ ? missing_records_->detail : std::string()});
+                                           .damage = missing_records_ ? missing_records_->detail : std::string(),
+                                           .last_stable = watermarks().last_stable,
+                                           .held_back_by = std::string(transactions_.oldest_unstable())});
 }
 
 void PartitionLeader::follow(const metadata::PartitionInfo& partition) {

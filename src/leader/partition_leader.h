@@ -32,6 +32,7 @@
 #include "replication/segment_leader.h"
 #include "sealed/sealed_reader.h"
 #include "storage/shard_store.h"
+#include "transactions/participant.h"
 
 namespace walrus::leader {
 
@@ -43,6 +44,7 @@ struct LeaderContext {
   io::Transport& transport;
   sealed::SealedReader& reader;
   producers::ProducerHandover& producers;
+  transactions::ChangeProposer& transactions;
   SealRequests& seals;
   const LeaderOptions& options;
   std::function<void(const std::shared_ptr<cursors::Group>&, cursors::Urgency)> group_changed;
@@ -53,10 +55,18 @@ struct LeaderContext {
   std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
 };
 
-/// Batches of the open segment, and the end of the readable records at that moment.
+/// Batches of one segment, and how far it could be read at that moment.
 struct TailRead {
   storage::Batches batches;
   Offset end;
+  Offset last_stable = end;  ///< these two as in Watermarks
+  std::uint64_t aborts_version = 0;
+  AbortedRanges aborted = {};  ///< filled in by broker::read_partition()
+
+  static TailRead of(storage::Batches read, const Watermarks& marks) {
+    return {std::move(read), marks.high, marks.last_stable, marks.aborts_version};
+  }
+  Watermarks watermarks() const { return {end, last_stable, aborts_version}; }
 };
 using TailReadDone = std::move_only_function<void(Result<TailRead>)>;
 using StateDone = std::move_only_function<void(Result<std::string>)>;
@@ -83,15 +93,23 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// A call to one of the partition's groups; see Group. Changes that go through Raft need no confirmation.
   void group(cursors::GroupCall call, cursors::GroupDone done);
   Offset high_watermark() const { return leader_.high_watermark(); }
+  Watermarks watermarks() const { return transactions_.watermarks(high_watermark()); }
+  /// kUnavailable for committed readers while the last stable offset is not known.
+  Status serves(Isolation isolation) const {
+    return isolation == Isolation::kReadCommitted ? transactions_.knows_last_stable() : Status();
+  }
+  transactions::Participant& transactions() { return transactions_; }
+  /// The partition's producers and their open transactions, without confirmation. kUnavailable while they are loaded.
+  Result<peer::ProducersReply> describe_producers();
   std::uint64_t segment_bytes() const { return segment_.bytes(); }
   const cursors::GroupTable& groups() const { return groups_; }
-  /// Committed batches of the open segment with records from `from` on. Only an empty result needs confirmation.
-  void read(Offset from, std::size_t max_bytes, TailReadDone done);
-  /// `done` runs once the high watermark is past `beyond`, or after `hold`, without confirmation. kNotLeader if this
+  /// Batches of the open segment from `from` up to the readable end. Only an empty result needs confirmation.
+  void read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
+  /// `done` runs once the readable end is past `beyond`, or after `hold`, without confirmation. kNotLeader if this
   /// leader ends before.
-  void await_high_watermark(Offset beyond, io::Duration hold, HighWatermarkDone done);
-  /// The high watermark.
-  void find_end(storage::OffsetDone done);
+  void await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done);
+  /// The readable end. The last stable offset is past every commit that was acknowledged before the call.
+  void find_end(Isolation isolation, storage::OffsetDone done);
   /// The greatest timestamp in the open segment, committed or not; -1 without a record.
   std::int64_t max_time() const { return segment_.times() ? segment_.times()->latest_ms : -1; }
   /// The first committed record of the open segment that is not older, or the high watermark.
@@ -131,7 +149,10 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
  private:
   PartitionLeader(const LeaderContext& context, const metadata::PartitionInfo& partition, storage::Segment& segment);
   cursors::GroupCursor::Source records();
-  /// Plain batches of any segment, for the partition's groups.
+  Result<Offset> append_marker(std::string marker);
+  /// The high watermark or the last stable offset may have moved.
+  void wake_readers();
+  /// Plain, committed batches of any segment, for the partition's groups.
   void read_anywhere(Offset from, storage::BatchesDone on_plain);
   /// True if the batch was handled without being appended: refused, or found in the partition. Then `done` is used up.
   Result<bool> answered_unwritten(const AppendConditions& conditions, replication::SegmentLeader::AppendDone& done);
@@ -141,7 +162,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   void refuse(Error verdict, replication::SegmentLeader::AppendDone done);
   /// From now on the leader serves reads only.
   void report_missing_records();
-  /// kCorrupt if records are missing and the group is past the end of the remaining ones.
+  /// kCorrupt if records are missing and the group is past the end of the remaining ones. Also as serves().
   Status may_read(std::string_view group) const;
   std::uint64_t entries() const { return leader_.end() - leader_.base(); }
   /// A full segment keeps accepting records while no other one can be opened.
@@ -174,7 +195,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// Runs `done` with this leader once a quorum has confirmed that it leads, else with the error.
   template <class Done>
   void when_confirmed(Done done);
-  void read_committed(Offset from, std::size_t max_bytes, TailReadDone done);
+  void read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
   /// The high watermark has moved, or the segment has failed, stalled or recovered: continues the roll, or asks another
   /// replica to find the end.
   void on_progress();
@@ -216,6 +237,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   storage::Segment& segment_;
   replication::SegmentLeader leader_;
   producers::PartitionProducers producers_;
+  transactions::Participant transactions_;
   cursors::GroupTable groups_;
   HighWatermarkWaiters waiters_;
   std::optional<Error> missing_records_;  // the error of appends, if records are missing here

@@ -102,9 +102,14 @@ void PartitionLeader::start_roll() {
   on_progress();
 }
 
-void PartitionLeader::on_progress() {
-  waiters_.moved(high_watermark());
+void PartitionLeader::wake_readers() {
+  if (!waiters_.empty()) waiters_.moved(watermarks());
   groups_.wake();
+}
+
+void PartitionLeader::on_progress() {
+  transactions_.on_high_watermark();
+  wake_readers();
   if (over()) return;
   if (leader_.fenced()) return fence();
   if (missing_records_) return;

@@ -56,6 +56,8 @@ std::string fields_after_segments(const metadata::PartitionInfo& partition, cons
   if (options.retention_bytes != 0) fields["retention_bytes"] = options.retention_bytes;
   if (options.retention_records != 0) fields["retention_records"] = options.retention_records;
   fields["start_offset"] = partition.start().value();
+  if (open.last_stable < open.high_watermark) fields["last_stable_offset"] = open.last_stable.value();
+  if (!open.held_back_by.empty()) fields["held_back_by"] = open.held_back_by;
   if (!open.damage.empty()) fields["damage"] = open.damage;
   fields["current_segment"] = number_from_one(partition.last());
   fields["leader_node"] = partition.last().leader.value();

@@ -23,6 +23,8 @@ struct OpenSegmentState {
   Offset cursor;
   SyncPolicy default_fsync;  ///< for topics without a policy of their own
   std::string damage{};      ///< why records are missing; empty if none are
+  Offset last_stable = high_watermark;
+  std::string held_back_by{};  ///< the transactional id whose transaction begins there
 };
 
 /// The text of STATE about the sealed segments of one partition.

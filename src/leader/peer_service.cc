@@ -34,9 +34,26 @@ io::Message taken_message(const cursors::Taken& taken) {
   return io::make_message(peer::TAKE_REPLY, header, SharedBytes(std::move(body)));
 }
 
-io::Message batches_message(const storage::Batches& batches, Offset readable_end) {
+Isolation isolation_of(const auto& request) {
+  return request.read_committed() ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+}
+
+void set_last_stable(const Watermarks& marks, auto& header) {
+  if (marks.last_stable < marks.high) header.set_last_stable(marks.last_stable.value());
+  header.set_aborts_version(marks.aborts_version);
+}
+
+io::Message watermarks_message(const Watermarks& marks) {
+  peer::WatchReply header;
+  header.set_commit(marks.high.value());
+  set_last_stable(marks, header);
+  return io::make_message(peer::WATCH_REPLY, header);
+}
+
+io::Message batches_message(const storage::Batches& batches, const Watermarks& marks) {
   peer::FetchReply header;
-  header.set_readable_end(readable_end.value());
+  header.set_readable_end(marks.high.value());
+  set_last_stable(marks, header);
   return io::make_message(peer::FETCH_REPLY, header, replication::join_batches(batches));
 }
 
@@ -105,14 +122,14 @@ void PeerService::ask_leader(const io::Message& message, io::Reply reply) {
           },
           taken_message);
     case peer::WATCH:
-      return ask_leader_for<peer::Watch, Offset>(
+      return ask_leader_for<peer::Watch, Watermarks>(
           message, std::move(reply),
-          [](PartitionLeader& leader, const peer::Watch& request, HighWatermarkDone done) {
+          [](PartitionLeader& leader, const peer::Watch& request, WatermarksDone done) {
             const io::Duration hold = std::chrono::milliseconds(request.hold_ms());
-            leader.await_high_watermark(Offset(request.beyond()), std::min<io::Duration>(hold, limits::kWatchHold),
-                                        std::move(done));
+            leader.await_end(isolation_of(request), Offset(request.beyond()),
+                             std::min<io::Duration>(hold, limits::kWatchHold), std::move(done));
           },
-          offset_message(peer::WATCH_REPLY, &peer::WatchReply::set_commit));
+          watermarks_message);
     case peer::GROUP:
       return ask_leader_for<peer::Group, cursors::GroupResponse>(
           message, std::move(reply),
@@ -150,14 +167,17 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
   const std::size_t max_bytes = std::min<std::size_t>(request->max_bytes(), kMaxFetchBytes);
   if (segment->sealed() && from >= segment->end) return reply(fail(ErrorCode::kNotLeader, "a later segment holds it"));
   if (segment->sealed()) {
-    const auto make_message = [end = segment->end](const storage::Batches& read) { return batches_message(read, end); };
+    const auto make_message = [end = segment->end](const storage::Batches& read) {
+      return batches_message(read, {end});
+    };
     return reader_.read_local(*partition, *segment, from, max_bytes,
                               replying<storage::Batches>(std::move(reply), make_message));
   }
   auto leader = leaders_.find(*partition);
   if (!leader) return reply(fail(leader.error()));
-  (*leader)->read(from, max_bytes, replying<TailRead>(std::move(reply), [](const TailRead& read) {
-                    return batches_message(read.batches, read.end);
+  (*leader)->read(from, max_bytes, isolation_of(*request),
+                  replying<TailRead>(std::move(reply), [](const TailRead& read) {
+                    return batches_message(read.batches, read.watermarks());
                   }));
 }
 
@@ -180,13 +200,19 @@ void PeerService::locate(const io::Message& message, io::Reply reply) {
   if (segment->sealed()) return reader_.find_time_local(*partition, *segment, request->timestamp_ms(), std::move(done));
   auto leader = leaders_.find(*partition);
   if (!leader) return done(fail(leader.error()));
-  if (request->end()) return (*leader)->find_end(std::move(done));
+  if (request->end()) return (*leader)->find_end(isolation_of(*request), std::move(done));
   (*leader)->find_time(request->timestamp_ms(), std::move(done));
 }
 
 void PeerService::producers(const io::Message& message, io::Reply reply) {
   const auto request = io::parse_header<peer::Producers>(message, peer::PRODUCERS);
   if (!request) return reply(fail(request.error()));
+  if (request->epoch() != 0) {
+    return ask_leader_for<peer::Producers, peer::ProducersReply>(
+        message, std::move(reply),
+        [](PartitionLeader& leader, const peer::Producers&, auto done) { done(leader.describe_producers()); },
+        [](const peer::ProducersReply& described) { return io::make_message(peer::PRODUCERS_REPLY, described); });
+  }
   leaders_.follow(*metadata_.view());  // a request that waited for this view may run before the subscribers to it
   reply(producers_.tell(PartitionId(request->topic_id()), SegmentId(request->segment_id())));
 }

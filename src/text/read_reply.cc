@@ -98,7 +98,7 @@ Result<ReadReply> read_reply(const ReadSpan& span, const leader::TailRead& read)
     if (!records.empty()) reply.body.emplace_back(std::move(records));
   }
   reply.records = reply.next - first;
-  reply.head = fmt::format("{} {} {} {}\n", first, reply.records, reply.next, read.end);
+  reply.head = fmt::format("{} {} {} {}\n", first, reply.records, reply.next, std::max(reply.next, read.last_stable));
   return reply;
 }
 

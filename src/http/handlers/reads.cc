@@ -88,7 +88,8 @@ io::Flow<Result<std::vector<RecordScan::Range>>> ranges_to_read(Exchange& exchan
         ErrorCode::kInvalidArgument,
         fmt::format("a request reads at most {} partitions; choose one with partition=", limits::kMaxHttpPartitions));
   }
-  WALRUS_CO_ASSIGN(const std::vector<Offset> ends, all_or_first_error(co_await find_ends(exchange, partitions)));
+  WALRUS_CO_ASSIGN(const std::vector<Offset> ends,
+                   all_or_first_error(co_await find_ends(exchange, partitions, Isolation::kReadCommitted)));
   std::vector<Offset> until(partitions.size(), Offset(limits::kMaxOffset));
   if (const auto text = exchange.parameters.text("until")) {
     WALRUS_CO_ASSIGN(const TopicPosition position, parse_topic_position("until", *text));

@@ -71,9 +71,10 @@ io::Flow<Result<metadata::ViewPtr>> described_cluster(Exchange& exchange) {
       [&](auto done) { admin::current_view(exchange.call(), access::Action::kDescribeCluster, {}, done); });
 }
 
-io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partitions& partitions) {
+io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partitions& partitions, Isolation isolation) {
   co_return co_await io::gather<Result<Offset>>(partitions.size(), [&](std::size_t i, auto done) {
-    exchange.context.reader.find_end(partitions[i]->name, [done](const Result<Found>& end) { done(offset_in(end)); });
+    exchange.context.reader.find_end(
+        partitions[i]->name, [done](const Result<Found>& end) { done(offset_in(end)); }, isolation);
   });
 }
 
@@ -107,7 +108,8 @@ io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, cons
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("{} has no offset for partition {}", name, partition->index));
   }
-  WALRUS_CO_ASSIGN(const std::vector<Offset> ends, all_or_first_error(co_await find_ends(exchange, partitions)));
+  WALRUS_CO_ASSIGN(const std::vector<Offset> ends,
+                   all_or_first_error(co_await find_ends(exchange, partitions, Isolation::kReadUncommitted)));
   WALRUS_CO_ASSIGN(std::vector<Offset> offsets, co_await resolve(exchange, partitions, position, ends));
   for (std::size_t i = 0; i < offsets.size(); ++i) {
     const bool is_time = position.in_each && position.in_each->kind == protocol::Position::Kind::kTime;

@@ -29,7 +29,7 @@ io::Flow<stats::ClusterFiguresPtr> cluster_figures(Exchange& exchange);
 io::Flow<Result<metadata::ViewPtr>> described_cluster(Exchange& exchange);
 
 /// The high watermark of each partition.
-io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partitions& partitions);
+io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partitions& partitions, Isolation isolation);
 /// What the position stands for in each partition, which ends at `ends`. A cursor without the partition gives its
 /// start.
 io::Flow<Result<std::vector<Offset>>> resolve(Exchange& exchange, const Partitions& partitions,

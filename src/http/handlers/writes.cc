@@ -98,7 +98,7 @@ class TopicWrite {
   Handled unexpected_end(Error error) {
     exchange_.context.counters.add_error(FrontEnd::kHttp, error.code);
     Json problem = problem_json(error, status_of(error.code));
-    const std::vector<Result<Offset>> ends = co_await find_ends(exchange_, partitions_);
+    const std::vector<Result<Offset>> ends = co_await find_ends(exchange_, partitions_, Isolation::kReadUncommitted);
     if (ends.front()) problem["end"] = ends.front()->value();
     co_return problem_response(problem);
   }

@@ -157,6 +157,7 @@ class TransactionChange {
   }
 
   Status abort(std::uint64_t serial) {
+    if (from_previous() && known_->aborted_by_cluster && known_->serial == serial) return {};  // a repetition
     WALRUS_TRY(check_producer(known_.get(), named_));
     if (known_->open() == nullptr || known_->serial != serial) {
       return fail(ErrorCode::kInvalidTransactionState, "the transaction has ended");

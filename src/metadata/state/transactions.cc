@@ -18,6 +18,14 @@ std::size_t SharedTable<PartitionTransactions>::bucket_of(PartitionId key) {
   return key.value() % kBuckets;
 }
 
+TransactionalProducer producer_message(std::string_view transactional_id, ProducerEpoch producer) {
+  TransactionalProducer message;
+  message.set_transactional_id(std::string(transactional_id));
+  message.set_id(producer.id.value());
+  message.set_epoch(producer.epoch);
+  return message;
+}
+
 std::string_view TransactionalId::state_name() const {
   if (open() != nullptr) return "Ongoing";
   if (!unfinished.empty()) return unfinished.back()->outcome == Outcome::kCommit ? "PrepareCommit" : "PrepareAbort";

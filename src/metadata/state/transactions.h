@@ -21,6 +21,7 @@
 namespace walrus::metadata {
 
 class AbortEntryMessage;
+class TransactionalProducer;
 
 inline constexpr std::uint32_t kTransactionsLevel = 5;
 
@@ -32,6 +33,9 @@ struct ProducerEpoch {
 
   friend bool operator==(const ProducerEpoch&, const ProducerEpoch&) = default;
 };
+
+/// As commands name it.
+TransactionalProducer producer_message(std::string_view transactional_id, ProducerEpoch producer);
 
 /// Orders the requests of a client in protocol v1, whose transactions all have the same epoch. A request is accepted if
 /// it follows the last accepted one on the same connection, or if its connection is newer than that request.

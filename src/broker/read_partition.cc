@@ -1,0 +1,61 @@
+#include "broker/read_partition.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "storage/transaction_batch.h"
+
+namespace walrus::broker {
+namespace {
+
+/// `marks` may reach past the segment.
+void read_sealed_up_to(sealed::SealedReader& reader, const metadata::PartitionInfo& partition, Offset from,
+                       std::size_t bytes, Isolation isolation, Watermarks marks, leader::TailReadDone done) {
+  const metadata::SegmentInfo& segment = *partition.holding(from);
+  marks.high = segment.end;
+  marks.last_stable = std::min(marks.last_stable, segment.end);
+  const Offset end = marks.readable_end(isolation);
+  if (from >= end) return done(leader::TailRead::of({}, marks));
+  reader.read_sealed(partition, segment, from, bytes,
+                     [marks, end, done = std::move(done)](Result<storage::Batches> batches) mutable {
+                       if (!batches) return done(fail(batches.error()));
+                       if (end < marks.high) storage::drop_from(end, *batches);
+                       done(leader::TailRead::of(std::move(*batches), marks));
+                     });
+}
+
+}  // namespace
+
+void read_partition(const QueueContext& context, const metadata::PartitionInfo& partition, Offset from,
+                    std::size_t bytes, Isolation isolation, leader::TailReadDone done) {
+  const bool committed = isolation == Isolation::kReadCommitted;
+  if (committed) done = adding_aborted(context.reader, partition.id, std::move(done));
+  if (!partition.holding(from)->sealed())
+    return context.leader.read(partition, from, bytes, isolation, std::move(done));
+  const Offset stable_base = context.metadata.view()->stable_base(partition);
+  if (!committed || from < stable_base) {
+    return read_sealed_up_to(context.reader, partition, from, bytes, isolation, {stable_base}, std::move(done));
+  }
+  // Only the leader knows where the unfinished transactions begin.
+  context.leader.await_end(partition, isolation, Offset(0), io::Duration(0),
+                           [&reader = context.reader, partition, from, bytes, isolation,
+                            done = std::move(done)](const Result<Watermarks>& marks) mutable {
+                             if (!marks) return done(fail(marks.error()));
+                             read_sealed_up_to(reader, partition, from, bytes, isolation, *marks, std::move(done));
+                           });
+}
+
+leader::TailReadDone adding_aborted(sealed::SealedReader& reader, PartitionId partition, leader::TailReadDone done) {
+  return [&reader, partition, done = std::move(done)](Result<leader::TailRead> read) mutable {
+    if (!read || !storage::any_transactional(read->batches)) return done(std::move(read));
+    const auto kept = std::make_shared<leader::TailRead>(*std::move(read));
+    reader.aborts().find(partition, kept->batches, kept->aborts_version,
+                         [kept, done = std::move(done)](Result<AbortedRanges> aborted) mutable {
+                           if (!aborted) return done(fail(aborted.error()));
+                           kept->aborted = *std::move(aborted);
+                           done(std::move(*kept));
+                         });
+  };
+}
+
+}  // namespace walrus::broker

@@ -1,0 +1,1 @@
+walrus_module(transactions PUBLIC walrus_producers)
