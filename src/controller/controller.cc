@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "controller/deletion/expired_groups.h"
+#include "controller/deletion/expired_transactions.h"
 #include "controller/deletion/retention.h"
 #include "controller/planner.h"
 #include "controller/repair/held_bytes.h"
@@ -194,6 +195,13 @@ void Controller::retain(const metadata::View& view) {
     log::info("consumer group {}: unused for 7 days, its offsets are deleted",
               command.commit_offsets().changes(0).group());
     propose(std::move(command));
+  }
+  if (auto command = plan_expired_transactions(view, time_.passed())) {
+    for (const auto& change : command->change_transactions().changes()) {
+      if (change.has_abort())
+        log::info("transactional id {}: its transaction has timed out", change.producer().transactional_id());
+    }
+    propose(*std::move(command));
   }
   log_future_records(view);
 }

@@ -86,8 +86,11 @@ std::vector<metadata::Command> plan_trims(const metadata::View& view, const Pass
   std::vector<metadata::Command> commands;
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      const auto before = trim_before(*partition, time);
-      if (!before) continue;
+      // An unfinished transaction may have kept segments whose records were deleted by offset.
+      const metadata::SegmentInfo& first = partition->segments.front();
+      const bool left_over = first.sealed() && first.base < partition->first_kept && first.end <= partition->first_kept;
+      const auto before = left_over ? partition->first_kept : trim_before(*partition, time);
+      if (!before || view.stable_base(*partition) <= first.base) continue;
       if (commands.size() == max_commands) return commands;
       metadata::TrimTopic& trim = *commands.emplace_back().mutable_trim_topic();
       trim.set_topic_id(partition->id.value());
