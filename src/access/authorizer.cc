@@ -60,6 +60,8 @@ std::string_view word_for(Resource resource) {
       return "group";
     case Resource::kCluster:
       return "cluster";
+    case Resource::kTransactionalId:
+      return "transactional-id";
   }
   return "";
 }

@@ -6,6 +6,7 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "metadata/state/change_results.h"
 #include "metadata/state/consumer_groups.h"
 
 namespace walrus::consumer_groups {
@@ -17,10 +18,33 @@ constexpr std::size_t kMaxChangeBytes = 64 * limits::kKiB;
 constexpr std::size_t kMaxBatchBytes = 128 * limits::kKiB;
 static_assert(kMaxBatchBytes + kMaxChangeBytes + 2 * metadata::kMaxPositionMetadataBytes < limits::kMaxCommandBytes);
 
-/// The outcome of one change in a command that was applied but partly rejected.
-GroupError outcome_of_change(const metadata::View& view, const ChangeWriter::Change& change) {
+GroupError group_error_of(const Status& status, const ChangeWriter::Change& change) {
+  if (status) return GroupError::kNone;
+  switch (status.error().code) {
+    case ErrorCode::kConflict:
+      return GroupError::kNotCoordinator;
+    case ErrorCode::kRefused:
+      return GroupError::kNonEmptyGroup;
+    case ErrorCode::kProducerFenced:
+      return GroupError::kInvalidProducerEpoch;
+    case ErrorCode::kUnknownProducer:
+      return GroupError::kInvalidProducerIdMapping;
+    case ErrorCode::kInvalidTransactionState:
+      return GroupError::kInvalidTxnState;
+    case ErrorCode::kOverloaded:  // unfinished transactions may be the cause, and they end
+      return change.adds_group() ? GroupError::kCoordinatorNotAvailable : GroupError::kInvalidCommitOffsetSize;
+    default:
+      return GroupError::kInvalidCommitOffsetSize;
+  }
+}
+
+/// The outcome of one change in a command that was applied but partly rejected. A Raft leader of an earlier version
+/// sends no `result`.
+GroupError outcome_of_change(const metadata::View& view, const ChangeWriter::Change& change,
+                             const metadata::ChangeResults::Result* result) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, change.group());
   if (change.forget() && group == nullptr) return GroupError::kNone;
+  if (result != nullptr) return group_error_of(metadata::status_of(*result), change);
   if (group == nullptr || group->epoch != Epoch(change.epoch())) return GroupError::kNotCoordinator;
   if (change.if_empty() && group->members > 0) return GroupError::kNonEmptyGroup;
   if (change.revision() <= group->revision) return GroupError::kNone;
@@ -108,11 +132,14 @@ void ChangeWriter::on_applied(std::vector<QueuedChange> batch, const Result<meta
   proposing_ = !queue_.empty();
   if (proposing_) propose();
   const metadata::ViewPtr view = metadata_.view();
-  for (QueuedChange& one : batch) {
+  metadata::ChangeResults results;
+  if (applied && !applied->status) results.ParseFromString(applied->results);
+  for (int i = 0; QueuedChange & one : batch) {
+    const auto* const result = i < results.results_size() ? &results.results(i++) : nullptr;
     if (!applied) {
       one.done(GroupError::kCoordinatorNotAvailable);
     } else {
-      one.done(applied->status ? GroupError::kNone : outcome_of_change(*view, one.change));
+      one.done(applied->status ? GroupError::kNone : outcome_of_change(*view, one.change, result));
     }
   }
 }

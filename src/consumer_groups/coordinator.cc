@@ -268,7 +268,10 @@ void Coordinator::commit(const std::string& group, MemberName member, std::int32
                          ChangeWriter::Change change, Done done) {
   Work commit = [this, member = std::move(member), generation, change = std::move(change), done = std::move(done)](
                     Group* open, GroupError error) mutable {
-    if (open != nullptr) error = open->members.may_commit(member, generation, loop_.now());
+    // A transactional producer need not name a member, and may commit while the assignments are being made.
+    const bool unnamed = change.has_transaction() && generation < 0 && member.id.empty() && !member.instance;
+    if (open != nullptr && !unnamed) error = open->members.may_commit(member, generation, loop_.now());
+    if (change.has_transaction() && error == GroupError::kRebalanceInProgress) error = GroupError::kNone;
     if (error != GroupError::kNone) return done(error);
     change.set_group(open->name);
     change.set_epoch(open->epoch.value());
@@ -281,7 +284,10 @@ void Coordinator::commit(const std::string& group, MemberName member, std::int32
 
 void Coordinator::read(const std::string& group, ReadDone done) {
   with_active_group(group, [this, group, done = std::move(done)](Group* open, GroupError error) mutable {
-    if (open != nullptr || error != GroupError::kNone) return done(error, metadata_.view());
+    // Pending offsets take effect through any node. All others were committed through this one.
+    const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), group);
+    const bool is_current = open != nullptr && known != nullptr && known->pending.empty();
+    if (is_current || error != GroupError::kNone) return done(error, metadata_.view());
     metadata_.barrier(guard_.wrap([this, group, done = std::move(done)](const Status& status) mutable {
       done(status ? check_coordinator(group) : GroupError::kCoordinatorNotAvailable, metadata_.view());
     }));

@@ -16,6 +16,7 @@
 #include "kafka/handlers/quotas.h"
 #include "kafka/handlers/scram_users.h"
 #include "kafka/handlers/topics.h"
+#include "kafka/handlers/transactions.h"
 #include "kafka/request_bounds.h"
 
 namespace walrus::kafka {
@@ -79,6 +80,11 @@ constexpr std::array kApis = {
     Api{21, "DeleteRecords", 0, 2, 2, handle<handle_delete_records>},
     Api{22, "InitProducerId", 0, 5, 2, handle<handle_init_producer_id>},
     Api{23, "OffsetForLeaderEpoch", 2, 4, 4, handle<handle_offset_for_leader_epoch>},
+    Api{24, "AddPartitionsToTxn", 0, 3, 3, handle<handle_add_partitions_to_txn>},
+    Api{25, "AddOffsetsToTxn", 0, 4, 3, handle<handle_add_offsets_to_txn>},
+    Api{26, "EndTxn", 0, 5, 3, handle<handle_end_txn>},
+    Api{27, "WriteTxnMarkers", 0, 2, 1, handle<handle_write_txn_markers>},
+    Api{28, "TxnOffsetCommit", 0, 6, 3, handle<handle_txn_offset_commit>},
     Api{29, "DescribeAcls", 0, 3, 2, handle<handle_describe_acls>},
     Api{30, "CreateAcls", 0, 3, 2, handle<handle_create_acls>},
     Api{31, "DeleteAcls", 0, 3, 2, handle<handle_delete_acls>},
@@ -98,6 +104,9 @@ constexpr std::array kApis = {
     Api{51, "AlterUserScramCredentials", 0, 0, 0, handle<handle_alter_scram_users>},
     Api{55, "DescribeQuorum", 0, 2, 0, handle<handle_describe_quorum>},
     Api{60, "DescribeCluster", 0, 2, 0, handle<handle_describe_cluster>},
+    Api{61, "DescribeProducers", 0, 0, 0, handle<handle_describe_producers>},
+    Api{65, "DescribeTransactions", 0, 0, 0, handle<handle_describe_transactions>},
+    Api{66, "ListTransactions", 0, 2, 0, handle<handle_list_transactions>},
     Api{74, "ListConfigResources", 0, 1, 0, handle<handle_list_config_resources>},
     Api{75, "DescribeTopicPartitions", 0, 0, 0, handle<handle_describe_topic_partitions>},
 };

@@ -23,8 +23,10 @@
 #include "kafka/fetch_session.h"
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/wire.h"
+#include "kafka/produce_order.h"
 #include "kafka/responder.h"
 #include "metadata/metadata_client.h"
+#include "metadata/state/transactions.h"
 #include "net/client/connection_info.h"
 
 namespace walrus::access {
@@ -42,6 +44,10 @@ namespace walrus::consumer_groups {
 class Coordinator;
 }
 
+namespace walrus::transactions {
+class Coordinator;
+}
+
 namespace walrus::kafka {
 
 class PartitionStates;
@@ -54,6 +60,7 @@ struct Options {
   bool creates_topics = true;                ///< auto.create.topics.enable
   std::string rack = {};
   std::string directory = {};  ///< the node's data directory
+  std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
 };
 
 /// The progress of the Raft group's members, as its leader sees it.
@@ -78,6 +85,7 @@ struct Context {
   SlowLane& slow_lane;
   broker::PartitionReader& reader;
   producers::KafkaProducerIds& producer_ids;
+  transactions::Coordinator& transactions;
   const io::ShardDirectory<consumer_groups::Coordinator>& coordinators;
   PartitionStates& partition_states;
   NodeId self;
@@ -103,6 +111,9 @@ struct Caller {
   std::string_view listener = {};  ///< name of the listener that the client connected to; empty: --kafka-port
   std::shared_ptr<FetchSession> fetch_session = std::make_shared<FetchSession>();
   net::RecentTopics* recent_topics = nullptr;  ///< of the connection; may be null
+  std::shared_ptr<ProduceOrder> produce_order = std::make_shared<ProduceOrder>();
+  std::shared_ptr<metadata::RequestOrigin> origin =
+      std::make_shared<metadata::RequestOrigin>();  ///< of the latest request
 
   /// Only during the call of a handler.
   void note_topic(Direction direction, std::string_view topic) const {

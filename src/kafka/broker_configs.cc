@@ -50,6 +50,8 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   if (!own.rack.empty()) setting("broker.rack", kString, own.rack);
   setting("default.replication.factor", kInt, own.topic_defaults.replicas);
   setting("num.partitions", kInt, own.topic_defaults.partitions);
+  setting("transaction.max.timeout.ms", kInt, own.max_transaction_timeout_ms);
+  constant("transactional.id.expiration.ms", kInt, in_ms(limits::kTransactionalIdLife));
   setting("log.dirs", kList, own.directory);
   constant("delete.topic.enable", kBoolean, true);
   constant("log.cleaner.enable", kBoolean, false);

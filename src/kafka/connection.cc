@@ -20,6 +20,8 @@ constexpr std::int16_t kOffsetCommitKey = 8;
 constexpr std::int16_t kJoinGroupKey = 11;
 constexpr std::int16_t kSyncGroupKey = 14;
 constexpr std::int16_t kSaslHandshakeKey = 17;
+constexpr std::int16_t kEndTxnKey = 26;
+constexpr std::int16_t kTxnOffsetCommitKey = 28;
 constexpr std::int16_t kSaslAuthenticateKey = 36;
 
 /// The length of the frame that `input` begins with, including the length prefix.
@@ -28,10 +30,11 @@ std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big
 /// Null for the requests that wait for other members of a group.
 DurationHistogram* durations_of(std::int16_t key, Counters& counters) {
   if (key == kJoinGroupKey || key == kSyncGroupKey) return nullptr;
-  const RequestClass kind = key == kProduceKey        ? RequestClass::kWrite
-                            : key == kFetchKey        ? RequestClass::kRead
-                            : key == kOffsetCommitKey ? RequestClass::kCommit
-                                                      : RequestClass::kAdmin;
+  const bool commits = key == kOffsetCommitKey || key == kTxnOffsetCommitKey || key == kEndTxnKey;
+  const RequestClass kind = key == kProduceKey ? RequestClass::kWrite
+                            : key == kFetchKey ? RequestClass::kRead
+                            : commits          ? RequestClass::kCommit
+                                               : RequestClass::kAdmin;
   return &counters.durations(FrontEnd::kKafka, kind);
 }
 

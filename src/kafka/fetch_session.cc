@@ -89,8 +89,10 @@ void FetchSession::end(FetchResponse& response) {
       const bool has_records = !partition.records.batches.empty();
       const bool changed = has_records || partition.error != KafkaError::kNone || partition.preferred_replica >= 0 ||
                            partition.high_watermark != entry->sent_high_watermark ||
+                           partition.last_stable_offset != entry->sent_last_stable ||
                            partition.start_offset != entry->sent_start_offset;
       entry->sent_high_watermark = partition.error == KafkaError::kNone ? partition.high_watermark : -1;
+      entry->sent_last_stable = partition.last_stable_offset;
       entry->sent_start_offset = partition.start_offset;
       // Move it to the back, so that no partition starves when responses are full.
       if (has_records) entries_.splice(entries_.end(), entries_, entry);

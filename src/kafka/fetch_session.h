@@ -48,6 +48,7 @@ class FetchSession {
     Uuid topic_id;
     FetchRequest::Partition partition_request;
     std::int64_t sent_high_watermark = -1;
+    std::int64_t sent_last_stable = -1;
     std::int64_t sent_start_offset = -1;
   };
   using Key = std::tuple<std::int32_t, Uuid, std::string_view>;

@@ -42,6 +42,10 @@ Result<RequestHeader> take_header(std::string_view& request) {
 
 void handle_request(const Context& context, const Caller& caller, const RequestHeader& header, std::string_view body,
                     Responder::Done done, Responder::Wait wait) {
+  if (caller.origin->request++ == 0) {
+    caller.origin->connection = context.loop.random();
+    caller.origin->connected_at = context.metadata.view()->version();
+  }
   const Api* const api = find_api(header.key);
   const bool served = api != nullptr && header.version >= api->oldest && header.version <= api->newest;
   if (!served && header.key == kApiVersions) {

@@ -26,9 +26,6 @@ void drop_repeats(std::vector<Item>& items, Key key = {}) {
   std::erase_if(items, [&](const Item& item) { return !seen.insert(std::invoke(key, item)).second; });
 }
 
-std::int32_t index_of(std::int32_t partition) { return partition; }
-std::int32_t index_of(const auto& partition) { return partition.index; }
-
 /// drop_repeats() for partitions, whose topic may be repeated, too.
 template <class Topic>
 void drop_repeated_partitions(std::vector<Topic>& topics) {
@@ -202,6 +199,39 @@ Status RequestBounds::apply(AlterUserScramCredentialsRequest& request) const {
 
 Status RequestBounds::apply(AlterClientQuotasRequest& request) const {
   return check_count(request.entries.size(), limits::kMaxRequestItems, "quotas");
+}
+
+// Transactions.
+
+Status RequestBounds::apply(TxnOffsetCommitRequest& request) const { return check_partitions(request.topics); }
+
+Status RequestBounds::apply(AddPartitionsToTxnRequest& request) const {
+  WALRUS_TRY(check_partitions(request.topics));
+  drop_repeated_partitions(request.topics);
+  return {};
+}
+
+Status RequestBounds::apply(WriteTxnMarkersRequest& request) const {
+  std::vector<RequestTopic<std::int32_t>> of_all;
+  for (const auto& marker : request.markers) of_all.insert(of_all.end(), marker.topics.begin(), marker.topics.end());
+  WALRUS_TRY(check_partitions(of_all));
+  return check_count(request.markers.size(), limits::kMaxRequestItems, "markers");
+}
+
+Status RequestBounds::apply(DescribeProducersRequest& request) const {
+  WALRUS_TRY(check_partitions(request.topics));
+  drop_repeated_partitions(request.topics);
+  return {};
+}
+
+Status RequestBounds::apply(DescribeTransactionsRequest& request) const {
+  WALRUS_TRY(check_count(request.transactional_ids.size(), limits::kMaxTransactionalIds, "transactional ids"));
+  drop_repeats(request.transactional_ids);
+  return {};
+}
+
+Status RequestBounds::apply(ListTransactionsRequest& request) const {
+  return check_count(request.states.size() + request.producer_ids.size(), limits::kMaxTransactionalIds, "filters");
 }
 
 }  // namespace walrus::kafka

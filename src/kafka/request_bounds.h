@@ -19,6 +19,7 @@
 #include "kafka/messages/quotas.h"
 #include "kafka/messages/security.h"
 #include "kafka/messages/topics.h"
+#include "kafka/messages/transactions.h"
 #include "metadata/metadata_client.h"
 
 namespace walrus::kafka {
@@ -55,6 +56,12 @@ class RequestBounds {
   Status apply(OffsetFetchRequest& request) const;
   Status apply(OffsetDeleteRequest& request) const;
 
+  Status apply(TxnOffsetCommitRequest& request) const;
+  Status apply(AddPartitionsToTxnRequest& request) const;
+  Status apply(WriteTxnMarkersRequest& request) const;
+  Status apply(DescribeProducersRequest& request) const;
+  Status apply(DescribeTransactionsRequest& request) const;
+  Status apply(ListTransactionsRequest& request) const;
   Status apply(CreateAclsRequest& request) const;
   Status apply(DeleteAclsRequest& request) const;
   Status apply(DescribeUserScramCredentialsRequest& request) const;
@@ -68,6 +75,8 @@ class RequestBounds {
   Status apply(DescribeClientQuotasRequest&) const { return {}; }
   Status apply(ApiVersionsRequest&) const { return {}; }
   Status apply(InitProducerIdRequest&) const { return {}; }
+  Status apply(AddOffsetsToTxnRequest&) const { return {}; }
+  Status apply(EndTxnRequest&) const { return {}; }
   Status apply(HeartbeatRequest&) const { return {}; }
   Status apply(ListGroupsRequest&) const { return {}; }
   Status apply(SaslHandshakeRequest&) const { return {}; }

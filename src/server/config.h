@@ -84,6 +84,7 @@ struct Config {
   ByListener kafka_advertised;   ///< likewise
   ByListener kafka_protocols;
   std::uint32_t kafka_max_message_bytes = limits::kMessageBytes;
+  std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
   bool kafka_creates_topics = true;  ///< auto.create.topics.enable
   std::string tls_certificate;       ///< empty: no TLS
   std::string tls_key;               ///< empty: in the file of the certificate

@@ -42,6 +42,7 @@ struct KafkaFront {
                 .slow_lane = slow_lane,
                 .reader = broker.partition_reader(),
                 .producer_ids = producer_ids,
+                .transactions = broker.transactions(),
                 .coordinators = coordinators,
                 .partition_states = partition_states,
                 .self = config.node_id,
@@ -50,7 +51,8 @@ struct KafkaFront {
                             .topic_defaults = broker.topic_defaults(),
                             .creates_topics = config.kafka_creates_topics,
                             .rack = config.rack,
-                            .directory = config.node_directory()}},
+                            .directory = config.node_directory(),
+                            .max_transaction_timeout_ms = config.max_transaction_timeout_ms}},
         handler([this](const auto& caller, const auto& header, std::string_view body, auto done, auto wait) {
           kafka::handle_request(context, caller, header, body, std::move(done), std::move(wait));
         }) {

@@ -186,7 +186,7 @@ Status check_header(const BatchHeader& header) {
   }
   if (header.control()) return forbidden("clients cannot write control batches");
   if (header.producer_id >= 0 && header.base_sequence < 0) return forbidden("a batch with a producer needs a sequence");
-  if (header.transactional()) return fail(ErrorCode::kUnsupported, "transactions are not supported");
+  if (header.transactional() && !producer_of(header)) return forbidden("a transactional batch needs a producer");
   if (header.log_append_time()) return forbidden("a producer's batch has its own timestamps, not the log's");
   if (header.records > limits::kMaxWriteRecords || header.size > limits::kMaxDecompressedBatchBytes) {
     return fail(ErrorCode::kTooLarge, fmt::format("a batch may have {} records and {} MiB", limits::kMaxWriteRecords,

@@ -33,8 +33,7 @@ class CheckedBatch {
   /// `bytes` must be one batch as a producer sends it, with the base offset 0. kCorrupt for a wrong CRC or shape.
   /// kTooLarge for too many records or bytes, also once decompressed. kInvalidArgument for what a client must not
   /// write: a control batch, a record without a key where one is needed, headers that text clients could not read,
-  /// framing that some consumers cannot. kInvalidTimestamp for one out of bounds. kUnsupported for an unknown codec,
-  /// and for batches of a transaction.
+  /// framing that some consumers cannot. kInvalidTimestamp for one out of bounds. kUnsupported for an unknown codec.
   static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules);
   /// The same, and subtracts the bytes processed (as received, plus decompressed) from `budget`. When that runs out, it
   /// is 0 afterwards and the error is kOverloaded.

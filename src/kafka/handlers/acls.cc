@@ -51,8 +51,8 @@ Result<Acl> acl_of(const CreateAclsRequest::Acl& acl_request) {
   const auto refuse_acl = [](const char* why) { return fail(ErrorCode::kInvalidArgument, why); };
   if (!acl_request.principal.starts_with(kPrincipalType)) return refuse_acl("a principal is User:NAME");
   const bool known_resource = acl_request.resource >= static_cast<std::int8_t>(Resource::kTopic) &&
-                              acl_request.resource <= static_cast<std::int8_t>(Resource::kCluster);
-  if (!known_resource) return refuse_acl("there are rights to topics, groups and the cluster");
+                              acl_request.resource <= static_cast<std::int8_t>(Resource::kTransactionalId);
+  if (!known_resource) return refuse_acl("there are rights to topics, groups, transactional ids and the cluster");
   if (acl_request.pattern != PatternType::kLiteral && acl_request.pattern != PatternType::kPrefixed) {
     return refuse_acl("a pattern is literal or prefixed");
   }

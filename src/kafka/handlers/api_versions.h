@@ -1,4 +1,5 @@
-// Handles ApiVersions, the first request of a client. The only feature is the metadata level.
+// Handles ApiVersions, the first request of a client. Its features are the metadata level and, once all nodes
+// know transactions, their protocol v2.
 #pragma once
 
 #include <cstdint>
@@ -15,6 +16,10 @@ inline void handle_api_versions(const Context& context, const Caller&, const Api
   response.features = {{{.name = kLevel, .min = 1, .max = metadata::kKnownLevel}}};
   response.features_epoch = level;
   response.finalized = {{{.name = kLevel, .max = level, .min = level}}};
+  constexpr const char* kTransactions = "transaction.version";
+  response.features->push_back({.name = kTransactions, .min = 1, .max = 2});
+  if (std::cmp_greater_equal(level, metadata::kTransactionsLevel))
+    response.finalized->push_back({.name = kTransactions, .max = 2, .min = 2});
   responder.send(response);
 }
 

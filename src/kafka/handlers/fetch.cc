@@ -25,6 +25,23 @@ std::int64_t number(Offset offset) { return static_cast<std::int64_t>(offset.val
 std::int32_t number(SegmentId segment) { return static_cast<std::int32_t>(segment.value()); }
 std::size_t positive(std::int32_t bytes) { return static_cast<std::size_t>(std::max(bytes, 0)); }
 
+Isolation isolation_from(std::int8_t level) {
+  return level == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
+}
+
+/// Those that overlap the first `count` batches of the part.
+std::vector<FetchResponse::Aborted> aborted_in(const PartitionReader::Part& part, std::size_t count) {
+  std::vector<FetchResponse::Aborted> aborted;
+  if (part.aborted.empty() || count == 0) return aborted;
+  const auto last = storage::parse_batch_header(part.batches[count - 1].view());
+  for (const AbortedRange& range : part.aborted) {
+    if (last && range.first >= last->end_offset()) continue;
+    aborted.push_back(
+        {.producer_id = static_cast<std::int64_t>(range.producer.value()), .first_offset = number(range.first)});
+  }
+  return aborted;
+}
+
 constexpr std::int16_t kFirstHintFetch = 16;
 
 /// A replica of the open segment in `rack` that the client can reach, this node before others.
@@ -54,7 +71,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
         min_bytes_(std::min(positive(request.min_bytes), max_bytes_)),
         wait_left_(std::clamp<io::Duration>(std::chrono::milliseconds(request.max_wait_ms), io::Duration::zero(),
                                             limits::kMaxReadWait)),
-        read_committed_(request.isolation == 1),
+        isolation_(isolation_from(request.isolation)),
         response_(outline_response<FetchResponse>(request)),
         responder_(std::move(responder)) {
     const metadata::ViewPtr view = context.metadata.view();
@@ -89,7 +106,8 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     each_partition(caller, metadata::Operation::kRead, *view, by_id(), request, response_, add);
   }
 
-  void read(const PartitionReader::Bounds& bounds) {
+  void read(PartitionReader::Bounds bounds) {
+    bounds.isolation = isolation_;
     context_.reader.read(
         reads_, bounds, connection_,
         [self = shared_from_this()](const std::vector<Result<PartitionReader::Part>>& parts) { self->on_read(parts); });
@@ -178,10 +196,10 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   /// Returns the number of batches taken.
   std::size_t fill(FetchResponse::Partition& partition_response, const PartitionReader::Part& part,
                    std::size_t max_bytes, std::size_t& response_bytes) const {
-    partition_response.high_watermark = partition_response.last_stable_offset = number(part.end);
+    partition_response.high_watermark = number(part.end);
+    partition_response.last_stable_offset = number(std::max(part.last_stable, part.start));
     partition_response.start_offset = number(part.start);
     if (partition_response.preferred_replica >= 0) return 0;
-    if (read_committed_) partition_response.aborted.emplace();
     const std::size_t limit = std::min(response_bytes + max_bytes, request_max_bytes_);
     std::size_t count = 0;
     for (; count < part.batches.size() && (response_bytes == 0 || response_bytes + part.batches[count].size() <= limit);
@@ -189,6 +207,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
       response_bytes += part.batches[count].size();
     }
     partition_response.records.batches = broker::sent_batches(part, count);
+    if (isolation_ == Isolation::kReadCommitted) partition_response.aborted = aborted_in(part, count);
     return count;
   }
 
@@ -201,7 +220,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   const std::size_t max_bytes_;
   const std::size_t min_bytes_;
   io::Duration wait_left_;
-  const bool read_committed_;
+  const Isolation isolation_;
   bool waited_ = false;
   FetchResponse response_;
   Responder responder_;
@@ -243,10 +262,10 @@ void handle_fetch(const Context& context, const Caller& caller, const FetchReque
 
 void handle_list_offsets(const Context& context, const Caller& caller, Owned<ListOffsetsRequest> request,
                          Responder responder) {
-  auto find = [&context, version = responder.version()](const Caller& requester, std::string_view topic,
-                                                        const ListOffsetsRequest::Partition& partition_request,
-                                                        ListOffsetsResponse::Partition& partition_response,
-                                                        Steps& steps) {
+  auto find = [&context, version = responder.version(), isolation = isolation_from(request->isolation)](
+                  const Caller& requester, std::string_view topic,
+                  const ListOffsetsRequest::Partition& partition_request,
+                  ListOffsetsResponse::Partition& partition_response, Steps& steps) {
     const FoundPartition partition = find_partition(requester, metadata::Operation::kDescribe, *context.metadata.view(),
                                                     topic, partition_request.index);
     if (partition.error == KafkaError::kTopicAuthorizationFailed) {
@@ -275,11 +294,12 @@ void handle_list_offsets(const Context& context, const Caller& caller, Owned<Lis
       end();
     };
     if (partition_request.timestamp == ListOffsetsRequest::kMaxTimestamp) {
-      return context.reader.find_max_time(partition->name, std::move(found));
+      return context.reader.find_max_time(partition->name, std::move(found), isolation);
     }
-    if (by_time) return context.reader.find_time(partition->name, partition_request.timestamp, std::move(found));
+    if (by_time)
+      return context.reader.find_time(partition->name, partition_request.timestamp, std::move(found), isolation);
     if (partition_request.timestamp == ListOffsetsRequest::kLatest) {
-      return context.reader.find_end(partition->name, std::move(found));
+      return context.reader.find_end(partition->name, std::move(found), isolation);
     }
     context.reader.find_start(partition->name, std::move(found));
   };

@@ -11,6 +11,7 @@
 #include "consumer_groups/coordinator.h"
 #include "kafka/brokers.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/transactions.h"
 #include "metadata/state/consumer_groups.h"
 
 namespace walrus::kafka {
@@ -39,16 +40,21 @@ FindCoordinatorResponse::Coordinator find_coordinator(const Context& context, co
                                                       std::string_view name) {
   FindCoordinatorResponse::Coordinator found{.name = std::string(name)};
   if (type == 1) {
-    // The only error at which librdkafka gives up immediately instead of waiting for a transaction coordinator.
-    refuse(found, KafkaError::kTransactionalIdAuthorizationFailed, "transactions are not supported");
+    if (const Status allowed = caller.check(Operation::kDescribe, metadata::Resource::kTransactionalId, name);
+        !allowed) {
+      refuse(found, KafkaError::kTransactionalIdAuthorizationFailed, allowed.error().message());
+    } else if (context.metadata.view()->level() < metadata::kTransactionsLevel) {
+      refuse(found, KafkaError::kCoordinatorNotAvailable, "transactions need the upgrade of all nodes");
+    }
   } else if (type != 0) {
-    refuse(found, KafkaError::kInvalidRequest, "only consumer groups have a coordinator");
+    refuse(found, KafkaError::kInvalidRequest, "only consumer groups and transactions have a coordinator");
   } else {
     found.error = group_error(caller, Operation::kDescribe, name);
   }
   if (found.error != KafkaError::kNone) return found;
   const metadata::ViewPtr view = context.metadata.view();
-  const auto broker = find_broker(context, caller, *view, metadata::coordinator_of(*view, name));
+  const auto broker = find_broker(
+      context, caller, *view, type == 1 ? transaction_coordinator(*view, name) : metadata::coordinator_of(*view, name));
   if (!broker) {
     refuse(found, KafkaError::kCoordinatorNotAvailable,
            "its node has no such listener, or no node serves Kafka clients yet");

@@ -34,6 +34,7 @@ void handle_sync_group(const Context&, const Caller&, const SyncGroupRequest&, R
 void handle_heartbeat(const Context&, const Caller&, const HeartbeatRequest&, Responder);
 void handle_leave_group(const Context&, const Caller&, const LeaveGroupRequest&, Responder);
 void handle_offset_commit(const Context&, const Caller&, const OffsetCommitRequest&, Responder);
+void handle_txn_offset_commit(const Context&, const Caller&, const TxnOffsetCommitRequest&, Responder);
 void handle_offset_fetch(const Context&, const Caller&, Owned<OffsetFetchRequest>, Responder);
 void handle_offset_delete(const Context&, const Caller&, const OffsetDeleteRequest&, Responder);
 /// Lists only the groups that this node coordinates: clients ask every node.

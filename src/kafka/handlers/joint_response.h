@@ -14,6 +14,7 @@
 #include "kafka/api.h"
 #include "kafka/errors.h"
 #include "kafka/handlers/steps.h"
+#include "kafka/messages/topic.h"
 #include "kafka/partitions.h"
 #include "kafka/responder.h"
 
@@ -65,7 +66,7 @@ Response outline_response(const Request& request) {
     auto& topic_response = response.topics.emplace_back();
     topic_response.name = topic.name;
     topic_response.id = topic.id;
-    for (const auto& partition : topic.partitions) topic_response.partitions.emplace_back().index = partition.index;
+    for (const auto& partition : topic.partitions) topic_response.partitions.emplace_back().index = index_of(partition);
   }
   return response;
 }

@@ -1,4 +1,4 @@
-// OffsetCommit, OffsetFetch and OffsetDelete (groups.h).
+// OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete (groups.h).
 #include <functional>
 #include <map>
 #include <memory>
@@ -10,6 +10,7 @@
 #include "consumer_groups/coordinator.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "metadata/state/consumer_groups.h"
 
@@ -32,17 +33,17 @@ ChangeWriter::Change change_with(Positions positions) {
 }
 
 /// Sets the coordinator's error on each partition that was forwarded to it.
-void set_errors(std::vector<PartitionErrors>& topics, GroupError error) {
-  for (PartitionErrors& topic : topics) {
+void set_errors(auto& topics, KafkaError error) {
+  for (auto& topic : topics) {
     for (PartitionError& partition : topic.partitions) {
       const bool was_forwarded =
           partition.error == KafkaError::kNone || partition.error == KafkaError::kOffsetMetadataTooLarge;
-      if (was_forwarded && error != GroupError::kNone) partition.error = code_of(error);
+      if (was_forwarded && error != KafkaError::kNone) partition.error = error;
     }
   }
 }
 
-KafkaError check_commit(const FoundPartition& found_partition, const OffsetCommitRequest::Partition& partition) {
+KafkaError check_commit(const FoundPartition& found_partition, const auto& partition) {
   if (!found_partition) return found_partition.error;
   const std::size_t metadata_bytes = partition.metadata.value_or("").size();
   return metadata_bytes > metadata::kMaxPositionMetadataBytes ? KafkaError::kOffsetMetadataTooLarge : KafkaError::kNone;
@@ -157,26 +158,39 @@ struct OffsetDeletion {
   }
 };
 
-}  // namespace
+/// What differs between OffsetCommit and TxnOffsetCommit, and between their versions.
+struct CommitRules {
+  KafkaError refused = KafkaError::kNone;  ///< for all partitions
+  bool by_id = false;
+  bool knows_group_not_found = false;
+  bool knows_abortable = false;
+  ChangeWriter::Change transaction = {};  ///< its fields in the change
 
-void handle_offset_commit(const Context& context, const Caller& caller, const OffsetCommitRequest& request,
-                          Responder responder) {
+  KafkaError error_for(GroupError error) const {
+    if (error == GroupError::kGroupIdNotFound && !knows_group_not_found) return KafkaError::kIllegalGeneration;
+    return error == GroupError::kInvalidTxnState && knows_abortable ? KafkaError::kTransactionAbortable
+                                                                    : code_of(error);
+  }
+};
+
+template <class Response>
+void commit_offsets(const Context& context, const Caller& caller, const auto& request, CommitRules rules,
+                    Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
-  const KafkaError group_refused = group_error(caller, Operation::kRead, request.group);
-  OffsetCommitResponse response;
+  if (rules.refused == KafkaError::kNone) rules.refused = group_error(caller, Operation::kRead, request.group);
+  Response response;
   Positions positions;
   bool needs_coordinator = false;
-  for (const OffsetCommitRequest::Topic& topic : request.topics) {
-    PartitionErrors& errors =
-        response.topics.emplace_back(PartitionErrors{.name = std::string(topic.name), .id = topic.id});
-    const auto id = responder.version() >= kOffsetsByIdSince ? std::optional(topic.id) : std::nullopt;
+  for (const auto& topic : request.topics) {
+    response.topics.push_back({.name = std::string(topic.name), .id = topic.id});
+    const auto id = rules.by_id ? std::optional(topic.id) : std::nullopt;
     const FoundTopic found = find_topic(caller, Operation::kRead, *view, topic.name, id);
-    for (const OffsetCommitRequest::Partition& partition : topic.partitions) {
+    for (const auto& partition : topic.partitions) {
       const FoundPartition found_partition = found.partition(*view, partition.partition);
       const KafkaError error =
-          group_refused != KafkaError::kNone ? group_refused : check_commit(found_partition, partition);
-      errors.partitions.push_back({.partition = partition.partition, .error = error});
-      needs_coordinator = needs_coordinator || (found_partition && group_refused == KafkaError::kNone);
+          rules.refused != KafkaError::kNone ? rules.refused : check_commit(found_partition, partition);
+      response.topics.back().partitions.push_back({.partition = partition.partition, .error = error});
+      needs_coordinator = needs_coordinator || (found_partition && rules.refused == KafkaError::kNone);
       if (error != KafkaError::kNone) continue;
       metadata::CommitOffsets::Position& position = positions[found_partition->id];
       position.set_log(found_partition->id.value());
@@ -186,20 +200,55 @@ void handle_offset_commit(const Context& context, const Caller& caller, const Of
     }
   }
   if (!needs_coordinator) return responder.send(response);
-  auto done = io::on_loop(context.loop,
-                          [responder = std::move(responder), response = std::move(response)](GroupError error) mutable {
-                            if (error == GroupError::kGroupIdNotFound && responder.version() < 9) {
-                              error = GroupError::kIllegalGeneration;
-                            }
-                            set_errors(response.topics, error);
-                            responder.send(response);
-                          });
+  ChangeWriter::Change change = change_with(std::move(positions));
+  change.MergeFrom(rules.transaction);
+  auto done = io::on_loop(context.loop, [responder = std::move(responder), response = std::move(response),
+                                         rules = std::move(rules)](GroupError error) mutable {
+    set_errors(response.topics, rules.error_for(error));
+    responder.send(response);
+  });
   context.coordinators.post_to_owner(
       request.group, [group = std::string(request.group), member = member_name(request.member, request.instance),
-                      generation = request.generation, change = change_with(std::move(positions)),
+                      generation = request.generation, change = std::move(change),
                       done = std::move(done)](Coordinator& coordinator) mutable {
         coordinator.commit(group, std::move(member), generation, std::move(change), std::move(done));
       });
+}
+
+/// For `require_stable`: withholds the offsets that an open transaction may replace.
+void withhold_unstable(const metadata::View& view, OffsetFetchResponse::Group& response) {
+  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, response.name);
+  if (!group || group->pending.empty()) return;
+  for (OffsetFetchResponse::Topic& topic_response : response.topics) {
+    const metadata::TopicPtr topic =
+        topic_response.name.empty() ? find_topic(view, topic_response.id) : find_topic(view, topic_response.name);
+    for (OffsetFetchResponse::Partition& one : topic_response.partitions) {
+      const auto partition = topic ? view.find_partition(*topic, static_cast<std::uint32_t>(one.partition)) : nullptr;
+      if (one.error != KafkaError::kNone || !partition || !group->is_pending(partition->id)) continue;
+      one = {.partition = one.partition, .error = KafkaError::kUnstableOffsetCommit};
+    }
+  }
+}
+
+}  // namespace
+
+void handle_offset_commit(const Context& context, const Caller& caller, const OffsetCommitRequest& request,
+                          Responder responder) {
+  CommitRules rules{.by_id = responder.version() >= kOffsetsByIdSince,
+                    .knows_group_not_found = responder.version() >= 9};
+  commit_offsets<OffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
+}
+
+void handle_txn_offset_commit(const Context& context, const Caller& caller, const TxnOffsetCommitRequest& request,
+                              Responder responder) {
+  const std::int16_t version = responder.version();
+  CommitRules rules{.refused = transactional_id_error(context, caller, request.transactional_id),
+                    .by_id = version >= TxnOffsetCommitRequest::kByIdSince,
+                    .knows_group_not_found = version >= 6,
+                    .knows_abortable = version >= 4};
+  *rules.transaction.mutable_transaction() = producer_in(request.transactional_id, request);
+  rules.transaction.set_adds_group(version >= TxnOffsetCommitRequest::kAddsGroupSince);
+  commit_offsets<TxnOffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
 }
 
 void handle_offset_fetch(const Context& context, const Caller& caller, Owned<OffsetFetchRequest> request,
@@ -215,14 +264,16 @@ void handle_offset_fetch(const Context& context, const Caller& caller, Owned<Off
     if (group_response.error != KafkaError::kNone) {
       return fetch_offsets(requester, *context.metadata.view(), group_request, version, group_response);
     }
-    auto done = io::on_loop(context.loop, [&requester, &group_request, version, &group_response, end = steps.call()](
-                                              GroupError error, const metadata::ViewPtr& view) {
-      // Java consumers before 3.9 give up at COORDINATOR_NOT_AVAILABLE here.
-      group_response.error =
-          code_of(error == GroupError::kCoordinatorNotAvailable ? GroupError::kNotCoordinator : error);
-      fetch_offsets(requester, *view, group_request, version, group_response);
-      end();
-    });
+    auto done =
+        io::on_loop(context.loop, [&requester, &group_request, version, &group_response, stable = request->stable,
+                                   end = steps.call()](GroupError error, const metadata::ViewPtr& view) {
+          // Java consumers before 3.9 give up at COORDINATOR_NOT_AVAILABLE here.
+          group_response.error =
+              code_of(error == GroupError::kCoordinatorNotAvailable ? GroupError::kNotCoordinator : error);
+          fetch_offsets(requester, *view, group_request, version, group_response);
+          if (stable) withhold_unstable(*view, group_response);
+          end();
+        });
     context.coordinators.post_to_owner(
         group_request.name, [name = group_response.name, done = std::move(done)](Coordinator& coordinator) mutable {
           coordinator.read(name, std::move(done));

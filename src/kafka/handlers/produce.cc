@@ -12,11 +12,12 @@
 #include "admin/topic_configs.h"
 #include "broker/batch_writer.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "kafka/slow_lane.h"
 #include "metadata/state/topic_settings.h"
-#include "producers/kafka_producer_ids.h"
 #include "storage/checked_batch.h"
+#include "transactions/coordinator.h"
 
 namespace walrus::kafka {
 namespace {
@@ -46,6 +47,22 @@ KafkaError check_error(ErrorCode code, std::string_view records) {
   return damaged ? KafkaError::kCorruptMessage : KafkaError::kInvalidRecord;
 }
 
+/// Why a batch cannot join its transaction. It was not written, so the client may retry after any transient error.
+KafkaError admission_error(ErrorCode code, std::int16_t version) {
+  constexpr std::int16_t kAbortableSince = 11;
+  switch (code) {
+    case ErrorCode::kUnknownProducer:
+      return KafkaError::kInvalidProducerIdMapping;
+    case ErrorCode::kInvalidTransactionState:
+      return version >= kAbortableSince ? KafkaError::kTransactionAbortable : KafkaError::kInvalidTxnState;
+    case ErrorCode::kProducerFenced:
+    case ErrorCode::kTopicNotFound:
+      return write_error(code);
+    default:
+      return KafkaError::kNotEnoughReplicas;
+  }
+}
+
 storage::BatchRules rules_of(const metadata::TopicInfo& topic, std::int64_t now_ms) {
   storage::BatchRules rules{.needs_keys = topic.options.compacted, .latest_ms = now_ms + limits::kTimestampAheadMs};
   if (topic.options.log_append_time) rules.append_time_ms = now_ms;
@@ -65,13 +82,15 @@ storage::BatchRules rules_of(const metadata::TopicInfo& topic, std::int64_t now_
   return rules;
 }
 
-/// A Produce in flight: its batches are validated, and then written.
+/// A Produce in flight: its batches are validated, join their transaction if they have one, and are written.
 class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
  public:
   PendingProduce(const Context& context, const Caller& caller, const ProduceRequest& request, Responder responder)
       : response(outline_response<ProduceResponse>(request)),
         context_(context),
         connection_(caller.connection),
+        order_(caller.produce_order),
+        transactional_id_(request.transactional_id),
         responder_(std::move(responder)),
         acks_(request.acks),
         timeout_(std::clamp<io::Duration>(std::chrono::milliseconds(request.timeout_ms), limits::kQuorumTimeout,
@@ -150,6 +169,11 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
       refuse_part(*next.partition_response, KafkaError::kUnsupportedCompressionType, "zstd needs version 7 of Produce");
       return true;
     }
+    if (const KafkaError refused = note_transaction(batch->header(), *next.partition); refused != KafkaError::kNone) {
+      refuse_part(*next.partition_response, refused,
+                  "its transactional id is missing, or it has batches of two producers");
+      return true;
+    }
     next.partition_response->append_time_ms = next.rules.append_time_ms.value_or(-1);
     partition_responses_.push_back(next.partition_response);
     // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
@@ -162,8 +186,54 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     return true;
   }
 
+  KafkaError note_transaction(const storage::BatchHeader& batch, const metadata::PartitionInfo& partition) {
+    if (!batch.transactional()) return KafkaError::kNone;
+    if (!transactional_id_) return KafkaError::kTransactionalIdAuthorizationFailed;
+    if (!producer_) producer_ = producer_in(*transactional_id_, batch);
+    if (std::cmp_not_equal(producer_->id(), batch.producer_id) ||
+        std::cmp_not_equal(producer_->epoch(), batch.producer_epoch)) {
+      return KafkaError::kInvalidProducerIdMapping;
+    }
+    transactional_.push_back(partition.id);
+    return KafkaError::kNone;
+  }
+
   void write() {
     unchecked_.clear();
+    const std::shared_ptr<ProduceOrder> order = order_.lock();
+    if (!order) return;  // the connection is gone
+    if (!producer_ && order->idle()) return send_to_partitions();
+    order->add([self = shared_from_this()] { self->admit(); });
+  }
+
+  void admit() {
+    if (!producer_) return on_admitted({});
+    context_.transactions.admit(*producer_, transactional_,
+                                responder_.version() >= ProduceRequest::kAddsPartitionsSince,
+                                std::bind_front(&PendingProduce::on_admitted, shared_from_this()));
+  }
+
+  void on_admitted(const transactions::Coordinator::Tickets& tickets) {
+    auto writes = std::exchange(writes_, {});
+    const auto responses = std::exchange(partition_responses_, {});
+    auto next_ticket = tickets.begin();
+    for (std::size_t i = 0; i < writes.size(); ++i) {
+      const Result<TransactionTicket> ticket =
+          writes[i].batch.header().transactional() ? *next_ticket++ : TransactionTicket();
+      if (!ticket) {
+        refuse_part(*responses[i], admission_error(ticket.error().code, responder_.version()),
+                    ticket.error().message());
+        continue;
+      }
+      writes[i].transaction = *ticket;
+      writes_.push_back(std::move(writes[i]));
+      partition_responses_.push_back(responses[i]);
+    }
+    send_to_partitions();
+    if (const std::shared_ptr<ProduceOrder> order = order_.lock()) order->next();
+  }
+
+  void send_to_partitions() {
     if (writes_.empty()) return finish();
     context_.writer.write(
         std::move(writes_),
@@ -175,6 +245,9 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     for (std::size_t i = 0; i < offsets.size(); ++i) {
       if (offsets[i]) {
         partition_responses_[i]->base_offset = static_cast<std::int64_t>(offsets[i]->value());
+      } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
+        // The ticket came from a view that lagged. The retry gets a new one, or the reason why not.
+        refuse_part(*partition_responses_[i], KafkaError::kNotEnoughReplicas, offsets[i].error().message());
       } else {
         refuse_part(*partition_responses_[i], batch_error(offsets[i].error().code), offsets[i].error().message());
       }
@@ -190,6 +263,10 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 
   const Context& context_;
   const std::weak_ptr<const void> connection_;
+  const std::weak_ptr<ProduceOrder> order_;
+  const std::optional<std::string> transactional_id_;
+  std::optional<metadata::TransactionalProducer> producer_;  // of the transactional batches
+  std::vector<PartitionId> transactional_;                   // their partitions, in the order of writes_
   Responder responder_;
   const std::int16_t acks_;
   const io::Duration timeout_;
@@ -203,9 +280,14 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 };
 
 /// The error for every partition of the request; kNone when its batches can be written.
-KafkaError request_error(const ProduceRequest& request, std::int16_t version) {
+KafkaError request_error(const Context& context, const Caller& caller, const ProduceRequest& request,
+                         std::int16_t version) {
   if (version < kOldestProduce) return KafkaError::kUnsupportedVersion;
-  if (request.transactional_id) return KafkaError::kTransactionalIdAuthorizationFailed;
+  if (request.transactional_id) {
+    const KafkaError error = transactional_id_error(context, caller, *request.transactional_id);
+    if (error != KafkaError::kNone)
+      return error == KafkaError::kCoordinatorNotAvailable ? KafkaError::kNotEnoughReplicas : error;
+  }
   return request.acks >= -1 && request.acks <= 1 ? KafkaError::kNone : KafkaError::kInvalidRequiredAcks;
 }
 
@@ -213,7 +295,7 @@ KafkaError request_error(const ProduceRequest& request, std::int16_t version) {
 
 void handle_produce(const Context& context, const Caller& caller, const ProduceRequest& request, Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
-  const KafkaError error = request_error(request, responder.version());
+  const KafkaError error = request_error(context, caller, request, responder.version());
   const bool by_id = responder.version() >= ProduceRequest::kByIdSince;
   const std::int64_t now_ms = context.loop.wall_ms();
   const auto pending = std::make_shared<PendingProduce>(context, caller, request, std::move(responder));
@@ -234,25 +316,6 @@ void handle_produce(const Context& context, const Caller& caller, const ProduceR
   };
   each_partition(caller, metadata::Operation::kWrite, *view, by_id, request, pending->response, add);
   pending->start();
-}
-
-void handle_init_producer_id(const Context& context, const Caller& caller, const InitProducerIdRequest& request,
-                             Responder responder) {
-  if (caller.authorizer != nullptr && !caller.authorizer->check_writer(*caller.user)) {
-    return responder.send(InitProducerIdResponse{.error = KafkaError::kClusterAuthorizationFailed});
-  }
-  // The only error after which clients give up immediately.
-  if (request.transactional_id) {
-    return responder.send(InitProducerIdResponse{.error = KafkaError::kTransactionalIdAuthorizationFailed});
-  }
-  if ((request.producer_id == -1) != (request.producer_epoch == -1)) {
-    return responder.send(InitProducerIdResponse{.error = KafkaError::kInvalidRequest});
-  }
-  context.producer_ids.give([responder = std::move(responder)](const Result<ProducerId>& id) mutable {
-    // At COORDINATOR_NOT_AVAILABLE the Java producer would look up the coordinator of a null transactional id.
-    if (!id) return responder.send(InitProducerIdResponse{.error = KafkaError::kCoordinatorLoadInProgress});
-    responder.send(InitProducerIdResponse{.producer_id = static_cast<std::int64_t>(id->value()), .producer_epoch = 0});
-  });
 }
 
 }  // namespace walrus::kafka

@@ -1,4 +1,4 @@
-// Handles Produce and InitProducerId.
+// Handles Produce.
 //
 // All batches are fully validated before any is written. acks=1 and acks=all mean the same: a quorum has the records on
 // disk. With acks=0 there is no response, and a rejected batch closes the connection, as in Kafka.
@@ -10,8 +10,5 @@
 namespace walrus::kafka {
 
 void handle_produce(const Context& context, const Caller& caller, const ProduceRequest& request, Responder responder);
-
-void handle_init_producer_id(const Context& context, const Caller& caller, const InitProducerIdRequest& request,
-                             Responder responder);
 
 }  // namespace walrus::kafka

@@ -71,6 +71,41 @@ struct OffsetCommitResponse {
   }
 };
 
+struct TxnOffsetCommitRequest {                       // key 28
+  static constexpr std::int16_t kAddsGroupSince = 5;  ///< protocol v2 of transactions
+  static constexpr std::int16_t kByIdSince = 6;
+  struct Partition {
+    std::int32_t partition = 0;
+    std::int64_t offset = 0;
+    std::int32_t leader_epoch = -1;
+    std::optional<std::string_view> metadata = {};
+    void fields(auto& wire) {
+      wire(partition, offset);
+      wire.since(2, leader_epoch);
+      wire(metadata);
+    }
+  };
+  std::string_view transactional_id = {};
+  std::string_view group = {};
+  std::int64_t producer_id = -1;
+  std::int16_t producer_epoch = -1;
+  std::int32_t generation = -1;
+  std::string_view member = {};
+  std::optional<std::string_view> instance = {};
+  std::vector<RequestTopic<Partition, kByIdSince>> topics = {};
+  void fields(auto& wire) {
+    wire(transactional_id, group, producer_id, producer_epoch);
+    wire.since(3, generation, member, instance);
+    wire(topics);
+  }
+};
+
+struct TxnOffsetCommitResponse {
+  std::int32_t throttle_ms = 0;
+  std::vector<ResponseTopic<PartitionErrors::Partition, TxnOffsetCommitRequest::kByIdSince>> topics = {};
+  void fields(auto& wire) { wire(throttle_ms, topics); }
+};
+
 struct OffsetFetchRequest {  // key 9
   static constexpr std::int16_t kManySince = 8;
   using Topic = RequestTopic<std::int32_t, kOffsetsByIdSince>;

@@ -13,8 +13,9 @@
 
 namespace walrus::kafka {
 
-struct ProduceRequest {                           // key 0
-  static constexpr std::int16_t kByIdSince = 13;  ///< first version that names topics by id
+struct ProduceRequest {                                     // key 0
+  static constexpr std::int16_t kByIdSince = 13;            ///< first version that names topics by id
+  static constexpr std::int16_t kAddsPartitionsSince = 12;  ///< protocol v2 of transactions
 
   struct Partition {
     std::int32_t index = 0;

@@ -26,4 +26,8 @@ using RequestTopic = MessageTopic<std::string_view, Partition, kByIdSince>;
 template <class Partition, std::int16_t kByIdSince = INT16_MAX>
 using ResponseTopic = MessageTopic<std::string, Partition, kByIdSince>;
 
+/// A partition of a request is its index, or has one.
+inline std::int32_t index_of(std::int32_t partition) { return partition; }
+std::int32_t index_of(const auto& partition) { return partition.index; }
+
 }  // namespace walrus::kafka

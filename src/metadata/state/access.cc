@@ -92,7 +92,8 @@ Verdict evaluate_acls(const std::set<Acl>& acls, const Access::Client& client, O
 
 bool Access::allows(const Client& client, Operation operation, Resource resource, std::string_view name) const {
   const Verdict verdict = evaluate_acls(acls, client, operation, resource, name);
-  return verdict.allowed && !verdict.denied;
+  if (verdict.allowed || verdict.denied) return !verdict.denied;
+  return resource == Resource::kTransactionalId && allows(client, Operation::kAll, Resource::kCluster, kClusterName);
 }
 
 bool Access::denies(const Client& client, Operation operation, Resource resource, std::string_view name) const {

@@ -5,7 +5,8 @@
 // has no topic yet and the first user is an administrator: then they get none.
 //
 // ACLs are those of Kafka, with its numbers: an ACL allows or denies one operation on the resources with one name or
-// prefix. Only what an ACL allows is allowed, and a denial wins.
+// prefix. Only what an ACL allows is allowed, and a denial wins. One addition: who may do everything on the cluster may
+// use every transactional id. So the three ACLs of all_acls() allow everything.
 #pragma once
 
 #include <compare>
@@ -35,7 +36,7 @@ enum class Operation : std::uint8_t {
   kIdempotentWrite = 12,
 };
 
-enum class Resource : std::uint8_t { kTopic = 2, kGroup = 3, kCluster = 4 };
+enum class Resource : std::uint8_t { kTopic = 2, kGroup = 3, kCluster = 4, kTransactionalId = 5 };
 /// The name of the only resource of the kind kCluster.
 inline constexpr std::string_view kClusterName = "kafka-cluster";
 

@@ -129,7 +129,7 @@ Result<Acl> read_acl(const Right& from) {
   const bool known_operation = from.operation() >= static_cast<std::uint32_t>(Operation::kAll) &&
                                from.operation() <= static_cast<std::uint32_t>(Operation::kIdempotentWrite);
   const bool known_resource = from.resource() >= static_cast<std::uint32_t>(Resource::kTopic) &&
-                              from.resource() <= static_cast<std::uint32_t>(Resource::kCluster);
+                              from.resource() <= static_cast<std::uint32_t>(Resource::kTransactionalId);
   const bool short_names =
       from.name().size() <= kMaxNameBytes && from.user().size() <= kMaxNameBytes && from.host().size() <= kMaxNameBytes;
   const bool named = !from.user().empty() && !from.host().empty() && (from.prefixed() || !from.name().empty());

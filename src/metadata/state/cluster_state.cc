@@ -35,6 +35,14 @@ Status init_cluster(Draft& draft, const InitCluster& command) {
   return {};
 }
 
+/// Older programs refuse such ACLs, so all nodes do until every one knows them.
+Status check_resources(const Draft& draft, const ChangeRights& command) {
+  const auto is_new = [](const Right& acl) { return acl.resource() == std::to_underlying(Resource::kTransactionalId); };
+  const bool any_new = std::ranges::any_of(command.add(), is_new) || std::ranges::any_of(command.remove(), is_new);
+  if (!any_new || draft.level() >= kTransactionsLevel) return {};
+  return fail(ErrorCode::kInvalidArgument, "ACLs for transactional ids need the upgrade of all nodes");
+}
+
 Status put_access(Draft& draft, Result<AccessPtr> after) {
   if (!after) return fail(after.error());
   draft.set_access(*std::move(after));
@@ -104,6 +112,7 @@ Status ClusterState::apply(Version index, const Command& command) {
     case Command::kDeleteUser:
       return put_access(draft_, delete_user(draft_.access(), command.delete_user()));
     case Command::kChangeRights:
+      WALRUS_TRY(check_resources(draft_, command.change_rights()));
       return put_access(draft_, change_acls(draft_.access(), command.change_rights()));
     case Command::kBeginCleaning:
       return begin_cleaning(draft_, index, command.begin_cleaning());

@@ -85,6 +85,7 @@ class KafkaTest : public broker::BrokerTest {
                    .slow_lane = slow_lane_,
                    .reader = reader_,
                    .producer_ids = producer_ids_,
+                   .transactions = node(1).broker.transactions(),
                    .coordinators = coordinators_,
                    .partition_states = partition_states_,
                    .self = NodeId(1),

@@ -1,0 +1,198 @@
+// The requests of kafka-transactions and similar tools (transactions.h).
+#include <array>
+#include <map>
+#include <set>
+
+#include "admin/name_pattern.h"
+#include "broker/partition_reader.h"
+#include "kafka/handlers/admin_call.h"
+#include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/transactions.h"
+#include "transactions/coordinator.h"
+
+namespace walrus::kafka {
+namespace {
+
+using metadata::Operation;
+using metadata::Resource;
+
+/// Kafka's. No transaction is ever in the last two here.
+constexpr std::array<std::string_view, 8> kTransactionStates = {"Empty",        "Ongoing",          "PrepareCommit",
+                                                                "PrepareAbort", "CompleteCommit",   "CompleteAbort",
+                                                                "Dead",         "PrepareEpochFence"};
+
+void abort_in_partition(const Context& context, const Caller& caller, const WriteTxnMarkersRequest::Marker& marker,
+                        std::string_view topic, TxnPartitionResult& result, Steps& steps) {
+  const metadata::ViewPtr view = context.metadata.view();
+  if (!caller.may(Operation::kClusterAction, Resource::kCluster) &&
+      !caller.check(Operation::kAlter, Resource::kCluster)) {
+    return refuse(result, KafkaError::kClusterAuthorizationFailed, {});
+  }
+  const metadata::PartitionPtr partition = find_partition(*view, topic, result.index);
+  if (!partition) return refuse(result, KafkaError::kUnknownTopicOrPartition, {});
+  if (marker.commit) return refuse(result, KafkaError::kInvalidRequest, {});
+  const auto there = view->transactions().partitions.find(partition->id);
+  const ProducerId producer(static_cast<std::uint64_t>(marker.producer_id));
+  if (!there || there->of(producer).empty() || !there->of(producer).back().open()) return;  // nothing to abort
+  const metadata::ListedTransaction& open = there->of(producer).back();
+  if (std::cmp_not_equal(open.producer.epoch, marker.producer_epoch))
+    return refuse(result, KafkaError::kInvalidProducerEpoch, {});
+  const admin::Call call = admin_call(context, caller, "abort the transaction of " + *open.transactional_id);
+  context.transactions.abort(open, admin::audited(call, [&result, end = steps.call()](const Status& aborted) {
+                               if (!aborted) refuse(result, aborted.error());
+                               end();
+                             }));
+}
+
+std::vector<DescribeProducersResponse::Producer> producers_in(const peer::ProducersReply& table, std::int64_t now_ms) {
+  std::map<std::uint64_t, std::int64_t> open;
+  for (const peer::TransactionRange& range : table.transactions()) {
+    if (!range.has_marker()) open[range.producer_id()] = static_cast<std::int64_t>(range.first());
+  }
+  std::vector<DescribeProducersResponse::Producer> producers;
+  for (const peer::ProducerState& state : table.producers()) {
+    producers.push_back({.id = static_cast<std::int64_t>(state.id()),
+                         .epoch = static_cast<std::int32_t>(state.epoch()),
+                         .last_sequence = static_cast<std::int32_t>(sequence_after(state.next(), kSequences - 1)),
+                         .last_timestamp_ms = now_ms - static_cast<std::int64_t>(state.silent_ms()),
+                         .transaction_start = open.contains(state.id()) ? open[state.id()] : -1});
+  }
+  std::ranges::sort(producers, {}, &DescribeProducersResponse::Producer::id);
+  return producers;
+}
+
+void describe_transaction(const Caller& caller, const metadata::View& view,
+                          DescribeTransactionsResponse::Transaction& to) {
+  if (!caller.check(Operation::kDescribe, Resource::kTransactionalId, to.transactional_id)) {
+    return refuse(to, KafkaError::kTransactionalIdAuthorizationFailed, {});
+  }
+  const auto id = view.transactions().ids.find(to.transactional_id);
+  if (!id)
+    return refuse(to, to.transactional_id.empty() ? KafkaError::kInvalidRequest : KafkaError::kTransactionalIdNotFound,
+                  {});
+  to.state = id->state_name();
+  to.timeout_ms = static_cast<std::int32_t>(id->timeout_ms);
+  to.start_ms = id->begun_ms;
+  to.producer_id = static_cast<std::int64_t>(id->producer.id.value());
+  to.producer_epoch = static_cast<std::int16_t>(id->producer.epoch);
+  if (id->unfinished.empty()) return;
+  std::map<std::string, std::vector<std::int32_t>> by_topic;
+  for (const PartitionId listed : id->unfinished.back()->partitions) {
+    const metadata::PartitionPtr partition = view.find_partition(listed);
+    by_topic[partition->topic->name].push_back(static_cast<std::int32_t>(partition->index));
+  }
+  for (auto& [name, partitions] : by_topic) {
+    if (caller.may(Operation::kDescribe, Resource::kTopic, name)) to.topics.push_back({name, std::move(partitions)});
+  }
+}
+
+struct TransactionFilter {
+  std::set<std::string, std::less<>> states;
+  std::set<std::int64_t> producers;
+  std::optional<std::int64_t> begun_before_ms = {};
+  std::optional<admin::NamePattern> pattern = {};
+
+  bool passes(const metadata::TransactionalId& id) const {
+    return (states.empty() || states.contains(id.state_name())) &&
+           (producers.empty() || producers.contains(static_cast<std::int64_t>(id.producer.id.value()))) &&
+           (!begun_before_ms || id.begun_ms < *begun_before_ms) && (!pattern || pattern->matches(*id.name));
+  }
+};
+
+/// As respond_in_steps(), once the view has every change that any node has acknowledged. If that fails, `item` gets
+/// false.
+template <class Response>
+void respond_after_barrier(const Context& context, const Caller& caller, Response outline, Responder responder,
+                           std::size_t count, auto item) {
+  context.metadata.barrier([&context, caller, outline = std::move(outline), responder = std::move(responder), count,
+                            item = std::move(item)](const Status& caught_up) mutable {
+    respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kChanges,
+                     std::bind_front(std::move(item), caught_up.has_value()));
+  });
+}
+
+}  // namespace
+
+void handle_write_txn_markers(const Context& context, const Caller& caller, Owned<WriteTxnMarkersRequest> request,
+                              Responder responder) {
+  WriteTxnMarkersResponse outline;
+  for (const WriteTxnMarkersRequest::Marker& marker : request->markers) {
+    outline.markers.emplace_back(outline_response<WriteTxnMarkersResponse::Marker>(marker)).producer_id =
+        marker.producer_id;
+  }
+  auto write = [&context, request](bool caught_up, const Caller& requester, WriteTxnMarkersResponse& response,
+                                   std::size_t i, Steps& steps) {
+    for (auto& topic : response.markers[i].topics) {
+      for (TxnPartitionResult& result : topic.partitions) {
+        caught_up ? abort_in_partition(context, requester, request->markers[i], topic.name, result, steps)
+                  : refuse(result, KafkaError::kNotLeaderOrFollower, {});
+      }
+    }
+  };
+  respond_after_barrier(context, caller, std::move(outline), std::move(responder), request->markers.size(),
+                        std::move(write));
+}
+
+void handle_describe_producers(const Context& context, const Caller& caller, Owned<DescribeProducersRequest> request,
+                               Responder responder) {
+  auto describe = [&context](const Caller& requester, std::string_view topic, std::int32_t index,
+                             DescribeProducersResponse::Partition& result, Steps& steps) {
+    if (!valid_topic(topic)) return refuse(result, KafkaError::kInvalidTopic, {});
+    const FoundPartition partition =
+        find_partition(requester, Operation::kRead, *context.metadata.view(), topic, index);
+    if (!partition) return refuse(result, partition.error, {});
+    context.reader.describe_producers(
+        partition.info, [&context, &result, end = steps.call()](const Result<peer::ProducersReply>& table) {
+          if (table) result.producers = producers_in(*table, context.loop.wall_ms());
+          if (!table) refuse(result, read_error(table.error().code), table.error().message());
+          end();
+        });
+  };
+  respond_per_partition<DescribeProducersResponse>(context, caller, std::move(request), std::move(responder),
+                                                   Concurrency::kLookups, describe);
+}
+
+void handle_describe_transactions(const Context& context, const Caller& caller,
+                                  Owned<DescribeTransactionsRequest> request, Responder responder) {
+  auto describe = [&context, request](bool caught_up, const Caller& requester, DescribeTransactionsResponse& response,
+                                      std::size_t i, Steps&) {
+    auto& transaction = response.transactions.emplace_back();
+    transaction.transactional_id = request->transactional_ids[i];
+    if (!caught_up) return refuse(transaction, KafkaError::kCoordinatorNotAvailable, {});
+    describe_transaction(requester, *context.metadata.view(), transaction);
+  };
+  respond_after_barrier(context, caller, DescribeTransactionsResponse(), std::move(responder),
+                        request->transactional_ids.size(), std::move(describe));
+}
+
+void handle_list_transactions(const Context& context, const Caller& caller, const ListTransactionsRequest& request,
+                              Responder responder) {
+  ListTransactionsResponse outline;
+  TransactionFilter filter{.states = {request.states.begin(), request.states.end()},
+                           .producers = {request.producer_ids.begin(), request.producer_ids.end()}};
+  std::ranges::copy_if(filter.states, std::back_inserter(outline.unknown_states),
+                       [](std::string_view state) { return std::ranges::count(kTransactionStates, state) == 0; });
+  if (request.min_duration_ms >= 0) filter.begun_before_ms = context.loop.wall_ms() - request.min_duration_ms;
+  if (!request.id_pattern.value_or("").empty()) {
+    const auto pattern = admin::NamePattern::compile(*request.id_pattern);
+    if (!pattern) return responder.send(ListTransactionsResponse{.error = KafkaError::kInvalidRegularExpression});
+    filter.pattern = *pattern;
+  }
+  auto list_bucket = [&context, filter = std::move(filter)](bool caught_up, const Caller& requester,
+                                                            ListTransactionsResponse& response, std::size_t i, Steps&) {
+    if (!caught_up) return refuse(response, KafkaError::kCoordinatorLoadInProgress, {});
+    const metadata::ViewPtr view = context.metadata.view();
+    const auto& bucket = view->transactions().ids.buckets[i];
+    if (!bucket) return;
+    for (const auto& id : *bucket) {
+      if (transaction_coordinator(*view, *id->name) != context.self) continue;
+      if (!requester.may(Operation::kDescribe, Resource::kTransactionalId, *id->name) || !filter.passes(*id)) continue;
+      response.transactions.push_back(
+          {*id->name, static_cast<std::int64_t>(id->producer.id.value()), std::string(id->state_name())});
+    }
+  };
+  respond_after_barrier(context, caller, std::move(outline), std::move(responder),
+                        metadata::SharedTable<metadata::TransactionalId>::kBuckets, std::move(list_bucket));
+}
+
+}  // namespace walrus::kafka

@@ -1,0 +1,36 @@
+// Handles the requests about transactions, by translating them into calls to transactions::Coordinator.
+#pragma once
+
+#include "kafka/api.h"
+#include "kafka/messages/produce.h"
+#include "kafka/messages/transactions.h"
+
+namespace walrus::kafka {
+
+/// The node that clients are sent to. Any other would serve them, too.
+NodeId transaction_coordinator(const metadata::View& view, std::string_view transactional_id);
+
+/// kNone if the id is valid, the caller may write with it, and the cluster has transactions.
+KafkaError transactional_id_error(const Context& context, const Caller& caller, std::string_view transactional_id);
+
+/// `named`: a request or a batch header.
+metadata::TransactionalProducer producer_in(std::string_view transactional_id, const auto& named) {
+  return metadata::producer_message(transactional_id, {ProducerId(static_cast<std::uint64_t>(named.producer_id)),
+                                                       static_cast<std::uint16_t>(named.producer_epoch)});
+}
+
+// Of producers (transactions.cc). InitProducerId also serves those that are only idempotent.
+void handle_init_producer_id(const Context&, const Caller&, const InitProducerIdRequest&, Responder);
+void handle_add_partitions_to_txn(const Context&, const Caller&, const AddPartitionsToTxnRequest&, Responder);
+void handle_add_offsets_to_txn(const Context&, const Caller&, const AddOffsetsToTxnRequest&, Responder);
+void handle_end_txn(const Context&, const Caller&, const EndTxnRequest&, Responder);
+
+// Of tools (transaction_tools.cc).
+/// Aborts whole transactions. Commit markers are refused.
+void handle_write_txn_markers(const Context&, const Caller&, Owned<WriteTxnMarkersRequest>, Responder);
+void handle_describe_producers(const Context&, const Caller&, Owned<DescribeProducersRequest>, Responder);
+void handle_describe_transactions(const Context&, const Caller&, Owned<DescribeTransactionsRequest>, Responder);
+/// Lists only the ids whose coordinator is this node: clients ask every node.
+void handle_list_transactions(const Context&, const Caller&, const ListTransactionsRequest&, Responder);
+
+}  // namespace walrus::kafka
