@@ -210,10 +210,6 @@ stats::NodeMetrics Node::metrics() {
   const metadata::ViewPtr view = metadata_->client().view();
   raft::Metrics raft = metadata_->status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
-  if (raft.leader_id &&
-      std::exchange(leader_term_, raft.current_term).value_or(raft.current_term) != raft.current_term) {
-    ++leader_changes_;
-  }
   std::error_code error;
   const std::uint64_t disk_size = std::filesystem::space(config_.node_directory(), error).capacity;
   const metadata::NodeInfo* self = view->find_node(config_.node_id);
@@ -248,7 +244,6 @@ stats::NodeMetrics Node::metrics() {
           .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
           .started_ms = started_ms_,
           .disk_size_bytes = error ? 0 : disk_size,
-          .raft_leader_changes = leader_changes_,
           .draining = self != nullptr && self->draining,
           .peers = peer_probes_->sample(*view)};
 }

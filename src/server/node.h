@@ -142,8 +142,6 @@ class Node {
   boost::asio::signal_set signals_;
   io::TimePoint started_{};
   std::int64_t started_ms_ = 0;
-  std::optional<std::uint64_t> leader_term_;  // the last in which it has seen a Raft leader
-  std::uint64_t leader_changes_ = 0;
   bool ready_logged_ = false;
   bool serves_kafka_ = false;
   metadata::ViewPtr health_view_;        // the view that health_ was computed from

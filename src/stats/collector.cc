@@ -139,10 +139,8 @@ std::vector<float> Collector::node_rates(double seconds) {
   std::vector<float> rates(kNodeColumns);
   std::ranges::copy(rates_of(traffic, seconds), rates.begin());
   for (const auto& [kind, count] : counted.errors) rates[kind.of_server ? kServerErrors : kClientErrors] += rate(count);
-  // The first leader that a node learns of is no election.
-  const std::uint64_t changes = std::max<std::uint64_t>(node_.raft_leader_changes, 1);
-  rates[kRaftLeaderChanges] =
-      rate(changes - std::max<std::uint64_t>(std::exchange(leader_changes_at_tick_, changes), 1));
+  const std::uint64_t changes = node_.raft.leader_changes;
+  rates[kRaftLeaderChanges] = rate(changes - std::exchange(leader_changes_at_tick_, changes));
   for (const auto& of_protocol : counted.requests) {
     const DurationHistogram& writes = of_protocol[std::to_underlying(RequestClass::kWrite)];
     for (std::size_t i = 0; i < writes.counts.size(); ++i) rates[kFirstWriteBucket + i] += rate(writes.counts[i]);

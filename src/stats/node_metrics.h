@@ -58,7 +58,6 @@ struct NodeMetrics {
   // Not in METRICS.
   std::int64_t started_ms = 0;  ///< since 1970
   std::uint64_t disk_size_bytes = 0;
-  std::uint64_t raft_leader_changes = 0;  ///< that this node has seen since its start
   bool draining = false;
   struct Peer {
     bool up = false;  ///< this node has a connection to it

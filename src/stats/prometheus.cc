@@ -128,7 +128,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   out.gauge("uptime_seconds", "seconds since the start", static_cast<std::uint64_t>(metrics.uptime_ms / 1000));
   out.gauge("disk_size_bytes", "size of the volume of this node's data", metrics.disk_size_bytes);
   out.gauge("raft_has_leader", "1 while this node knows a Raft leader", raft.leader_id ? 1 : 0);
-  out.counter("raft_leader_changes_total", "Raft leaders that this node has learned of", metrics.raft_leader_changes);
+  out.counter("raft_leader_changes_total", "Raft leaders that this node has learned of", metrics.raft.leader_changes);
   out.gauge("repair_pending_bytes", "bytes that the cluster has to copy to restore all replicas",
             metrics.health.missing_bytes);
   out.gauge("draining", "1 while this node is being drained", metrics.draining ? 1 : 0);

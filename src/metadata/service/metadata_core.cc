@@ -190,6 +190,10 @@ void MetadataCore::follow_changes() {
   publish();
   deliver();
   if (stopped_) return;
+  if (member_->leader() && member_->vote().term != leader_term_) {
+    if (leader_term_ != 0) ++leader_changes_;
+    leader_term_ = member_->vote().term;
+  }
   if (member_->leader() != last_leader_) {
     last_leader_ = member_->leader();
     upkeep_due_ = true;

@@ -139,6 +139,8 @@ class MetadataCore final : public raft::StateMachine, public raft::Host, public 
   std::map<NodeId, AnnouncedAddress> announced_;  // by members that have moved; has priority over other sources
   std::map<NodeId, io::TimePoint> departed_;      // members that were removed, and when
   std::optional<RaftId> last_leader_;
+  std::uint64_t leader_term_ = 0;  // the last in which a leader was known
+  std::uint64_t leader_changes_ = 0;
   bool follow_changes_posted_ = false;
   bool submit_posted_ = false;
   bool proposing_self_ = false;

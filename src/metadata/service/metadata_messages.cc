@@ -167,7 +167,8 @@ raft::Metrics MetadataCore::status() const {
                        .voted_for = std::nullopt,
                        .last_log_index = member_->last_index(),
                        .log_length = member_->log_length(),
-                       .cluster_size = member_->members().size()};
+                       .cluster_size = member_->members().size(),
+                       .leader_changes = leader_changes_};
   if (const auto leader = member_->leader()) status.leader_id = node_of(*leader);
   if (vote.voted_for != RaftId()) status.voted_for = node_of(vote.voted_for);
   if (!member_->leads()) return status;
