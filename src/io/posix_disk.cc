@@ -168,11 +168,17 @@ Status PosixDisk::sync_directory(const std::string& path) {
   return {};
 }
 
-Result<std::uint64_t> PosixDisk::free_bytes(const std::string& path) {
+Result<FileSystemSpace> file_system_space(const std::string& path) {
   struct statvfs status{};
   if (statvfs(path.c_str(), &status) != 0) return fail(system_error(errno, "statvfs", path));
   if (status.f_blocks == 0) return fail(ErrorCode::kUnsupported, path + ": the file system does not tell its size");
-  return std::uint64_t{status.f_bavail} * status.f_frsize;
+  return FileSystemSpace{.size_bytes = std::uint64_t{status.f_blocks} * status.f_frsize,
+                         .free_bytes = std::uint64_t{status.f_bavail} * status.f_frsize};
+}
+
+Result<std::uint64_t> PosixDisk::free_bytes(const std::string& path) {
+  WALRUS_ASSIGN(const FileSystemSpace space, file_system_space(path));
+  return space.free_bytes;
 }
 
 Result<std::unique_ptr<DirectoryLock>> PosixDisk::lock(const std::string& path) {

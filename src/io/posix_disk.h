@@ -19,6 +19,12 @@
 
 namespace walrus::io {
 
+struct FileSystemSpace {
+  std::uint64_t size_bytes = 0;
+  std::uint64_t free_bytes = 0;
+};
+Result<FileSystemSpace> file_system_space(const std::string& path);
+
 class PosixDisk final : public Disk {
  public:
   struct Options {

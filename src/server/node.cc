@@ -4,7 +4,6 @@
 #include <csignal>
 #include <cstdio>
 #include <cstdlib>
-#include <filesystem>
 #include <ranges>
 #include <system_error>
 #include <utility>
@@ -191,9 +190,10 @@ void Node::remind_until_ready() {
 
 /// Scanning all segments is slow in a large cluster, so the result is cached and scans use at most 5% of the time.
 const metadata::PartitionHealth& Node::partition_health(const metadata::ViewPtr& view) {
+  const bool knows_leader = metadata_->status().leader_id.has_value();
   std::set<NodeId> unreachable;
   for (const auto& [id, node] : view->nodes()) {
-    if (!metadata_->status().leader_id && id != config_.node_id && !transport_->connected(id)) unreachable.insert(id);
+    if (!knows_leader && id != config_.node_id && !transport_->connected(id)) unreachable.insert(id);
   }
   if ((view != health_view_ || unreachable != health_unreachable_) && loop_.now() >= next_health_scan_) {
     const io::TimePoint begun = loop_.now();
@@ -210,8 +210,7 @@ stats::NodeMetrics Node::metrics() {
   const metadata::ViewPtr view = metadata_->client().view();
   raft::Metrics raft = metadata_->status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
-  std::error_code error;
-  const std::uint64_t disk_size = std::filesystem::space(config_.node_directory(), error).capacity;
+  const auto space = io::file_system_space(config_.node_directory()).value_or(io::FileSystemSpace());
   const metadata::NodeInfo* self = view->find_node(config_.node_id);
   return {.raft = std::move(raft),
           .cluster_id = identity_.cluster_id,
@@ -222,7 +221,7 @@ stats::NodeMetrics Node::metrics() {
               std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
           .members = stats::members_of(*view),
           .health = partition_health(view),
-          .disk_free_bytes = disk_.free_bytes(config_.node_directory()).value_or(0),
+          .disk_free_bytes = space.free_bytes,
           .clock_ms = loop_.wall_ms(),
           .connections = connections_->open.load(std::memory_order_relaxed),
           .shards = config_.shards,
@@ -243,9 +242,8 @@ stats::NodeMetrics Node::metrics() {
                      .healed = repair_counters_.healed},
           .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
           .started_ms = started_ms_,
-          .disk_size_bytes = error ? 0 : disk_size,
-          .draining = self != nullptr && self->draining,
-          .peers = peer_probes_->sample(*view)};
+          .disk_size_bytes = space.size_bytes,
+          .draining = self != nullptr && self->draining};
 }
 
 void Node::collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done) {

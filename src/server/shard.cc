@@ -1,12 +1,12 @@
 #include "server/shard.h"
 
-#include <filesystem>
 #include <system_error>
 #include <utility>
 
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "consumer_groups/handover.h"
+#include "io/posix_disk.h"
 #include "server/node_table.h"
 
 namespace walrus::server {
@@ -100,9 +100,9 @@ void Shard::open_client_side(ShardContext& context) {
   kafka_->context.counters = counters_;
   kafka_->context.query_quorum = [&context, this](kafka::QuorumDone done) { context.quorum(loop_, std::move(done)); };
   kafka_->context.disk_space = [directory = config.node_directory()] {
-    std::error_code unknown;  // then both are -1
-    const std::filesystem::space_info space = std::filesystem::space(directory, unknown);
-    return kafka::DiskSpace{static_cast<std::int64_t>(space.capacity), static_cast<std::int64_t>(space.available)};
+    const auto space = io::file_system_space(directory);
+    if (!space) return kafka::DiskSpace{-1, -1};
+    return kafka::DiskSpace{static_cast<std::int64_t>(space->size_bytes), static_cast<std::int64_t>(space->free_bytes)};
   };
   context.coordinators.shards.at(number_) = {.loop = &loop_, .service = &kafka_->coordinator};
   sessions_ =

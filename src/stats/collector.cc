@@ -58,7 +58,7 @@ io::Flow<> Collector::sample_all() {
     led_figures_ = led_.measure(*sources_.metadata.view());
     if (asked_about_idle || led_figures_.unknown.empty()) break;
   }
-  if (co_await ages_.look_up()) led_figures_ = led_.measure(*sources_.metadata.view());
+  if (co_await ages_.look_up()) led_.update_ages(led_figures_);
   sampled_at_ = sources_.loop.now();
   // Posted, since a callback may want the next sample.
   sources_.loop.post([waiting = std::exchange(waiting_, {})]() mutable {
@@ -185,7 +185,6 @@ Report Collector::report() const {
   report.set_version(WALRUS_VERSION);
   report.set_uptime_ms(node_.uptime_ms);
   report.set_clock_ms(sources_.loop.wall_ms());
-  report.set_knows_raft_leader(node_.raft.leader_id.has_value());
   report.set_disk_free_bytes(node_.disk_free_bytes);
   report.set_disk_size_bytes(node_.disk_size_bytes);
   report.set_connections(node_.connections);

@@ -65,6 +65,7 @@ GroupFigures& LedPartitions::add_lag(GroupRows& rows, const metadata::PartitionI
   row.set_partitions(row.partitions() + 1);
   row.set_lag_records(row.lag_records() + lag);
   if (lag == 0) return row;
+  lagging_[group_key(row.topic(), name, kind)].push_back(partition.id);
   const Offset first = std::max({position, partition.start(), partition.readable_start()});
   row.set_lag_seconds(std::max(row.lag_seconds(), ages_.seconds(partition, group_key({}, name, kind), first)));
   return row;
@@ -92,6 +93,7 @@ LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
     const metadata::PartitionPtr partition = view.find_partition(entry.first);
     return !partition || partition->last().id > entry.second.segment;
   });
+  lagging_.clear();
   Figures figures;
   GroupRows groups;
   std::unordered_set<PartitionId> with_groups;
@@ -132,6 +134,18 @@ LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
       std::ranges::partition(figures.unknown, [&](const auto& one) { return with_groups.contains(one->id); });
   figures.unknown_with_groups = figures.unknown.size() - without_groups.size();
   return figures;
+}
+
+void LedPartitions::update_ages(Figures& figures) {
+  for (GroupFigures& group : figures.groups) {
+    const auto lagging = lagging_.find(group_key(group.topic(), group.name(), group.kind()));
+    if (lagging == lagging_.end()) continue;
+    const std::string key = group_key({}, group.name(), group.kind());
+    double seconds = 0;
+    for (const PartitionId partition : lagging->second) seconds = std::max(seconds, ages_.seconds(partition, key));
+    group.set_lag_seconds(seconds);
+  }
+  std::ranges::sort(figures.groups, lags_more);
 }
 
 }  // namespace walrus::stats

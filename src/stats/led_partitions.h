@@ -48,6 +48,8 @@ class LedPartitions {
     dead_letters_[group_key(topic, queue, GroupFigures::QUEUE)] += count;
   }
   Figures measure(const metadata::View& view);
+  /// Gives the figures of the last measure() the ages that have been read since.
+  void update_ages(Figures& figures);
 
  private:
   using GroupRows = std::map<std::string, GroupFigures>;
@@ -63,7 +65,8 @@ class LedPartitions {
   const NodeId self_;
   RecordAges& ages_;
   std::unordered_map<PartitionId, broker::OpenSegment> open_;
-  std::map<std::string, std::uint64_t> dead_letters_;  // by group_key()
+  std::map<std::string, std::uint64_t> dead_letters_;        // by group_key()
+  std::map<std::string, std::vector<PartitionId>> lagging_;  // likewise: where the last measure() found a lag
 };
 
 }  // namespace walrus::stats

@@ -34,7 +34,12 @@ double RecordAges::seconds(const metadata::PartitionInfo& partition, const std::
   known.partition = partition.name;
   known.wanted = first_unread;
   known.asked_in = round_;
-  if (known.read == first_unread) {
+  return seconds(partition.id, group);
+}
+
+double RecordAges::seconds(PartitionId partition, const std::string& group) {
+  Known& known = known_[{partition, group}];
+  if (known.read == known.wanted) {
     const bool has_age = known.timestamp_ms >= 0 && known.timestamp_ms < loop_.wall_ms();
     known.seconds = has_age ? static_cast<double>(loop_.wall_ms() - known.timestamp_ms) / 1e3 : 0;
   }

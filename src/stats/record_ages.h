@@ -22,6 +22,8 @@ class RecordAges {
 
   /// 0 while it is not known. `group` is any name that is unique in the partition.
   double seconds(const metadata::PartitionInfo& partition, const std::string& group, Offset first_unread);
+  /// The same for the record that was last asked about.
+  double seconds(PartitionId partition, const std::string& group);
   /// Reads the records that seconds() has missed since the last call, and forgets the groups that it was not asked
   /// about. True when something was learned. It waits for a short time only.
   io::Flow<bool> look_up();
