@@ -22,8 +22,7 @@ using Json = nlohmann::json;
 std::string credentials_of(const std::string& password) {
   std::string words;
   for (const security::ScramHash hash : security::kScramHashes) {
-    const security::ScramCredential made =
-        security::make_credential(hash, password, security::random_bytes(limits::kSaltBytes), limits::kScramIterations);
+    const security::ScramCredential made = security::new_credential(hash, password);
     words += fmt::format(" scram-sha-{}={}:{}:{}:{}", hash == security::ScramHash::kSha256 ? 256 : 512, made.iterations,
                          security::to_base64(made.salt), security::to_base64(made.stored_key),
                          security::to_base64(made.server_key));

@@ -4,6 +4,7 @@
 
 #include <utility>
 
+#include "admin/shared_forms.h"
 #include "base/log.h"
 
 namespace walrus::admin {
@@ -16,7 +17,7 @@ void write_audit_line(const access::Caller& caller, std::string_view change, std
   // As JSON, in which no name can end the line or the text.
   const nlohmann::ordered_json line = {
       {"user", caller.user}, {"address", caller.address}, {"change", change}, {"outcome", outcome}};
-  log::audit(line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
+  log::audit(json_text(line));
 }
 
 void attempt(const Call& call, Plan plan, unsigned attempts_left, io::Done done) {

@@ -89,18 +89,22 @@ Result<Operation> parse_operation(std::string_view word) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of {}", word, known));
 }
 
+bool is_administrator(const metadata::AccessPtr& access, const std::string& user) {
+  return access && access->users.contains(user) &&
+         access->allows({.user = user, .address = metadata::kAny}, Operation::kAlter, Resource::kCluster,
+                        metadata::kClusterName);
+}
+
 Json users_json(const metadata::AccessPtr& access, bool requires_login) {
   Json users = Json::array();
   if (access) {
     for (const auto& [name, user] : access->users) {
       Json mechanisms = Json::array();
       for (const auto& [hash, credential] : user.credentials) mechanisms.push_back(security::mechanism_name(hash));
-      const metadata::Access::Client client{.user = name, .address = metadata::kAny};
-      users.push_back(
-          {{"user", name},
-           {"mechanisms", std::move(mechanisms)},
-           {"administrator", access->allows(client, Operation::kAlter, Resource::kCluster, metadata::kClusterName)},
-           {"bytes_per_second", user.bytes_per_second}});
+      users.push_back({{"user", name},
+                       {"mechanisms", std::move(mechanisms)},
+                       {"administrator", is_administrator(access, name)},
+                       {"bytes_per_second", user.bytes_per_second}});
     }
   }
   return Json{{"users", std::move(users)}, {"open_to_all", !requires_login && metadata::is_open_to_all(access)}};

@@ -13,8 +13,7 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, group] : bucket.consumer_groups) {
       const metadata::ConsumerPosition* position = group->positions.find(partition);
-      // Clients commit -1 and -2 for "none".
-      if (position == nullptr || static_cast<std::int64_t>(position->offset.value()) < 0) continue;
+      if (position == nullptr || !position->has_offset()) continue;
       rows.push_back({{"group", name},
                       {"offset", position->offset.value()},
                       {"committed", position->offset.value()},

@@ -124,6 +124,10 @@ ScramCredential make_credential(ScramHash hash, std::string_view password, std::
   return credential_of(hash, salted(hash, password, salt, iterations), salt, iterations);
 }
 
+ScramCredential new_credential(ScramHash hash, std::string_view password) {
+  return make_credential(hash, password, random_bytes(limits::kSaltBytes), limits::kScramIterations);
+}
+
 bool knows_password(ScramHash hash, const ScramCredential& credential, std::string_view password) {
   const ScramCredential made = make_credential(hash, password, credential.salt, credential.iterations);
   return equal_secrets(made.stored_key, credential.stored_key);

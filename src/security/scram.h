@@ -26,7 +26,9 @@ std::optional<ScramHash> scram_hash(std::string_view mechanism);
 /// Lasts milliseconds, by design.
 ScramCredential make_credential(ScramHash hash, std::string_view password, std::string_view salt,
                                 std::uint32_t iterations);
-/// The same from a password that the client has already salted, which is the slow part.
+/// With a random salt and the usual iterations.
+ScramCredential new_credential(ScramHash hash, std::string_view password);
+/// From a password that the client has already salted, which is the slow part.
 ScramCredential credential_of(ScramHash hash, std::string_view salted_password, std::string_view salt,
                               std::uint32_t iterations);
 /// As slow as make_credential().

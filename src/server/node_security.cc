@@ -31,10 +31,7 @@ Result<metadata::Command> make_first_user(const std::string& text, const std::st
   user.set_administrator(true);
   user.set_secret(security::random_bytes(32));
   for (const security::ScramHash hash : security::kScramHashes) {
-    metadata::write_credential(
-        hash,
-        security::make_credential(hash, password, security::random_bytes(limits::kSaltBytes), limits::kScramIterations),
-        *user.add_credentials());
+    metadata::write_credential(hash, security::new_credential(hash, password), *user.add_credentials());
   }
   return command;
 }

@@ -4,7 +4,6 @@
 #include <tuple>
 #include <unordered_set>
 
-#include "base/limits.h"
 #include "metadata/state/consumer_groups.h"
 
 namespace walrus::stats {
@@ -116,8 +115,7 @@ LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
     for (const auto& [name, group] : bucket.consumer_groups) {
       group->positions.each([&](const metadata::ConsumerPosition& position) {
         const metadata::PartitionPtr partition = view.find_partition(position.partition);
-        // Clients commit -1 and -2 for "none".
-        if (!partition || partition->last().leader != self_ || position.offset.value() > limits::kMaxOffset) return;
+        if (!partition || partition->last().leader != self_ || !position.has_offset()) return;
         with_groups.insert(partition->id);
         add_lag(groups, *partition, name, GroupFigures::KAFKA, position.offset,
                 lag_of({.offset = position.offset}, partition->start(), end_of(*partition)));

@@ -6,6 +6,8 @@
 #include <string>
 #include <utility>
 
+#include "admin/shared_forms.h"
+
 namespace walrus::stats {
 namespace {
 
@@ -130,7 +132,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                      {"last_log_index", raft.last_log_index},
                      {"membership_config", membership_json(metrics.members)},
                      {"replication", replication_json(raft)}};
-  return json.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+  return admin::json_text(json);
 }
 
 }  // namespace walrus::stats

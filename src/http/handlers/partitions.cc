@@ -37,7 +37,7 @@ Json positions_json(const Exchange& exchange, const metadata::View& view, const 
   for (const metadata::View::Bucket& bucket : view.buckets()) {
     for (const auto& [name, group] : bucket.consumer_groups) {
       const metadata::ConsumerPosition* position = group->positions.find(partition.id);
-      if (position == nullptr || position->offset.value() > limits::kMaxOffset) continue;
+      if (position == nullptr || !position->has_offset()) continue;
       if (!exchange.authorizer().may(*exchange.caller, metadata::Operation::kDescribe, metadata::Resource::kGroup,
                                      name)) {
         continue;

@@ -39,12 +39,6 @@ Result<metadata::Acl> acl_in(const Parameters& parameters) {
   return acl;
 }
 
-bool is_administrator(const metadata::AccessPtr& access, const std::string& user) {
-  return access && access->users.contains(user) &&
-         access->allows({.user = user, .address = metadata::kAny}, Operation::kAlter, Resource::kCluster,
-                        metadata::kClusterName);
-}
-
 Status add_credentials(const Exchange& exchange, const std::string& password, metadata::SetUser& user) {
   if (const Status hidden = exchange.channel.check_private(); !hidden) {
     return fail(ErrorCode::kInvalidArgument, hidden.error().detail);
@@ -54,10 +48,7 @@ Status add_credentials(const Exchange& exchange, const std::string& password, me
                 fmt::format("a password has 1 to {} bytes, none of them zero", limits::kMaxPasswordBytes));
   }
   for (const security::ScramHash hash : security::kScramHashes) {
-    metadata::write_credential(
-        hash,
-        security::make_credential(hash, password, security::random_bytes(limits::kSaltBytes), limits::kScramIterations),
-        *user.add_credentials());
+    metadata::write_credential(hash, security::new_credential(hash, password), *user.add_credentials());
   }
   return {};
 }
@@ -121,7 +112,7 @@ Handled set_user(Exchange& exchange) {
   WALRUS_CO_TRY(
       exchange.call().authorize(only_password ? access::Action::kChangeOwnPassword : access::Action::kAlterCluster));
   if (parameters.has("administrator") && !administrator &&
-      is_administrator(exchange.authorizer().access(), user.name())) {
+      admin::is_administrator(exchange.authorizer().access(), user.name())) {
     co_return fail(ErrorCode::kRefused, "the user is an administrator through ACLs; revoke those");
   }
   if (password) WALRUS_CO_TRY(add_credentials(exchange, *password, user));

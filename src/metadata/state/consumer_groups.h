@@ -37,6 +37,8 @@ struct ConsumerPosition {
   std::string metadata = {};       ///< opaque; set by the client
   std::int64_t committed_ms = 0;   ///< since the Unix epoch, by the coordinator's clock
 
+  /// Clients commit -1 and -2 for "none".
+  bool has_offset() const { return static_cast<std::int64_t>(offset.value()) >= 0; }
   /// How much it counts towards limits::kMaxConsumerPositions: long metadata counts more.
   std::size_t weight() const { return 1 + metadata.size() / 64; }
   friend bool operator==(const ConsumerPosition&, const ConsumerPosition&) = default;

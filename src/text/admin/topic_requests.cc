@@ -36,8 +36,7 @@ std::string topics_json(const admin::TopicPage& page) {
     if (topic->partitions > 1) list.back()["partitions"] = topic->partitions;
   }
   const Json total = page.total ? Json(*page.total) : Json(nullptr);
-  return Json{{"topics", std::move(list)}, {"more", page.more}, {"total", total}}.dump(-1, ' ', false,
-                                                                                       Json::error_handler_t::replace);
+  return admin::json_text({{"topics", std::move(list)}, {"more", page.more}, {"total", total}});
 }
 
 Result<std::string> partition_json(const metadata::View& view, const std::string& name) {
@@ -58,7 +57,7 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
       json["partition_leaders"].push_back(view.find_partition(topic, index)->last().leader.value());
     }
   }
-  return json.dump(-1, ' ', false, Json::error_handler_t::replace);
+  return admin::json_text(json);
 }
 
 /// A callback that gives `encode(result)` to `done`.
