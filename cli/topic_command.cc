@@ -86,6 +86,14 @@ bool is_in_the_future(std::string_view position) {
   return milliseconds > std::chrono::floor<std::chrono::milliseconds>(limit).time_since_epoch().count();
 }
 
+void note_other_partitions(client::Connection& connection, const std::string& name) {
+  if (name.contains('#')) return;
+  const Json topic = Json::parse(ask(connection, "DESCRIBE " + name).value_or(""), nullptr, false);
+  if (!topic.contains("partitions")) return;
+  std::cerr << fmt::format("Only partition 0 of {} was trimmed. The others are named {}#1 and so on.\n",
+                           cell(topic["partitions"]), name);
+}
+
 ExitStatus trim(client::Connection& connection, const TopicCommandOptions& options) {
   if (is_in_the_future(options.before)) {
     print_error("nothing was trimmed: that time lies in the future; say latest when every sealed segment is to go");
@@ -98,7 +106,9 @@ ExitStatus trim(client::Connection& connection, const TopicCommandOptions& optio
     if (!found) return report(found.error(), RequestKind::kOther, options.topic);
     offset = std::to_string(found->next_offset() - found->size());
   }
-  return change(connection, fmt::format("TRIM {} {}", options.topic, offset), options.topic);
+  const ExitStatus status = change(connection, fmt::format("TRIM {} {}", options.topic, offset), options.topic);
+  if (status == ExitStatus::kOk) note_other_partitions(connection, options.topic);
+  return status;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 // REGISTER, TOPICS, DESCRIBE, ALTER, TRIM, DELETE and RECOVER.
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <string>
 #include <utility>
 
@@ -20,19 +21,28 @@ std::uint64_t sealed_bytes(const metadata::PartitionInfo& partition) {
   return bytes;
 }
 
-/// The figures of a topic are those of its partition 0.
+/// Leader and offsets are those of partition 0.
 std::string topics_json(const admin::TopicPage& page) {
   auto list = Json::array();
   for (const metadata::TopicPtr& topic : page.topics) {
     const metadata::PartitionPtr first = page.view->find_partition(*topic, 0);
+    std::size_t segments = 0;
+    std::uint64_t bytes = 0;
+    auto copies_up = metadata::replicas_up(*page.view, *first);
+    for (std::uint32_t index = 0; index < topic->partitions; ++index) {
+      const metadata::PartitionPtr partition = page.view->find_partition(*topic, index);
+      segments += partition->segments.size();
+      bytes += sealed_bytes(*partition);
+      if (index > 0) copies_up = std::min(copies_up, metadata::replicas_up(*page.view, *partition));
+    }
     list.push_back({{"topic", topic->name},
-                    {"segments", first->segments.size()},
+                    {"segments", segments},
                     {"replicas", topic->replicas_wanted},
                     {"leader_node", first->last().leader.value()},
                     {"start_offset", first->start().value()},
                     {"sealed_end_offset", first->last().base.value()},
-                    {"sealed_bytes", sealed_bytes(*first)},
-                    {"copies_up", metadata::replicas_up(*page.view, *first)}});
+                    {"sealed_bytes", bytes},
+                    {"copies_up", copies_up}});
     if (topic->partitions > 1) list.back()["partitions"] = topic->partitions;
   }
   const Json total = page.total ? Json(*page.total) : Json(nullptr);
