@@ -43,6 +43,11 @@ Status check_full_api(const Request& request, const PortOptions& options, bool o
   if (options.mode == ApiMode::kStatus) {
     return fail(ErrorCode::kNotAllowed, "this port serves no records and no changes (--http-api status)");
   }
+  if (options.upgraded) {
+    return fail(ErrorCode::kNotAllowed,
+                "this port serves no records and no changes, as before the node was upgraded; "
+                "start the node with --http-api full");
+  }
   if (!open_to_all || (options.loopback && !is_forwarded(request))) return {};
   return fail(ErrorCode::kNotAllowed,
               "this port serves no records and no changes, since other machines reach it without a login; "

@@ -16,6 +16,7 @@ namespace walrus::http {
 
 struct PortOptions {
   ApiMode mode = ApiMode::kAuto;
+  bool upgraded = false;                ///< from a version whose admin port served only monitoring
   bool loopback = true;                 ///< the port listens there only
   std::vector<std::string> names = {};  ///< by which clients may call the node without TLS, in lower case
   bool needs_tls = false;

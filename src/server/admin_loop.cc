@@ -15,12 +15,13 @@ namespace {
 
 constexpr auto kNodeCallTimeout = std::chrono::milliseconds(1'500);
 
-http::PortOptions port_options(const Config& config, std::size_t max_connections) {
+http::PortOptions port_options(const Config& config, bool upgraded, std::size_t max_connections) {
   std::vector<std::string> names = config.http_names;
   names.insert(names.end(), {config.admin_host, config.advertised_host(), config.advertised_client_host()});
   for (std::string& name : names) name = lower_case(name);
   const bool has_tls = !config.tls_certificate.empty();
   return {.mode = config.http_api,
+          .upgraded = upgraded,
           .loopback = is_loopback(config.admin_host),
           .names = std::move(names),
           .needs_tls = has_tls && config.tls_clients != TlsClients::kOptional,
@@ -61,7 +62,7 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ShardContext& shards, NodeSide node, st
                .stats = stats_,
                .tokens = tokens_,
                .counters = *counters_,
-               .port = port_options(shards.config, max_connections),
+               .port = port_options(shards.config, node_.status_only, max_connections),
                .topic_defaults = shards.directory.shards.front().service->topic_defaults(),
                .probe =
                    [this](http::Probe probe, auto done) {

@@ -25,6 +25,7 @@ class AdminLoop {
     io::Transport& transport;
     std::function<stats::NodeMetrics()> metrics;
     std::function<std::string(http::Probe)> fault;
+    bool status_only = false;  ///< status_only.h
   };
 
   /// `loop` is not running yet. It outlives the loops of the shards, which post to it.

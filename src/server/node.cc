@@ -155,6 +155,9 @@ void Node::log_when_ready() {
   if (admin_listener_) {
     log::info("console and HTTP API: {}://{}/", config_.tls_certificate.empty() ? "http" : "https",
               net::join_address(config_.admin_host, admin_listener_->port()));
+    if (status_only_ && config_.http_api == http::ApiMode::kAuto) {
+      log::info("the admin port serves no records and no changes, as before the upgrade; --http-api full allows them");
+    }
   }
   check_foreign_join();
   if (!security_->first_user()) {

@@ -67,7 +67,7 @@ class Node {
   void open_ports();
   void open_admin_loop();
   std::size_t max_clients(std::size_t wanted) const;
-  access::AtStart access_at_start();
+  access::AtStart access_at_start(const metadata::View* stored) const;
 
   void on_cluster_id(const Uuid& cluster_id);
   void on_message(NodeId from, io::Message message, io::Reply reply);
@@ -148,6 +148,7 @@ class Node {
   std::set<NodeId> health_unreachable_;  // likewise
   metadata::PartitionHealth health_;
   std::size_t partitions_at_start_ = 0;  // by its data directory
+  bool status_only_ = false;             // status_only.h
   io::TimePoint next_health_scan_{};
   io::Timer reminder_;
   io::RunningFlow stop_;

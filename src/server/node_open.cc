@@ -6,6 +6,7 @@
 #include "metadata/service/stored_view.h"
 #include "server/node.h"
 #include "server/node_table.h"
+#include "server/status_only.h"
 #include "storage/shard_store.h"
 
 namespace walrus::server {
@@ -88,11 +89,9 @@ Status Node::recover_wal() {
 
 /// A node without users whose configuration names an administrator denies access until that user is created. So does
 /// one whose users cannot be read.
-access::AtStart Node::access_at_start() {
-  const auto stored = metadata::read_stored_view(disk_, config_.node_directory() + "/raft");
-  if (stored) partitions_at_start_ = (*stored)->partition_count();
-  return {.stored = stored ? (*stored)->access() : std::make_shared<const metadata::Access>(),
-          .awaits_user = stored && security_->first_user() && (*stored)->partition_count() == 0,
+access::AtStart Node::access_at_start(const metadata::View* stored) const {
+  return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
+          .awaits_user = stored != nullptr && security_->first_user() && stored->partition_count() == 0,
           .requires_login = config_.require_login};
 }
 
@@ -137,6 +136,10 @@ Status Node::open_metadata() {
   transport_->set_handler([this](NodeId from, io::Message message, io::Reply reply) {
     on_message(from, std::move(message), std::move(reply));
   });
+  const metadata::ViewPtr stored =
+      metadata::read_stored_view(disk_, config_.node_directory() + "/raft").value_or(nullptr);
+  if (stored) partitions_at_start_ = stored->partition_count();
+  WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored.get()));
   shard_context_ = std::make_unique<ShardContext>(ShardContext{
       .config = config_,
       .self = self,
@@ -146,7 +149,7 @@ Status Node::open_metadata() {
       .kafka_listeners = kafka_listeners_,
       .repair_counters = repair_counters_,
       .security = *security_,
-      .access_at_start = access_at_start(),
+      .access_at_start = access_at_start(stored.get()),
       .may_have_lost = may_have_lost_,
       .disk_lags = std::make_shared<std::atomic<bool>>(false),
       .volume = std::make_shared<storage::Volume>(disk_, config_.node_directory(), limits::kNodeReserveBytes),
@@ -227,7 +230,8 @@ void Node::open_admin_loop() {
                                        AdminLoop::NodeSide{.loop = loop_,
                                                            .transport = *transport_,
                                                            .metrics = sample,
-                                                           .fault = [this](http::Probe probe) { return fault(probe); }},
+                                                           .fault = [this](http::Probe probe) { return fault(probe); },
+                                                           .status_only = status_only_},
                                        max_connections);
   if (!admin_port_) return;
   admin_listener_ = std::make_unique<net::Listener>(

@@ -1,0 +1,25 @@
+#include "server/status_only.h"
+
+#include <cstdint>
+
+namespace walrus::server {
+namespace {
+
+/// Released versions without the HTTP API support only lower levels.
+constexpr std::uint32_t kLevelOfHttpApi = 4;
+
+}  // namespace
+
+Result<bool> mark_status_only(io::Disk& disk, const std::string& directory, const Identity& identity,
+                              const metadata::View* stored) {
+  const std::string path = directory + "/http_status_only";
+  const auto text = disk.read_file(path);
+  if (text) return true;
+  if (text.error().code != ErrorCode::kNotFound) return fail(text.error());
+  const metadata::NodeInfo* self = stored != nullptr ? stored->find_node(identity.node_id) : nullptr;
+  if (self == nullptr || self->level >= kLevelOfHttpApi) return false;
+  WALRUS_TRY(disk.replace_file(path, ""));  // empty, so that it fits on a full disk
+  return true;
+}
+
+}  // namespace walrus::server
