@@ -36,13 +36,17 @@ Result<std::unique_ptr<LoneShard>> LoneShard::open(io::AsioLoop& loop, io::Disk&
   WALRUS_TRY(disk.make_directories(directory));
   storage::EngineOptions engine;
   engine.wal_file_bytes = kWalFileBytes;
-  WALRUS_ASSIGN(self->store_, storage::open_shard_store(disk, loop, {.directory = directory, .engine = engine}));
+  WALRUS_ASSIGN(
+      self->store_,
+      storage::open_shard_store(
+          disk, loop, {.directory = directory, .engine = engine, .wal_write_times = &self->wal_write_times_}));
   self->directory_.shards.resize(1);
   self->broker_ = std::make_unique<broker::Broker>(loop, *self->store_, *self->metadata_, *self->transport_,
                                                    self->directory_, leader::LeaderOptions{.self = kSelf});
   self->directory_.shards[0] = {.loop = &loop, .service = self->broker_.get()};
   self->router_ = std::make_unique<text::Router>(0, self->directory_, text::MetricsSource{});
-  self->sessions_ = std::make_unique<net::SessionGroup>(loop.context(), net::SessionOptions{}, self->connections_);
+  self->sessions_ =
+      std::make_unique<net::SessionGroup>(loop.context(), net::SessionOptions{.loop = &loop}, self->connections_);
   self->broker_->start();
   return self;
 }

@@ -33,6 +33,7 @@ class LoneShard {
   LoneShard(io::AsioLoop& loop, std::size_t topics);
 
   io::AsioLoop& loop_;
+  DurationHistogram wal_write_times_;
   testing_fakes::FakeMetadata cluster_;
   testing_fakes::FakeNetwork network_;
   std::unique_ptr<testing_fakes::FakeMetadataClient> metadata_;
