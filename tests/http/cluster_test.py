@@ -1,7 +1,9 @@
 """Nodes and connections, and the API while nodes fail."""
 
+import json
+
 from api_case import NDJSON, Api, ApiCase, lines, values
-from nodes import until
+from nodes import Client, until
 
 
 class OneNode(ApiCase):
@@ -63,6 +65,11 @@ class ThreeNodes(ApiCase):
         one(f"DELETE {path}", lose_data="true")
         until(lambda: one.send(f"GET {path}").status == 404, "the node is removed")
 
+    def test_the_first_election_is_in_the_history(self):
+        self.kill(self.apis.pop(self.leader.node.metrics()["leader_id"]))
+        _, api = self.apis.popitem()
+        until(lambda: any(api("GET /history")["series"]["raft_leader_changes"]), "the election shows")
+
     def test_without_a_majority_a_write_has_an_unknown_outcome_and_status_is_served(self):
         for api in self.others:
             self.freeze(api.node)
@@ -79,6 +86,8 @@ class ThreeNodes(ApiCase):
         api.write("lone", ({"partition": n, "value": "x"} for n in range(3)))
         self.kill(self.apis[lost["leader"]])
         until(lambda: api("GET /topics/lone")["health"] == "unavailable", "the partition is unavailable")
+        listed = json.loads(Client([api.node]).ask("TOPICS"))["topics"][0]
+        self.assertEqual((listed["topic"], listed["segments"] >= 3, listed["copies_up"]), ("lone", True, 0))
         self.assertIsNone(api("GET /topics/lone/partitions")["partitions"][lost["partition"]]["end"])
         answer = api.with_headers(NDJSON).send("POST /topics/lone/records", lines({"partition": n, "value": "y"} for n in range(3)))
         self.assertEqual(answer.status, 207)

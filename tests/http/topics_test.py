@@ -60,6 +60,12 @@ class Topics(ApiCase):
         self.assertEqual(values(api("GET /topics/t/records")), ["3", "4"])
         self.refused(api.send("GET /topics/t/records?from=0"), 416)
 
+    def test_the_command_line_says_that_it_trims_one_partition(self):
+        api = self.serve()
+        api("PUT /topics/t", partitions=2)
+        self.assertIn("Only partition 0 of 2", self.try_cli(api.node, "topic", "trim", "t", "latest").stderr)
+        self.assertEqual(self.try_cli(api.node, "topic", "trim", "t#1", "latest").stderr, "")
+
     def test_bad_input_names_its_cause(self):
         api = self.serve()
         api("PUT /topics/t", partitions=2)
