@@ -24,6 +24,13 @@ def shell(script, **options):
     return run("bash", "-euo", "pipefail", "-c", f"ROOT=.; {parts}{script}", cwd=ROOT, **options)
 
 
+class Services(unittest.TestCase):
+    def test_only_a_prometheus_that_dev_has_brought_is_turned_off(self):
+        for packages, had_service, ends in ("kcat prometheus", "false", True), ("prometheus", "true", False), ("kcat", "false", False):
+            done = shell(f'as_root() {{ echo "$*"; }}; systemctl() {{ {had_service}; }}; install_plain {packages}')
+            self.assertEqual((done.returncode, "prometheus disable" in done.stdout, "prometheus stop" in done.stdout), (0, ends, ends))
+
+
 class InFolder(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

@@ -26,14 +26,29 @@ missing_packages() {
   done <<<"$wanted"
 }
 
-apt_get() {
-  local as_root=()
+as_root() {
+  local sudo=()
   if [ "$(id -u)" -ne 0 ]; then
     command -v sudo >/dev/null || fail "installing packages needs root, and there is no sudo" \
       "as root: apt-get install --no-install-recommends …   (the list is tools/dependencies.txt)"
-    as_root=(sudo)
+    sudo=(sudo)
   fi
-  "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=300 "$@" >&2
+  "${sudo[@]}" "$@" >&2
+}
+
+apt_get() { as_root env DEBIAN_FRONTEND=noninteractive apt-get -q -o DPkg::Lock::Timeout=300 "$@"; }
+
+# install_plain <package…>. Debian starts Prometheus as a service, but the tests need only its programs. A service of that
+# name which the machine had before is left alone.
+install_plain() {
+  local adds_service=
+  if [[ " $* " == *" prometheus "* ]] && ! systemctl cat prometheus.service >/dev/null 2>&1; then adds_service=1; fi
+  apt_get install -y --no-install-recommends "$@"
+  [ -n "$adds_service" ] || return 0
+  say "turning off the service that the package prometheus has brought"
+  if ! { as_root update-rc.d prometheus disable && as_root invoke-rc.d prometheus stop; }; then
+    say "that failed; to do it by hand: systemctl disable --now prometheus"
+  fi
 }
 
 # The newest version of a package that apt knows and that is at least this one; empty if there is none.
@@ -116,7 +131,7 @@ ensure_deps() {
     done
     plain+=("$name")
   done <<<"$missing"
-  [ ${#plain[@]} -eq 0 ] || apt_get install -y --no-install-recommends "${plain[@]}"
+  [ ${#plain[@]} -eq 0 ] || install_plain "${plain[@]}"
   for name in "${versioned[@]}"; do
     # shellcheck disable=SC2086  # "name version"
     install_versioned $name
