@@ -11,7 +11,7 @@ import { Facts, Failure, State, UserText } from "../ui/text";
 import { KINDS } from "./groups";
 import { HistoryCharts } from "./history";
 import { Queue } from "./queue";
-import { LagTime, POSITIONS, TopicLink } from "./shared";
+import { LagTime, partitionName, POSITIONS, TopicLink } from "./shared";
 
 const TYPING_MS = 250;
 
@@ -29,9 +29,10 @@ function SeekGroup({ group: { topic, name, partitions }, close }: { group: Group
     };
   }, [url]);
   const { seek, error } = preview?.url === url ? preview : { seek: undefined, error: undefined };
+  // walrus-cli cannot move a group in partition 0 alone: that name stands for the whole topic.
   return (
     <Dialog title={<>Move <UserText text={name} /></>} verb="Move" call={{ method: "POST", url }} disabled={!seek} close={close}
-      cli={["group", "seek", partition ? `${topic}#${partition}` : topic, name, to]}>
+      cli={partition === "0" ? undefined : ["group", "seek", partitionName(topic, Number(partition)), name, to]}>
       <div className="fields">
         <Field label={`To: ${POSITIONS}`}><input {...bind("to")} className="mono" /></Field>
         <Field label="Partition">

@@ -9,6 +9,9 @@ const LAG_WARNING_SECONDS = 300;
 
 export const POSITIONS = "offset, earliest, latest or a time";
 
+/** As walrus-cli names a partition. */
+export const partitionName = (topic: string, partition: number) => (partition === 0 ? topic : `${topic}#${partition}`);
+
 export const TopicLink = ({ name }: { name: string }) => <a href={topicHref(name)}><UserText text={name} /></a>;
 
 export function LagTime({ value }: { value: number | null }) {

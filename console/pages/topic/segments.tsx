@@ -9,7 +9,7 @@ import { bytes, dateTime, whole } from "../../ui/format";
 import { go, groupHref, setQuery, topicHref, useRoute } from "../../ui/route";
 import { Pager, Table } from "../../ui/table";
 import { Amount, Failure, State, UserText } from "../../ui/text";
-import { POSITIONS } from "../shared";
+import { partitionName, POSITIONS } from "../shared";
 
 const SEGMENTS_SHOWN = 60;
 const GROUPS_SHOWN = 8;
@@ -72,9 +72,11 @@ function Trim({ topic, partition, close }: { topic: string; partition: number; c
   const [{ before }, bind] = useFields({ before: "" });
   return (
     <Dialog title={`Trim partition ${partition}`} verb="Trim" confirm={topic} disabled={!before} close={close}
-      call={{ method: "POST", url: api(["topics", topic, "trim"], { partition, before }) }}>
+      call={{ method: "POST", url: api(["topics", topic, "trim"], { partition, before }) }}
+      cli={["topic", "trim", partitionName(topic, partition), before || "POSITION"]}>
       <Field label={`Before: ${POSITIONS}`}><input {...bind("before")} className="mono" /></Field>
       <p>The records before this position are lost permanently, also for groups that have not read them.</p>
+      <p className="muted">walrus-cli deletes only whole segments, so it may keep more.</p>
     </Dialog>
   );
 }
@@ -83,8 +85,9 @@ function Recover({ topic, partition, close }: { topic: string; partition: number
   return (
     <Dialog title={`Recover partition ${partition}`} verb="Recover" confirm={topic} close={close}
       call={{ method: "POST", url: api(["topics", topic, "recover"], { partition, lose_data: true }) }}
-      cli={["topic", "recover", `${topic}#${partition}`, "--lose-data"]}>
+      cli={["topic", "recover", partitionName(topic, partition), "--lose-data"]}>
       <p>Acknowledged records that only the missing nodes have are lost permanently. If those nodes can come back, start them instead.</p>
+      <p>Otherwise <a href="#/nodes">remove them from the cluster</a> first.</p>
     </Dialog>
   );
 }

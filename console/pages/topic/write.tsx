@@ -3,6 +3,7 @@ import { api } from "../../api/client";
 import type { Written } from "../../api/types";
 import { Check, Dialog, Field, useFields } from "../../ui/action";
 import { UserText } from "../../ui/text";
+import { partitionName } from "../shared";
 
 /** `done` gets the id of the new record. */
 export function WriteRecord({ topic, done, close }: { topic: string; done: (record: string) => void; close: () => void }) {
@@ -13,11 +14,12 @@ export function WriteRecord({ topic, done, close }: { topic: string; done: (reco
     return { name, value: value.join("=") };
   });
   const record = { ...(fields.key && { key: fields.key }), ...(headers.length > 0 && { headers }), value: isNull ? null : fields.value };
-  const isPlain = Object.keys(record).length === 1 && !isNull && !fields.partition && !fields.value.startsWith("-");
+  const isPlain = Object.keys(record).length === 1 && !isNull && /^\d*$/.test(fields.partition) && !fields.value.startsWith("-");
   return (
     <Dialog<Written> title={<>Write to <UserText text={topic} /></>} verb="Write" close={close}
       call={{ method: "POST", url: api(["topics", topic, "records"], { partition: fields.partition }), body: JSON.stringify(record) }}
-      cli={isPlain ? ["append", topic, fields.value] : undefined} done={({ partitions: [{ partition, offset }] }) => done(`${partition}:${offset}`)}>
+      cli={isPlain ? ["append", partitionName(topic, Number(fields.partition)), fields.value] : undefined}
+      done={({ partitions: [{ partition, offset }] }) => done(`${partition}:${offset}`)}>
       <Field label="Value"><textarea {...bind("value")} className="mono" disabled={isNull} /></Field>
       <Check label="Null: no value at all" checked={isNull} set={setNull} />
       <div className="fields">
