@@ -110,7 +110,8 @@ function Question() {
 export function AccessPage() {
   const { q = "", skip } = useRoute().query;
   const { data: users, error } = useResource<UserList>(api(["users"]));
-  const acls = useResource<AclList>(api(["acls"])).data?.acls.filter((acl) => acl.user.includes(q) || acl.name.includes(q));
+  const acls = useResource<AclList>(api(["acls"])).data?.acls.filter((acl) => acl.user.includes(q) || acl.name.includes(q))
+    .sort((one, other) => one.user.localeCompare(other.user));
   const lacks = useSession().lacksAlterCluster;
   const first = Number(skip) || 0;
   if (!users) return <><h1>Access</h1><Failure error={error} /></>;

@@ -37,11 +37,11 @@ export function Connections({ topic }: { topic?: string }) {
       </div>
       <Failure error={error} />
       <Table label="Connections" rows={data?.connections} id={(row) => `${row.node} ${row.id}`} empty="No open connection matches." columns={[
-        { title: "Address", width: 156, cell: (row) => <UserText text={row.address} /> },
+        { title: "Address", cell: (row) => <UserText text={row.address} /> },
         { title: "Node", width: 52, only: "wide", cell: (row) => row.node },
         { title: "Protocol", width: 88, only: "wide", cell: (row) => row.protocol + (row.encrypted ? ", TLS" : "") },
         { title: "User", cell: (row) => <UserText text={row.user} /> },
-        { title: "Client id", only: "widest", cell: (row) => <UserText text={row.client_id} /> },
+        { title: "Client id", cell: (row) => <UserText text={row.client_id} /> },
         { title: "Writes", only: "wide", cell: (row) => <Topics names={row.writes} /> },
         { title: "Reads", only: "wide", cell: (row) => <Topics names={row.reads} /> },
         { title: "Received", width: 88, number: true, only: "widest", cell: (row) => <Amount value={row.received_bytes} as={bytes} /> },

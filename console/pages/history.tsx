@@ -8,9 +8,16 @@ import { setQuery, useRoute } from "../ui/route";
 import { Choice, Failure } from "../ui/text";
 
 const RANGES = { "15m": "15 minutes", "24h": "24 hours" };
+const MIN_POINTS = 25;
 
-function chartsOf(series: History["series"]): ChartSpec[] {
-  const line = (label: string, name: keyof History["series"], tone = "accent") => ({ label, tone, values: series[name] ?? [] });
+/** The points from before the nodes started are left out, so that a young cluster's lines fill the chart. */
+function firstPoint(series: History["series"]): number {
+  const values = series.records_in ?? series.lag_records ?? [];
+  return Math.max(0, Math.min(values.findIndex((value) => value !== null), values.length - MIN_POINTS));
+}
+
+function chartsOf(series: History["series"], first: number): ChartSpec[] {
+  const line = (label: string, name: keyof History["series"], tone = "accent") => ({ label, tone, values: series[name]?.slice(first) ?? [] });
   const serverTone = series.server_errors?.some(Boolean) ? "bad" : "accent";
   return [
     { title: "Records", as: rate, series: [line("in", "records_in"), line("out", "records_out", "second")] },
@@ -25,14 +32,16 @@ function chartsOf(series: History["series"]): ChartSpec[] {
 export function HistoryCharts({ title, of = {} }: { title: string; of?: { topic?: string; group?: string; kind?: string } }) {
   const range = useRoute().query.range === "24h" ? "24h" : "15m";
   const { data, error } = useResource<History>(api(["history"], { ...of, range }), range === "24h" ? 12 * POLL_MS : POLL_MS);
-  const marks = (data?.series.raft_leader_changes ?? []).flatMap((changes, index) => (changes ? [index] : []));
+  const first = data ? firstPoint(data.series) : 0;
+  const marks = (data?.series.raft_leader_changes ?? []).flatMap((changes, index) => (changes ? [index - first] : []));
   return (
     <section>
       <div className="bar section">
         <h2 className="grow">{title}</h2>
         <Choice label="Range" options={RANGES} value={range} choose={(chosen) => setQuery({ range: chosen })} />
       </div>
-      {data ? <Charts charts={chartsOf(data.series)} times={{ startMs: data.start_ms, stepMs: data.step_ms, marks }} /> : <Failure error={error} />}
+      {!data ? <Failure error={error} /> :
+        <Charts charts={chartsOf(data.series, first)} times={{ startMs: data.start_ms + first * data.step_ms, stepMs: data.step_ms, marks }} />}
     </section>
   );
 }

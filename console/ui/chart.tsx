@@ -18,6 +18,7 @@ interface Times {
 }
 
 const [TOP, BOTTOM, LABELS, LINE] = [18, 120, 116, 13];
+const TICK_MINUTES = [1, 2, 5, 30, 60, 180, 360];
 
 function pathOf(values: (number | null)[], x: (index: number) => number, y: (value: number) => number): string {
   const step = (value: number, index: number) => {
@@ -56,7 +57,7 @@ function Chart({ spec, times, at, point }: { spec: ChartSpec; times: Times; at?:
   const read = (values: (number | null)[]) => (at === undefined ? values[last] ?? values[last - 1] : values[at]) ?? null;
   const labelled = spec.series.map((series) => ({ ...series, value: read(series.values), top: y(read(series.values) ?? 0) }));
   [...labelled].sort((a, b) => b.top - a.top).reduce((below, label) => (label.top = Math.min(label.top, below - LINE)), Infinity);
-  const tickMs = times.stepMs * last > 3_600_000 ? 21_600_000 : 300_000;
+  const tickMs = TICK_MINUTES.map((minutes) => minutes * 60_000).find((ms) => 4 * ms >= times.stepMs * last) ?? times.stepMs * last;
   const ticks = [0, 1, 2, 3].map((n) => (Math.ceil(times.startMs / tickMs) + n) * tickMs)
     .map((ms) => ({ ms, left: x((ms - times.startMs) / times.stepMs) })).filter(({ left }) => left > 16 && left < right);
   const move = (event: PointerEvent) =>

@@ -27,6 +27,7 @@ class Browser:
             options.add_argument("--" + flag)
         options.add_experimental_option("prefs", {"download.default_directory": str(folder)})
         options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})
+        options.accept_insecure_certs = True  # those that the tests make
         launcher = folder / "driver"
         launcher.write_text('#!/bin/sh\nexec setpriv --pdeathsig KILL chromedriver "$@"\n')
         launcher.chmod(0o755)
@@ -36,8 +37,8 @@ class Browser:
     def quit(self):
         self.driver.quit()
 
-    def open(self, node, route=""):
-        origin = f"http://127.0.0.1:{node.admin_port}/"
+    def open(self, node, route="", scheme="http"):
+        origin = f"{scheme}://127.0.0.1:{node.admin_port}/"
         self.origins.add(origin)
         self.driver.get(f"{origin}#/{route}")
 

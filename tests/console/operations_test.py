@@ -24,6 +24,10 @@ class Operations(ConsoleCase):
         self.assertEqual(call(nodes[0], "GET", "topics/jobs/groups/audit")["partitions"][0]["offset"], 25)
         page.submit("Move")
         page.see_column("Partitions", "Lag", ["20"])
+        page.click("Delete group")
+        page.fill(confirm="audit")
+        page.submit("Delete")
+        page.see_column("Groups", "Group", ["mail"])
 
         page.click("Groups")
         page.click("mail")
@@ -59,15 +63,35 @@ class Operations(ConsoleCase):
             while client.recv(65536):
                 pass
 
+        self.topic(nodes[0], "lone", options="partitions=6&replicas=1")
+        lost = next(row["partition"] for row in call(nodes[0], "GET", "topics/lone/partitions")["partitions"] if row["leader"] == 3)
         nodes[2].process.kill()
         page.click("Overview")
         page.see("Node 3 is down.", ".findings")
         page.see("Figures of 2 of 3 nodes")
         page.open(nodes[0], "topics/logs?tab=segments")
         page.see("Node 3, down", ".lanes")
+
+        page.open(nodes[0], "nodes/3")
+        page.click("Remove")
+        page.click("Also if that loses records which no other node has")
+        page.fill(confirm="3")
+        page.submit("Remove")
+        page.see_column("Nodes", "Node", ["Node 1", "Node 2"])
+        page.open(nodes[0], f"topics/lone?tab=segments&partition={lost}")
+        page.click("Recover")
+        page.see(f"topic recover 'lone#{lost}' --lose-data" if lost else "topic recover lone --lose-data", "dialog")
+        page.fill(confirm="lone")
+        page.submit("Recover")
+        call(nodes[0], "POST", f"topics/lone/records?partition={lost}", b"again")
+
+        until(lambda: any(rate is not None for rate in call(nodes[0], "GET", "history?range=24h")["series"]["records_in"]), "a sample")
+        page.open(nodes[0], "?range=24h")
+        page.see("24 hours", "[aria-pressed=true]")
+        page.until(lambda: page.run("return document.querySelector('.chart .line')?.getAttribute('d')"), "the day has a line")
         nodes[0].process.kill()
         page.see("Node 1 has not answered for", ".banner")
-        page.see("Node 3, down", "main.stale")
+        page.see("Node 2", "main.stale")
 
     def test_users_log_in_and_have_only_their_rights(self):
         node, page = self.start_secured(), self.page
@@ -106,6 +130,40 @@ class Operations(ConsoleCase):
         page.see_column("Records", "Value", ["an order"])
         self.assertEqual(page.run("return document.querySelector('main button:disabled').title"), "Needs the right: write topic")
         self.cli(node, "user", "delete", "ann")
+        page.see("Log in to Walrus")
+
+    def test_over_tls_records_are_followed_and_users_are_changed(self):
+        self.login += ["--tls-ca", self.certificate("node")]
+        node, page = self.start_secured(*self.own("node")), self.page
+        self.cli(node, "topic", "create", "logs")
+        page.open(node, "topics/logs", "https")
+        page.fill(user="root", password=ROOT_PASSWORD)
+        page.click("Log in")
+        page.click("Follow")
+        page.until(lambda: self.cli(node, "put", "logs", "live") and "live" in page.column("Records", "Value"), "a record arrives")
+
+        page.click("Access")
+        page.click("Add user")
+        page.fill(name="ann", password="the first one")
+        page.submit("Save")
+        self.cli(node, "acl", "add", "ann", "write", "topic", "logs")
+        page.click("Password", row="ann")
+        page.fill(password="the second one")
+        page.submit("Save")
+        (self.folder / "ann").write_text("the second one")
+        ann = [*self.login[:2], "--user", "ann", "--password-file", self.folder / "ann"]
+        until(lambda: self.try_cli(node, "put", "logs", "x", login=ann).returncode == 0, "the new password works")
+        page.click("Remove", row="ann")
+        page.submit("Remove")
+        until(lambda: "no right" in self.try_cli(node, "put", "logs", "x", login=ann).stderr, "the ACL is gone")
+        page.click("Delete", row="ann")
+        page.fill(confirm="ann")
+        page.submit("Delete")
+        page.see_column("Users", "User", ["root"])
+
+        page.click("Password", row="root")
+        page.fill(password="another one")
+        page.submit("Save")
         page.see("Log in to Walrus")
 
     def test_a_status_port_offers_no_records_and_no_changes(self):

@@ -9,6 +9,14 @@ import { AlterTopic } from "./options";
 
 const limit = (value: number | null, as: (value: number) => Measure) => (value === null ? "no limit" : plain(as(value)));
 
+/** A config's size or time in its usual unit. */
+function meaningOf({ name, value }: Topic["configs"][0]): string {
+  const amount = Number(value);
+  if (!/\.(bytes|ms)$/.test(name) || name === "flush.ms" || Number.isNaN(amount)) return "";
+  if (amount < 0 || amount > Number.MAX_SAFE_INTEGER) return "no limit";
+  return plain(name.endsWith(".ms") ? seconds(amount / 1000) : bytes(amount));
+}
+
 function DeleteTopic({ topic, close }: { topic: Topic; close: () => void }) {
   return (
     <Dialog title={<>Delete <UserText text={topic.name} /></>} verb="Delete" confirm={topic.name} done={() => go("#/topics")} close={close}
@@ -44,8 +52,9 @@ export function SettingsTab({ topic }: { topic: Topic }) {
       }} />
       <h2>Kafka configs</h2>
       <Table label="Kafka configs" rows={topic.configs} id={(config) => config.name} empty="Needs the right: describe_configs topic" columns={[
-        { title: "Name", cell: (config) => <UserText text={config.name} /> },
+        { title: "Name", width: 256, cell: (config) => <UserText text={config.name} /> },
         { title: "Value", cell: (config) => <UserText text={config.value} /> },
+        { title: "Meaning", only: "wide", cell: meaningOf },
         { title: "Note", only: "wide",
           cell: (config) => <span className="muted">{config.is_default ? "default" : config.has_effect ? "set" : "stored, without effect"}</span> },
       ]} />
