@@ -36,10 +36,8 @@ Result<std::unique_ptr<LoneShard>> LoneShard::open(io::AsioLoop& loop, io::Disk&
   WALRUS_TRY(disk.make_directories(directory));
   storage::EngineOptions engine;
   engine.wal_file_bytes = kWalFileBytes;
-  WALRUS_ASSIGN(
-      self->store_,
-      storage::open_shard_store(
-          disk, loop, {.directory = directory, .engine = engine, .wal_write_times = &self->wal_write_times_}));
+  engine.wal_write_times = &self->wal_write_times_;
+  WALRUS_ASSIGN(self->store_, storage::open_shard_store(disk, loop, {.directory = directory, .engine = engine}));
   self->directory_.shards.resize(1);
   self->broker_ = std::make_unique<broker::Broker>(loop, *self->store_, *self->metadata_, *self->transport_,
                                                    self->directory_, leader::LeaderOptions{.self = kSelf});
