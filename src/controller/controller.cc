@@ -10,6 +10,7 @@
 
 #include "base/limits.h"
 #include "base/log.h"
+#include "controller/cleaning_plan.h"
 #include "controller/deletion/expired_groups.h"
 #include "controller/deletion/expired_transactions.h"
 #include "controller/deletion/retention.h"
@@ -202,6 +203,9 @@ void Controller::retain(const metadata::View& view) {
         log::info("transactional id {}: its transaction has timed out", change.producer().transactional_id());
     }
     propose(*std::move(command));
+  }
+  if (!cleaning_paused_) {
+    for (metadata::Command& command : plan_cleaning(view, time_.passed())) propose(std::move(command));
   }
   log_future_records(view);
 }

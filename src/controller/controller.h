@@ -48,6 +48,8 @@ class Controller {
     step_down_ = std::move(step_down);
   }
   void start();
+  /// While paused it begins no pass of compaction (cleaning_plan.h).
+  void pause_cleaning(bool paused) { cleaning_paused_ = paused; }
   /// This node is about to stop: other nodes are to lead its partitions.
   void announce_stop();
   void stop();
@@ -77,6 +79,7 @@ class Controller {
   SegmentWalk walk_;
   std::uint64_t logged_losses_ = 0;
   bool leading_ = false;
+  bool cleaning_paused_ = false;
   io::TimePoint last_tick_;
   TimeKeeper time_;
   HealthCheck health_check_;

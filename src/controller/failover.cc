@@ -181,7 +181,7 @@ void Failover::hand_over(const metadata::PartitionInfo& partition) {
 void Failover::cut_sealed_replicas(const metadata::PartitionInfo* before, const metadata::PartitionInfo& partition) {
   const auto visit = [&](const metadata::SegmentInfo& segment, const metadata::SegmentInfo* earlier) {
     const bool replicated = segment.replicas.size() > 1;  // a single replica ends where the segment does
-    if (!segment.sealed() || !replicated || !segment.has_replica(self_)) return;
+    if (!segment.sealed() || segment.cleaned() || !replicated || !segment.has_replica(self_)) return;
     const bool cut_begun = replicas_.seal_began({partition.id, segment.id}, partition.after(segment).epoch);
     if (needs_cut(segment, earlier, partition.last().id, cut_begun)) cut_at_end(partition, segment);
   };

@@ -1,6 +1,5 @@
 #include "controller/deletion/file_deletion.h"
 
-#include <limits>
 #include <utility>
 
 #include "base/log.h"
@@ -10,7 +9,13 @@ namespace walrus::controller {
 
 namespace {
 constexpr std::size_t kMaxConfirmed = 1000;  // at a time: their numbers fit into a command (limits::kMaxCommandBytes)
-constexpr SegmentId kAll(std::numeric_limits<std::uint64_t>::max());
+
+/// `earlier` is null for a partition that this node sees for the first time.
+bool may_have_dropped_segments(const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& now) {
+  const SegmentId first = earlier != nullptr ? earlier->segments.front().id : SegmentId(0);
+  const SegmentId next_cleaned = earlier != nullptr ? earlier->cleaning->next_id : metadata::kFirstCleanedId;
+  return now.segments.front().id != first || now.cleaning->next_id != next_cleaned;
+}
 }  // namespace
 
 void FileDeletion::start() {
@@ -37,8 +42,7 @@ void FileDeletion::note_trims(const metadata::View* before, const metadata::View
     if (before != nullptr && &before->bucket(i) == &now.bucket(i)) continue;
     for (const auto& [name, partition] : now.bucket(i).partitions) {
       const metadata::PartitionPtr earlier = before != nullptr ? before->find_partition(partition->id) : nullptr;
-      const SegmentId known = earlier ? earlier->segments.front().id : SegmentId(0);
-      if (partition->segments.front().id > known && shard_.owns(name)) partitions_.insert(partition->id);
+      if (may_have_dropped_segments(earlier.get(), *partition) && shard_.owns(name)) partitions_.insert(partition->id);
     }
   }
 }
@@ -71,11 +75,11 @@ void FileDeletion::run() {
 
 bool FileDeletion::delete_unneeded(const metadata::View& view, PartitionId id) {
   if (const metadata::PartitionPtr partition = view.find_partition(id)) {
-    return delete_before(id, partition->segments.front().id);
+    return delete_dropped(id, partition.get());
   }
   const auto deleted = view.deleted_partitions().find(id);
   if (deleted == view.deleted_partitions().end() || !must_confirm(deleted->second, id)) return true;
-  if (!delete_before(id, kAll)) return false;
+  if (!delete_dropped(id, nullptr)) return false;
   if (const Status deletion = shard_.store.remove_topic(id); !deletion) {
     log::error("topic {}: its directory cannot be deleted: {}", id, deletion.error().message());
     return false;
@@ -85,7 +89,7 @@ bool FileDeletion::delete_unneeded(const metadata::View& view, PartitionId id) {
   return true;
 }
 
-bool FileDeletion::delete_before(PartitionId partition, SegmentId first_kept) {
+bool FileDeletion::delete_dropped(PartitionId partition, const metadata::PartitionInfo* listed) {
   --steps_left_;
   const auto keys = shard_.store.list(partition);
   if (!keys) {
@@ -93,7 +97,7 @@ bool FileDeletion::delete_before(PartitionId partition, SegmentId first_kept) {
     return false;
   }
   for (const storage::SegmentKey& key : *keys) {
-    if (key.segment >= first_kept) break;
+    if (listed != nullptr && !listed->has_dropped(key.segment)) continue;
     if (steps_left_ == 0) return false;
     --steps_left_;
     shard_.before_delete(key);

@@ -1,6 +1,6 @@
 // Deletes the files of this shard's partitions that are no longer needed according to the metadata: segments before a
-// partition's start, partitions that were deleted, and surplus replicas (surplus_replicas.h). Files that the metadata
-// does not mention stay.
+// partition's start, those that compaction has replaced or given up, partitions that were deleted, and surplus replicas
+// (surplus_replicas.h). Files that the metadata does not mention stay.
 //
 // Happy path: a view shows that a partition starts later than before, or lists it as deleted. A moment later, when
 // leaders and readers have closed them, the files are deleted, a few segments at a time. This node then confirms that
@@ -40,8 +40,8 @@ class FileDeletion {
   void run();
   /// True when the partition has no more files here that must be deleted.
   bool delete_unneeded(const metadata::View& view, PartitionId partition);
-  /// True when none of the partition's segments before `first_kept` is left.
-  bool delete_before(PartitionId partition, SegmentId first_kept);
+  /// True when no segment is left that the partition has dropped. `listed` is null if it was deleted with all of them.
+  bool delete_dropped(PartitionId partition, const metadata::PartitionInfo* listed);
   void confirm_deletions();
 
   DeletionContext shard_;

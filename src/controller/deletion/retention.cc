@@ -34,7 +34,7 @@ class Ages {
 
   /// A lower bound of the segment's age, in milliseconds.
   std::uint64_t of(const metadata::SegmentInfo& sealed) const {
-    const std::uint64_t index = sealed.id.value() - partition_.segments.front().id.value();
+    const std::size_t index = *partition_.segments.position_of(sealed.id);
     return time_.ms_since(sealed_at(sealed)) + (index < ages_then_.size() ? ages_then_[index] : 0);
   }
 

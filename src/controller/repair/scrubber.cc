@@ -84,8 +84,8 @@ Scrubber::Target Scrubber::next_target() {
       if (std::exchange(partition_, partition->first) != partition->first) next_segment_ = SegmentId();
       if (!shard_.owns(partition->first)) continue;
       for (const metadata::SegmentInfo& segment : partition->second->segments) {
-        if (segment.id < next_segment_ || !segment.sealed() || !segment.has_replica(options_.self)) continue;
-        next_segment_ = SegmentId(segment.id.value() + 1);
+        if (segment.number() < next_segment_ || !segment.sealed() || !segment.has_replica(options_.self)) continue;
+        next_segment_ = SegmentId(segment.number().value() + 1);
         return {.partition = partition->second, .segment = &segment};
       }
     }

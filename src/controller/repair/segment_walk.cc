@@ -21,6 +21,8 @@ void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, con
       for (const metadata::SegmentInfo& segment : partition->second->segments) {
         if (segment.sealed() && visit(partition->second, segment)) again_ = true;
       }
+      const metadata::SegmentInfo* staged = partition->second->cleaning->staged();
+      if (staged != nullptr && visit(partition->second, *staged)) again_ = true;
       visited += partition->second->segments.size();
       last_partition_ = partition->first;
     }

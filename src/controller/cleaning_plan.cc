@@ -1,0 +1,170 @@
+#include "controller/cleaning_plan.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <map>
+#include <optional>
+#include <tuple>
+
+#include "base/limits.h"
+#include "metadata/state/compaction.h"
+
+namespace walrus::controller {
+namespace {
+
+/// Retention trims what is older than a few shares, so more are needed only for a moment after it was lowered.
+constexpr int kMaxBoundaries = 64;
+/// The pause after a failed pass doubles so often, from a second to about 17 minutes.
+constexpr std::uint32_t kMaxPauseDoublings = 10;
+
+struct DuePass {
+  const metadata::PartitionInfo* partition;
+  Offset dirty_end;
+  Offset tombstones_before = {};
+  double urgency = 0;  // the dirty ratio; above 1 when a time limit has passed
+};
+
+bool pauses_after_failure(const metadata::Cleaning& cleaning, const PassedTime& time) {
+  return cleaning.failures > 0 &&
+         time.ms_since(cleaning.ended) < std::uint64_t{1'000} << std::min(cleaning.failures - 1, kMaxPauseDoublings);
+}
+
+std::optional<DuePass> due_pass(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                const PassedTime& time) {
+  const metadata::Cleaning& cleaning = *partition.cleaning;
+  if (partition.segments.size() == 1 || pauses_after_failure(cleaning, time)) return std::nullopt;
+  const metadata::CompactionConfigs configs = metadata::compaction_configs(*partition.topic);
+  const Offset limit = metadata::cleanable_end(view, partition);
+  DuePass due{.partition = &partition, .dirty_end = partition.segments.front().base};
+  std::uint64_t bytes = 0;
+  std::uint64_t dirty_bytes = 0;
+  bool overdue = false;
+  for (const metadata::SegmentInfo& segment : partition.segments) {
+    if (segment.base >= limit) break;
+    if (segment.end == segment.base) continue;
+    const std::uint64_t size = std::max<std::uint64_t>(segment.bytes, 1);  // 0: not known
+    if (segment.end > cleaning.clean_end) {
+      // Its records were written between the command that opened it and the one that opened the next.
+      if (time.ms_since(partition.after(segment).epoch.value()) < configs.min_lag_ms) break;
+      const bool left_unfinished = segment.cleaned();
+      overdue = overdue || left_unfinished || time.ms_since(segment.epoch.value()) >= configs.max_lag_ms;
+      dirty_bytes += size;
+    }
+    bytes += size;
+    due.dirty_end = segment.end;
+  }
+  if (bytes == 0 || due.dirty_end < cleaning.clean_end) return std::nullopt;
+  const std::uint64_t tombstone_ms = configs.delete_retention_ms + metadata::max_view_age_ms(*partition.topic);
+  for (const metadata::Checkpoint& each : cleaning.tombstones) {
+    if (time.ms_since(each.index) >= tombstone_ms) due.tombstones_before = each.offset;
+  }
+  overdue = overdue || due.tombstones_before > partition.start();
+  const double ratio = static_cast<double>(dirty_bytes) / static_cast<double>(bytes);
+  due.urgency = overdue ? 1 + ratio : ratio;
+  return overdue || ratio > configs.min_dirty_ratio ? std::optional(due) : std::nullopt;
+}
+
+/// The node that holds the most of the input; among equals one with few passes, and not the partition's leader, whose
+/// writers would wait. After each failure the next best one tries.
+std::optional<NodeId> choose_cleaner(const metadata::View& view, const DuePass& due,
+                                     std::map<NodeId, std::size_t>& assigned) {
+  std::vector<std::tuple<bool, std::uint64_t, std::size_t, bool, NodeId>> ranked;
+  for (const auto& [id, node] : view.nodes()) {
+    if (!node.serves()) continue;
+    std::uint64_t remote_bytes = 0;
+    for (const metadata::SegmentInfo& segment : due.partition->segments) {
+      if (segment.base < due.dirty_end && !segment.has_replica(id)) remote_bytes += segment.bytes;
+    }
+    ranked.emplace_back(node.draining, remote_bytes, assigned[id], id == due.partition->last().leader, id);
+  }
+  if (ranked.empty()) return std::nullopt;
+  std::ranges::sort(ranked);
+  const NodeId chosen = std::get<NodeId>(ranked[due.partition->cleaning->failures % ranked.size()]);
+  if (assigned[chosen] >= limits::kMaxAssignedPasses) return std::nullopt;
+  ++assigned[chosen];
+  return chosen;
+}
+
+/// Retention deletes whole segments, and a merged one is as young as its last input. So none gets more than its share.
+void add_boundaries(const DuePass& due, const PassedTime& time, metadata::CleaningPlan& plan) {
+  const metadata::PartitionInfo& partition = *due.partition;
+  const metadata::TopicOptions& options = partition.topic->options;
+  const auto exceeds = [](std::uint64_t span, std::uint64_t bound) {
+    return bound != 0 && span > bound / limits::kRetentionShares;
+  };
+  const metadata::SegmentInfo* first = &partition.segments.front();
+  for (const metadata::SegmentInfo& segment : partition.segments) {
+    if (segment.base >= due.dirty_end || plan.boundaries_size() == kMaxBoundaries) return;
+    const std::uint64_t span_ms =
+        time.ms_since(first->epoch.value()) - time.ms_since(partition.after(segment).epoch.value());
+    if (segment.base > first->base &&
+        (exceeds(span_ms, options.retention_ms) || exceeds(segment.end - first->base, options.retention_records))) {
+      plan.add_boundaries(segment.base.value());
+      first = &segment;
+    }
+  }
+}
+
+/// The latest point before which no producer retries a batch any more. Past the dirty end a new leader may have to
+/// find unfinished transactions.
+metadata::Checkpoint end_of_retries(const DuePass& due, const PassedTime& time) {
+  const metadata::PartitionInfo& partition = *due.partition;
+  constexpr std::uint64_t kRetryMs = limits::kKafkaProducerRetryTime / std::chrono::milliseconds(1);
+  metadata::Checkpoint latest;
+  const auto consider = [&](const metadata::Checkpoint& each) {
+    if (each.offset > due.dirty_end) return;
+    if (each.offset > latest.offset && time.ms_since(each.index) >= kRetryMs) latest = each;
+  };
+  consider(partition.cleaning->next_producers_from);
+  for (const metadata::SegmentInfo& segment : partition.segments) consider({segment.base, segment.epoch.value()});
+  return latest;
+}
+
+metadata::Command begin_pass(const DuePass& due, NodeId cleaner, const PassedTime& time) {
+  metadata::Command command;
+  metadata::BeginCleaning& begin = *command.mutable_begin_cleaning();
+  begin.set_topic_id(due.partition->id.value());
+  begin.set_segment_id(due.partition->cleaning->next_id.value());
+  begin.set_options_version(due.partition->topic->options_version);
+  const metadata::Checkpoint producers_from = end_of_retries(due, time);
+  begin.mutable_producers_from()->set_offset(producers_from.offset.value());
+  begin.mutable_producers_from()->set_index(producers_from.index);
+  metadata::CleaningPlan& plan = *begin.mutable_plan();
+  plan.set_cleaner(cleaner.value());
+  plan.set_dirty_end(due.dirty_end.value());
+  plan.set_tombstones_before(due.tombstones_before.value());
+  add_boundaries(due, time, plan);
+  return command;
+}
+
+}  // namespace
+
+std::vector<metadata::Command> plan_cleaning(const metadata::View& view, const PassedTime& time) {
+  std::vector<metadata::Command> commands;
+  if (view.level() < metadata::kCompactionLevel) return commands;
+  std::map<NodeId, std::size_t> assigned;
+  std::vector<DuePass> due;
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, partition] : bucket.partitions) {
+      if (!partition->topic->options.compacted) continue;
+      const std::optional<metadata::CleaningPass>& pass = partition->cleaning->pass;
+      if (!pass) {
+        if (const auto found = due_pass(view, *partition, time)) due.push_back(*found);
+      } else if (const metadata::NodeInfo* node = view.find_node(pass->cleaner); node != nullptr && node->serves()) {
+        ++assigned[pass->cleaner];
+      } else {
+        metadata::EndCleaning& end = *commands.emplace_back().mutable_end_cleaning();
+        end.set_topic_id(partition->id.value());
+        end.set_began(pass->began);
+      }
+    }
+  }
+  std::ranges::sort(due, std::greater(), &DuePass::urgency);
+  for (const DuePass& each : due) {
+    if (const auto cleaner = choose_cleaner(view, each, assigned)) commands.push_back(begin_pass(each, *cleaner, time));
+  }
+  return commands;
+}
+
+}  // namespace walrus::controller
