@@ -69,7 +69,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
   replicas_.set_original([this](storage::SegmentKey key) {
     const metadata::ViewPtr view = metadata_.view();
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
-    if (partition && key.segment < partition->segments.front().id) return false;  // trimmed
+    if (partition && partition->has_dropped(key.segment)) return false;
     return leader::may_act_as_replica(*view, partition ? partition->find(key.segment) : nullptr, options_);
   });
   replicas_.set_prepare([this](storage::Segment& segment) {
@@ -140,6 +140,7 @@ QueueContext Broker::queue_context() {
           .leader = leader_client_,
           .store = store_,
           .reader = reader_,
+          .view_lease = view_lease_,
           .offsets = offsets_,
           .partition_reader = partition_reader_,
           .put_batches = put_batches_,

@@ -81,6 +81,7 @@ class Broker {
   const leader::LeaderTable& leaders() const { return leaders_; }
   /// This shard's replicas of segments that other nodes lead.
   replication::ReplicaTable& replicas() { return replicas_; }
+  sealed::SealedReader& sealed_reader() { return reader_; }
   /// `damaged` runs when a reader finds a damaged replica on this node.
   void on_damage(sealed::SealedReader::OnDamage damaged) { reader_.on_damage(std::move(damaged)); }
 
@@ -143,6 +144,7 @@ class Broker {
   leader::TransactionWatch transaction_watch_{loop_, metadata_, leaders_, std::bind_front(&Broker::leads, this)};
   replication::ReplicaTable replicas_;
   leader::LeaderClient leader_client_;
+  ViewLease view_lease_{loop_, metadata_};
   OffsetResolver offsets_;
   PartitionReader partition_reader_;
   PartitionTails tails_;

@@ -84,8 +84,10 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   void find_epoch_end(const metadata::PartitionPtr& partition) {
     if (query_.epoch > partition->last().id) return catch_up({ErrorCode::kOffsetOutOfRange, "no such epoch"});
     if (query_.epoch == partition->last().id) return find({.kind = protocol::Position::Kind::kLatest}, partition);
-    const metadata::SegmentInfo* segment = partition->find(query_.epoch);
-    end(Found{.offset = segment != nullptr ? segment->end : partition->start(), .epoch = query_.epoch});
+    // An epoch that was merged into a cleaned segment ends with that one. A lower end would rewind the client.
+    const metadata::SegmentInfo& segment = *partition->segments.from_number(query_.epoch);
+    const bool trimmed = !segment.cleaned() && segment.id != query_.epoch;
+    end(Found{.offset = trimmed ? partition->start() : segment.end, .epoch = query_.epoch});
   }
 
   void find(protocol::Position position, const metadata::PartitionPtr& partition) {
@@ -109,7 +111,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
                      for (const SharedBytes& batch : read->batches) {
                        record = self->first_record(batch, at);
                        if (record && record->timestamp_ms < 0) continue;
-                       if (record) record->epoch = partition->holding(record->offset)->id;
+                       if (record) record->epoch = partition->holding(record->offset)->number();
                        return self->end(std::move(record));
                      }
                      self->context_.loop.post(
@@ -133,7 +135,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   }
 
   void found(Offset offset, const metadata::PartitionInfo& partition) {
-    end(Found{.offset = offset, .epoch = partition.holding(offset)->id});
+    end(Found{.offset = offset, .epoch = partition.holding(offset)->number()});
   }
 
   void end(Result<Found> result) {

@@ -9,6 +9,7 @@
 
 #include "broker/requests.h"
 #include "broker/shard_directory.h"
+#include "broker/view_lease.h"
 #include "leader/leader_client.h"
 
 namespace walrus::broker {
@@ -35,6 +36,7 @@ struct QueueContext {
   leader::LeaderClient& leader;
   storage::ShardStore& store;
   sealed::SealedReader& reader;
+  ViewLease& view_lease;
   OffsetResolver& offsets;
   PartitionReader& partition_reader;
   PutBatchPool& put_batches;

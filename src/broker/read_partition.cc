@@ -24,14 +24,13 @@ void read_sealed_up_to(sealed::SealedReader& reader, const metadata::PartitionIn
                      });
 }
 
-}  // namespace
-
-void read_partition(const QueueContext& context, const metadata::PartitionInfo& partition, Offset from,
+void read_as_listed(const QueueContext& context, const metadata::PartitionInfo& partition, Offset from,
                     std::size_t bytes, Isolation isolation, leader::TailReadDone done) {
   const bool committed = isolation == Isolation::kReadCommitted;
   if (committed) done = adding_aborted(context.reader, partition.id, std::move(done));
-  if (!partition.holding(from)->sealed())
+  if (!partition.holding(from)->sealed()) {
     return context.leader.read(partition, from, bytes, isolation, std::move(done));
+  }
   const Offset stable_base = context.metadata.view()->stable_base(partition);
   if (!committed || from < stable_base) {
     return read_sealed_up_to(context.reader, partition, from, bytes, isolation, {stable_base}, std::move(done));
@@ -43,6 +42,24 @@ void read_partition(const QueueContext& context, const metadata::PartitionInfo& 
                              if (!marks) return done(fail(marks.error()));
                              read_sealed_up_to(reader, partition, from, bytes, isolation, *marks, std::move(done));
                            });
+}
+
+}  // namespace
+
+void read_partition(const QueueContext& context, const metadata::PartitionInfo& partition, Offset from,
+                    std::size_t bytes, Isolation isolation, leader::TailReadDone done) {
+  if (context.view_lease.covers(*partition.topic)) {
+    return read_as_listed(context, partition, from, bytes, isolation, std::move(done));
+  }
+  context.view_lease.renew(
+      [context, partition, from, bytes, isolation, done = std::move(done)](const Status& renewed) mutable {
+        if (!renewed) return done(fail(renewed.error()));
+        const metadata::PartitionPtr now = context.metadata.view()->find_partition(partition.id);
+        if (!now || now->has_dropped(partition.holding(from)->id)) {
+          return done(fail(ErrorCode::kUnavailable, "the segment was cleaned or deleted meanwhile"));
+        }
+        read_as_listed(context, partition, from, bytes, isolation, std::move(done));
+      });
 }
 
 leader::TailReadDone adding_aborted(sealed::SealedReader& reader, PartitionId partition, leader::TailReadDone done) {

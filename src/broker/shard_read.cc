@@ -104,6 +104,7 @@ void ShardRead::poll(std::uint32_t index) {
 
 storage::Segment* ShardRead::own_replica(const PartitionState& entry, const metadata::PartitionInfo& partition) const {
   if (!entry.own_replica || entry.next < partition.last().base) return nullptr;
+  if (!tails_.context().view_lease.covers(*partition.topic)) return nullptr;
   storage::Segment* const replica = tails_.context().reader.open_replica(partition);
   return replica != nullptr && entry.next < replica->end() ? replica : nullptr;
 }
@@ -200,7 +201,7 @@ void ShardRead::on_read(std::uint32_t index, const metadata::SegmentInfo& segmen
     bytes_read_ += batch.size();
     entry.bytes -= std::min(entry.bytes, batch.size());
     part->batches.push_back(std::move(batch));
-    part->epochs.push_back(segment.id);
+    part->epochs.push_back(segment.number());
   }
   if (segment.sealed() && entry.next >= segment.end) to_poll_.push_front(index);  // continue in the next segment
 }

@@ -46,7 +46,8 @@ bool LeaderTable::wake(const metadata::View& view, const metadata::PartitionInfo
     storage::ShardStore& store = context_.store;
     // A leader with followers writes nothing before its promise, and promises are known without reading the disk.
     const bool replicated = last.replicas.size() > 1;
-    if (replicated ? store.promised(key) < last.epoch : partition.topic->options.retention_ms == 0) return false;
+    const bool rolls_by_age = partition.topic->options.retention_ms != 0 || partition.topic->options.compacted;
+    if (replicated ? store.promised(key) < last.epoch : !rolls_by_age) return false;
     const bool was_open = store.find(key) != nullptr;
     const auto segment = store.open_segment(key, last.base);
     if (segment && (*segment)->end() == last.base) return !was_open;

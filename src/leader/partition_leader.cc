@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "leader/replica_identity.h"
 #include "leader/resume_decision.h"
+#include "metadata/state/compaction.h"
 #include "metadata/state/known_end.h"
 #include "metadata/state/topic_settings.h"
 #include "storage/record_search.h"
@@ -442,6 +443,8 @@ void PartitionLeader::follow(const metadata::PartitionInfo& partition) {
     max_bytes_ = static_cast<std::uint64_t>(std::max(bytes, limits::kMinSegmentBytes));
     const auto age = metadata::number_config(*partition.topic, "segment.ms", limits::kSegmentAge.count());
     max_age_ = age > 0 ? std::chrono::milliseconds(age) : limits::kSegmentAge;
+    const std::chrono::milliseconds max_lag(metadata::compaction_configs(*partition.topic).max_lag_ms);
+    if (options_.compacted) max_age_ = std::min(max_age_, max_lag);
   }
   segment_.set_sync(options_.fsync.value_or(context_.options.fsync));
 }

@@ -14,12 +14,12 @@ constexpr auto kSealRetryDelay = std::chrono::milliseconds(50);
 constexpr std::uint64_t kPromiseAttempts = 10;
 // Between segments on the same replicas of which one has failed.
 constexpr auto kSameReplicasDelay = std::chrono::minutes(1);
-// Retention deletes whole segments. With this many in a partition, at most a quarter more than its bound is kept.
-constexpr std::uint64_t kRetentionShares = 4;
 constexpr std::uint64_t kMinRolledBytes = 64 * limits::kKiB;
 constexpr std::uint64_t kMinRolledMs = 1000;
 
-std::uint64_t share_of(std::uint64_t bound, std::uint64_t min) { return std::max(bound / kRetentionShares, min); }
+std::uint64_t share_of(std::uint64_t bound, std::uint64_t min) {
+  return std::max(bound / limits::kRetentionShares, min);
+}
 }  // namespace
 
 void PartitionLeader::check(io::Duration regrow_delay) {

@@ -19,20 +19,22 @@ using Fields = nlohmann::ordered_json;
 constexpr std::uint64_t kChunk = metadata::SegmentList::kChunk;
 
 /// The fields of the first Walrus count segments from 1.
-std::uint64_t number_from_one(const metadata::SegmentInfo& segment) { return segment.id.value() + 1; }
+std::uint64_t number_from_one(const metadata::SegmentInfo& segment) { return segment.number().value() + 1; }
 
 void append_row(fmt::memory_buffer& text, const metadata::SegmentInfo& segment, std::uint64_t entries) {
   const auto out = std::back_inserter(text);
   fmt::format_to(out,
                  FMT_COMPILE("{{\"segment_id\":{},\"leader_node\":{},\"sealed\":{},\"entry_count\":{},"
                              "\"base_offset\":{},\"epoch\":{},\"replicas\":["),
-                 segment.id.value(), segment.leader.value(), segment.sealed(), entries, segment.base.value(),
+                 segment.number().value(), segment.leader.value(), segment.sealed(), entries, segment.base.value(),
                  segment.epoch.value());
   for (std::size_t i = 0; i < segment.replicas.size(); ++i) {
     if (i > 0) text.push_back(',');
     fmt::format_to(out, FMT_COMPILE("{}"), segment.replicas[i].value());
   }
-  text.append(segment.lost() ? "],\"lost\":true}"sv : "]}"sv);
+  text.push_back(']');
+  if (segment.cleaned()) fmt::format_to(out, FMT_COMPILE(",\"cleaned_id\":{}"), segment.id.value());
+  text.append(segment.lost() ? ",\"lost\":true}"sv : "}"sv);
 }
 
 void append_leader(fmt::memory_buffer& text, const metadata::SegmentInfo& segment) {
@@ -95,7 +97,7 @@ void SegmentTexts::follow(const metadata::PartitionPtr& partition) {
   if (partition == partition_) return;
   const metadata::SegmentList& now = partition->segments;
   const metadata::SegmentList* const before = partition_ ? &partition_->segments : nullptr;
-  const std::uint64_t first = now.front().id.value() / kChunk;
+  const std::uint64_t first = now.first_uncleaned().id.value() / kChunk;
   if (before == nullptr) first_ = first;
   for (; first_ < first && !chunks_.empty(); ++first_) {
     bytes_ -= chunks_.front().size();
@@ -105,8 +107,8 @@ void SegmentTexts::follow(const metadata::PartitionPtr& partition) {
   chunks_.resize(now.back().id.value() / kChunk - first + 1);
   std::vector<std::uint64_t> changed;
   if (before != nullptr && before->front().id != now.front().id) changed.push_back(first);  // trimmed
-  now.each_changed(before, [&changed](const metadata::SegmentInfo& segment, const metadata::SegmentInfo*) {
-    const std::uint64_t chunk = segment.id.value() / kChunk;
+  now.each_changed(before, [&](const metadata::SegmentInfo& segment, const metadata::SegmentInfo*) {
+    const std::uint64_t chunk = segment.cleaned() ? first : segment.id.value() / kChunk;
     if (changed.empty() || changed.back() != chunk) changed.push_back(chunk);
   });
   for (const std::uint64_t chunk : changed) rewrite(now, chunk);
@@ -119,10 +121,11 @@ void SegmentTexts::rewrite(const metadata::SegmentList& segments, std::uint64_t 
   fmt::memory_buffer rows;
   fmt::memory_buffer counts;
   fmt::memory_buffer leaders;
-  const std::uint64_t begin = segments.front().id.value();
+  // The text of the first chunk also has the cleaned segments.
+  const auto begin = chunk == first_ ? segments.begin() : segments.from_number(SegmentId(chunk * kChunk));
   const std::uint64_t end = std::min((chunk + 1) * kChunk, segments.back().id.value());  // the last one is not sealed
-  for (std::uint64_t id = std::max(chunk * kChunk, begin); id < end; ++id) {
-    const metadata::SegmentInfo& segment = segments[id - begin];
+  for (auto next = begin; next->number().value() < end; ++next) {
+    const metadata::SegmentInfo& segment = *next;
     const std::uint64_t entries = segment.end - segment.base;
     append_row(rows, segment, entries);
     rows.push_back(',');

@@ -37,14 +37,14 @@ void ProducerHandover::ask(const metadata::PartitionInfo& partition, Done done) 
   if (partition.segments.size() < 2) return done(fail(ErrorCode::kNotFound, "the topic has no earlier segment"));
   const metadata::SegmentInfo& before = partition.segments[partition.segments.size() - 2];
   if (before.leader == self_) {
-    const ProducerTable* table = find(partition.id, before.id);
+    const ProducerTable* table = find(partition.id, before.number());
     return done(table != nullptr ? Result<ProducerTable>(*table) : fail(ErrorCode::kNotFound));
   }
   const metadata::ViewPtr view = metadata_.view();
   if (!view->is_up(before.leader)) return done(fail(ErrorCode::kUnavailable, "its leader is down"));
   peer::Producers request;
   request.set_topic_id(partition.id.value());
-  request.set_segment_id(before.id.value());
+  request.set_segment_id(before.number().value());
   request.set_version(view->version());
   transport_.call(before.leader, io::make_message(peer::PRODUCERS, request), limits::kQuorumTimeout,
                   [&loop = loop_, done = std::move(done)](const Result<io::Message>& reply) mutable {

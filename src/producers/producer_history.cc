@@ -51,9 +51,13 @@ ProducerHistory::ProducerHistory(io::Loop& loop, sealed::SealedReader& reader, m
 
 void ProducerHistory::read(Done done, std::optional<ProducerTable> known) {
   const metadata::SegmentInfo& first = known ? partition_->last() : first_to_read(*metadata_.view(), *partition_);
-  // No record is older than the first segment ever.
-  table_ = known ? *std::move(known) : ProducerTable(first.id == SegmentId(0) ? 0 : first.epoch.value());
-  next_ = first.base;
+  // No record is older than offset 0.
+  metadata::Checkpoint from{.offset = first.base, .index = first.base == Offset(0) ? 0 : first.epoch.value()};
+  // Compaction leaves the last batches of each producer recognizable, but only from there on.
+  const metadata::Checkpoint& kept = partition_->cleaning->producers_from;
+  if (first.cleaned() && kept.offset > from.offset) from = kept;
+  table_ = known ? *std::move(known) : ProducerTable(from.index);
+  next_ = from.offset;
   done_ = std::move(done);
   read_on();
 }
@@ -104,7 +108,9 @@ Status ProducerHistory::skip_damaged(const Error& error) {
 
 Status ProducerHistory::note(std::string_view batch) {
   WALRUS_ASSIGN(const auto header, storage::parse_batch_header(batch));
-  if (header.base_offset != next_) return fail(ErrorCode::kCorrupt, "a batch does not follow the previous one");
+  if (header.base_offset > next_ || header.end_offset() <= next_) {
+    return fail(ErrorCode::kCorrupt, "a batch does not follow the previous one");
+  }
   next_ = header.end_offset();
   if (header.control()) {
     WALRUS_ASSIGN(const storage::Marker marker, storage::parse_marker(batch));

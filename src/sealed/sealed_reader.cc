@@ -37,6 +37,10 @@ Result<storage::Segment*> SealedReader::open_local(const metadata::PartitionInfo
                                                    const metadata::SegmentInfo& segment, Offset from) {
   if (!segment.has_replica(self_)) return fail(ErrorCode::kNotFound, "this node holds no replica of the segment");
   const storage::SegmentKey key{partition.id, segment.id};
+  // The caller may have an earlier view. Files that were deleted since then are not damaged.
+  const metadata::PartitionPtr now = metadata_.view()->find_partition(partition.id);
+  if (now && now->has_dropped(segment.id))
+    return fail(ErrorCode::kUnavailable, "the segment was cleaned or trimmed meanwhile");
   WALRUS_ASSIGN(storage::Segment * opened, store_.open_segment(key, segment.base));
   if (opened->end() >= segment.end) return opened;
   damaged_(key);
