@@ -86,7 +86,7 @@ Status begin_cleaning(Draft& draft, Version index, const BeginCleaning& command)
   CleaningPass pass = read_pass(index, command.plan());
   const Checkpoint producers_from = read_checkpoint(command.producers_from());
   if (pass.dirty_end > cleanable_end(draft, *before) || pass.tombstones_before > before->cleaning->clean_end ||
-      pass.dirty_end < before->cleaning->clean_end || producers_from.offset > before->last().base) {
+      pass.dirty_end < before->cleaning->clean_end || producers_from.offset > pass.dirty_end) {
     return fail(ErrorCode::kInvalidArgument, "the pass does not fit the part that can be cleaned");
   }
   auto partition = std::make_shared<PartitionInfo>(*before);

@@ -1,0 +1,1 @@
+walrus_module(cleaner PUBLIC walrus_sealed)
