@@ -68,12 +68,22 @@ class FakeMetadataClient : public metadata::MetadataClient {
 
 class FakeMetadata {
  public:
-  void add_node(NodeId node) {
+  void add_node(NodeId node, std::uint32_t level = 1) {
     metadata::Command command;
     auto& upsert = *command.mutable_upsert_node();
     upsert.set_node_id(node.value());
     upsert.set_disk_id(metadata::uuid_bytes(Uuid(node.value(), node.value())));
     upsert.set_raft_id(1000 + node.value());
+    upsert.set_level(level);
+    apply(command);
+  }
+
+  /// All nodes are upgraded to this version.
+  void raise_level() {
+    const metadata::ViewPtr before = view();
+    for (const auto& [id, node] : before->nodes()) add_node(id, metadata::kKnownLevel);
+    metadata::Command command;
+    command.mutable_raise_level()->set_level(metadata::kKnownLevel);
     apply(command);
   }
 
@@ -87,6 +97,7 @@ class FakeMetadata {
   }
 
   metadata::ViewPtr view() { return state_.view(); }
+  const metadata::ClusterState& state() const { return state_; }
 
  private:
   friend class FakeMetadataClient;

@@ -23,6 +23,7 @@
 #include "kafka/messages/quotas.h"
 #include "kafka/messages/security.h"
 #include "kafka/messages/topics.h"
+#include "kafka/messages/transactions.h"
 #include "kafka/messages/wire.h"
 
 namespace walrus::kafka {
@@ -174,6 +175,14 @@ inline std::vector<MessageForm> all_messages() {
   add_forms<DescribeClusterRequest, DescribeClusterResponse>(forms, 60);
   add_forms<ListConfigResourcesRequest, ListConfigResourcesResponse>(forms, 74);
   add_forms<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>(forms, 75);
+  add_forms<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse>(forms, 24);
+  add_forms<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse>(forms, 25);
+  add_forms<EndTxnRequest, EndTxnResponse>(forms, 26);
+  add_forms<WriteTxnMarkersRequest, WriteTxnMarkersResponse>(forms, 27);
+  add_forms<TxnOffsetCommitRequest, TxnOffsetCommitResponse>(forms, 28);
+  add_forms<DescribeProducersRequest, DescribeProducersResponse>(forms, 61);
+  add_forms<DescribeTransactionsRequest, DescribeTransactionsResponse>(forms, 65);
+  add_forms<ListTransactionsRequest, ListTransactionsResponse>(forms, 66);
   return forms;
 }
 
