@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "kafka/messages/cluster.h"
 #include "kafka/messages/quotas.h"
+#include "kafka/messages/transactions.h"
 #include "metadata/state/access_changes.h"
 #include "tests/unit/kafka/kafka_fixture.h"
 #include "text/admin/requests.h"
@@ -18,11 +19,13 @@ namespace {
 
 constexpr KafkaError kTopicRefused = KafkaError::kTopicAuthorizationFailed;
 constexpr KafkaError kGroupRefused = KafkaError::kGroupAuthorizationFailed;
+constexpr KafkaError kIdRefused = KafkaError::kTransactionalIdAuthorizationFailed;
 constexpr KafkaError kClusterRefused = KafkaError::kClusterAuthorizationFailed;
 
 class KafkaAcls : public KafkaTest {
  protected:
   KafkaAcls() {
+    cluster_.raise_level();
     create("logs");
     metadata::Command first;
     metadata::SetUser& root = *first.mutable_set_user();
@@ -63,6 +66,7 @@ class KafkaAcls : public KafkaTest {
   void add_topic_requests(Requests& all);
   void add_group_requests(Requests& all);
   void add_cluster_requests(Requests& all);
+  void add_transaction_requests(Requests& all);
   void add_other_requests(Requests& all);
 
   security::PasswordChecker passwords_;
@@ -187,6 +191,45 @@ void KafkaAcls::add_cluster_requests(Requests& all) {
       }};
 }
 
+void KafkaAcls::add_transaction_requests(Requests& all) {
+  const std::string write_id = "write transactional-id=t";
+  const auto first_error = [](const auto& response) { return response.topics.at(0).partitions.at(0).error; };
+  const std::vector<RequestTopic<std::int32_t>> logs = {{.name = "logs", .partitions = {0}}};
+  all["AddPartitionsToTxn"] = {{write_id, "write topic=logs"}, {kIdRefused, kTopicRefused}, [=, this] {
+                                 return first_error(ask<AddPartitionsToTxnResponse>(
+                                     24, 2, AddPartitionsToTxnRequest{.transactional_id = "t", .topics = logs}));
+                               }};
+  all["AddOffsetsToTxn"] = {{write_id, "read group=billing"}, {kIdRefused, kGroupRefused}, [this] {
+                              return ask<AddOffsetsToTxnResponse>(
+                                         25, 2, AddOffsetsToTxnRequest{.transactional_id = "t", .group = "billing"})
+                                  .error;
+                            }};
+  all["EndTxn"] = {{write_id}, {kIdRefused}, [this] { return ask<EndTxnResponse>(26, 2, EndTxnRequest{"t"}).error; }};
+  all["WriteTxnMarkers"] = {
+      {"alter cluster"}, {kClusterRefused}, [=, this] {
+        return first_error(
+            ask<WriteTxnMarkersResponse>(27, 0, WriteTxnMarkersRequest{{{.topics = logs}}}).markers.at(0));
+      }};
+  all["TxnOffsetCommit"] = {
+      {write_id, "read group=billing", "read topic=logs"}, {kIdRefused, kGroupRefused, kTopicRefused}, [=, this] {
+        const TxnOffsetCommitRequest request{
+            .transactional_id = "t", .group = "billing", .topics = {{.name = "logs", .partitions = {{.offset = 1}}}}};
+        return first_error(ask<TxnOffsetCommitResponse>(28, 2, request));
+      }};
+  all["DescribeProducers"] = {
+      {"read topic=logs"}, {kTopicRefused}, [=, this] {
+        return first_error(ask_flexible<DescribeProducersResponse>(61, 0, DescribeProducersRequest{logs}));
+      }};
+  all["DescribeTransactions"] = {{"describe transactional-id=t"}, {kIdRefused}, [this] {
+                                   return ask_flexible<DescribeTransactionsResponse>(65, 0,
+                                                                                     DescribeTransactionsRequest{{"t"}})
+                                       .transactions.at(0)
+                                       .error;
+                                 }};
+  all["ListTransactions"] = {
+      {}, {}, [this] { return ask_flexible<ListTransactionsResponse>(66, 0, ListTransactionsRequest{}).error; }};
+}
+
 void KafkaAcls::add_other_requests(Requests& all) {
   const auto cluster = [&all](std::string_view api, const char* operation, std::function<KafkaError()> ask) {
     all[api] = {{std::string(operation) + " cluster"}, {kClusterRefused}, std::move(ask)};
@@ -238,8 +281,9 @@ TEST_F(KafkaAcls, AreThoseThatEachApiNeeds) {
   add_topic_requests(all);
   add_group_requests(all);
   add_cluster_requests(all);
+  add_transaction_requests(all);
   add_other_requests(all);
-  const auto authorization = testing::AnyOf(kTopicRefused, kGroupRefused, kClusterRefused);
+  const auto authorization = testing::AnyOf(kTopicRefused, kIdRefused, kGroupRefused, kClusterRefused);
   for (const Api& api : apis()) {
     if (api.name == "DeleteTopics") continue;  // the last one
     ASSERT_TRUE(all.contains(api.name)) << "a new API needs a request here: " << api.name;
@@ -305,7 +349,7 @@ TEST_F(KafkaAcls, AreTheListThatKafkasCallsChange) {
   const DeleteAclsRequest remove{.filters = {{.pattern = PatternType::kAny, .principal = "User:alice"}}};
   EXPECT_EQ(ask<DeleteAclsResponse>(31, 1, remove).results.at(0).deleted.size(), 1U);
   const CreateAclsRequest strange{
-      .acls = {{.resource = 5, .name = "tx", .principal = "User:alice", .host = "*", .operation = 3}}};
+      .acls = {{.resource = 6, .name = "token", .principal = "User:alice", .host = "*", .operation = 3}}};
   EXPECT_EQ(ask<CreateAclsResponse>(30, 1, strange).results.at(0).error, KafkaError::kInvalidRequest);
 }
 

@@ -81,7 +81,7 @@ TEST_F(KafkaGroups, HaveACoordinator) {
   EXPECT_EQ(found.host, "host1");
   EXPECT_EQ(found.port, 9092);
   const auto refused = ask<FindCoordinatorResponse>(10, 2, FindCoordinatorRequest{.name = "billing", .type = 1}).only;
-  EXPECT_EQ(refused.error, KafkaError::kTransactionalIdAuthorizationFailed);
+  EXPECT_EQ(refused.error, KafkaError::kCoordinatorNotAvailable);  // the cluster's level is too low
 }
 
 TEST_F(KafkaGroups, KeepWhatTheirMembersCommit) {

@@ -78,9 +78,9 @@ TEST_F(KafkaRecords, WithoutAcksGetNoResponseUnlessTheyAreRefused) {
   EXPECT_EQ(fetch(0).high_watermark, 1);
 }
 
-TEST_F(KafkaRecords, OfATransactionAreRefusedInAWayThatClientsUnderstand) {
+TEST_F(KafkaRecords, OfATransactionWaitForTheUpgradeOfAllNodes) {
   const auto response = ask<InitProducerIdResponse>(22, 1, InitProducerIdRequest{.transactional_id = "t"});
-  EXPECT_EQ(response.error, KafkaError::kTransactionalIdAuthorizationFailed);
+  EXPECT_EQ(response.error, KafkaError::kCoordinatorNotAvailable);
 }
 
 TEST_F(KafkaRecords, GiveEachIdempotentProducerAnIdOfItsOwn) {
