@@ -58,7 +58,13 @@ struct SegmentInfo {
   std::vector<Discard> discards = {};  ///< sealed: those that their nodes have not confirmed
   Version discarded = 0;               ///< when a replica was last dropped or discarded, confirmed or not
   SegmentId last_input = {};           ///< cleaned: see number()
+  Epoch first_epoch = {};              ///< transferred: see opened()
+  Offset transferred_end = {};         ///< transferred: where all replicas ended when `leader` got it
 
+  /// It has got another leader and epoch while it was open (docs/internals/adr/0032).
+  bool transferred() const { return first_epoch != Epoch(); }
+  /// The Raft index at which it was opened, and the one before it was sealed.
+  Epoch opened() const { return transferred() ? first_epoch : epoch; }
   bool cleaned() const { return id >= kFirstCleanedId; }
   /// Its id, or that of the last segment that was cleaned into it. It rises along a partition, and is Kafka's leader
   /// epoch.
