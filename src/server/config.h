@@ -69,6 +69,8 @@ struct Config {
   std::chrono::milliseconds election_timeout{300};
   std::chrono::seconds repair_grace = limits::kRepairGrace;
   std::chrono::seconds scrub_interval = limits::kScrubInterval;
+  bool cleaner_paused = false;
+  std::size_t cleaner_map_bytes = limits::kKeyMapBytes;
   SyncPolicy fsync;  ///< the default for topics
   bool use_io_uring = true;
   bool bare_json = false;  ///< STATE and METRICS without "OK " in front

@@ -243,6 +243,13 @@ stats::NodeMetrics Node::metrics() {
                      .scrubbed_bytes = repair_counters_.scrubbed_bytes,
                      .damage_found = repair_counters_.damage_found,
                      .healed = repair_counters_.healed},
+          .cleaner = {.paused = cleaners_.paused,
+                      .passes = cleaners_.passes,
+                      .failed_passes = cleaners_.failed_passes,
+                      .input_bytes = cleaners_.input_bytes,
+                      .output_bytes = cleaners_.output_bytes,
+                      .removed_records = cleaners_.removed_records,
+                      .microseconds = cleaners_.microseconds},
           .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
           .started_ms = started_ms_,
           .disk_size_bytes = space.size_bytes,
@@ -319,10 +326,16 @@ void Node::reload_settings() {
   if (!now) return log::error("the settings stay as they are: {}", now.error().detail);
   if (!note_changed_settings(in_force_, now->origins)) return;
   log::set_level(now->log_level);
+  pause_cleaning(now->cleaner_paused);
   const std::size_t client_limit = max_clients(now->max_connections);
   listener_->set_max_connections(client_limit);
   for (const auto& port : kafka_ports_) port->set_max_connections(client_limit);
   for (const auto& shard : shards_) shard->set_client_limits(now->max_frame_bytes, now->client_bytes_per_second);
+}
+
+void Node::pause_cleaning(bool paused) {
+  controller_->pause_cleaning(paused);
+  cleaners_.paused = paused;
 }
 
 io::Flow<> Node::stop() {

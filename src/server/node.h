@@ -92,6 +92,7 @@ class Node {
   void catch_signals();
   void await_signal();
   void reload_settings();
+  void pause_cleaning(bool paused);
   /// A clean stop, from the first signal to the end of run().
   io::Flow<> stop();
   io::Flow<> hand_partitions_over();
@@ -128,6 +129,7 @@ class Node {
   std::unique_ptr<PeerProbes> peer_probes_;
   std::shared_ptr<net::ConnectionCount> connections_ = std::make_shared<net::ConnectionCount>();
   controller::RepairCounters repair_counters_;
+  cleaner::SharedState cleaners_;
   std::map<std::string, std::string> foreign_join_;  ///< address → reason of the refusal, for check_foreign_join()
   std::set<std::string> reported_founders_;          ///< addresses that check_foreign_join() has logged
   io::LogRateLimiter repeated_warnings_;

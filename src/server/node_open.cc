@@ -133,6 +133,7 @@ Status Node::open_metadata() {
   controller_ = std::make_unique<controller::Controller>(
       loop_, *transport_, metadata_->client(), config_.node_id,
       [this]() -> std::optional<NodeId> { return metadata_->status().leader_id; }, config_.repair_grace);
+  pause_cleaning(config_.cleaner_paused);
   transport_->set_handler([this](NodeId from, io::Message message, io::Reply reply) {
     on_message(from, std::move(message), std::move(reply));
   });
@@ -148,6 +149,7 @@ Status Node::open_metadata() {
       .connections = connections_,
       .kafka_listeners = kafka_listeners_,
       .repair_counters = repair_counters_,
+      .cleaners = cleaners_,
       .security = *security_,
       .access_at_start = access_at_start(stored.get()),
       .may_have_lost = may_have_lost_,

@@ -236,6 +236,16 @@ std::vector<Setting> kafka_settings() {
   };
 }
 
+std::vector<Setting> cleaner_settings() {
+  return {
+      {"pause-cleaner", "", "", "", "compacted topics are not cleaned; set it on all nodes",
+       flag(&Config::cleaner_paused, true)},
+      {"cleaner-map-bytes", "", "BYTES", std::to_string(limits::kKeyMapBytes),
+       "memory for the keys of one pass of compaction, 20 bytes for each; more keys take more passes",
+       number(&Config::cleaner_map_bytes, limits::kKiB, 16 * limits::kKiB * limits::kMiB)},
+  };
+}
+
 std::vector<Setting> make_settings() {
   using std::to_string;
   std::vector<Setting> all = {
@@ -301,6 +311,7 @@ std::vector<Setting> make_settings() {
       {"metrics-topics", "", "N", std::to_string(limits::kMetricsTopics),
        "how many topics get series of their own in /metrics", number(&Config::metrics_topics, 0, 100'000)},
   };
+  std::ranges::move(cleaner_settings(), std::back_inserter(all));
   std::ranges::move(kafka_settings(), std::back_inserter(all));
   std::ranges::move(security_settings(), std::back_inserter(all));
   for (Setting& setting : all) {
@@ -326,7 +337,7 @@ const std::vector<Setting>& settings() {
 
 bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now) {
   constexpr std::string_view kReloaded[] = {"log-level", "max-connections", "max-frame-bytes",
-                                            "client-bytes-per-second"};
+                                            "client-bytes-per-second", "pause-cleaner"};
   bool any = false;
   for (std::size_t i = 0; i < now.size(); ++i) {
     if (now[i].value == in_force[i].value) continue;

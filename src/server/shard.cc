@@ -80,6 +80,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
   self->repair_->start();
   self->scrubber_->start();
   self->file_deletion_->start();
+  self->cleaner_->start();
   return self;
 }
 
@@ -170,6 +171,16 @@ void Shard::open_repair(ShardContext& context, const std::function<bool(std::str
                                   .owns = owns,
                                   .before_delete = [this](storage::SegmentKey key) { repair_->stop_copying(key); }},
       config.node_id);
+  cleaner_ = std::make_unique<cleaner::Cleaner>(
+      cleaner::CleanerContext{.loop = loop_,
+                              .metadata = *metadata_,
+                              .store = *store_,
+                              .reader = broker_->sealed_reader(),
+                              .shared = context.cleaners,
+                              .self = config.node_id,
+                              .owns = owns,
+                              .map_bytes = config.cleaner_map_bytes,
+                              .free_bytes = [volume = context.volume] { return volume->available(); }});
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
   failover_->on_incomplete([this](storage::SegmentKey key) { scrubber_->suspect(key); });
 }
@@ -225,6 +236,7 @@ io::Flow<> Shard::drain_peers_and_close_store(std::move_only_function<void()> do
   repair_->stop();
   scrubber_->stop();
   file_deletion_->stop();
+  cleaner_->stop();
   // The last responses to other nodes may hold records that those nodes have consumed on behalf of their clients.
   transport_->mark_replies();
   const io::TimePoint deadline = loop_.now() + limits::kDrainTimeout;

@@ -13,6 +13,7 @@
 #include "access/auth_context.h"
 #include "base/result.h"
 #include "broker/broker.h"
+#include "cleaner/cleaner.h"
 #include "controller/deletion/file_deletion.h"
 #include "controller/failover.h"
 #include "controller/repair/repair.h"
@@ -46,6 +47,7 @@ struct ShardContext {
   std::shared_ptr<net::ConnectionCount> connections;
   const std::vector<KafkaListener>& kafka_listeners;
   controller::RepairCounters& repair_counters;
+  cleaner::SharedState& cleaners;
   NodeSecurity& security;
   access::AtStart access_at_start;
   bool may_have_lost = false;                         ///< as in leader::LeaderOptions
@@ -112,6 +114,7 @@ class Shard {
   std::unique_ptr<controller::Repair> repair_;
   std::unique_ptr<controller::Scrubber> scrubber_;
   std::unique_ptr<controller::FileDeletion> file_deletion_;
+  std::unique_ptr<cleaner::Cleaner> cleaner_;
   std::unique_ptr<access::AuthContext> access_;
   std::unique_ptr<text::Router> router_;
   bool bare_json_ = false;

@@ -53,6 +53,15 @@ struct NodeMetrics {
     std::uint64_t damage_found = 0;
     std::uint64_t healed = 0;
   } repair = {};
+  struct Cleaner {
+    bool paused = false;
+    std::uint64_t passes = 0;
+    std::uint64_t failed_passes = 0;
+    std::uint64_t input_bytes = 0;
+    std::uint64_t output_bytes = 0;
+    std::uint64_t removed_records = 0;
+    std::uint64_t microseconds = 0;
+  } cleaner = {};  ///< not in METRICS
   std::int64_t uptime_ms = 0;
 
   // Not in METRICS.

@@ -118,6 +118,14 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   counter("scrubbed_bytes", "bytes read and checked", repair.scrubbed_bytes);
   counter("damage_found", "copies that were not what they should be", repair.damage_found);
   counter("damage_healed", "damaged copies replaced by a good one here", repair.healed);
+  const NodeMetrics::Cleaner& cleaner = metrics.cleaner;
+  out.gauge("cleaner_paused", "1 while this node cleans no compacted topic", cleaner.paused ? 1 : 0);
+  out.counter("cleaner_passes_total", "passes of compaction completed here", cleaner.passes);
+  out.counter("cleaner_failed_passes_total", "passes of compaction that failed here", cleaner.failed_passes);
+  out.counter("cleaner_input_bytes_total", "bytes of the segments that they replaced", cleaner.input_bytes);
+  out.counter("cleaner_output_bytes_total", "bytes of the segments that they wrote", cleaner.output_bytes);
+  out.counter("cleaner_removed_records_total", "records that they removed", cleaner.removed_records);
+  out.counter("cleaner_seconds_total", "time that they took", static_cast<double>(cleaner.microseconds) / 1e6);
   out.gauge("open_to_all", "1 while clients may use the cluster without a login", metrics.open_to_all ? 1 : 0);
   out.counter("logins_total", "logins of clients", metrics.logins);
   out.counter("failed_logins_total", "logins with a wrong user or password", metrics.failed_logins);
