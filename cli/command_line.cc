@@ -227,7 +227,8 @@ void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
   const char* const options =
       "NAME=VALUE: replicas, segment_entries, fsync (always, interval:MS, never: the latter two may lose acknowledged "
       "records in a power cut; default: as the node), retention_ms, retention_bytes, "
-      "retention_records, max_bytes_per_second (0: no limit), partitions (alter: never fewer)";
+      "retention_records, max_bytes_per_second (0: no limit), partitions (alter: never fewer); or Kafka's topic "
+      "configs, such as cleanup.policy=compact";
   add(Action::kList, "list", "print every topic")->add_flag("--json", line.topics.json, "as one line of JSON");
   add(Action::kDescribe, "describe", "print a topic's options and segments")
       ->add_flag("--json", line.topics.json, "as one line of JSON");

@@ -3,6 +3,9 @@
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
+#include <vector>
+
 #include "base/text_encoding.h"
 #include "cli/console.h"
 #include "cli/node_directory.h"
@@ -63,6 +66,20 @@ Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKe
   }
 }
 
+/// In the order of their offsets, without those that compaction has replaced or not yet swapped in.
+std::vector<storage::SegmentKey> current_segments(std::vector<storage::SegmentKey> keys, const metadata::View& view) {
+  std::erase_if(keys, [&](storage::SegmentKey key) {
+    const metadata::PartitionPtr partition = view.find_partition(key.partition);
+    return partition && (partition->has_dropped(key.segment) || key.segment >= partition->cleaning->next_id);
+  });
+  std::ranges::sort(keys, {}, [&](storage::SegmentKey key) {
+    const metadata::PartitionPtr partition = view.find_partition(key.partition);
+    const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
+    return storage::SegmentKey{key.partition, segment != nullptr ? segment->number() : key.segment};
+  });
+  return keys;
+}
+
 Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const std::string& only) {
   if (is_running(disk, directory)) {
     return fail(ErrorCode::kLocked, directory + " is in use by a walrusd: stop it first");
@@ -75,7 +92,7 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   }
   WALRUS_ASSIGN(storage::OfflineReader reader, storage::OfflineReader::open(disk, directory));
   bool whole = stored.has_value();
-  for (const storage::SegmentKey key : reader.segments()) {
+  for (const storage::SegmentKey key : current_segments(reader.segments(), *view)) {
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
     const bool wanted = only.empty() || (partition && (partition->name == only || partition->topic->name == only));
     const bool is_catalog = key.partition == PartitionId();  // of an embedded store

@@ -121,6 +121,8 @@ std::string topic_description(const std::string& json) {
   for (const auto& [name, value] : topic["options"].items()) text += fmt::format("  {:<18} {}\n", name, cell(value));
   text += fmt::format("  {:<18} {}\n  {:<18} {}\n", "start_offset", cell(topic.value("start_offset", Json())),
                       "committed_cursor", cell(topic.value("committed_cursor", Json())));
+  const Json compaction = topic.value("compaction", Json::object());
+  for (const auto& [name, value] : compaction.items()) text += fmt::format("  {:<18} {}\n", name, cell(value));
   if (topic.contains("partitions")) {
     text += fmt::format("  {:<18} {}, led by {}\n", "partitions", cell(topic["partitions"]),
                         cell(topic.value("partition_leaders", Json())));
@@ -130,6 +132,7 @@ std::string topic_description(const std::string& json) {
   for (const Json& segment : topic["segments"]) {
     rows.push_back(row_of(
         segment, {"segment_id", "state", "base_offset", "end_offset", "leader_node", "replicas", "epoch", "bytes"}));
+    if (segment.contains("cleaned_id")) rows.back()[1] = "cleaned";
   }
   return text + table_text(rows);
 }

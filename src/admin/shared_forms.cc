@@ -48,6 +48,24 @@ metadata::TopicSettings settings_from(const protocol::TopicOptions& options) {
   return settings;
 }
 
+Result<TopicChange> change_from(const protocol::TopicOptions& options,
+                                const std::map<std::string, std::optional<std::string>>& given_configs) {
+  TopicChange change{.partitions = options.partitions,
+                     .replicas = options.replicas,
+                     .segment_entries = options.segment_entries,
+                     .settings = settings_from(options)};
+  if (given_configs.empty()) return change;
+  if (change.settings.ByteSizeLong() > 0) {
+    return fail(ErrorCode::kInvalidArgument,
+                "give fsync, retention and rate either as options or as configs, not both in one request");
+  }
+  ConfigChange& configs = change.configs.emplace();
+  for (const auto& [name, value] : given_configs) {
+    value ? void(configs.set.emplace(name, *value)) : configs.unset.push_back(name);
+  }
+  return change;
+}
+
 Json options_json(const metadata::TopicInfo& topic) {
   const metadata::TopicOptions& options = topic.options;
   return {{"replicas", topic.replicas_wanted},
@@ -59,18 +77,31 @@ Json options_json(const metadata::TopicInfo& topic) {
           {"max_bytes_per_second", number_or_null(options.max_bytes_per_second)}};
 }
 
+Json compaction_json(const metadata::PartitionInfo& partition) {
+  const metadata::Cleaning& cleaning = *partition.cleaning;
+  std::uint64_t dirty_bytes = 0;
+  for (const metadata::SegmentInfo& segment : partition.segments) {
+    if (segment.end > cleaning.clean_end) dirty_bytes += segment.bytes;
+  }
+  return {{"clean_offset", cleaning.clean_end.value()},
+          {"dirty_bytes", dirty_bytes},
+          {"cleaner_node", number_or_null(cleaning.pass ? cleaning.pass->cleaner.value() : 0)},
+          {"failed_passes", cleaning.failures}};
+}
+
 Json segment_json(const metadata::SegmentInfo& segment) {
   auto replicas = Json::array();
   for (const NodeId node : segment.replicas) replicas.push_back(node.value());
-  Json json{{"segment_id", segment.id.value()},      {"state", state_name(segment.state)},
-            {"base_offset", segment.base.value()},   {"end_offset", nullptr},
-            {"leader_node", segment.leader.value()}, {"replicas", std::move(replicas)},
+  Json json{{"segment_id", segment.number().value()}, {"state", state_name(segment.state)},
+            {"base_offset", segment.base.value()},    {"end_offset", nullptr},
+            {"leader_node", segment.leader.value()},  {"replicas", std::move(replicas)},
             {"epoch", segment.epoch.value()}};
   if (segment.sealed()) {
     json["end_offset"] = segment.end.value();
     json["bytes"] = segment.bytes;
     json["latest_ms"] = segment.latest_ms == 0 ? Json(nullptr) : Json(segment.latest_ms);
   }
+  if (segment.cleaned()) json["cleaned_id"] = segment.id.value();
   if (segment.lost()) json["lost"] = true;
   return json;
 }

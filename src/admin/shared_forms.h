@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "admin/topics.h"
 #include "base/result.h"
 #include "metadata.pb.h"
 #include "metadata/state/access.h"
@@ -20,7 +21,11 @@ using Json = nlohmann::ordered_json;
 std::string json_text(const Json& json);
 
 metadata::TopicSettings settings_from(const protocol::TopicOptions& options);
+/// A config without a value gets its default. kInvalidArgument if options and configs could contradict each other.
+Result<TopicChange> change_from(const protocol::TopicOptions& options,
+                                const std::map<std::string, std::optional<std::string>>& given_configs);
 Json options_json(const metadata::TopicInfo& topic);
+Json compaction_json(const metadata::PartitionInfo& partition);
 Json segment_json(const metadata::SegmentInfo& segment);
 
 /// ANONYMOUS is case-insensitive.

@@ -114,7 +114,7 @@ struct Request {
   Verb verb = Verb::kMetrics;
   std::string_view topic;
   /// For a write: the whole record; for MPUT: its records (record.h). For AUTH and the verbs about users: all that
-  /// follows the verb, or the user.
+  /// follows the verb, or the user. For REGISTER and ALTER: their options, if a Kafka config is among them.
   std::string_view payload;
   std::string_view name = {};  ///< of the group, producer or user; TOPICS: list only the topics after this one
   Arguments arguments = {};

@@ -28,6 +28,8 @@ Result<FsyncChoice> fsync_of(const Option& option) {
   return FsyncChoice{.policy = policy};
 }
 
+bool is_config(const Option& option) { return option.name.contains('.'); }
+
 Status apply(TopicOptions& options, const Option& option) {
   if (option.name == "replicas") {
     WALRUS_ASSIGN(options.replicas, number_of(option, 1, limits::kMaxReplicas));
@@ -52,8 +54,18 @@ Result<TopicOptions> parse_topic_options(std::string_view text) {
     const auto option = take_option(text);
     if (!option) return fail(ErrorCode::kInvalidTopicName);
     if (!*option) return options;
-    WALRUS_TRY(apply(options, **option));
+    if (!is_config(**option)) WALRUS_TRY(apply(options, **option));
   }
+}
+
+std::map<std::string, std::optional<std::string>> parse_topic_configs(std::string_view text) {
+  std::map<std::string, std::optional<std::string>> configs;
+  while (const auto option = take_option(text).value_or(std::nullopt)) {
+    if (!is_config(*option)) continue;
+    configs[std::string(option->name)] =
+        option->value.empty() ? std::nullopt : std::optional<std::string>(option->value);
+  }
+  return configs;
 }
 
 std::string to_string(const TopicOptions& options) {

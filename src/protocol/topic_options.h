@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -33,8 +34,11 @@ struct TopicOptions {
 };
 
 /// kInvalidTopicName for a word that is not an option (it may be meant as a part of the name), kInvalidArgument for an
-/// option that is not known or an invalid value.
+/// option that is not known or an invalid value. It skips Kafka's configs, which have a dot in their name.
 Result<TopicOptions> parse_topic_options(std::string_view text);
+
+/// The Kafka configs among the options, unchecked. `name=` has no value: it asks for the default.
+std::map<std::string, std::optional<std::string>> parse_topic_configs(std::string_view text);
 
 /// " name=value" for each option that is given, as parse_topic_options() reads it.
 std::string to_string(const TopicOptions& options);

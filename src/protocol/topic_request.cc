@@ -10,13 +10,15 @@ namespace walrus::protocol {
 Result<Request> parse_register(Verb verb, std::string_view rest) {
   const std::string_view topic = rest.substr(0, rest.find(' '));
   WALRUS_ASSIGN(Request request, parse_topic(verb, topic));
-  WALRUS_ASSIGN(request.arguments, parse_topic_options(rest.substr(topic.size())));
+  rest.remove_prefix(topic.size());
+  WALRUS_ASSIGN(request.arguments, parse_topic_options(rest));
+  if (!parse_topic_configs(rest).empty()) request.payload = rest;
   return request;
 }
 
 Result<Request> parse_alter(Verb verb, std::string_view rest) {
   WALRUS_ASSIGN(Request request, parse_register(verb, rest));
-  if (request.get<TopicOptions>() == TopicOptions{}) {
+  if (request.get<TopicOptions>() == TopicOptions{} && request.payload.empty()) {
     return fail(ErrorCode::kIncomplete, "ALTER requires name=value, what is to change");
   }
   return request;

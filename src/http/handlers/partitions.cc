@@ -96,8 +96,7 @@ Handled list_segments(Exchange& exchange) {
   const metadata::ViewPtr view = exchange.context.metadata.view();
   const std::vector<Json> ends = co_await known_ends(exchange, *view, {partition});
   const metadata::SegmentList& all = partition->segments;
-  const auto end = std::partition_point(
-      all.begin(), all.end(), [&](const metadata::SegmentInfo& segment) { return segment.id.value() < before; });
+  const auto end = all.from_number(SegmentId(before));
   const auto begin = end - std::min<std::ptrdiff_t>(end - all.begin(), static_cast<std::ptrdiff_t>(page.max));
   Json segments = Json::array();
   std::for_each(begin, end,

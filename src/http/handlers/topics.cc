@@ -76,20 +76,7 @@ Handled topic_response(Exchange& exchange, int status) {
 Result<admin::TopicChange> requested_change(const Parameters& parameters) {
   WALRUS_ASSIGN(const std::string text, parameters.as_options(kOptionNames));
   WALRUS_ASSIGN(const protocol::TopicOptions options, protocol::parse_topic_options(text));
-  admin::TopicChange change{.partitions = options.partitions,
-                            .replicas = options.replicas,
-                            .segment_entries = options.segment_entries,
-                            .settings = admin::settings_from(options)};
-  if (parameters.configs().empty()) return change;
-  if (change.settings.ByteSizeLong() > 0) {
-    return fail(ErrorCode::kInvalidArgument,
-                "give fsync, retention and rate either as options or as configs, not both in one request");
-  }
-  admin::ConfigChange& configs = change.configs.emplace();
-  for (const auto& [name, value] : parameters.configs()) {
-    value ? void(configs.set.emplace(name, *value)) : configs.unset.push_back(name);
-  }
-  return change;
+  return admin::change_from(options, parameters.configs());
 }
 
 /// Whether a topic that exists is what a request to create it asks for.

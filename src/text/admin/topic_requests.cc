@@ -61,6 +61,7 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
             {"start_offset", partition->start().value()},
             {"committed_cursor", view.shared_cursor(*partition).value()},
             {"segments", std::move(segments)}};
+  if (topic.options.compacted) json["compaction"] = admin::compaction_json(*partition);
   if (partition->index == 0 && topic.partitions > 1) {
     json["partitions"] = topic.partitions;
     for (std::uint32_t index = 0; index < topic.partitions; ++index) {
@@ -84,6 +85,8 @@ void execute_topic_request(const admin::Call& call, const protocol::Request& req
                            const admin::TopicDefaults& defaults, TextDone done) {
   std::string name(request.topic);
   const auto options = request.get<protocol::TopicOptions>();
+  const auto change = admin::change_from(options, protocol::parse_topic_configs(request.payload));
+  if (!change) return done(fail(change.error()));
   switch (request.verb) {
     case protocol::Verb::kRegister:
       return admin::create_topic(
@@ -92,7 +95,8 @@ void execute_topic_request(const admin::Call& call, const protocol::Request& req
            .partitions = options.partitions,
            .replicas = options.replicas,
            .segment_entries = options.segment_entries.value_or(0),
-           .settings = admin::settings_from(options),
+           .settings = change->settings,
+           .configs = change->configs ? change->configs->set : metadata::TopicConfigs(),
            .rotates_leader = true,
            .if_missing = true},
           defaults, encode_result<metadata::TopicPtr>([](const auto&) { return std::string(); }, std::move(done)));
@@ -104,12 +108,11 @@ void execute_topic_request(const admin::Call& call, const protocol::Request& req
           call, access::Action::kDescribeTopic, name,
           encoded_by([name](const metadata::View& view) { return partition_json(view, name); }, std::move(done)));
     case protocol::Verb::kAlter:
-      return admin::alter_topic(call, std::move(name),
-                                {.partitions = options.partitions,
-                                 .replicas = options.replicas,
-                                 .segment_entries = options.segment_entries,
-                                 .settings = admin::settings_from(options)},
-                                defaults, plain_ok(std::move(done)));
+      if (change->configs && options != protocol::TopicOptions{}) {
+        return done(fail(ErrorCode::kInvalidArgument,
+                         "ALTER changes either options or Kafka's configs: send one request for each"));
+      }
+      return admin::alter_topic(call, std::move(name), *change, defaults, plain_ok(std::move(done)));
     case protocol::Verb::kTrim:
       return admin::delete_records(
           call, {.partition = std::move(name), .before = request.get<protocol::TrimOptions>().before},

@@ -90,9 +90,11 @@ std::string write_out(const protocol::Request& request) {
   const auto hello = request.get<protocol::Hello>();
   const auto write = request.get<protocol::WriteOptions>();
   const auto before = request.get<walrus::ProducerStamp>();
+  const std::string topic_options =
+      request.payload.empty() ? to_string(request.get<protocol::TopicOptions>()) : std::string(request.payload);
   switch (request.verb) {
     case protocol::Verb::kRegister:
-      return "REGISTER " + topic + to_string(request.get<protocol::TopicOptions>());
+      return "REGISTER " + topic + topic_options;
     case protocol::Verb::kPut:
       return "PUT " + topic + " " + std::string(request.payload);
     case protocol::Verb::kAppend:
@@ -124,7 +126,7 @@ std::string write_out(const protocol::Request& request) {
     case protocol::Verb::kDescribe:
       return "DESCRIBE " + topic;
     case protocol::Verb::kAlter:
-      return "ALTER " + topic + to_string(request.get<protocol::TopicOptions>());
+      return "ALTER " + topic + topic_options;
     case protocol::Verb::kTrim:
       return "TRIM " + topic + " " + std::to_string(request.get<protocol::TrimOptions>().before.value());
     case protocol::Verb::kRecover:
