@@ -1,7 +1,9 @@
 add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.cc history.cc invariants.cc nemesis.cc
+  compaction_chaos.cc keyed_clients.cc
   newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc workload.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(walrus_sim PUBLIC walrus_options walrus_text walrus_controller walrus_consumer_groups walrus_metadata walrus_storage)
+target_link_libraries(walrus_sim PUBLIC walrus_options walrus_text walrus_controller walrus_consumer_groups walrus_metadata walrus_storage
+  walrus_cleaner PkgConfig::CODECS)
 walrus_compile_as(walrus_sim data_path)
 
 # A red seed names the commit that it was found with.
@@ -19,6 +21,8 @@ walrus_compile_as(walrus-sim test)
 # hold the same without, from which then nothing of that is taken: so it must not be joined with what is.
 set_source_files_properties(sim_cluster.cc sim_node.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 file(GLOB planted_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/replication/*.cc)
+file(GLOB planted_cleaner CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cleaner/*.cc)
+list(APPEND planted_sources ${planted_cleaner} ${PROJECT_SOURCE_DIR}/src/broker/view_lease.cc)
 add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.cc sim_node.cc ${planted_sources})
 add_dependencies(walrus-sim-planted walrus_commit)
 target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)
@@ -26,5 +30,5 @@ target_include_directories(walrus-sim-planted PRIVATE ${PROJECT_SOURCE_DIR} ${CM
 target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11)
 walrus_compile_as(walrus-sim-planted data_path)
 
-walrus_test(sim_test SOURCES cluster_sim_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc useless_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
+walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc useless_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core

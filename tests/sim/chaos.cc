@@ -8,6 +8,7 @@
 #include <map>
 
 #include "peer.pb.h"
+#include "tests/sim/compaction_chaos.h"
 #include "tests/sim/consumers.h"
 #include "tests/sim/group_clients.h"
 #include "tests/sim/invariants.h"
@@ -166,6 +167,9 @@ std::vector<Fault> faults_of(const ChaosOptions& options) {
   return options.faults ? *options.faults : draw_faults(options.seed, nodes_of(options), options.duration);
 }
 
-ChaosReport run_chaos(const ChaosOptions& options) { return Chaos(options).run(); }
+ChaosReport run_chaos(const ChaosOptions& options) {
+  if (options.compaction) return run_compaction_chaos(options);
+  return Chaos(options).run();
+}
 
 }  // namespace walrus::sim

@@ -18,6 +18,7 @@ struct ChaosOptions {
   std::optional<std::vector<Fault>> faults = {};     ///< else those that the seed draws
   bool verbose = false;                              ///< print each fault
   std::string* trace = nullptr;                      ///< gets a line for each message and fault
+  bool compaction = false;                           ///< the run of compaction_chaos.h, which writes no trace
 };
 
 struct ChaosReport {

@@ -20,11 +20,17 @@ std::uint64_t first_of(std::string_view name) {
   return 0;
 }
 
+bool is_of_compaction(std::string_view name) {
+  const auto bug = static_cast<PlantedBug>(std::ranges::find(kPlantedBugNames, name) - kPlantedBugNames.begin());
+  return bug >= PlantedBug::kCleanerClosesGaps && bug <= PlantedBug::kCleanerForgetsProducers;
+}
+
 /// True when it was found.
 bool hunt_one(std::string_view name, std::uint64_t seeds, const ChaosOptions& base) {
   const auto started = std::chrono::steady_clock::now();
   for (std::uint64_t tried = 0; tried < seeds; ++tried) {
     ChaosOptions options = base;
+    options.compaction = is_of_compaction(name);
     options.seed = base.seed + (first_of(name) + tried) % seeds;
     const ChaosReport report = run_chaos(options);
     if (report.wrong.empty()) continue;

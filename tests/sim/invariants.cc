@@ -46,6 +46,10 @@ std::uint64_t digest_of(const metadata::View& view) {
 
 void Invariants::watch(const Workload& workload) {
   for (const std::string& topic : workload.topics()) history_.expect_once(topic);
+  watch();
+}
+
+void Invariants::watch() {
   cluster_.world().set_observer([this](const io::SimLoop& loop) { look_after(loop); });
 }
 
@@ -165,6 +169,7 @@ void Invariants::look_at_sealed(const metadata::View& view, const metadata::Part
   if (!fresh && known->second != now) {
     found(fmt::format("I2: {} segment {} ends at {} and at {}", topic.name, segment.id, known->second.end, now.end));
   }
+  if (segment.cleaned()) return;  // its readers judge its content (keyed_clients.h)
   if (fresh) history_.seal(topic, segment);
   if (fresh && full_at_ && segment.end - segment.base < *full_at_) {
     found(fmt::format("R1: {} segment {} is sealed with {} records, without a cause", topic.name, segment.id,
@@ -208,8 +213,18 @@ void Invariants::look_at_replicas(const SimNode& node, const Disk& disk, const m
   for (std::size_t i = first; i < topic.segments.size(); ++i) {
     const metadata::SegmentInfo& segment = topic.segments[i];
     storage::Segment* replica = node.replica(topic, segment.id);
-    if (replica != nullptr) look_at_replica(disk, topic, segment, *replica);
+    if (replica == nullptr) continue;
+    segment.cleaned() ? look_at_cleaned(disk, topic, segment, *replica)
+                      : look_at_replica(disk, topic, segment, *replica);
   }
+}
+
+void Invariants::look_at_cleaned(const Disk& disk, const metadata::PartitionInfo& topic,
+                                 const metadata::SegmentInfo& segment, const storage::Segment& replica) {
+  if (!segment.has_replica(disk.node) || !replica.status()) return;
+  if (replica.durable_end() == segment.end && replica.hash() == segment.hash) return;
+  found(fmt::format("I8: node {} is a holder of {} cleaned segment {} and has other content", disk.node, topic.name,
+                    segment.id));
 }
 
 void Invariants::look_at_replica(const Disk& disk, const metadata::PartitionInfo& topic,

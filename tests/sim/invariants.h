@@ -32,6 +32,7 @@ class Invariants {
 
   /// From now on, after every step of a node. The topics of `workload` have each record once.
   void watch(const Workload& workload);
+  void watch();
   /// What clients of the workload hear.
   WorkloadEvents events();
   /// Disks are lost on purpose, with the only copies of records.
@@ -74,6 +75,8 @@ class Invariants {
   void look_at_topic(const metadata::View& view, const metadata::PartitionInfo& topic);
   void look_at_sealed(const metadata::View& view, const metadata::PartitionInfo& topic,
                       const metadata::SegmentInfo& segment);
+  void look_at_cleaned(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
+                       const storage::Segment& replica);
   void look_at_cursor(const metadata::View& view, const metadata::PartitionInfo& topic);
   void look_at_replicas(const SimNode& node, const Disk& disk, const metadata::PartitionInfo& topic,
                         std::size_t recent);

@@ -40,8 +40,8 @@ void tell_red(const ChaosOptions& options, const std::string& wrong) {
   fmt::print("  of {} faults it takes these {}, on {} nodes:\n", all.size(), needed.size(),
              walrus::sim::nodes_of(options));
   for (const auto& fault : needed) fmt::print("    {}\n", walrus::sim::describe(fault));
-  fmt::print("  repeat: walrus-sim --seed {} --nodes {} --time {} --verbose\n", options.seed, options.nodes,
-             seconds_of(options.duration));
+  fmt::print("  repeat: walrus-sim --seed {} --nodes {} --time {} --verbose{}\n", options.seed, options.nodes,
+             seconds_of(options.duration), options.compaction ? " --compaction" : "");
   std::fflush(stdout);
 }
 
@@ -136,6 +136,8 @@ int main(int argc, char** argv) {
   app.add_option("--scenario", told.scenario,
                  "instead of random faults the story of this name (F1 to F24), or all of them");
   app.add_option("--trace", told.trace, "one seed only; every message and fault goes to this file");
+  app.add_flag("--compaction", options.compaction, "the clients of a compacted topic in place of the usual ones")
+      ->excludes("--trace", "--scenario");
   app.add_option("--planted-bug", told.bug, "run with a bug that walrus-sim-planted contains on purpose")
       ->check(CLI::IsMember(bugs));
   app.add_option("--hunt", told.hunted, "find the planted bug of this name, or all of them, within --seeds each");

@@ -57,6 +57,7 @@ SimNode::~SimNode() {
     shard->scrubber.reset();
     shard->file_deletion.reset();
   }
+  for (auto& shard : shards_) shard->cleaner.reset();
   for (auto& shard : shards_) shard->broker.reset();
   shards_.clear();
   controller_.reset();
@@ -84,6 +85,7 @@ Status SimNode::open(io::SimNetwork& network, io::SimDisk& disk) {
     shard->repair->start();
     shard->scrubber->start();
     shard->file_deletion->start();
+    shard->cleaner->start();
   }
   return {};
 }
@@ -196,6 +198,16 @@ void SimNode::open_repair(Shard& shard, std::uint32_t number) {
           .owns = owns,
           .before_delete = [repair = shard.repair.get()](storage::SegmentKey key) { repair->stop_copying(key); }},
       options_.id);
+  // So small that passes often end early, and have several cleaned segments.
+  shard.cleaner = std::make_unique<cleaner::Cleaner>(cleaner::CleanerContext{.loop = loop_,
+                                                                             .metadata = *shard.metadata,
+                                                                             .store = *shard.store,
+                                                                             .reader = shard.broker->sealed_reader(),
+                                                                             .shared = cleaners_,
+                                                                             .self = options_.id,
+                                                                             .owns = owns,
+                                                                             .map_bytes = limits::kKiB,
+                                                                             .merged_bytes = 6 * limits::kKiB});
   shard.broker->on_damage([scrubber = shard.scrubber.get()](storage::SegmentKey key) { scrubber->suspect(key); });
   shard.failover->on_incomplete([scrubber = shard.scrubber.get()](storage::SegmentKey key) { scrubber->suspect(key); });
 }

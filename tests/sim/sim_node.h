@@ -10,6 +10,7 @@
 
 #include "broker/broker.h"
 #include "broker/partition_reader.h"
+#include "cleaner/cleaner.h"
 #include "consumer_groups/coordinator.h"
 #include "controller/controller.h"
 #include "controller/deletion/file_deletion.h"
@@ -82,6 +83,8 @@ class SimNode {
   bool refused() const { return refused_; }
   bool ready() const { return metadata_->ready(); }
   const controller::RepairCounters& repair_counters() const { return repair_counters_; }
+  cleaner::SharedState& cleaners() { return cleaners_; }
+  const broker::ShardDirectory& directory() const { return directory_; }
   bool leads_raft() const { return metadata_->status().leader_id == options_.id; }
   /// This node's copy of a segment; null when it has none.
   storage::Segment* replica(const metadata::PartitionInfo& topic, SegmentId segment) const {
@@ -109,6 +112,7 @@ class SimNode {
     std::unique_ptr<controller::Repair> repair;
     std::unique_ptr<controller::Scrubber> scrubber;
     std::unique_ptr<controller::FileDeletion> file_deletion;
+    std::unique_ptr<cleaner::Cleaner> cleaner;
     std::unique_ptr<consumer_groups::Coordinator> coordinator;
   };
 
@@ -131,6 +135,7 @@ class SimNode {
   metadata::MetadataClient::Subscription addresses_;
   broker::ShardDirectory directory_;
   controller::RepairCounters repair_counters_;
+  cleaner::SharedState cleaners_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<text::Router> router_;
   std::unique_ptr<broker::PartitionReader> reader_;
