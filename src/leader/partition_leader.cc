@@ -187,7 +187,8 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
     WALRUS_ASSIGN(const bool handled, answered_unwritten(conditions, done));
     if (handled) return {};
   }
-  if (entries() > 0 && (!has_capacity_for(conditions.records) || (exceeds_configs(batch.size()) && may_roll()))) {
+  if (entries() > 0 &&
+      (!has_capacity_for(conditions.records) || (exceeds_configs(batch.size()) && may_roll_when_full()))) {
     start_roll();
     return fail(ErrorCode::kNotLeader);
   }

@@ -168,7 +168,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// A full segment keeps accepting records while no other one can be opened.
   bool has_capacity_for(std::uint64_t records) const {
     return entries() + records <= max_entries_ ||
-           (!may_roll() && entries() + records <= limits::kMaxSegmentEntriesSetting);
+           (!may_roll_when_full() && entries() + records <= limits::kMaxSegmentEntriesSetting);
   }
   /// With so many bytes more, the segment is past the topic's `segment.bytes` or `segment.ms`.
   bool exceeds_configs(std::size_t bytes) const {
@@ -177,6 +177,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   }
   /// As far as this node knows, the next segment can be opened.
   bool may_roll() const;
+  /// Not while open transactions are being read. Each leader would start over, and under fast writes none might finish.
+  bool may_roll_when_full() const { return may_roll() && transactions_.knows_last_stable(); }
   io::Flow<bool> next_can_open();
   /// The segment has its share of a retention bound. It is sealed now so that it can be deleted in time.
   bool due_for_retention() const;

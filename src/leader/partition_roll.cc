@@ -28,7 +28,7 @@ void PartitionLeader::check(io::Duration regrow_delay) {
   if (missing_records_ || state_ != State::kLeading || !may_roll()) return;
   const bool better_elsewhere = must_hand_over() || better_placement_exists(regrow_delay);
   const bool full = entries() >= max_entries_ || (entries() > 0 && exceeds_configs(0));
-  if (full || due_for_retention() || better_elsewhere) start_roll();
+  if (((full || due_for_retention()) && may_roll_when_full()) || better_elsewhere) start_roll();
 }
 
 void PartitionLeader::move_elsewhere(std::vector<NodeId> avoid) {
