@@ -282,11 +282,11 @@ void Coordinator::commit(const std::string& group, MemberName member, std::int32
   open_and_run(group, std::move(commit));
 }
 
-void Coordinator::read(const std::string& group, ReadDone done) {
-  with_active_group(group, [this, group, done = std::move(done)](Group* open, GroupError error) mutable {
+void Coordinator::read(const std::string& group, ReadDone done, bool confirmed) {
+  with_active_group(group, [this, group, confirmed, done = std::move(done)](Group* open, GroupError error) mutable {
     // Pending offsets take effect through any node. All others were committed through this one.
     const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), group);
-    const bool is_current = open != nullptr && known != nullptr && known->pending.empty();
+    const bool is_current = !confirmed && open != nullptr && known != nullptr && known->pending.empty();
     if (is_current || error != GroupError::kNone) return done(error, metadata_.view());
     metadata_.barrier(guard_.wrap([this, group, done = std::move(done)](const Status& status) mutable {
       done(status ? check_coordinator(group) : GroupError::kCoordinatorNotAvailable, metadata_.view());

@@ -62,7 +62,8 @@ class Coordinator {
               Done done);
   /// Receives a view with all offsets of the group that were acknowledged before the call.
   using ReadDone = std::move_only_function<void(GroupError, metadata::ViewPtr)>;
-  void read(const std::string& group, ReadDone done);
+  /// `confirmed`: even if this node was replaced as the coordinator a moment ago, at the cost of a barrier.
+  void read(const std::string& group, ReadDone done, bool confirmed = false);
   /// Executes an admin change, such as a deletion. `plan` fills it in, or returns why the members prevent it.
   using Plan = std::move_only_function<GroupError(const GroupMembers& members, ChangeWriter::Change& change)>;
   void change(const std::string& group, Plan plan, Done done);

@@ -275,9 +275,8 @@ void handle_offset_fetch(const Context& context, const Caller& caller, Owned<Off
           end();
         });
     context.coordinators.post_to_owner(
-        group_request.name, [name = group_response.name, done = std::move(done)](Coordinator& coordinator) mutable {
-          coordinator.read(name, std::move(done));
-        });
+        group_request.name, [name = group_response.name, stable = request->stable, done = std::move(done)](
+                                Coordinator& coordinator) mutable { coordinator.read(name, std::move(done), stable); });
   };
   OffsetFetchResponse outline;
   outline.groups.resize(request->groups.size());
