@@ -4,7 +4,11 @@
 
 #include <functional>
 #include <list>
+#include <set>
 #include <utility>
+
+#include "base/ids.h"
+#include "io/loop.h"
 
 namespace walrus::kafka {
 
@@ -31,7 +35,23 @@ class ProduceOrder {
     running_ = false;
   }
 
+  /// To be called for each transactional batch. True if the producer's first batch for the partition came a moment ago
+  /// and is not written. A leader that does not know the producer would take this one for the first.
+  bool awaits_first(PartitionId partition, std::int32_t sequence, io::TimePoint now) {
+    if (now >= unwritten_until_) unwritten_.clear();  // they were sent again on another connection
+    if (sequence != 0) return unwritten_.contains(partition);
+    unwritten_.insert(partition);
+    unwritten_until_ = now + kPipelineTime;
+    return false;
+  }
+  void note_written(PartitionId partition) { unwritten_.erase(partition); }
+
  private:
+  /// By then a client has heard that its batch was refused, and sends no later one.
+  static constexpr auto kPipelineTime = std::chrono::seconds(30);
+
+  std::set<PartitionId> unwritten_;
+  io::TimePoint unwritten_until_{};
   std::list<Turn> waiting_;
   bool busy_ = false;
   bool running_ = false;

@@ -216,21 +216,28 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   void on_admitted(const transactions::Coordinator::Tickets& tickets) {
     auto writes = std::exchange(writes_, {});
     const auto responses = std::exchange(partition_responses_, {});
-    auto next_ticket = tickets.begin();
-    for (std::size_t i = 0; i < writes.size(); ++i) {
-      const Result<TransactionTicket> ticket =
-          writes[i].batch.header().transactional() ? *next_ticket++ : TransactionTicket();
+    const std::shared_ptr<ProduceOrder> order = order_.lock();
+    for (std::size_t i = 0, next = 0; i < writes.size(); ++i) {
+      Result<TransactionTicket> ticket;
+      if (const storage::BatchHeader& batch = writes[i].batch.header(); batch.transactional()) {
+        ticket = tickets[next];
+        writes[i].id = transactional_[next++];
+        const bool awaits_first =
+            order && order->awaits_first(writes[i].id, batch.base_sequence, context_.loop.turn_time());
+        if (ticket && awaits_first) ticket->starts_at_zero = true;
+      }
       if (!ticket) {
         refuse_part(*responses[i], admission_error(ticket.error().code, responder_.version()),
                     ticket.error().message());
         continue;
       }
       writes[i].transaction = *ticket;
+      admitted_.push_back(writes[i].id);
       writes_.push_back(std::move(writes[i]));
       partition_responses_.push_back(responses[i]);
     }
     send_to_partitions();
-    if (const std::shared_ptr<ProduceOrder> order = order_.lock()) order->next();
+    if (order) order->next();
   }
 
   void send_to_partitions() {
@@ -245,6 +252,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     for (std::size_t i = 0; i < offsets.size(); ++i) {
       if (offsets[i]) {
         partition_responses_[i]->base_offset = static_cast<std::int64_t>(offsets[i]->value());
+        if (const auto order = producer_ ? order_.lock() : nullptr) order->note_written(admitted_[i]);
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
         // The ticket came from a view that lagged. The retry gets a new one, or the reason why not.
         refuse_part(*partition_responses_[i], KafkaError::kNotEnoughReplicas, offsets[i].error().message());
@@ -267,6 +275,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   const std::optional<std::string> transactional_id_;
   std::optional<metadata::TransactionalProducer> producer_;  // of the transactional batches
   std::vector<PartitionId> transactional_;                   // their partitions, in the order of writes_
+  std::vector<PartitionId> admitted_;                        // one for each write, with producer_
   Responder responder_;
   const std::int16_t acks_;
   const io::Duration timeout_;
