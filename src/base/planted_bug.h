@@ -23,12 +23,40 @@ enum class PlantedBug {
   kTombstoneGoesAtOnce,      ///< a tombstone is removed together with the older records of its key
   kStaleViewIsRead,          ///< a node that is cut off goes on serving a compacted topic
   kCleanerForgetsProducers,  ///< no cleaned batch keeps its producer
+  kDelayedRequestCounts,     ///< in protocol v1 an Add or End from an old connection is accepted
+  kAddSkipsMarkers,          ///< in protocol v1 an Add does not wait for the markers of the last transaction
+  kLateBatchIsAppended,      ///< a leader accepts a batch whose transaction has ended
+  kLastStableIsGuessed,      ///< a new leader serves committed readers before it has read its transactions
+  kAbortIsStableAtOnce,      ///< readers pass an abort before the metadata have its range
+  kAbortIndexIsFlat,         ///< the aborted ranges that are stored in markers are not looked up
+  kInitKeepsEpoch,           ///< a new instance of a producer does not fence the old one
+  kPendingOffsetIsStable,    ///< OffsetFetch ignores require_stable
+  kTimeoutAbortsNothing,     ///< the transaction of a producer that has died stays open
 };
 
-inline constexpr auto kPlantedBugNames = std::to_array<std::string_view>(
-    {"none", "ack-before-sync", "ack-after-fence", "promise-not-persisted", "smallest-end", "one-fence-answer",
-     "no-copy-before-seal", "wiped-disk-keeps-its-name", "cleaner-closes-gaps", "unmapped-records-go",
-     "full-key-map-is-ignored", "tombstone-goes-at-once", "stale-view-is-read", "cleaner-forgets-producers"});
+inline constexpr auto kPlantedBugNames = std::to_array<std::string_view>({"none",
+                                                                          "ack-before-sync",
+                                                                          "ack-after-fence",
+                                                                          "promise-not-persisted",
+                                                                          "smallest-end",
+                                                                          "one-fence-answer",
+                                                                          "no-copy-before-seal",
+                                                                          "wiped-disk-keeps-its-name",
+                                                                          "cleaner-closes-gaps",
+                                                                          "unmapped-records-go",
+                                                                          "full-key-map-is-ignored",
+                                                                          "tombstone-goes-at-once",
+                                                                          "stale-view-is-read",
+                                                                          "cleaner-forgets-producers",
+                                                                          "delayed-request-counts",
+                                                                          "add-skips-markers",
+                                                                          "late-batch-is-appended",
+                                                                          "last-stable-is-guessed",
+                                                                          "abort-is-stable-at-once",
+                                                                          "abort-index-is-flat",
+                                                                          "init-keeps-epoch",
+                                                                          "pending-offset-is-stable",
+                                                                          "timeout-aborts-nothing"});
 
 #ifdef WALRUS_PLANTED_BUGS
 inline PlantedBug planted_bug = PlantedBug::kNone;

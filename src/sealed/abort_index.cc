@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "base/planted_bug.h"
 #include "storage/transaction_batch.h"
 
 namespace walrus::sealed {
@@ -96,7 +97,7 @@ void AbortIndex::begin(const SearchPtr& search) {
 }
 
 void AbortIndex::descend(const SearchPtr& search) {
-  while (!search->pointers.empty()) {
+  while (!search->pointers.empty() && !planted(PlantedBug::kAbortIndexIsFlat)) {
     const metadata::AbortEntry pointer = search->pointers.back();
     if (const auto cached = cache_.find({search->id, pointer.marker}); cached != cache_.end()) {
       search->pointers.pop_back();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "base/planted_bug.h"
 #include "metadata/await_view.h"
 #include "metadata/state/transaction_table.h"
 
@@ -66,7 +67,7 @@ void Coordinator::init(const Producer& producer, bool resumes, std::uint32_t tim
 void Coordinator::add_partitions(const Producer& producer, Partitions partitions, const Origin& origin, io::Done done) {
   ChangeProposer::Change change = addition(producer, partitions, origin);
   auto is_marked = [producer, partitions = std::move(partitions)](const metadata::View& view) {
-    return earlier_are_marked(view, producer, partitions);
+    return earlier_are_marked(view, producer, partitions) || planted(PlantedBug::kAddSkipsMarkers);
   };
   propose(std::move(change), [this, is_marked = std::move(is_marked), done = std::move(done)](Status added) mutable {
     if (!added) return done(std::move(added));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/planted_bug.h"
 #include "sealed/abort_index.h"
 #include "storage/transaction_batch.h"
 
@@ -16,6 +17,7 @@ Participant::Participant(io::Loop& loop, metadata::MetadataClient& metadata, pro
   listed_ = view->transactions().partitions.find(log_.partition);
   loading_ = listed_ && !listed_->listed.empty();
   complete_ = !loading_;
+  if (planted(PlantedBug::kLastStableIsGuessed)) loading_ = false;
   if (loading_) first_unstable_ = view->stable_base(*view->find_partition(log_.partition));
   // Not at once: the table may have been loaded within an append.
   producers_.on_loaded([this] {
@@ -67,6 +69,7 @@ bool Participant::settled() const { return complete_ && unreported_.empty() && r
 
 std::optional<Offset> Participant::unstable_from(const ListedTransaction& transaction) const {
   if (transaction.outcome == metadata::Outcome::kCommit || producers_.table() == nullptr) return std::nullopt;
+  if (planted(PlantedBug::kAbortIsStableAtOnce) && !transaction.open()) return std::nullopt;
   const producers::TransactionRanges& ranges = producers_.table()->transactions();
   if (const auto* range = ranges.closed(transaction)) return range->first;
   // The open range belongs to the producer's oldest transaction without a marker.
@@ -146,6 +149,7 @@ Status Participant::check(const ProducerStamp& stamp, const TransactionTicket& t
     return fail(ErrorCode::kUnavailable, "the partition's leader has not caught up with the transaction");
   }
   if (transaction == nullptr || !transaction->open() || transaction->producer.epoch != stamp.epoch) {
+    if (planted(PlantedBug::kLateBatchIsAppended)) return {};
     return fail(ErrorCode::kInvalidTransactionState, "the transaction has ended");
   }
   if (ticket.starts_at_zero && stamp.sequence != 0 && !table.knows(stamp.id) && !table.transactions().open(stamp.id)) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/planted_bug.h"
 #include "consumer_groups/coordinator.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
@@ -271,7 +272,7 @@ void handle_offset_fetch(const Context& context, const Caller& caller, Owned<Off
           group_response.error =
               code_of(error == GroupError::kCoordinatorNotAvailable ? GroupError::kNotCoordinator : error);
           fetch_offsets(requester, *view, group_request, version, group_response);
-          if (stable) withhold_unstable(*view, group_response);
+          if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(*view, group_response);
           end();
         });
     context.coordinators.post_to_owner(

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "base/planted_bug.h"
 #include "metadata/state/change_results.h"
 #include "metadata/state/consumer_group_table.h"
 #include "metadata/state/consumer_groups.h"
@@ -62,7 +63,7 @@ class TransactionChange {
     if (!known_) {
       id.producer = {.id = fresh_};
     } else if (!repeated) {
-      decide(id, Outcome::kAbort, true);
+      decide(id, Outcome::kAbort, init.resumes() || !planted(PlantedBug::kInitKeepsEpoch));
       if (!init.resumes()) id.previous.reset();  // another instance: the old one is fenced permanently
     }
     id.timeout_ms = init.timeout_ms();
@@ -159,7 +160,7 @@ class TransactionChange {
   Status abort(std::uint64_t serial) {
     if (from_previous() && known_->aborted_by_cluster && known_->serial == serial) return {};  // a repetition
     WALRUS_TRY(check_producer(known_.get(), named_));
-    if (known_->open() == nullptr || known_->serial != serial) {
+    if (known_->open() == nullptr || known_->serial != serial || planted(PlantedBug::kTimeoutAbortsNothing)) {
       return fail(ErrorCode::kInvalidTransactionState, "the transaction has ended");
     }
     TransactionalId& id = accept();
@@ -232,7 +233,7 @@ class TransactionChange {
     const ChangeTransactions::Origin& origin = change_.origin();
     const bool is_newest = origin.connection() == known_->connection ? origin.request() > known_->request
                                                                      : origin.connected_at() >= known_->requested;
-    if (is_newest) return {};
+    if (is_newest || planted(PlantedBug::kDelayedRequestCounts)) return {};
     return fail(ErrorCode::kConflict, "a newer connection or request has used its transactional id");
   }
 
