@@ -8,9 +8,11 @@ from kafka.record.util import calc_crc32c
 
 
 def make_batch(told, base_ms, producer_id):
-    """`told` has `times`, one for each record, in ms from base_ms; and perhaps size, keys, gzip, epoch, sequence and flaw."""
+    """`told` has `times`, one for each record, in ms from base_ms; and perhaps size, keys, gzip, producer, epoch, sequence,
+    transactional and flaw."""
     idempotent = "sequence" in told
-    builder = DefaultRecordBatchBuilder(2, int(told.get("gzip", False)), False, producer_id if idempotent else -1,
+    builder = DefaultRecordBatchBuilder(2, int(told.get("gzip", False)), told.get("transactional", False),
+                                        told.get("producer", producer_id) if idempotent else -1,
                                         told.get("epoch", 0) if idempotent else -1, told.get("sequence", -1), 1 << 30)
     for offset, time in enumerate(told["times"]):
         builder.append(offset, base_ms + time, b"key" if told.get("keys", True) else None, b"v" * told.get("size", 60), [("h", b"1")])
@@ -26,6 +28,14 @@ def make_batch(told, base_ms, producer_id):
     return {"cut": bytes(batch[:-3]), "twice": bytes(batch) * 2, "empty": b""}.get(flaw, bytes(batch))
 
 
+def hash_of(record):
+    return hashlib.sha1(repr((record.key, record.value, record.headers)).encode()).hexdigest()[:8]
+
+
+def read_marker(record):
+    return dict(zip(("KeyVersion", "Commit", "ValueVersion", "CoordinatorEpoch"), struct.unpack(">hhhi", record.key + record.value)))
+
+
 def read_batches(data):
     """The whole ones: Kafka may cut off the last."""
     batches = []
@@ -35,7 +45,9 @@ def read_batches(data):
         batches.append({"BaseOffset": batch.base_offset, "LeaderEpoch": struct.unpack_from(">i", data, 12)[0],
                         "Attributes": batch.attributes, "MaxTimestamp": batch.max_timestamp,
                         "Content": [{"Offset": record.offset, "Timestamp": record.timestamp,
-                                     "Hash": hashlib.sha1(repr((record.key, record.value, record.headers)).encode()).hexdigest()[:8]}
+                                     **(read_marker(record) if batch.is_control_batch else {"Hash": hash_of(record)})}
                                     for record in batch]})
+        if batch.is_transactional:
+            batches[-1] |= zip(("ProducerId", "ProducerEpoch", "BaseSequence"), struct.unpack_from(">qhi", data, 43))
         data = data[size:]
     return batches

@@ -9,15 +9,16 @@ from connection import ITERATIONS, SALT, SALTED_PASSWORD
 class Case:
     """`versions`: for each API those that both servers have. `turns` is shared by the cases of a run."""
 
-    def __init__(self, seed, schemas, versions, turns):
+    def __init__(self, seed, schemas, versions, turns, number):
         self.random, self.schemas, self.versions, self.turns = random.Random(seed), schemas, versions, turns
+        self.number = number  # among the cases of its kind
         self.steps = []
         self.who = "admin"
 
-    def version(self, api, at_least=0):
-        left = self.turns.setdefault((api, at_least), [])
+    def version(self, api, at_least=0, below=None):
+        left = self.turns.setdefault((api, at_least, below), [])
         if not left:
-            left += [version for version in self.versions[api] if version >= at_least]
+            left += [version for version in self.versions[api] if version >= at_least and (below is None or version < below)]
             self.random.shuffle(left)
         return left.pop()
 

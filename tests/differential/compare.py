@@ -10,8 +10,8 @@ ABSENT = "(absent)"
 # What tells the elements of an array apart, whose order means nothing. Elements without any of these go by their place.
 IDENTITY = ["Name", "Topic", "TopicName", "GroupId", "Key", "User", "ResourceType", "ResourceName", "PatternType", "Principal", "Operation",
             "PermissionType", "MemberId", "Index", "PartitionIndex", "Partition", "PartitionId", "ApiKey", "NodeId", "BrokerId",
-            "ReplicaId", "Mechanism", "EntityType"]
-PARTS = ["Partitions", "PartitionResponses", "PartitionResult"]
+            "ReplicaId", "Mechanism", "EntityType", "TransactionalId", "FirstOffset"]
+PARTS = ["Partitions", "PartitionResponses", "PartitionResult", "ResultsByPartition"]
 
 Difference = collections.namedtuple("Difference", "path kafka walrus")
 
@@ -19,6 +19,8 @@ Difference = collections.namedtuple("Difference", "path kafka walrus")
 def identity(element):
     words = [str(element[key]) for key in IDENTITY if element.get(key) is not None]
     words += [f"{part['EntityType']}={part['EntityName']}" for part in element.get("Entity", [])]
+    if "LastSequence" in element:
+        words.append(element["ProducerId"])
     if "Operation" in element:
         words.append(element["Host"])
     return " ".join(words) if words else element.get("TopicId", "")
@@ -39,8 +41,17 @@ def by_identity(elements):
     return found
 
 
+def without_needless_aborts(partition):
+    """Kafka also lists aborted transactions that begin behind the response's records, and some where none of those is transactional."""
+    batches = partition["Records"]
+    last = batches[-1]["BaseOffset"] if any("ProducerId" in batch for batch in batches) else -1
+    return partition | {"AbortedTransactions": [each for each in partition["AbortedTransactions"] if each["FirstOffset"] <= last]}
+
+
 def differences(kafka, walrus, path=""):
     if isinstance(kafka, dict) and isinstance(walrus, dict):
+        if kafka.get("AbortedTransactions"):
+            kafka = without_needless_aborts(kafka)
         for key in kafka | walrus:
             yield from differences(kafka.get(key, ABSENT), walrus.get(key, ABSENT), f"{path}.{key}".lstrip("."))
     elif isinstance(kafka, list) and isinstance(walrus, list) and all(isinstance(each, dict) for each in kafka + walrus):

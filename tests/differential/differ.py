@@ -14,6 +14,7 @@ import cases_groups
 import cases_records
 import cases_security
 import cases_topics
+import cases_transactions
 import recording
 from bench_servers import Trouble
 from case import Case
@@ -23,7 +24,7 @@ from connection import Connection
 from play import Play
 from servers import Kafka, Walrus
 
-CASES = cases_records.CASES | cases_topics.CASES | cases_groups.CASES | cases_security.CASES
+CASES = cases_records.CASES | cases_topics.CASES | cases_groups.CASES | cases_security.CASES | cases_transactions.CASES
 PATIENCE = 15  # seconds for an answer
 SHORT_PATIENCE = 3  # while shrinking: without some steps, others are never answered
 
@@ -39,7 +40,7 @@ def make_cases(seed, schemas, served):
     for make, count in CASES.items():
         for number in range(count):
             name = f"{make.__name__}.{number}"
-            case = Case(f"{seed} {name}", schemas, common_versions(schemas, served), turns)
+            case = Case(f"{seed} {name}", schemas, common_versions(schemas, served), turns, number)
             make(case)
             cases[name] = case.steps
     return cases

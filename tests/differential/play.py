@@ -8,7 +8,10 @@ others are the administrator. What differs from run to run stands in requests an
     member:one     the id that connection `one` was given  former:one   its id before that
     generation:one the generation that it was told         session      the id of the connection's fetch session
     time:500       so many ms after the case's base time   hex:00ff     bytes
+    producer:@t    the producer id of transactional id @t  epoch:-1     counted from the last one told for the step's `transaction`
     Records        a description (batches.py)
+
+A step with `transaction` ends when that id's markers are written. With `awaited` it begins when the id is in that state.
 """
 
 import json
@@ -30,6 +33,7 @@ OWN_VALUES = {"Port", "ClusterId", "SessionId", "ProducerId", "LogDir", "TotalBy
               "LogEndOffset"}
 FOREIGN = re.compile(r"d[0-9a-f]{6}-.*|admin|fence|__consumer_offsets|__transaction_state")
 AGE_OF_BASE_MS = 60_000
+CONCURRENT_TRANSACTIONS = 51
 
 
 class Play:
@@ -41,10 +45,11 @@ class Play:
         self.values = {"id:zero": ZERO_ID, "id:other": uuid.UUID(int=2**100 + 7)}  # of the placeholders
         self.labels = {value: label for label, value in self.values.items()}
         self.producer_id = 999_999
+        self.transaction, self.epochs = None, {}
 
     def run(self, steps):
         try:
-            answers = [self.take(step) for step in steps]
+            answers = [self.take_transactional(step) if "transaction" in step else self.take(step) for step in steps]
         finally:
             for connection in self.connections.values():
                 connection.socket.close()
@@ -61,6 +66,29 @@ class Play:
         self.waiting.discard(who)
         if who in self.connections:
             self.connections.pop(who).socket.close()
+
+    def await_state(self, reached):
+        deadline, request = time.monotonic() + self.patience, {"TransactionalIds": [self.transaction.replace("@", self.prefix)]}
+        while time.monotonic() < deadline:
+            if reached(self.connection("keeper").ask("DescribeTransactions", 0, request)["TransactionStates"][0]["TransactionState"]):
+                return
+            time.sleep(0.002)
+
+    def take_transactional(self, step):
+        self.transaction = step["transaction"]
+        if "awaited" in step:
+            self.await_state(lambda state: state == step["awaited"])
+        for _ in range(2):  # Kafka aborts at the first InitProducerId, and has the client ask again
+            answer = self.take(step)
+            if isinstance(answer, str) or step["api"] not in ("InitProducerId", "EndTxn", "WriteTxnMarkers"):
+                return answer
+            self.await_state(lambda state: not state.startswith("Prepare"))
+            if answer.get("ErrorCode") != CONCURRENT_TRANSACTIONS:
+                break
+        if answer.get("ErrorCode") == 0 and answer.get("ProducerId", -1) >= 0:
+            self.label(f"producer:{self.transaction}", answer["ProducerId"])
+            self.epochs[self.transaction] = answer["ProducerEpoch"]
+        return answer
 
     def take(self, step):
         who = step["who"]
@@ -123,7 +151,7 @@ class Play:
 
     def concrete(self, name, value, who):
         if name == "Records" and value is not None:
-            return make_batch(value, self.base_ms, self.producer_id)
+            return make_batch(self.concrete(None, value, who), self.base_ms, self.producer_id)
         if isinstance(value, dict):
             return {key: self.concrete(key, part, who) for key, part in value.items()}
         if isinstance(value, list):
@@ -135,6 +163,10 @@ class Play:
             return self.values.get(f"session:{who}", 0)
         if kind in ("id", "member", "former", "generation"):
             return self.values.get(value, {"id": self.values["id:other"], "generation": 1}.get(kind, "nobody"))
+        if kind == "producer" and rest:
+            return self.values.get(value, 999_999)
+        if kind == "epoch":
+            return self.epochs.get(self.transaction, 1) + int(rest)
         if kind == "hex":
             return bytes.fromhex(rest).replace(b"@" * len(self.prefix), self.prefix.encode())
         return self.base_ms + int(rest) if kind == "time" else value.replace("@", self.prefix)
@@ -149,7 +181,7 @@ class Play:
         if isinstance(value, list):
             return [part for part in (self.neutral(name, part, step) for part in value) if not is_foreign(part, step)]
         if name in OWN_VALUES and value not in (None, "", -1) and (value != 0 or name == "ProducerId"):
-            return "set"
+            return self.labels.get(value, "set") if name == "ProducerId" else "set"
         if isinstance(value, (str, uuid.UUID)) and value in self.labels:
             return self.labels[value]
         if isinstance(value, bytes):
@@ -166,6 +198,6 @@ def is_foreign(element, step):
     """Lists of all topics, groups or users have those of other cases, too."""
     if not isinstance(element, dict):
         return False
-    names = [element.get(key) for key in ("Name", "Topic", "GroupId", "User", "ResourceName")]
+    names = [element.get(key) for key in ("Name", "Topic", "GroupId", "User", "ResourceName", "TransactionalId")]
     names += [part["EntityName"] for part in element.get("Entity", [])]
     return any(isinstance(name, str) and FOREIGN.fullmatch(name) and f'"{name}"' not in step for name in names)

@@ -11,6 +11,7 @@ import apache_kafka
 from bench_servers import Server, free_ports
 from connection import PASSWORD
 
+TRANSACTIONAL_ID_NOT_FOUND = 105
 KAFKA_SETTINGS = """listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:PLAINTEXT
 sasl.enabled.mechanisms=SCRAM-SHA-256,SCRAM-SHA-512
 listener.name.clients.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
@@ -19,6 +20,7 @@ authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:admin;User:ANONYMOUS
 controller.quorum.append.linger.ms=1
 group.coordinator.append.linger.ms=0
+transaction.abort.timed.out.transaction.cleanup.interval.ms=200
 log.cleaner.backoff.ms=86400000
 log.retention.check.interval.ms=86400000
 """
@@ -33,14 +35,16 @@ class Kafka(apache_kafka.ApacheKafka):
         self.marks, self.marking = itertools.count(1), threading.Lock()
 
     def prepare(self, connection):
-        """Groups need a topic, and producers a block of ids: both are made when they are first asked for."""
+        """Groups and transactions need a topic, and producers a block of ids: all are made when they are first asked for."""
         connection.ask("CreateTopics", 7, {"Topics": [{"Name": "fence", "NumPartitions": 1, "ReplicationFactor": 1}], "timeoutMs": 60000})
         groups = [{"GroupId": str(number)} for number in range(20)]
         while True:
             connection.ask("FindCoordinator", 0, {"Key": "any"})
             answers = connection.ask("OffsetFetch", 8,
                                      {"Groups": groups})["Groups"] + [connection.ask("InitProducerId", 0, {"TransactionalId": None})]
-            if not any(answer["ErrorCode"] for answer in answers):
+            connection.ask("FindCoordinator", 1, {"Key": "any", "KeyType": 1})
+            answers += connection.ask("DescribeTransactions", 0, {"TransactionalIds": list(map(str, range(20)))})["TransactionStates"]
+            if all(answer["ErrorCode"] in (0, TRANSACTIONAL_ID_NOT_FOUND) for answer in answers):
                 return
             time.sleep(0.1)
 
