@@ -2,6 +2,7 @@
 
 #include <boost/asio/connect.hpp>
 
+#include <chrono>
 #include <utility>
 
 #include "base/assert.h"
@@ -43,8 +44,9 @@ Result<std::unique_ptr<LoneShard>> LoneShard::open(io::AsioLoop& loop, io::Disk&
                                                    self->directory_, leader::LeaderOptions{.self = kSelf});
   self->directory_.shards[0] = {.loop = &loop, .service = self->broker_.get()};
   self->router_ = std::make_unique<text::Router>(0, self->directory_, text::MetricsSource{});
-  self->sessions_ =
-      std::make_unique<net::SessionGroup>(loop.context(), net::SessionOptions{.loop = &loop}, self->connections_);
+  // No sweep: under valgrind, the work of each second would be shared by few requests.
+  self->sessions_ = std::make_unique<net::SessionGroup>(
+      loop.context(), net::SessionOptions{.sweep_interval = std::chrono::hours(1), .loop = &loop}, self->connections_);
   self->broker_->start();
   return self;
 }
