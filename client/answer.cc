@@ -126,7 +126,8 @@ Result<Records> records_in(const Result<Reply>& reply, bool leased) {
     for (const auto& header : form->headers) record.headers.emplace_back(header.name, header.value);
     records.push_back(std::move(record));
   }
-  if (records.size() != count || next != first + count) return std::unexpected(unexpected_reply(*reply));
+  const bool has_gaps = !records.empty() && next > first + count && next == records.back().offset + 1;  // gaps=1
+  if (records.size() != count || (next != first + count && !has_gaps)) return std::unexpected(unexpected_reply(*reply));
   return Records(std::move(bytes), std::move(records), next, end);
 }
 

@@ -67,6 +67,11 @@ Result<FetchArguments> parse_fetch_arguments(std::string_view text) {
       arguments.bounds.compressed = option->value == "all";
       continue;
     }
+    if (option->name == "gaps") {
+      WALRUS_ASSIGN(const std::uint64_t on, number_of(*option, 0, 1));
+      arguments.bounds.gaps = on == 1;
+      continue;
+    }
     if (option->name != "wait") return unknown_word(option->name);
     WALRUS_ASSIGN(arguments.wait_ms, wait_of(*option));
   }

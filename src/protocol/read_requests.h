@@ -32,6 +32,7 @@ struct ReadBounds {
   Form form = Form::kRecords;
   bool nulls = false;       ///< the client has asked to be told which values are null (HELLO)
   bool compressed = false;  ///< FETCH form=batches codecs=all: batches that are compressed stay so
+  bool gaps = false;        ///< FETCH gaps=1: the reply goes on after offsets without a record
 
   friend auto operator<=>(const ReadBounds&, const ReadBounds&) = default;
 };

@@ -26,27 +26,30 @@ protocol::Record record_of(const storage::RecordView& view, bool nulls) {
   return record;
 }
 
-/// Consecutive records: from `first` up to `next`.
+/// Records from `first` up to `next`.
 struct Added {
   Offset first;
   Offset next;
+  std::uint64_t records = 0;
 };
 
-/// Adds records until a bound is met or an offset has no record. Without any record both offsets are the batches' end.
+/// Adds records until a bound is met, or a gap that is not allowed. Without any record both offsets are the batches'
+/// end.
 Result<Added> add_records(const ReadSpan& span, const storage::Batches& batches, std::string& to) {
   Added added{.first = span.from, .next = span.from};
   for (const SharedBytes& batch : batches) {
     storage::BatchReader reader(batch.view());
-    while (added.next - added.first < span.bounds.records && to.size() < span.bounds.bytes) {
+    while (added.records < span.bounds.records && to.size() < span.bounds.bytes) {
       WALRUS_ASSIGN(const auto view, reader.next());
       if (!view) break;
       if (view->offset < added.next) continue;  // the batch began before the offset asked for
       if (to.empty()) added.first = added.next = view->offset;
       const protocol::Record record = record_of(*view, span.bounds.nulls);
       const bool fits = to.empty() || to.size() + protocol::record_bytes(record) <= span.bounds.bytes;
-      if (!fits || view->offset > added.next) return added;
+      if (!fits || (view->offset > added.next && !span.bounds.gaps)) return added;
       WALRUS_TRY(protocol::append_record(to, record));
-      added.next += 1;
+      added.next = view->offset + 1;
+      ++added.records;
     }
     if (to.empty()) added.first = added.next = std::max(added.next, reader.header().end_offset());
   }
@@ -90,14 +93,15 @@ Result<ReadReply> read_reply(const ReadSpan& span, const leader::TailRead& read)
   if (span.bounds.form == protocol::ReadBounds::Form::kBatches) {
     WALRUS_ASSIGN(reply.next, end_of_batches(span, read.batches));
     reply.body = read.batches;
+    reply.records = reply.next - first;
   } else {
     std::string records;
     WALRUS_ASSIGN(const Added added, add_records(span, read.batches, records));
     first = added.first;
     reply.next = added.next;
+    reply.records = added.records;
     if (!records.empty()) reply.body.emplace_back(std::move(records));
   }
-  reply.records = reply.next - first;
   reply.head = fmt::format("{} {} {} {}\n", first, reply.records, reply.next, std::max(reply.next, read.last_stable));
   return reply;
 }

@@ -24,7 +24,7 @@ struct ReadReply {
   std::uint64_t records = 0;
 };
 
-/// The records of `read` from span.from on, within its bounds; they are consecutive, so the reply ends where an offset
+/// The records of `read` from span.from on, within its bounds. Unless those allow gaps, the reply ends where an offset
 /// has no record. Without any record `next` is the end of the batches. kCorrupt when a batch is malformed.
 Result<ReadReply> read_reply(const ReadSpan& span, const leader::TailRead& read);
 
