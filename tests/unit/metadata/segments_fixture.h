@@ -65,6 +65,7 @@ class SegmentsFixture : public testing::Test {
     upsert.set_node_id(node);
     upsert.set_disk_id(uuid_bytes(Uuid(node, 1000)));
     upsert.set_raft_id(1000 + node);
+    upsert.set_level(state_.view()->level());
     ASSERT_TRUE(apply(command));
   }
   std::uint64_t incarnation(std::uint64_t node) { return state_.view()->find_node(NodeId(node))->incarnation; }
