@@ -3,8 +3,14 @@ add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.
   newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc workload.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_text walrus_controller walrus_consumer_groups walrus_metadata walrus_storage
-  walrus_cleaner PkgConfig::CODECS)
+  walrus_cleaner walrus_kafka walrus_sim_transactions PkgConfig::CODECS)
 walrus_compile_as(walrus_sim data_path)
+
+# Part of walrus_sim, but cheaper to compile without optimization: the time of a run goes to the nodes.
+add_library(walrus_sim_transactions STATIC transactions/chaos.cc transactions/kafka_client.cc transactions/ledger.cc
+  transactions/producer.cc transactions/reader.cc transactions/testbed.cc)
+target_link_libraries(walrus_sim_transactions PUBLIC walrus_sim)
+walrus_compile_as(walrus_sim_transactions cold)
 
 # A red seed names the commit that it was found with.
 set(commit_header ${CMAKE_CURRENT_BINARY_DIR}/generated/commit.h)
@@ -23,6 +29,9 @@ set_source_files_properties(sim_cluster.cc sim_node.cc PROPERTIES SKIP_UNITY_BUI
 file(GLOB planted_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/replication/*.cc)
 file(GLOB planted_cleaner CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cleaner/*.cc)
 list(APPEND planted_sources ${planted_cleaner} ${PROJECT_SOURCE_DIR}/src/broker/view_lease.cc)
+file(GLOB planted_transactions CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/transactions/*.cc ${PROJECT_SOURCE_DIR}/src/sealed/*.cc)
+list(APPEND planted_sources ${planted_transactions} ${PROJECT_SOURCE_DIR}/src/metadata/state/transaction_table.cc
+  ${PROJECT_SOURCE_DIR}/src/kafka/handlers/offsets.cc)
 add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.cc sim_node.cc ${planted_sources})
 add_dependencies(walrus-sim-planted walrus_commit)
 target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)
@@ -32,3 +41,4 @@ walrus_compile_as(walrus-sim-planted data_path)
 
 walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc useless_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
+walrus_test(sim_transactions_test SOURCES transactions/stories_test.cc LIBS walrus_sim TIMEOUT 300)

@@ -13,6 +13,7 @@
 #include "tests/sim/group_clients.h"
 #include "tests/sim/invariants.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/transactions/chaos.h"
 #include "tests/sim/workload.h"
 
 namespace walrus::sim {
@@ -169,6 +170,7 @@ std::vector<Fault> faults_of(const ChaosOptions& options) {
 
 ChaosReport run_chaos(const ChaosOptions& options) {
   if (options.compaction) return run_compaction_chaos(options);
+  if (options.transactions) return run_transaction_chaos(options);
   return Chaos(options).run();
 }
 

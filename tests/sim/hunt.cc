@@ -20,9 +20,9 @@ std::uint64_t first_of(std::string_view name) {
   return 0;
 }
 
-bool is_of_compaction(std::string_view name) {
+bool is_among(std::string_view name, PlantedBug first, PlantedBug last) {
   const auto bug = static_cast<PlantedBug>(std::ranges::find(kPlantedBugNames, name) - kPlantedBugNames.begin());
-  return bug >= PlantedBug::kCleanerClosesGaps && bug <= PlantedBug::kCleanerForgetsProducers;
+  return bug >= first && bug <= last;
 }
 
 /// True when it was found.
@@ -30,7 +30,8 @@ bool hunt_one(std::string_view name, std::uint64_t seeds, const ChaosOptions& ba
   const auto started = std::chrono::steady_clock::now();
   for (std::uint64_t tried = 0; tried < seeds; ++tried) {
     ChaosOptions options = base;
-    options.compaction = is_of_compaction(name);
+    options.compaction = is_among(name, PlantedBug::kCleanerClosesGaps, PlantedBug::kCleanerForgetsProducers);
+    options.transactions = is_among(name, PlantedBug::kDelayedRequestCounts, PlantedBug::kTimeoutAbortsNothing);
     options.seed = base.seed + (first_of(name) + tried) % seeds;
     const ChaosReport report = run_chaos(options);
     if (report.wrong.empty()) continue;

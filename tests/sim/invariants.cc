@@ -87,6 +87,7 @@ void Invariants::look_at_node(const SimNode& node) {
 }
 
 void Invariants::look_at_leader(const Disk& disk, const leader::PartitionLeader& leader) {
+  if (also_check_) also_check_(leader);
   const storage::SegmentKey key{leader.partition(), leader.segment()};
   const auto replicas = replicas_.find(key);
   const metadata::PartitionPtr topic = newest_->find_partition(key.partition);

@@ -33,6 +33,8 @@ class Invariants {
   /// From now on, after every step of a node. The topics of `workload` have each record once.
   void watch(const Workload& workload);
   void watch();
+  /// Gets each leader after each step of its node.
+  void also_check(std::function<void(const leader::PartitionLeader&)> check) { also_check_ = std::move(check); }
   /// What clients of the workload hear.
   WorkloadEvents events();
   /// Disks are lost on purpose, with the only copies of records.
@@ -87,6 +89,7 @@ class Invariants {
   void found(std::string what);
 
   SimCluster& cluster_;
+  std::function<void(const leader::PartitionLeader&)> also_check_;
   std::string violation_;
   std::uint64_t looks_ = 0;
   std::optional<std::uint64_t> full_at_;

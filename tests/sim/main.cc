@@ -19,8 +19,6 @@ namespace {
 
 using walrus::sim::ChaosOptions;
 
-constexpr std::size_t kShrinkRuns = 40;
-
 long long seconds_of(walrus::io::Duration duration) {
   return std::chrono::duration_cast<std::chrono::seconds>(duration).count();
 }
@@ -28,9 +26,9 @@ long long seconds_of(walrus::io::Duration duration) {
 /// Without the numbers in it: a shorter list is to show the same fault, not any.
 std::string kind_of(const std::string& wrong) { return wrong.substr(0, wrong.find(':')); }
 
-void tell_red(const ChaosOptions& options, const std::string& wrong) {
+void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t shrink_runs) {
   const auto all = walrus::sim::faults_of(options);
-  const auto needed = walrus::sim::shrink(all, kShrinkRuns, [&](const auto& faults) {
+  const auto needed = walrus::sim::shrink(all, shrink_runs, [&](const auto& faults) {
     ChaosOptions shorter = options;
     shorter.faults = faults;
     shorter.verbose = false;
@@ -40,12 +38,13 @@ void tell_red(const ChaosOptions& options, const std::string& wrong) {
   fmt::print("  of {} faults it takes these {}, on {} nodes:\n", all.size(), needed.size(),
              walrus::sim::nodes_of(options));
   for (const auto& fault : needed) fmt::print("    {}\n", walrus::sim::describe(fault));
-  fmt::print("  repeat: walrus-sim --seed {} --nodes {} --time {} --verbose{}\n", options.seed, options.nodes,
-             seconds_of(options.duration), options.compaction ? " --compaction" : "");
+  fmt::print("  repeat: walrus-sim --seed {} --nodes {} --time {} --verbose{}{}\n", options.seed, options.nodes,
+             seconds_of(options.duration), options.compaction ? " --compaction" : "",
+             options.transactions ? " --transactions" : "");
   std::fflush(stdout);
 }
 
-int run(std::uint64_t seeds, const ChaosOptions& base) {
+int run(std::uint64_t seeds, const ChaosOptions& base, std::size_t shrink_runs) {
   const auto started = std::chrono::steady_clock::now();
   std::uint64_t red = 0;
   std::uint64_t faults = 0;
@@ -62,7 +61,7 @@ int run(std::uint64_t seeds, const ChaosOptions& base) {
     steps += report.tasks;
     if (report.wrong.empty()) continue;
     ++red;
-    tell_red(options, report.wrong);
+    tell_red(options, report.wrong, shrink_runs);
   }
   const double minutes =
       std::chrono::duration<double, std::ratio<60>>(std::chrono::steady_clock::now() - started).count();
@@ -99,6 +98,7 @@ int trace(ChaosOptions options, const std::string& file) {
 
 struct Told {
   std::uint64_t seeds = 1;
+  std::size_t shrink_runs = 40;
   std::string scenario;
   std::string bug = "none";
   std::string hunted;
@@ -115,7 +115,7 @@ int execute(const Told& told, const ChaosOptions& options) {
   if (!told.hunted.empty()) return walrus::sim::hunt(told.hunted, told.seeds, options) == 0 ? 0 : 1;
   if (!told.scenario.empty()) return run_scenarios(told.scenario, options.seed, told.seeds);
   if (!told.trace.empty()) return trace(options, told.trace);
-  return run(told.seeds, options);
+  return run(told.seeds, options, told.shrink_runs);
 }
 
 }  // namespace
@@ -138,6 +138,10 @@ int main(int argc, char** argv) {
   app.add_option("--trace", told.trace, "one seed only; every message and fault goes to this file");
   app.add_flag("--compaction", options.compaction, "the clients of a compacted topic in place of the usual ones")
       ->excludes("--trace", "--scenario");
+  app.add_flag("--transactions", options.transactions, "transactional clients in place of the usual ones")
+      ->excludes("--trace", "--scenario", "--compaction");
+  app.add_option("--shrink", told.shrink_runs, "runs in which to find the faults that a red seed takes")
+      ->capture_default_str();
   app.add_option("--planted-bug", told.bug, "run with a bug that walrus-sim-planted contains on purpose")
       ->check(CLI::IsMember(bugs));
   app.add_option("--hunt", told.hunted, "find the planted bug of this name, or all of them, within --seeds each");

@@ -8,6 +8,7 @@
 #include "metadata/state/health.h"
 #include "storage/layout.h"
 #include "storage/record_batch.h"
+#include "tests/sim/kafka_port.h"
 #include "tests/sim/newer_version.h"
 
 namespace walrus::sim {
@@ -45,6 +46,10 @@ Result<std::unique_ptr<SimNode>> SimNode::start(io::SimWorld& world, io::SimNetw
   return node;
 }
 
+SimNode::SimNode(io::SimLoop& loop, const SimNodeOptions& options) : loop_(loop), options_(options), clock_(loop) {
+  clock_.set_ahead(options.clock_ahead);
+}
+
 SimNode::~SimNode() {
   // As in a crash: nothing of this node runs any more, and then it goes.
   loop_.stop();
@@ -77,6 +82,8 @@ Status SimNode::open(io::SimNetwork& network, io::SimDisk& disk) {
   for (std::uint32_t k = 0; k < options_.shards; ++k) WALRUS_TRY(open_shard(network, disk, k));
   router_ = std::make_unique<text::Router>(0, directory_, [](auto done) { done(fail(ErrorCode::kUnsupported)); });
   reader_ = std::make_unique<broker::PartitionReader>(loop_, directory_);
+  kafka_port_ = std::make_unique<KafkaPort>(clock_, *shards_[0]->metadata, *shards_[0]->broker, directory_,
+                                            coordinators_, options_.id);
   metadata_->start();
   controller_->start();
   for (auto& shard : shards_) {
@@ -131,7 +138,7 @@ Status SimNode::open_metadata(io::SimDisk& disk) {
 Status SimNode::open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint32_t number) {
   auto shard = std::make_unique<Shard>();
   shard->transport = make_transport(network, io::Channel::shard(number));
-  shard->metadata = metadata_->client_for(loop_);
+  shard->metadata = std::make_unique<FaultyMetadata>(loop_, metadata_->client_for(loop_));
   storage::ShardStoreOptions store{.directory = kDirectory, .shard = number};
   store.engine.wal_file_bytes = 1 << 20;
   store.engine.sync = options_.fsync;

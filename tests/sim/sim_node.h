@@ -22,10 +22,13 @@
 #include "io/sim/sim_network.h"
 #include "metadata/service/metadata_service.h"
 #include "storage/shard_store.h"
+#include "tests/sim/faulty_metadata.h"
 #include "tests/sim/system_clock.h"
 #include "text/router.h"
 
 namespace walrus::sim {
+
+struct KafkaPort;
 
 struct SimNodeOptions {
   NodeId id;
@@ -72,6 +75,15 @@ class SimNode {
     asked_ = true;
     return *reader_;
   }
+  /// For Kafka's requests as bytes, on this node's loop.
+  KafkaPort& kafka_port() { return *kafka_port_; }
+  /// Both for all shards; see FaultyMetadata.
+  void freeze_view(io::Duration time) {
+    for (const auto& shard : shards_) shard->metadata->freeze(time);
+  }
+  void intercept_proposals(const FaultyMetadata::Intercept& intercept) {
+    for (const auto& shard : shards_) shard->metadata->intercept(intercept);
+  }
   /// A client has called since the last question.
   bool was_asked() { return std::exchange(asked_, false); }
   metadata::MetadataService& metadata() { return *metadata_; }
@@ -105,7 +117,7 @@ class SimNode {
  private:
   struct Shard {
     std::unique_ptr<io::Transport> transport;
-    std::unique_ptr<metadata::MetadataClient> metadata;
+    std::unique_ptr<FaultyMetadata> metadata;
     std::unique_ptr<storage::ShardStore> store;
     std::unique_ptr<broker::Broker> broker;
     std::unique_ptr<controller::Failover> failover;
@@ -116,9 +128,7 @@ class SimNode {
     std::unique_ptr<consumer_groups::Coordinator> coordinator;
   };
 
-  SimNode(io::SimLoop& loop, const SimNodeOptions& options) : loop_(loop), options_(options), clock_(loop) {
-    clock_.set_ahead(options.clock_ahead);
-  }
+  SimNode(io::SimLoop& loop, const SimNodeOptions& options);
   Status open(io::SimNetwork& network, io::SimDisk& disk);
   std::unique_ptr<io::Transport> make_transport(io::SimNetwork& network, std::uint32_t channel);
   Status open_metadata(io::SimDisk& disk);
@@ -140,6 +150,7 @@ class SimNode {
   std::unique_ptr<text::Router> router_;
   std::unique_ptr<broker::PartitionReader> reader_;
   consumer_groups::CoordinatorDirectory coordinators_;
+  std::unique_ptr<KafkaPort> kafka_port_;
   const std::shared_ptr<std::atomic<bool>> disk_lags_ = std::make_shared<std::atomic<bool>>(false);
   bool refused_ = false;
   bool asked_ = false;

@@ -1,0 +1,139 @@
+#include "tests/sim/transactions/kafka_client.h"
+
+#include "kafka/request.h"
+#include "metadata/state/consumer_groups.h"
+#include "tests/sim/kafka_port.h"
+
+namespace walrus::sim {
+
+using namespace std::chrono_literals;
+
+struct KafkaClient::Connection : std::enable_shared_from_this<Connection> {
+  /// Runs in the environment, with nothing if the node has closed the connection. Never, if the node is gone.
+  using Done = std::function<void(std::optional<std::string>)>;
+
+  Connection(SimNode& to, io::Loop& from) : node(to), node_loop(to.loop()), environment(from) {}
+
+  void send(const KafkaRequest& request, Done done = [](const auto&) {}) {
+    const auto self = shared_from_this();
+    auto respond = [self, done = std::move(done)](const Result<std::vector<SharedBytes>>& pieces) {
+      std::optional<std::string> body;
+      if (pieces) {
+        body.emplace();
+        for (std::size_t i = 1; i < pieces->size(); ++i) *body += (*pieces)[i].view();  // the first is the header
+      }
+      self->environment.post([done, body] { done(body); });
+    };
+    node_loop.post([self, request, respond] {
+      self->caller.connection = self;
+      kafka::handle_request(self->node.kafka_port().context, self->caller,
+                            {.key = request.key, .version = request.version}, request.body, respond, nullptr);
+    });
+  }
+
+  SimNode& node;  // exists as long as its loop runs
+  io::SimLoop& node_loop;
+  io::Loop& environment;
+  kafka::Caller caller{.user = std::make_shared<access::Caller>()};
+  bool given_up = false;
+};
+
+bool is_flexible(std::int16_t key, std::int16_t version) {
+  return version >= std::ranges::find(kafka::apis(), key, &kafka::Api::key)->first_flexible;
+}
+
+bool may_retry(KafkaError error) {
+  using enum KafkaError;
+  constexpr std::array kRetriable{kUnknownTopicOrPartition, kLeaderNotAvailable,        kNotLeaderOrFollower,
+                                  kRequestTimedOut,         kCoordinatorLoadInProgress, kCoordinatorNotAvailable,
+                                  kNotCoordinator,          kNotEnoughReplicas,         kConcurrentTransactions,
+                                  kKafkaStorageError};
+  return std::ranges::count(kRetriable, error) > 0;
+}
+
+void KafkaClient::use_any_node() {
+  const std::vector<NodeId> up = cluster_.up();
+  if (!up.empty()) node_ = up[random().below(up.size())];
+}
+
+io::Flow<std::shared_ptr<KafkaClient::Connection>> KafkaClient::connect(NodeId node) {
+  if (!cluster_.is_up(node)) co_return nullptr;
+  std::shared_ptr<Connection>& connection = connections_[node];
+  if (connection && !connection->given_up && !connection->node_loop.stopped()) co_return connection;
+  connection = std::make_shared<Connection>(*cluster_.node(node), loop());
+  const KafkaRequest api_versions{
+      .key = 18, .on_response = [](kafka::Reader) { return KafkaError::kNone; }, .patience = 200ms};
+  if (co_await deliver({connection, api_versions}) != KafkaError::kNone) co_return nullptr;
+  co_return connection;
+}
+
+io::Flow<std::shared_ptr<KafkaClient::Connection>> KafkaClient::connect_anywhere() {
+  for (;; use_any_node()) {
+    if (auto connection = co_await connect(node_)) co_return connection;
+    co_await io::delay(loop(), 20ms);
+  }
+}
+
+io::Flow<KafkaError> KafkaClient::deliver(Delayed delayed) {
+  const KafkaRequest& request = delayed.request;
+  io::Timer patience;
+  const auto body = co_await io::completion<std::optional<std::string>>([&](auto done) {
+    patience = loop().after(request.patience, [done] { done(std::nullopt); });
+    delayed.connection->send(request, done);
+  });
+  if (body) co_return request.on_response({*body, request.version, is_flexible(request.key, request.version)});
+  delayed.connection->given_up = true;
+  ++unanswered_;
+  co_return KafkaError::kRequestTimedOut;
+}
+
+void KafkaClient::deliver_later(Delayed delayed) {
+  delayed.connection->given_up = true;
+  ++unanswered_;
+  std::erase_if(late_, [](const io::Timer& timer) { return !timer.armed(); });
+  const io::Duration latest = random().chance(0.5) ? 50ms : 1000ms;
+  late_.push_back(loop().after(random().between(0ms, latest),
+                               [delayed = std::move(delayed)] { delayed.connection->send(delayed.request); }));
+}
+
+io::Flow<KafkaError> KafkaClient::attempt(KafkaRequest request) {
+  if (!cluster_.is_up(node_)) use_any_node();
+  NodeId to = node_;
+  if (!request.group.empty() && cluster_.is_up(to)) {
+    to = metadata::coordinator_of(*cluster_.node(to)->kafka_port().context.metadata.view(), request.group);
+  }
+  const auto connection = co_await connect(to);
+  if (!connection) co_return KafkaError::kRequestTimedOut;
+  if (random().chance(mishaps_)) {
+    deliver_later({connection, request});
+    co_return KafkaError::kRequestTimedOut;
+  }
+  if (random().chance(mishaps_)) {
+    connection->given_up = true;
+    request.on_response = [](kafka::Reader) { return KafkaError::kRequestTimedOut; };
+  }
+  co_return co_await deliver({connection, request});
+}
+
+io::Flow<KafkaError> KafkaClient::call(KafkaRequest request) {
+  for (auto backoff = 2ms;; backoff = std::min(2 * backoff, 200ms)) {
+    const KafkaError error = co_await attempt(request);
+    if (!may_retry(error)) co_return error;
+    use_any_node();
+    co_await io::delay(loop(), backoff);
+  }
+}
+
+io::Flow<KafkaError> KafkaClient::pipeline(KafkaRequest first, KafkaRequest second) {
+  const auto connection = co_await connect_anywhere();
+  connection->send(first);
+  co_return co_await deliver({connection, second});
+}
+
+io::Flow<KafkaClient::Delayed> KafkaClient::delay(KafkaRequest request) {
+  const auto connection = co_await connect_anywhere();
+  connection->given_up = true;
+  co_return Delayed{connection, request};
+}
+
+}  // namespace walrus::sim

@@ -1,0 +1,62 @@
+// A simulated cluster whose transactions are watched: what random runs (chaos.h) and the stories have in common.
+#pragma once
+
+#include <set>
+#include <string>
+
+#include "tests/sim/invariants.h"
+#include "tests/sim/transactions/producer.h"
+#include "tests/sim/transactions/reader.h"
+
+namespace walrus::sim {
+
+class Testbed {
+ public:
+  explicit Testbed(const SimClusterOptions& options) : cluster(options) {}
+
+  /// Forms the cluster, and creates kInputTopic.
+  bool start();
+  /// With one partition.
+  void create_topic(const std::string& name, bool compacted);
+  /// Runs the cluster until the flow ends or a violation is found. A flow that takes minutes is a violation of L4.
+  void await(io::Flow<> flow, std::string_view what = "a request");
+  template <class T>
+  T await(io::Flow<T> flow) {
+    T result{};
+    await(store(std::move(flow), result));
+    return result;
+  }
+  /// Likewise. The condition is checked now and then.
+  void until(std::function<bool()> condition, std::string_view what);
+  /// Waits until all transactions are finished, then reads all topics and offsets. REQUIRES: all faults are healed.
+  void check();
+  /// The first one; empty when there was none.
+  const std::string& violation() const {
+    return invariants.violation().empty() ? ledger.violation() : invariants.violation();
+  }
+
+  metadata::PartitionPtr partition(std::string_view topic) const {
+    return cluster.newest_view()->find_partition(topic);
+  }
+  /// Some of the topic's aborted ranges are stored in markers.
+  bool has_abort_tree(std::string_view topic) const;
+  io::Flow<> sleep(io::Duration time) { return io::delay(cluster.world().environment(), time); }
+
+  SimCluster cluster;
+  Ledger ledger;
+  Invariants invariants{cluster};
+  std::set<std::string> topics;
+
+ private:
+  template <class T>
+  static io::Flow<> store(io::Flow<T> flow, T& result) {
+    result = co_await flow;
+  }
+  io::Flow<> poll(std::function<bool()> condition);
+  io::Flow<> check_topic(std::string topic);
+  void look_at_leader(const leader::PartitionLeader& leader);
+
+  std::map<PartitionId, std::string> names_;
+};
+
+}  // namespace walrus::sim
