@@ -167,9 +167,16 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
   const std::size_t max_bytes = std::min<std::size_t>(request->max_bytes(), kMaxFetchBytes);
   if (segment->sealed() && from >= segment->end) return reply(fail(ErrorCode::kNotLeader, "a later segment holds it"));
   if (segment->sealed()) {
-    const auto make_message = [end = segment->end](const storage::Batches& read) {
-      return batches_message(read, {end});
-    };
+    // A caller that takes the segment for open relies on these watermarks.
+    const metadata::ViewPtr view = metadata_.view();
+    const metadata::PartitionTransactionsPtr listed = view->transactions().partitions.find(partition->id);
+    const Watermarks marks{.high = segment->end,
+                           .last_stable = std::min(segment->end, view->stable_base(*partition)),
+                           .aborts_version = listed ? listed->aborts_version : 0};
+    if (marks.readable_end(isolation_of(*request)) < segment->end) {
+      return reply(fail(ErrorCode::kNotLeader, "a later leader knows the last stable offset"));
+    }
+    const auto make_message = [marks](const storage::Batches& read) { return batches_message(read, marks); };
     return reader_.read_local(*partition, *segment, from, max_bytes,
                               replying<storage::Batches>(std::move(reply), make_message));
   }
