@@ -338,6 +338,23 @@ TEST_P(UndisturbedStory, AReplacedCoordinatorCallsNoOldOffsetStable) {
   EXPECT_EQ(step(reader_.stable_offset("id")), static_cast<std::int64_t>(newest));
 }
 
+TEST_P(UndisturbedStory, ANodeThatHasMissedARollReadsNoOpenOrAbortedRecord) {
+  for (const bool finished : {false, true}) {
+    ASSERT_EQ(write(), kOk);
+    cluster_.world().run_for(1s);
+    const NodeId stale = other_than(leader());
+    cluster_.node(stale)->freeze_view(600ms);
+    roll(kInputTopic, {stale});
+    client_.use(leader());
+    if (finished) EXPECT_EQ(step(producer_.end(false)), kOk);
+    cluster_.world().run_for(200ms);
+    reader_.seek(producer_.last_offset());
+    reader_.client().use(stale);
+    step(reader_.fetch());
+    EXPECT_THAT(reader_.records(), IsEmpty());
+  }
+}
+
 TEST_P(UndisturbedStory, ALeaderThatStillLoadsItsTransactionsNeitherGuessesNorRolls) {
   ASSERT_EQ(write(), kOk);
   // The next leader asks this one where the transaction lies, and waits until it has seen the roll.
