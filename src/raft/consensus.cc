@@ -201,9 +201,24 @@ bool Consensus::queue(Result<Update> update) {
   return core_.has_value();
 }
 
+/// A leader's disk can work at the same time as those of its followers (docs/internals/adr/0033). If the leader loses
+/// the entries, it leads again only after an election, in a later term. A sole voter needs no election, so it syncs
+/// first.
+bool Consensus::may_send_before_sync(const Update& update) const {
+  const auto is_command = [](const Entry& entry) { return entry.type == EntryType::kCommand; };
+  const auto appends = [](const Message& message) { return message.type == Message::Type::kAppendEntries; };
+  return leads() && update.first_index == stored_.log().last_index() + 1 &&
+         std::ranges::all_of(update.entries, is_command) && std::ranges::all_of(update.messages, appends) &&
+         std::ranges::count(members_, MemberRole::kVoter, &Member::role) > 1;
+}
+
 Status Consensus::execute(Update update) {
   if (update.vote && update.vote != stored_.vote()) WALRUS_TRY(stored_.save_vote(*update.vote));
   if (!update.entries.empty()) {
+    if (may_send_before_sync(update)) {
+      for (Message& message : std::exchange(update.messages, {})) send(std::move(message), update.entries);
+      host_.flush();
+    }
     const bool truncates = update.first_index <= stored_.log().last_index();
     WALRUS_TRY(stored_.log().append(update.first_index, update.entries));
     if (truncates || std::ranges::find(update.entries, EntryType::kChange, &Entry::type) != update.entries.end()) {
@@ -292,7 +307,7 @@ void Consensus::update_ready() {
   ready_ = commit > 0 && applied_.index() >= commit && stored_.term_of(commit) == core_->term();
 }
 
-void Consensus::send(Message message) {
+void Consensus::send(Message message, std::span<const Entry> unwritten) {
   const auto to = node_of(message.to);
   if (!to) return;
   if (message.type == Message::Type::kInstallSnapshot) {
@@ -300,7 +315,10 @@ void Consensus::send(Message message) {
     return;
   }
   for (std::size_t i = 0; i < message.entries.size(); ++i) {
-    const Entry* entry = stored_.log().find(message.index + 1 + i);
+    const std::uint64_t index = message.index + 1 + i;
+    const std::uint64_t end = stored_.log().last_index() + 1;
+    const Entry* entry =
+        index >= end && index - end < unwritten.size() ? &unwritten[index - end] : stored_.log().find(index);
     WALRUS_ASSERT(entry != nullptr, "libraft sends what the log holds");
     message.entries[i] = *entry;
   }

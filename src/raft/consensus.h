@@ -1,7 +1,8 @@
 // One running member of the Raft group: libraft's core (libraft.h) together with this node's files (disk_state.h), a
 // timer, the network and the state machine (state_machine.h).
 //
-// Guarantees: no message leaves the member before everything that it depends on is durable here; committed entries
+// Guarantees: no message leaves the member before everything that it depends on is durable here, except that a
+// leader sends new commands while it syncs them; committed entries
 // reach the machine in the order of the log, each once in the life of the process, starting after the snapshot that was
 // restored. A leader commits an entry of its own term before it changes the membership; received messages pass through
 // workarounds for libraft's bugs (guards.h).
@@ -43,6 +44,8 @@ class Host {
   virtual ~Host() = default;
   /// One way, may get lost.
   virtual void send(NodeId to, Message message) = 0;
+  /// The loop is about to block: what was sent should leave now. Must not call the member.
+  virtual void flush() {}
   /// A snapshot is in flight to this node: none is read from disk for it meanwhile.
   virtual bool sending_snapshot(NodeId to) = 0;
   /// A piece of work is done; state, leader, members or the applied index may have changed. submit() and the like may
@@ -143,7 +146,9 @@ class Consensus {
   void step_down_to_resend(RaftId member);
   Result<Update> handle_vote_request(Message request);
   Status agrees_with_committed(const Message& message) const;
-  void send(Message message);
+  bool may_send_before_sync(const Update& update) const;
+  /// `unwritten`: entries that follow the last one of the log.
+  void send(Message message, std::span<const Entry> unwritten = {});
   void send_snapshot(NodeId to, Message message);
 
   void arm_timer();

@@ -57,6 +57,7 @@ class MetadataCore final : public raft::StateMachine, public raft::Host, public 
 
   // raft::Host.
   void send(NodeId to, raft::Message message) override;
+  void flush() override { transport_.flush(); }
   bool sending_snapshot(NodeId to) override { return snapshot_sender_.sending(to); }
   void state_changed() override;
   void failed(const Error& error) override;

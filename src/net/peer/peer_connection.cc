@@ -178,19 +178,29 @@ void PeerConnection::schedule_write() {
   });
 }
 
+error_code PeerConnection::write_some() {
+  gather_.clear();
+  std::size_t skip = front_sent_;
+  for (const Outgoing& frame : queue_) {
+    if (gather_.size() + 2 > Socket::kMaxPieces) break;
+    if (skip < frame.head.size()) gather_.push_back(std::string_view(frame.head).substr(skip));
+    const std::size_t skip_body = skip > frame.head.size() ? skip - frame.head.size() : 0;
+    if (!frame.body.empty()) gather_.push_back(frame.body.view().substr(skip_body));
+    skip = 0;
+  }
+  error_code error;
+  const std::size_t written = socket_->write(gather_, error);
+  if (!error) consume(written);
+  return error;
+}
+
+void PeerConnection::flush() {
+  if (open_ && write_scheduled_ && !queue_.empty()) std::ignore = write_some();
+}
+
 void PeerConnection::write() {
   while (!queue_.empty()) {
-    gather_.clear();
-    std::size_t skip = front_sent_;
-    for (const Outgoing& frame : queue_) {
-      if (gather_.size() + 2 > Socket::kMaxPieces) break;
-      if (skip < frame.head.size()) gather_.push_back(std::string_view(frame.head).substr(skip));
-      const std::size_t skip_body = skip > frame.head.size() ? skip - frame.head.size() : 0;
-      if (!frame.body.empty()) gather_.push_back(frame.body.view().substr(skip_body));
-      skip = 0;
-    }
-    error_code error;
-    const std::size_t written = socket_->write(gather_, error);
+    const error_code error = write_some();
     if (Socket::would_block(error)) {
       socket_->await_writable([self = shared_from_this()] {
         if (self->open_) self->write();
@@ -204,7 +214,6 @@ void PeerConnection::write() {
       fail_with(ErrorCode::kUnavailable, socket_->why(error));
       return;
     }
-    consume(written);
   }
 }
 

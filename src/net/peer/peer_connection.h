@@ -48,6 +48,8 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   /// kOverloaded when the queue is full, except for a reply; kTooLarge, kUnavailable after the close; nothing is queued
   /// then.
   Status send(protocol::PeerFrameKind kind, std::uint64_t call_id, io::Message message);
+  /// Writes now what the socket takes. The rest, and any error, is left to the end of the turn.
+  void flush();
   void close();
   /// Closes and has `on_closed` run, soon.
   void abort(std::string why);
@@ -82,6 +84,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
 
   void schedule_write();
   void write();
+  boost::system::error_code write_some();
   void consume(std::size_t written);
 
   void arm_tick();
