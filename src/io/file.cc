@@ -28,6 +28,16 @@ Result<std::string> Disk::read_file(const std::string& path) {
   return content;
 }
 
+Status Disk::sync_together(const std::string& /*root*/, const std::function<Changed()>& change) {
+  const Changed changed = change();
+  for (const std::string& path : changed.files) {
+    WALRUS_ASSIGN(const auto file, open(path, {.mode = OpenOptions::Mode::kReadWrite}, nullptr));
+    WALRUS_TRY(file->sync());
+  }
+  for (const std::string& path : changed.directories) WALRUS_TRY(sync_directory(path));
+  return {};
+}
+
 Status Disk::replace_file(const std::string& path, std::string_view content) {
   const std::string temporary = path + ".new";
   {

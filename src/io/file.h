@@ -90,6 +90,13 @@ class Disk {
   virtual Result<bool> exists(const std::string& path) = 0;
   /// Makes creations, renames and removals in the directory durable.
   virtual Status sync_directory(const std::string& path) = 0;
+  struct Changed {
+    std::vector<std::string> files;
+    std::vector<std::string> directories;
+  };
+  /// Runs `change`, and syncs all that it returns, which is below the directory `root`. For thousands of small files: a
+  /// disk may sync its whole file system once instead. After an error nothing of it counts as durable.
+  virtual Status sync_together(const std::string& root, const std::function<Changed()>& change);
   virtual Result<std::uint64_t> free_bytes(const std::string& path) = 0;
   /// How many files the whole process may have open. Beyond it open() is kOverloaded.
   virtual std::size_t max_open_files() const { return SIZE_MAX; }

@@ -1,13 +1,17 @@
 #include "io/posix_disk.h"
 
+#include <linux/magic.h>
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/utsname.h>
+#include <sys/vfs.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstdio>
+#include <cstring>
 #include <dirent.h>
 #include <fcntl.h>
 #include <unistd.h>
@@ -44,6 +48,14 @@ int flags_of(OpenOptions::Mode mode) {
       return O_RDWR | O_CREAT | O_EXCL;
   }
   return O_RDONLY;
+}
+
+/// Before Linux 5.17 syncfs() does not report all errors, and on some other file systems it does not reach the disk.
+bool has_reliable_syncfs(const std::string& path) {
+  utsname kernel{};
+  struct statfs system{};
+  if (uname(&kernel) != 0 || strverscmp(kernel.release, "5.17") < 0 || statfs(path.c_str(), &system) != 0) return false;
+  return system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC;
 }
 
 class FlockedFile final : public DirectoryLock {
@@ -166,6 +178,26 @@ Status PosixDisk::sync_directory(const std::string& path) {
   close(fd);
   if (error != 0) return fail(system_error(error, "sync directory", path));
   return {};
+}
+
+Status PosixDisk::sync_together(const std::string& root, const std::function<Changed()>& change) {
+  struct stat of_root{};
+  if (!has_reliable_syncfs(root) || stat(root.c_str(), &of_root) != 0) return Disk::sync_together(root, change);
+  // Opened first: syncfs() reports the errors since then.
+  const int fd = open_retrying(root, O_RDONLY | O_DIRECTORY);
+  if (fd < 0) return fail(system_error(errno, "open directory", root));
+  Changed rest = change();
+  // Without a journal, ext4 writes the last blocks after its flush of the disk. fsync() flushes again.
+  const int error = syncfs(fd) == 0 && fsync(fd) == 0 ? 0 : errno;
+  close(fd);
+  if (error != 0) return fail(system_error(error, "sync the file system of", root));
+  const auto covered = [&](const std::string& path) {
+    struct stat status{};
+    return stat(path.c_str(), &status) == 0 && status.st_dev == of_root.st_dev;
+  };
+  std::erase_if(rest.files, covered);
+  std::erase_if(rest.directories, covered);
+  return Disk::sync_together(root, [&] { return rest; });
 }
 
 Result<FileSystemSpace> file_system_space(const std::string& path) {

@@ -39,6 +39,8 @@ struct EngineOptions {
   std::size_t max_unwritten_bytes = limits::kMaxUnwrittenBytes;
   std::size_t max_unwritten_stalled_bytes = limits::kMaxUnwrittenStalledBytes;
   std::size_t index_interval_bytes = limits::kIndexIntervalBytes;
+  std::size_t min_synced_together =
+      256;  ///< with so many small files or directories, close() uses Disk::sync_together()
   std::size_t open_segment_files = limits::kOpenSegmentFiles;
   /// About how many segment files may be open at a time. A segment keeps its file open from a write to the next sync;
   /// near this bound syncs come sooner.

@@ -167,7 +167,7 @@ void LocalSegment::find_time(std::int64_t timestamp_ms, Offset limit, OffsetDone
 void LocalSegment::seal() {
   if (sealed()) return;
   seal_ = Seal::kSealed;
-  flusher_.want_sync(shared_from_this());
+  flusher_.on_sealed(shared_from_this());
 }
 
 void LocalSegment::write_some(std::move_only_function<void(Result<std::uint64_t>)> done) {

@@ -97,6 +97,12 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   /// Writes the next durable batches, up to kSegmentReadBytes; `done` with the bytes written.
   void write_some(std::move_only_function<void(Result<std::uint64_t>)> done);
   void sync(io::Done done) { file_->sync(std::move(done)); }
+  /// The next durable batches; see SegmentFile::write_now().
+  Result<std::string> write_now() { return file_->write_now(tail_.next_to_write(durable_.position)); }
+  void on_synced_together() {
+    file_->on_synced_together(tail_.next_to_write(durable_.position));
+    tail_.drop_before(written().position);
+  }
   bool file_failed() const { return file_->failed(); }
   bool wants_footer() const;
   void write_footer(io::Done done);

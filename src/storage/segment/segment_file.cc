@@ -119,12 +119,28 @@ void SegmentFile::complete_later(Status status, io::Done done) {
   });
 }
 
+/// Only an empty segment may get a new file: any other would begin with a hole.
+Result<FileCache::FilePtr> SegmentFile::open_for_writing() {
+  if (written_.position > 0) return context_->files.open(data_path_);
+  return context_->files.open_or_create(layout::topic_directory(context_->directory, key_.partition), data_path_);
+}
+
+Result<std::string> SegmentFile::write_now(const std::vector<SharedBytes>& batches) {
+  WALRUS_ASSIGN(const auto file, open_for_writing());
+  std::string joined;
+  for (const SharedBytes& batch : batches) joined.append(batch.view());
+  WALRUS_TRY(file->write(written_.position, joined));
+  return data_path_;
+}
+
+void SegmentFile::on_synced_together(const std::vector<SharedBytes>& batches) {
+  finish_append(batches, {}, [](const Status&) {});
+  synced_ = written_;
+}
+
 void SegmentFile::append(std::vector<SharedBytes> batches, io::Done done) {
   if (failure_) return complete_later(fail(*failure_), std::move(done));
-  // Only an empty segment may get a new file: any other would begin with a hole.
-  auto file = written_.position > 0 ? context_->files.open(data_path_)
-                                    : context_->files.open_or_create(
-                                          layout::topic_directory(context_->directory, key_.partition), data_path_);
+  auto file = open_for_writing();
   if (!file && file.error().code == ErrorCode::kNotFound) failure_ = missing_file();
   if (failure_) return complete_later(fail(*failure_), std::move(done));
   if (!file) return complete_later(fail(file.error()), std::move(done));

@@ -78,6 +78,11 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   void append(std::vector<SharedBytes> batches, io::Done done);
   /// Makes everything durable that was written before the call. REQUIRES: no sync() or complete() is in flight.
   void sync(io::Done done);
+  /// Blocking. Writes batches at the end of the file and returns its path, for Disk::sync_together(). They count as
+  /// written only after on_synced_together(); without it append() writes them again. REQUIRES: all is synced, and only
+  /// reads are in flight.
+  Result<std::string> write_now(const std::vector<SharedBytes>& batches);
+  void on_synced_together(const std::vector<SharedBytes>& batches);
   /// Adds the footer to the index. REQUIRES: everything written is synced, and no sync() or complete() is in flight.
   void complete(io::Done done);
 
@@ -110,6 +115,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   Result<std::int64_t> check_base(io::File& data_file);
   std::string position_text(std::uint64_t position) const;
 
+  Result<FileCache::FilePtr> open_for_writing();
   void complete_later(Status status, io::Done done);
   void finish_append(const std::vector<SharedBytes>& batches, Status status, io::Done done);
   Status check_name();

@@ -1,6 +1,7 @@
 #include "storage/segment/segment_flusher.h"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 #include <utility>
 
@@ -12,6 +13,18 @@ namespace {
 
 /// A segment occupies whole blocks for its two files and their directory.
 constexpr std::uint64_t kSegmentBlocksBytes = 3 * limits::kDirectAlignment;
+constexpr auto kSealedDelay = std::chrono::seconds(2);
+constexpr auto kSealedPause = std::chrono::milliseconds(20);
+
+/// Little of it is missing in its file, and nothing else is to be done there.
+bool lacks_little(LocalSegment& segment) {
+  const FlushState& state = segment.flush_state();
+  if (state.forgotten || state.writing == FlushState::Work::kRunning || state.syncing != FlushState::Work::kIdle)
+    return false;
+  if (segment.file_failed() || segment.cutting() || segment.cut_unsynced()) return false;
+  return segment.synced().position == segment.written().position && segment.unwritten() > 0 &&
+         segment.unwritten() <= limits::kIndexIntervalBytes;
+}
 
 }  // namespace
 
@@ -80,6 +93,22 @@ void SegmentFlusher::want_sync(const SegmentPtr& segment) {
   enqueue_write(segment);
   enqueue_sync(segment);
   run();
+}
+
+void SegmentFlusher::on_sealed(const SegmentPtr& segment) {
+  const bool busy = !sealed_.empty() || to_write_.size() + to_sync_.size() >= limits::kSegmentFlushesInFlight;
+  if (!busy || segment->bytes() == 0 || sealed_.size() >= limits::kMaxClusterPartitions) return want_sync(segment);
+  if (sealed_.empty()) sealed_pause_ = context_->loop.after(kSealedDelay, [this] { sync_some_sealed(); });
+  sealed_.push_back(segment);
+}
+
+void SegmentFlusher::sync_some_sealed() {
+  for (std::size_t i = 0; i < limits::kSegmentFlushesInFlight && !sealed_.empty(); ++i) {
+    const SegmentPtr segment = std::move(sealed_.front());
+    sealed_.pop_front();
+    want_sync(segment);
+  }
+  if (!sealed_.empty()) sealed_pause_ = context_->loop.after(kSealedPause, [this] { sync_some_sealed(); });
 }
 
 void SegmentFlusher::enqueue_write(const SegmentPtr& segment) {
@@ -253,7 +282,40 @@ void SegmentFlusher::retry() {
   run();
 }
 
+/// Saves two syncs for each of thousands of segments. What fails here is written again in the usual way, which reports
+/// it.
+void SegmentFlusher::flush_small_together() {
+  std::vector<SegmentPtr> small;
+  std::ranges::copy_if(waiting_, std::back_inserter(small), [](const SegmentPtr& one) { return lacks_little(*one); });
+  const auto& directories = context_->files.unsynced_directories();
+  if (small.size() + directories.size() < context_->options.min_synced_together) return;
+  std::vector<SegmentPtr> written;
+  const Status synced = context_->disk.sync_together(context_->directory, [&] {
+    io::Disk::Changed changed;
+    for (const SegmentPtr& segment : small) {
+      auto path = segment->write_now();
+      if (!path) break;
+      changed.files.push_back(*std::move(path));
+      written.push_back(segment);
+    }
+    changed.directories.assign(directories.begin(), directories.end());
+    return changed;
+  });
+  if (!synced) return log::warn("segment files: {}; they are written again one by one", synced.error().message());
+  context_->files.on_directories_synced();
+  for (const SegmentPtr& segment : written) {
+    no_longer_unwritten(*segment, segment->unwritten());
+    segment->on_synced_together();
+    segment->flush_state().writing = FlushState::Work::kIdle;
+    log_files_.drop(*segment, segment->synced().position);
+    enqueue_sync(segment);  // for the footer of a sealed one
+  }
+  std::erase_if(to_write_, [](const SegmentPtr& one) { return one->flush_state().writing == FlushState::Work::kIdle; });
+}
+
 void SegmentFlusher::flush_all(io::Done done) {
+  flush_small_together();
+  for (const SegmentPtr& segment : std::exchange(sealed_, {})) want_sync(segment);
   when_flushed_.push_back(std::move(done));
   flush_result_ = {};
   sync_what_is_in(std::numeric_limits<std::uint64_t>::max());

@@ -46,6 +46,8 @@ class SegmentFlusher {
   /// Writes, or writes and syncs, what is durable of the segment now.
   void want_write(const SegmentPtr& segment);
   void want_sync(const SegmentPtr& segment);
+  /// want_sync(), but later and at a slow pace if many are sealed at once: a failover needs the disk for the WAL.
+  void on_sealed(const SegmentPtr& segment);
   /// The segment was removed: nothing more is done for it. WAL files with its data are kept until release_wal_of(),
   /// which is called once the WAL has the removal. Otherwise a power cut could leave only the second half of the
   /// segment.
@@ -79,6 +81,8 @@ class SegmentFlusher {
   void sync_what_is_in(std::uint64_t below);
   void drop_synced_marks(LocalSegment& segment);
   void write_oldest();
+  void sync_some_sealed();
+  void flush_small_together();
   void retry();
   /// Disk space that the accepted records will still need.
   std::uint64_t owed_bytes() const;
@@ -90,6 +94,8 @@ class SegmentFlusher {
   NeededLogFiles log_files_;
   std::deque<SegmentPtr> to_write_;
   std::deque<SegmentPtr> to_sync_;
+  std::deque<SegmentPtr> sealed_;  // wait for sealed_pause_
+  io::Timer sealed_pause_;
   std::list<SegmentPtr> waiting_;  // those with unwritten batches; the one that has waited longest is the first
   std::size_t writing_ = 0;        // writes in flight
   std::size_t syncing_ = 0;        // syncs in flight
