@@ -19,7 +19,8 @@ namespace walrus::broker {
 
 namespace {
 // Few leaders are woken at a time: opening their segments may block the loop on disk reads.
-constexpr std::size_t kWokenAtATime = 16;
+constexpr std::size_t kWokenAtATime = 256;
+constexpr std::chrono::milliseconds kMaxWakeTime{5};
 constexpr std::chrono::milliseconds kWakePause{200};
 constexpr std::chrono::milliseconds kHandOverPause{20};
 constexpr std::uint64_t kMovedAtATime = 100;
@@ -58,7 +59,8 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
               [this](const std::string& partition, const storage::RecordView& record, io::Done done) {
                 append_internally(loop_, directory_, partition, record, std::move(done));
               },
-          .flush_groups = [this](io::Done done) { cursor_flusher_.flush(std::move(done)); }}),
+          .flush_groups = [this](io::Done done) { cursor_flusher_.flush(std::move(done)); },
+          .stop_following = [this](storage::SegmentKey key) { replicas_.forget(key); }}),
       replicas_(store, [this](storage::SegmentKey key, Epoch epoch) { leaders_.fence(key, epoch); }),
       leader_client_(leaders_, transport, metadata, options.self),
       offsets_(leader_client_, reader_),
@@ -91,6 +93,7 @@ void Broker::start() {
 
 /// Shorter after a change of the nodes, and shortest on a degraded node, so that partitions move quickly.
 io::Duration Broker::monitor_interval() const {
+  if (!all_checked_) return kHandOverPause;
   if (!settling() && !balance_.in_flight()) return options_.monitor_interval;
   const metadata::NodeInfo* self = metadata_.view()->find_node(options_.self);
   const bool is_degraded = self != nullptr && self->degradation != metadata::Degradation::kNone;
@@ -99,7 +102,7 @@ io::Duration Broker::monitor_interval() const {
 
 void Broker::check_leaders() {
   const io::Duration regrow_delay = settling() ? limits::kReturnDelay : limits::kRegrowDelay;
-  leaders_.for_each([regrow_delay](leader::PartitionLeader& leader) { leader.check(regrow_delay); });
+  all_checked_ = leaders_.check(regrow_delay);
 }
 
 void Broker::arm_monitor() {
@@ -116,7 +119,9 @@ void Broker::arm_monitor() {
 void Broker::wake_leaders() {
   const metadata::ViewPtr view = metadata_.view();
   std::size_t woken = 0;
-  for (; next_to_wake_ < metadata::View::kBuckets && woken < kWokenAtATime; ++next_to_wake_) {
+  const io::TimePoint deadline = loop_.now() + kMaxWakeTime;
+  for (; next_to_wake_ < metadata::View::kBuckets && woken < kWokenAtATime && (woken == 0 || loop_.now() < deadline);
+       ++next_to_wake_) {
     for (const auto& [name, partition] : view->bucket(next_to_wake_).partitions) {
       if (leads(*partition) && leaders_.wake(*view, *partition)) ++woken;
     }
@@ -124,8 +129,8 @@ void Broker::wake_leaders() {
   const bool whole_round = next_to_wake_ == metadata::View::kBuckets;
   if (whole_round) next_to_wake_ = 0;
   const io::Duration interval = monitor_interval();
-  waking_ =
-      loop_.after(whole_round ? interval : std::min<io::Duration>(interval, kWakePause), [this] { wake_leaders(); });
+  waking_ = loop_.after(whole_round ? interval : std::min<io::Duration>(interval, kHandOverPause),
+                        [this] { wake_leaders(); });
 }
 
 bool Broker::leads(const metadata::PartitionInfo& partition) const {
@@ -280,7 +285,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   const ViewChange change(*before, *now);
   if (before->version() == 0) leaders_.begin_at(now->version());
   // A leader may have been opened from a later view already.
-  if (change.partitions()) leaders_.follow(*metadata_.view());
+  if (change.partitions()) leaders_.follow();
   transaction_watch_.on_view(*before, *now);
   if (change.deletions()) forget_deleted(*now);
   const bool was_balancing = balance_.in_flight();
@@ -296,7 +301,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   std::ranges::sort(waiting, {}, [](const Partition* entry) -> std::string_view { return entry->queues.partition(); });
   for (Partition* entry : waiting) entry->queues.on_change();
   tails_.on_change(change);
-  if (change.partitions()) replicas_.prepare_all();
+  if (change.topics()) replicas_.prepare_all();
 }
 
 /// Checks whether partitions should move: now, and again when their segments are old enough.

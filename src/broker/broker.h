@@ -163,6 +163,7 @@ class Broker {
   std::size_t next_to_wake_ = 0;  // bucket of the view
   io::Timer idle_poll_;
   bool pump_posted_ = false;
+  bool all_checked_ = true;  // by the last check_leaders()
   bool some_deleted_ = false;
   bool stopping_ = false;
   bool in_cluster_ = false;  // the metadata has reached this node

@@ -5,6 +5,7 @@
 
 #include "base/limits.h"
 #include "broker/view_change.h"
+#include "metadata/state/changed_partitions.h"
 #include "metadata/state/placement.h"
 
 namespace walrus::broker {
@@ -26,15 +27,13 @@ bool node_began_to_serve(const metadata::View& before, const metadata::View& now
 
 /// Includes a leader that restarts so quickly that it never counts as down.
 bool leader_is_lost(const metadata::View& before, const metadata::View& now) {
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    if (&now.bucket(i) == &before.bucket(i)) continue;
-    for (const auto& [name, partition] : now.bucket(i).partitions) {
-      if (partition->last().state != metadata::SegmentState::kSealing) continue;
-      const metadata::PartitionPtr earlier = before.find_partition(partition->id);
-      if (!earlier || earlier->last().state != metadata::SegmentState::kSealing) return true;
-    }
-  }
-  return false;
+  bool lost = false;
+  metadata::each_changed_partition(
+      &before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
+        constexpr auto kSealing = metadata::SegmentState::kSealing;
+        lost |= partition.last().state == kSealing && (earlier == nullptr || earlier->last().state != kSealing);
+      });
+  return lost;
 }
 
 bool may_move(const metadata::PartitionInfo& partition, metadata::Version cause) {
@@ -79,6 +78,11 @@ LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePo
       if (count >= share || count + 1 >= leads) moves.avoid.push_back(id);
     }
   }
+  // Those first that can be transferred to one of their replicas: they need no new segment.
+  std::ranges::partition(moves.partitions, [&](const metadata::PartitionPtr& partition) {
+    return std::ranges::any_of(partition->last().replicas,
+                               [&](NodeId node) { return std::ranges::count(moves.avoid, node) == 0; });
+  });
   moves.partitions.resize(std::min<std::size_t>(moves.partitions.size(), too_many));
   if (moves.partitions.empty() && time >= cause_->settled_at) cause_.reset();
   return moves;

@@ -17,7 +17,7 @@ ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, No
         sample.segments.emplace_back(OpenSegment{.partition = id, .segment = last.id, .end = last.base});
     storage::ShardStore& store = broker.tails().context().store;
     // A leader with followers writes nothing before its promise.
-    if (last.replicas.size() > 1 && store.promised({id, last.id}) < last.epoch) continue;
+    if (last.replicas.size() > 1 && !last.transferred() && store.promised({id, last.id}) < last.epoch) continue;
     if (const auto segment = store.open_segment({id, last.id}, last.base)) {
       open.end = (*segment)->durable_end();
       open.bytes = (*segment)->bytes();

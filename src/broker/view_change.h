@@ -5,6 +5,7 @@
 
 #include <cstddef>
 
+#include "metadata/state/changed_partitions.h"
 #include "metadata/state/view.h"
 
 namespace walrus::broker {
@@ -21,6 +22,14 @@ class ViewChange {
 
   /// A partition or a producer.
   bool partitions() const { return partitions_; }
+  /// A partition is new, or its topic has changed. Unlike the others this walks the buckets that differ.
+  bool topics() const {
+    bool changed = false;
+    metadata::each_changed_partition(&before_, now_, [&](const auto* earlier, const auto& partition) {
+      changed |= earlier == nullptr || earlier->topic != partition.topic;
+    });
+    return changed;
+  }
   bool nodes() const { return nodes_; }
   bool deletions() const { return deletions_; }
   bool partitions_or_nodes() const { return partitions_ || nodes_; }

@@ -46,9 +46,9 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
     const std::uint64_t size = std::max<std::uint64_t>(segment.bytes, 1);  // 0: not known
     if (segment.end > cleaning.clean_end) {
       // Its records were written between the command that opened it and the one that opened the next.
-      if (time.ms_since(partition.after(segment).epoch.value()) < configs.min_lag_ms) break;
+      if (time.ms_since(partition.after(segment).opened().value()) < configs.min_lag_ms) break;
       const bool left_unfinished = segment.cleaned();
-      overdue = overdue || left_unfinished || time.ms_since(segment.epoch.value()) >= configs.max_lag_ms;
+      overdue = overdue || left_unfinished || time.ms_since(segment.opened().value()) >= configs.max_lag_ms;
       dirty_bytes += size;
     }
     bytes += size;
@@ -97,7 +97,7 @@ void add_boundaries(const DuePass& due, const PassedTime& time, metadata::Cleani
   for (const metadata::SegmentInfo& segment : partition.segments) {
     if (segment.base >= due.dirty_end || plan.boundaries_size() == kMaxBoundaries) return;
     const std::uint64_t span_ms =
-        time.ms_since(first->epoch.value()) - time.ms_since(partition.after(segment).epoch.value());
+        time.ms_since(first->opened().value()) - time.ms_since(partition.after(segment).opened().value());
     if (segment.base > first->base &&
         (exceeds(span_ms, options.retention_ms) || exceeds(segment.end - first->base, options.retention_records))) {
       plan.add_boundaries(segment.base.value());
@@ -117,7 +117,7 @@ metadata::Checkpoint end_of_retries(const DuePass& due, const PassedTime& time) 
     if (each.offset > latest.offset && time.ms_since(each.index) >= kRetryMs) latest = each;
   };
   consider(partition.cleaning->next_producers_from);
-  for (const metadata::SegmentInfo& segment : partition.segments) consider({segment.base, segment.epoch.value()});
+  for (const metadata::SegmentInfo& segment : partition.segments) consider({segment.base, segment.opened().value()});
   return latest;
 }
 

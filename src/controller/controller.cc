@@ -23,7 +23,7 @@
 namespace walrus::controller {
 
 namespace {
-constexpr std::size_t kSealsPerTick = 500;
+constexpr std::size_t kSealsPerTick = 2'000;
 constexpr std::size_t kDropsPerTick = 100;
 constexpr std::size_t kTrimsAtATime = 500;
 constexpr auto kElectionTime = std::chrono::milliseconds(500);

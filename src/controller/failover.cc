@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "controller/failover_rules.h"
+#include "metadata/state/changed_partitions.h"
 #include "metadata/state/sealing.h"
 
 namespace walrus::controller {
@@ -62,14 +63,11 @@ void Failover::stop() {
 }
 
 void Failover::follow(const metadata::View* before, const metadata::View& now) {
-  drop_deleted_partitions(now);
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    if (before != nullptr && &before->bucket(i) == &now.bucket(i)) continue;
-    for (const auto& [name, partition] : now.bucket(i).partitions) {
-      const metadata::PartitionPtr earlier = before != nullptr ? before->find_partition(name) : nullptr;
-      if (earlier != partition && owns_(name)) follow_partition(earlier.get(), *partition);
-    }
-  }
+  if (before == nullptr || &before->deleted_partitions() != &now.deleted_partitions()) drop_deleted_partitions(now);
+  metadata::each_changed_partition(
+      before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
+        if (owns_(partition.name)) follow_partition(earlier, partition);
+      });
 }
 
 void Failover::drop_deleted_partitions(const metadata::View& now) {
@@ -182,7 +180,7 @@ void Failover::cut_sealed_replicas(const metadata::PartitionInfo* before, const 
   const auto visit = [&](const metadata::SegmentInfo& segment, const metadata::SegmentInfo* earlier) {
     const bool replicated = segment.replicas.size() > 1;  // a single replica ends where the segment does
     if (!segment.sealed() || segment.cleaned() || !replicated || !segment.has_replica(self_)) return;
-    const bool cut_begun = replicas_.seal_began({partition.id, segment.id}, partition.after(segment).epoch);
+    const bool cut_begun = replicas_.seal_began({partition.id, segment.id}, partition.after(segment).opened());
     if (needs_cut(segment, earlier, partition.last().id, cut_begun)) cut_at_end(partition, segment);
   };
   partition.segments.each_changed(before != nullptr ? &before->segments : nullptr, visit);
@@ -190,7 +188,7 @@ void Failover::cut_sealed_replicas(const metadata::PartitionInfo* before, const 
 
 void Failover::cut_at_end(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment) {
   const storage::SegmentKey key{partition.id, segment.id};
-  replicas_.seal_at(key, segment.base, segment.end, partition.after(segment).epoch,
+  replicas_.seal_at(key, segment.base, segment.end, partition.after(segment).opened(),
                     guard_.wrap([this, name = partition.name, key](const Result<bool>& whole) {
                       if (!whole) {
                         return log::error("topic {} segment {}: {}", name, key.segment, whole.error().message());

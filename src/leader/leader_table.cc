@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <utility>
+#include <vector>
 
+#include "metadata/state/changed_partitions.h"
 #include "metadata/state/placement.h"
 
 namespace walrus::leader {
@@ -24,9 +26,12 @@ Result<PartitionLeader*> LeaderTable::find(const metadata::PartitionInfo& partit
   }
   // A request that waited for this view runs before its subscribers. The old leader must hand over its producers first.
   if (leaders_.contains(partition.id) && !following_) {
-    follow(*context_.metadata.view());
+    follow();
     if (const auto it = leaders_.find(partition.id); it != leaders_.end() && it->second->epoch() == last.epoch)
       return it->second.get();
+  }
+  if (last.transferred() && leaders_.contains(partition.id)) {
+    return fail(ErrorCode::kNotLeader);  // an earlier leader may still watch the same segment
   }
   WALRUS_ASSIGN(auto leader, PartitionLeader::open(context_, partition, last.epoch.value() <= begun_at_));
   return (leaders_[partition.id] = std::move(leader)).get();
@@ -40,41 +45,71 @@ Result<PartitionLeader*> LeaderTable::find(PartitionId partition, Epoch epoch) {
 
 bool LeaderTable::wake(const metadata::View& view, const metadata::PartitionInfo& partition) {
   if (leaders_.contains(partition.id)) return false;
-  if (!metadata::better_placement_exists(view, partition) && !metadata::must_hand_over(view, partition)) {
+  if (!metadata::better_placement_exists(view, partition, restarting_.nodes()) &&
+      !metadata::must_hand_over(view, partition)) {
     const metadata::SegmentInfo& last = partition.last();
     const storage::SegmentKey key{partition.id, last.id};
     storage::ShardStore& store = context_.store;
     // A leader with followers writes nothing before its promise, and promises are known without reading the disk.
     const bool replicated = last.replicas.size() > 1;
     const bool rolls_by_age = partition.topic->options.retention_ms != 0 || partition.topic->options.compacted;
-    if (replicated ? store.promised(key) < last.epoch : !rolls_by_age) return false;
+    const bool may_have_records = last.transferred_end > last.base || store.promised(key) >= last.epoch;
+    if (replicated ? !may_have_records : !rolls_by_age) return false;
     const bool was_open = store.find(key) != nullptr;
     const auto segment = store.open_segment(key, last.base);
-    if (segment && (*segment)->end() == last.base) return !was_open;
+    if (segment && std::max((*segment)->end(), last.transferred_end) == last.base) return !was_open;
   }
   (void)find(partition);
   return true;
 }
 
-void LeaderTable::follow(const metadata::View& view) {
+void LeaderTable::follow() {
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::ViewPtr before = std::exchange(followed_, view);
   following_ = true;
-  for (auto it = leaders_.begin(); it != leaders_.end();) {
-    const metadata::PartitionPtr partition = view.find_partition(it->first);
-    if (partition && partition->last().epoch == it->second->epoch() &&
-        partition->last().state == metadata::SegmentState::kOpen) {
-      it->second->on_trim(partition->start());
-      it->second->follow(*partition);
-      ++it;
-      continue;
+  metadata::each_changed_partition(before.get(), *view,
+                                   [this](const auto*, const auto& partition) { follow(partition.id, &partition); });
+  if (&view->deleted_partitions() != &before->deleted_partitions()) {
+    std::vector<PartitionId> deleted;
+    for (const auto& [id, leader] : leaders_) {
+      if (!view->find_partition(id)) deleted.push_back(id);
     }
-    if (partition) ++context_.options.counters->segments_sealed;
-    it->second->retire(partition.get());
-    // Destroyed later, since one of its own callbacks may have called this function.
-    context_.loop.post([retired = std::move(it->second)] {});
-    it = leaders_.erase(it);
+    for (const PartitionId id : deleted) follow(id, nullptr);
   }
   following_ = false;
   context_.outcomes->check();
+}
+
+void LeaderTable::follow(PartitionId id, const metadata::PartitionInfo* partition) {
+  auto it = leaders_.find(id);
+  if (it == leaders_.end()) return;
+  std::shared_ptr<PartitionLeader> leader = it->second;
+  if (partition != nullptr && partition->last().epoch == leader->epoch() &&
+      partition->last().state == metadata::SegmentState::kOpen) {
+    leader->on_trim(partition->start());
+    return leader->follow(*partition);
+  }
+  if (partition != nullptr &&
+      (partition->last().id != leader->segment() || partition->last().epoch == leader->epoch())) {
+    ++context_.options.counters->segments_sealed;
+  }
+  leader->retire(partition);
+  it = leaders_.find(id);  // its callbacks may have opened the next one
+  if (it != leaders_.end() && it->second == leader) leaders_.erase(it);
+  // Destroyed later, since one of its own callbacks may have called this function.
+  context_.loop.post([retired = std::move(leader)] {});
+}
+
+bool LeaderTable::check(io::Duration regrow_delay) {
+  constexpr std::size_t kIdleRollsAtATime = 256;
+  restarting_.observe(*context_.metadata.view(), context_.loop.now());
+  std::size_t left = kIdleRollsAtATime;
+  for (const auto& [id, leader] : leaders_) {
+    const bool idle = leader->idle();
+    if (idle && left == 0) continue;
+    if (leader->check(regrow_delay, restarting_.nodes()) && idle) --left;
+  }
+  return left > 0;
 }
 
 void LeaderTable::fence(storage::SegmentKey key, Epoch epoch) {

@@ -7,6 +7,7 @@
 #include <unordered_map>
 
 #include "leader/partition_leader.h"
+#include "leader/restarting_nodes.h"
 
 namespace walrus::leader {
 
@@ -43,7 +44,11 @@ class LeaderTable {
   void begin_at(metadata::Version version) { begun_at_ = version; }
 
   /// Retires every leader whose segment is no longer the last one of its partition.
-  void follow(const metadata::View& view);
+  void follow();
+
+  /// PartitionLeader::check() of all leaders. Few idle ones roll at a time, so that busy ones do not wait behind them.
+  /// False if some were left for the next call.
+  bool check(io::Duration regrow_delay);
 
   /// This node's replica of the segment was fenced with `epoch`: a leader with a lower epoch ends.
   void fence(storage::SegmentKey key, Epoch epoch);
@@ -54,7 +59,11 @@ class LeaderTable {
   bool drained() const;
 
  private:
+  void follow(PartitionId id, const metadata::PartitionInfo* partition);
+
   LeaderContext context_;
+  RestartingNodes restarting_{context_.options.restart_grace};
+  metadata::ViewPtr followed_ = metadata::View::empty();
   bool ended_ = false;
   bool following_ = false;
   metadata::Version begun_at_ = 0;

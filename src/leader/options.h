@@ -31,6 +31,8 @@ struct LeaderOptions {
   bool may_have_lost = false;
   /// How often all open segments are checked for a roll. Each append checks its own segment, too.
   io::Duration monitor_interval = limits::kMonitorInterval;
+  /// How long idle partitions keep a replica on a node that was stopped.
+  io::Duration restart_grace = limits::kRepairGrace;
   /// Set when the disk of this node lags behind those of its followers. The node's shards share it; may be null.
   std::shared_ptr<std::atomic<bool>> disk_lags = {};
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null

@@ -19,6 +19,8 @@ namespace walrus::leader {
 
 namespace {
 
+constexpr auto kIdleAfter = std::chrono::seconds(1);
+
 /// How long ago a resumed segment got its first record, by the wall clock and that record's time; 0 and -1 mean that
 /// its writer did not know it. If a clock was wrong, or the writer copies old records, the segment is rolled too early
 /// or too late, once; no record is lost.
@@ -47,6 +49,7 @@ ResumeFacts resume_facts(const LeaderContext& context, const metadata::Partition
   const SyncPolicy fsync = partition.topic->options.fsync.value_or(context.options.fsync);
   facts.always_synced = fsync.always() && context.options.fsync.always() && !context.options.may_have_lost;
   facts.promised = (*opened)->promised() >= last.epoch;
+  facts.differs = last.transferred() && (*opened)->end() != last.transferred_end;
   return facts;
 }
 
@@ -79,8 +82,9 @@ Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderConte
                   (requested ? "another replica is to go on: " : "no other replica is up: ") + why);
     }
     case Resume::kSealHere:
-      seal(SealRequests::Recoverer::kSelf,
-           facts.promised || from_before ? "its leader was restarted" : "unsynced records that were read are lost");
+      seal(SealRequests::Recoverer::kSelf, facts.promised || facts.replicated
+                                               ? "its leader was restarted"
+                                               : "unsynced records that were read are lost");
       return fail(ErrorCode::kNotLeader, "the segment is sealed first");
     case Resume::kReadOnly: {
       std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, **opened));
@@ -90,6 +94,7 @@ Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderConte
     case Resume::kLead:
       break;
   }
+  if (last.transferred()) context.stop_following({partition.id, last.id});
   std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, **opened));
   leader->follow(*now);
   leader->leader_.watch([raw = leader.get()] { raw->on_progress(); });
@@ -115,7 +120,8 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
                .nodes = partition.last().replicas,
                .self = context.options.self,
                .version = context.metadata.view()->version(),
-               .commit_times = &context.options.counters->replications}),
+               .commit_times = &context.options.counters->replications,
+               .identical = partition.last().transferred()}),
       producers_(context.loop, context.reader, context.producers, context.metadata, partition.id, segment.end(),
                  [this](Offset from, storage::BatchesDone done) {
                    leader_.read(from, limits::kGroupReadBytes, std::move(done));
@@ -197,6 +203,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   if (const Status appended = leader_.append(batch, conditions.records, done); !appended) {
     return appended.error().code == ErrorCode::kDiskFull && leave_full_disk() ? fail(ErrorCode::kNotLeader) : appended;
   }
+  idle_from_ = context_.loop.turn_time() + kIdleAfter;
   if (first == leader_.base()) filled_since_ = context_.loop.turn_time();
   if (conditions.producer) producers_.note(*conditions.producer, conditions.records, first);
   if (conditions.transaction) transactions_.note(conditions.producer->id, first);

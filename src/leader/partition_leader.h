@@ -6,6 +6,9 @@
 // and cursor position. The command is a compare-and-set, so it is proposed again until the view shows its effect, or
 // that of another command. That view retires this object. Nothing is appended or acknowledged meanwhile.
 //
+// An idle segment that only needs another leader takes the same steps, but stays open: it is transferred to another
+// replica (docs/internals/adr/0032).
+//
 // A replicated segment also ends if this node was restarted, if its disk failed, or if no quorum responds. Then another
 // replica is asked to find the end. A fence ends the leader at once, in any state.
 //
@@ -17,6 +20,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string>
 
 #include "cursors/group_table.h"
@@ -51,6 +55,8 @@ struct LeaderContext {
   std::function<void(const std::string& topic, const storage::RecordView& record, io::Done done)> append_elsewhere;
   /// Proposes all positions of the shard's groups that Raft does not have yet.
   std::function<void(io::Done)> flush_groups;
+  /// This node leads a segment that it may have followed so far.
+  std::function<void(storage::SegmentKey)> stop_following = [](storage::SegmentKey) {};
   std::shared_ptr<PartitionStateTexts> states = std::make_shared<PartitionStateTexts>(loop);
   std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
 };
@@ -127,7 +133,10 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
 
   /// Called by the monitor, and when the cluster's nodes have changed. Starts the roll if the segment is full, due for
   /// retention, or could be placed better and has been open for `regrow_delay`; frees memory that groups do not use.
-  void check(io::Duration regrow_delay);
+  /// An idle segment keeps its replicas on the nodes in `restarting`. True if a roll has begun.
+  bool check(io::Duration regrow_delay, std::span<const NodeId> restarting);
+  /// Nothing was appended lately.
+  bool idle() const { return context_.loop.turn_time() >= idle_from_; }
   /// This node leads more than its share: the next segment is better led by a node that is not in `avoid`.
   void move_elsewhere(std::vector<NodeId> avoid);
   /// The partition now begins at `start`.
@@ -183,7 +192,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// The segment has its share of a retention bound. It is sealed now so that it can be deleted in time.
   bool due_for_retention() const;
   /// A new segment would have more replicas that are up, or none on a draining node.
-  bool better_placement_exists(io::Duration regrow_delay) const;
+  bool better_placement_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const;
   /// This node is degraded, and another one can lead.
   bool must_hand_over() const;
   bool can_leave_full_disk() const;
@@ -202,7 +211,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// replica to find the end.
   void on_progress();
   /// REQUIRES: kLeading. Appends are refused from the call on.
-  void start_roll();
+  void start_roll(bool only_for_leader = false);
   /// Some replicas lag too far: rolls if the next segment can do without them.
   void roll_without_slow_replicas();
   /// All steps from the last append to the next segment. It ends when the view has changed, or with stop_rolling().
@@ -246,8 +255,10 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   std::vector<NodeId> avoid_;             // as the leader of the next segment
   State state_ = State::kLeading;
   io::TimePoint no_roll_before_{};
-  io::Timer ask_again_;  // for another replica to find the end
-  io::Signal drained_;   // everything appended is committed
+  io::TimePoint idle_from_{};
+  bool prefers_transfer_ = false;  // of the roll in flight
+  io::Timer ask_again_;            // for another replica to find the end
+  io::Signal drained_;             // everything appended is committed
   io::RunningFlow roll_;
 };
 

@@ -22,19 +22,23 @@ std::uint64_t share_of(std::uint64_t bound, std::uint64_t min) {
 }
 }  // namespace
 
-void PartitionLeader::check(io::Duration regrow_delay) {
+bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> restarting) {
   groups_.drop_idle();
   producers_.forget_silent();
-  if (missing_records_ || state_ != State::kLeading || !may_roll()) return;
-  const bool better_elsewhere = must_hand_over() || better_placement_exists(regrow_delay);
+  if (missing_records_ || state_ != State::kLeading || !may_roll()) return false;
+  if (!idle()) restarting = {};
   const bool full = entries() >= max_entries_ || (entries() > 0 && exceeds_configs(0));
-  if (((full || due_for_retention()) && may_roll_when_full()) || better_elsewhere) start_roll();
+  const bool ends =
+      ((full || due_for_retention()) && may_roll_when_full()) || better_placement_exists(regrow_delay, restarting);
+  if (!ends && !must_hand_over()) return false;
+  start_roll(!ends && std::ranges::count(restarting, context_.options.self) > 0);
+  return true;
 }
 
 void PartitionLeader::move_elsewhere(std::vector<NodeId> avoid) {
   if (state_ != State::kLeading || missing_records_ || !leader_.opened() || !may_roll()) return;
   avoid_ = std::move(avoid);
-  start_roll();
+  start_roll(!better_placement_exists({}, {}));
 }
 
 bool PartitionLeader::may_roll() const {
@@ -76,11 +80,12 @@ bool PartitionLeader::due_for_retention() const {
   return static_cast<std::uint64_t>(age.count()) >= share_of(options_.retention_ms, kMinRolledMs);
 }
 
-bool PartitionLeader::better_placement_exists(io::Duration regrow_delay) const {
+bool PartitionLeader::better_placement_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const {
   if (!leader_.opened() || context_.loop.now() - opened_ < regrow_delay) return false;
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::PartitionPtr partition = view->find_partition(partition_);
-  return partition && partition->last().epoch == epoch() && metadata::better_placement_exists(*view, *partition);
+  return partition && partition->last().epoch == epoch() &&
+         metadata::better_placement_exists(*view, *partition, restarting);
 }
 
 void PartitionLeader::roll_without_slow_replicas() {
@@ -97,7 +102,8 @@ void PartitionLeader::roll_without_slow_replicas() {
   start_roll();
 }
 
-void PartitionLeader::start_roll() {
+void PartitionLeader::start_roll(bool only_for_leader) {
+  prefers_transfer_ = only_for_leader && idle() && context_.metadata.view()->level() >= metadata::kTransferLevel;
   roll_.start(roll());
   on_progress();
 }
@@ -236,6 +242,8 @@ metadata::Command PartitionLeader::seal_command() const {
   seal.set_hash(leader_.hash());
   seal.set_bytes(segment_.bytes());
   seal.set_latest_ms(segment_.times().value_or(storage::TimeRange{}).latest_ms);
+  // A leader that has failed counts as drained, but its followers may have records past the high watermark.
+  seal.set_prefer_transfer(prefers_transfer_ && leader_.opened() && leader_.high_watermark() == leader_.end());
   for (const NodeId holder : leader_.holders()) seal.add_holders(holder.value());
   for (const NodeId slow : leader_.lagging()) seal.add_avoid(slow.value());
   for (const NodeId node : avoid_) seal.add_avoid(node.value());
@@ -249,7 +257,8 @@ void PartitionLeader::retire(const metadata::PartitionInfo* partition) {
   if (as_it_is) producers_.hand_over(segment_id_);
   stop_rolling();
   leader_.close();
-  if (missing_records_) leader_.fence();  // a recovery watches the segment from now on
+  // A recovery, a follower or the next leader watches the segment from now on.
+  if (missing_records_ || (sealed != nullptr && sealed->epoch != epoch())) leader_.fence();
   groups_.end();
   waiters_.end({ErrorCode::kNotLeader, {}});
   if (!replicated()) segment_.seal();  // with followers ReplicaTable does it, at the end that was decided

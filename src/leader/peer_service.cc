@@ -220,7 +220,7 @@ void PeerService::producers(const io::Message& message, io::Reply reply) {
         [](PartitionLeader& leader, const peer::Producers&, auto done) { done(leader.describe_producers()); },
         [](const peer::ProducersReply& described) { return io::make_message(peer::PRODUCERS_REPLY, described); });
   }
-  leaders_.follow(*metadata_.view());  // a request that waited for this view may run before the subscribers to it
+  leaders_.follow();  // a request that waited for this view may run before the subscribers to it
   reply(producers_.tell(PartitionId(request->topic_id()), SegmentId(request->segment_id())));
 }
 

@@ -14,6 +14,7 @@ struct ResumeFacts {
   bool always_synced = false;  ///< every record was synced before it was acknowledged
   bool promised = false;       ///< the replica has promised the segment's epoch, or a higher one
   bool from_before = false;    ///< the segment was opened before this process began
+  bool differs = false;  ///< the segment was transferred to this node, and the replica does not end where it did then
 };
 
 enum class Resume {
@@ -34,7 +35,7 @@ constexpr Resume decide_resume(const ResumeFacts& facts) {
   // promises only before it proposes to seal, and that proposal may still take effect.
   if (facts.promised) return Resume::kSealHere;
   // It may have led the segment without knowing: its directory is older than that, from a backup or a snapshot.
-  if (facts.replicated && facts.from_before) return Resume::kSealHere;
+  if (facts.replicated && (facts.from_before || facts.differs)) return Resume::kSealHere;
   // The missing records were never synced. Groups past the end would not see the next records at those offsets.
   if (!facts.replicated && facts.read_past_end) return Resume::kSealHere;
   return Resume::kLead;

@@ -52,7 +52,7 @@ ProducerHistory::ProducerHistory(io::Loop& loop, sealed::SealedReader& reader, m
 void ProducerHistory::read(Done done, std::optional<ProducerTable> known) {
   const metadata::SegmentInfo& first = known ? partition_->last() : first_to_read(*metadata_.view(), *partition_);
   // No record is older than offset 0.
-  metadata::Checkpoint from{.offset = first.base, .index = first.base == Offset(0) ? 0 : first.epoch.value()};
+  metadata::Checkpoint from{.offset = first.base, .index = first.base == Offset(0) ? 0 : first.opened().value()};
   // Compaction leaves the last batches of each producer recognizable, but only from there on.
   const metadata::Checkpoint& kept = partition_->cleaning->producers_from;
   if (first.cleaned() && kept.offset > from.offset) from = kept;
@@ -100,7 +100,7 @@ Status ProducerHistory::skip_damaged(const Error& error) {
   const metadata::SegmentInfo* segment = partition_->holding(next_);
   if (error.code != ErrorCode::kCorrupt || !segment->sealed()) return fail(error);
   TransactionRanges transactions = std::move(table_.transactions());
-  table_ = ProducerTable(partition_->after(*segment).epoch.value());
+  table_ = ProducerTable(partition_->after(*segment).opened().value());
   table_.transactions() = std::move(transactions);
   next_ = segment->end;
   return {};

@@ -41,6 +41,11 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   /// `segment` is the leader's own replica. It must live until stop(), and so must all that `events` refers to.
   FollowerLink(io::Loop& loop, io::Transport& transport, storage::Segment& segment, LinkOptions options, Events events);
 
+  /// The follower has all that the segment has now. REQUIRES: before open().
+  void begin_at_end() {
+    next_ = durable_end_ = segment_.end();
+    next_hash_ = segment_.hash();
+  }
   /// The leader's own promise is durable, so batches may be sent from now on. If one were sent before and the leader
   /// restarted without a promise, the leader would give the same offsets to other records.
   void open();

@@ -68,8 +68,6 @@ void ReplicaTable::replicate(const io::Message& message, io::Reply reply) {
   if (!original_(key_of(*request))) return reply(fail(ErrorCode::kConflict, "the replica's disk was replaced"));
   auto batches = split_batches(message.body);
   if (!batches) return reply(fail(batches.error()));
-  auto replica = follower(key_of(*request), Offset(request->base()));
-  if (!replica) return reply(fail(replica.error()));
   auto done = [reply = std::move(reply)](Result<ReplicateResponse> response) mutable {
     if (!response) return reply(fail(response.error()));
     peer::ReplicateReply header;
@@ -80,10 +78,20 @@ void ReplicaTable::replicate(const io::Message& message, io::Reply reply) {
     header.set_promise(response->promise.value());
     reply(io::make_message(peer::REPLICATE_REPLY, header));
   };
+  // A segment has one watcher. Around a transfer that may be a leader on this node, of an earlier or a later epoch.
+  if (!followers_.contains(key_of(*request))) {
+    on_fence_(key_of(*request), Epoch(request->epoch()));
+    if (const Epoch promise = store_.promised(key_of(*request)); promise > Epoch(request->epoch())) {
+      return done(ReplicateResponse{.verdict = ReplicateResponse::Verdict::kFenced, .promise = promise});
+    }
+  }
+  auto replica = follower(key_of(*request), Offset(request->base()));
+  if (!replica) return done(fail(replica.error()));
   if (request->question()) return done((*replica)->status(Epoch(request->epoch())));
   if ((*replica)->segment().sealed()) sealed_.push_back(key_of(*request));
   (*replica)->replicate(Epoch(request->epoch()), Offset(request->first()), request->previous_hash(), *batches,
                         std::move(done));
+  if ((*replica)->segment().end() < Offset(request->commit())) behind_();
 }
 
 void ReplicaTable::fence(storage::SegmentKey key, Offset base, Epoch epoch, FenceDone done) {

@@ -34,6 +34,9 @@ class ReplicaTable {
   /// Calls it again for all followed segments, since topic options have changed.
   void prepare_all();
 
+  /// `behind` runs for each message of a leader after which this node's replica still lacks committed records.
+  void on_behind(std::function<void()> behind) { behind_ = std::move(behind); }
+
   /// False if the message is of another type; then `reply` is unchanged.
   bool handle(const io::Message& message, io::Reply& reply);
 
@@ -66,6 +69,7 @@ class ReplicaTable {
 
   storage::ShardStore& store_;
   OnFence on_fence_;
+  std::function<void()> behind_ = [] {};
   Prepare prepare_ = [](storage::Segment&) {};
   Original original_ = [](storage::SegmentKey) { return true; };
   std::map<storage::SegmentKey, std::unique_ptr<SegmentFollower>> followers_;

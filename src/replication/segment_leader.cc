@@ -14,7 +14,7 @@ SegmentLeader::SegmentLeader(io::Loop& loop, io::Transport& transport, storage::
     : loop_(loop),
       segment_(segment),
       replicas_(replicas),
-      quorum_(replicas.nodes.size(), segment.base()),
+      quorum_(replicas.nodes.size(), replicas.identical ? segment.end() : segment.base()),
       opened_(replicas.nodes.size() == 1) {
   const auto own = std::ranges::find(replicas_.nodes, replicas_.self);
   WALRUS_ASSERT(own != replicas_.nodes.end(), "the leader of a segment is one of its replicas");
@@ -58,6 +58,7 @@ void SegmentLeader::add_link(io::Loop& loop, io::Transport& transport, std::size
       FollowerLink::Events{.on_ack = [this, replica](Offset durable_end) { on_ack(replica, durable_end); },
                            .on_fenced = [this](Epoch) { fence(); },
                            .high_watermark = [this] { return high_watermark(); }}));
+  if (replicas_.identical) links_.back()->begin_at_end();
 }
 
 Status SegmentLeader::append(std::string& batch, std::uint32_t records, AppendDone& done) {

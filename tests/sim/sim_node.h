@@ -87,6 +87,8 @@ class SimNode {
   /// A client has called since the last question.
   bool was_asked() { return std::exchange(asked_, false); }
   metadata::MetadataService& metadata() { return *metadata_; }
+  /// The first step of a clean stop: other nodes take over its partitions.
+  void announce_stop() { controller_->announce_stop(); }
   NodeId id() const { return options_.id; }
   metadata::ViewPtr view() const { return metadata_->client().view(); }
   io::SimLoop& loop() const { return loop_; }

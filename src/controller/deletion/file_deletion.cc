@@ -4,6 +4,7 @@
 
 #include "base/log.h"
 #include "base/partition_names.h"
+#include "metadata/state/changed_partitions.h"
 
 namespace walrus::controller {
 
@@ -38,13 +39,11 @@ void FileDeletion::follow(const metadata::View* before, const metadata::View& no
 }
 
 void FileDeletion::note_trims(const metadata::View* before, const metadata::View& now) {
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    if (before != nullptr && &before->bucket(i) == &now.bucket(i)) continue;
-    for (const auto& [name, partition] : now.bucket(i).partitions) {
-      const metadata::PartitionPtr earlier = before != nullptr ? before->find_partition(partition->id) : nullptr;
-      if (may_have_dropped_segments(earlier.get(), *partition) && shard_.owns(name)) partitions_.insert(partition->id);
-    }
-  }
+  metadata::each_changed_partition(
+      before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
+        if (may_have_dropped_segments(earlier, partition) && shard_.owns(partition.name))
+          partitions_.insert(partition.id);
+      });
 }
 
 void FileDeletion::note_deletions(const metadata::View& now) {

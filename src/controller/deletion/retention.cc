@@ -41,7 +41,7 @@ class Ages {
  private:
   /// The command that opens a segment has sealed the one before it.
   metadata::Version sealed_at(const metadata::SegmentInfo& sealed) const {
-    return partition_.after(sealed).epoch.value();
+    return partition_.after(sealed).opened().value();
   }
 
   const metadata::PartitionInfo& partition_;

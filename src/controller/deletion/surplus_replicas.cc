@@ -5,6 +5,7 @@
 
 #include "base/log.h"
 #include "controller/repair/repair_plan.h"
+#include "metadata/state/changed_partitions.h"
 #include "metadata/state/placement.h"
 
 namespace walrus::controller {
@@ -31,14 +32,11 @@ void SurplusReplicas::check(PartitionId partition) {
 
 void SurplusReplicas::follow(const metadata::View* before, const metadata::View& now) {
   bool more = false;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    if (before != nullptr && &before->bucket(i) == &now.bucket(i)) continue;
-    for (const auto& [name, partition] : now.bucket(i).partitions) {
-      const metadata::PartitionPtr earlier = before != nullptr ? before->find_partition(partition->id) : nullptr;
-      if (earlier == partition || !shard_.owns(name) || !may_have_surplus(earlier.get(), *partition)) continue;
-      more |= partitions_.insert(partition->id);
-    }
-  }
+  metadata::each_changed_partition(
+      before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
+        if (shard_.owns(partition.name) && may_have_surplus(earlier, partition))
+          more |= partitions_.insert(partition.id);
+      });
   if (more) run_within(DeletionContext::kCloseDelay);
 }
 

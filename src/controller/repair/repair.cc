@@ -15,6 +15,9 @@ namespace {
 constexpr auto kForgetInterval = std::chrono::minutes(1);
 /// After a copy: there may be thousands of small segments.
 constexpr auto kNextCopyDelay = std::chrono::milliseconds(10);
+/// The copy of a small segment is nothing but waits for syncs and for Raft, which many copies can share.
+constexpr std::uint64_t kSmallSegmentBytes = 64 * limits::kKiB;
+constexpr std::size_t kSmallCopiesInFlight = 128;
 constexpr auto kRebalanceInterval = std::chrono::seconds(5);
 /// After a move: the controller drops the other replica meanwhile.
 constexpr auto kRebalancePause = std::chrono::milliseconds(250);
@@ -104,7 +107,7 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   } else if (!is_next(plan, key)) {
     return missing_since_.contains(key);
   }
-  if (running_.size() >= limits::kRepairCopiesInFlight) {
+  if (running_.size() >= (segment.bytes <= kSmallSegmentBytes ? kSmallCopiesInFlight : limits::kRepairCopiesInFlight)) {
     if (plan.sources.empty()) checked_.erase(key);
     return true;
   }
@@ -150,7 +153,7 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
                                           .replicas = shard_.replicas,
                                           .limit = limit_},
       replication::CopyOptions{.segment = {.key = key, .base = segment.base, .end = segment.end, .hash = segment.hash},
-                               .next_epoch = partition.after(segment).epoch,
+                               .next_epoch = partition.after(segment).opened(),
                                .sources = std::move(sources),
                                .version = view.version()},
       [this, key](const Status& status) { on_copied(key, status); });

@@ -135,7 +135,7 @@ void Scrubber::cut_at_end(storage::SegmentKey key) {
   const storage::Segment* replica = shard_.store.find(key);
   if (replica == nullptr || replica->sealed() || target.segment->replicas.size() < 2) return;
   shard_.replicas.seal_at(key, target.segment->base, target.segment->end,
-                          target.partition->after(*target.segment).epoch,
+                          target.partition->after(*target.segment).opened(),
                           [name = target.partition->name, key](const Result<bool>& whole) {
                             if (whole) return;
                             log::warn("topic {} segment {}: the records past its end were not cut: {}", name,

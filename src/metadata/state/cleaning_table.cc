@@ -46,7 +46,7 @@ struct CleanedInputs {
 
 /// The segments that `cleaned` would replace. They are sealed, and only cleaned ones come before them.
 std::optional<CleanedInputs> inputs_of(const SegmentList& segments, const SegmentInfo& cleaned) {
-  const auto first = std::ranges::find(segments, cleaned.epoch, &SegmentInfo::epoch);
+  const auto first = std::ranges::find(segments, cleaned.epoch, &SegmentInfo::opened);
   const auto last = std::ranges::find(first, segments.end(), cleaned.last_input, &SegmentInfo::number);
   if (last == segments.end() || last + 1 == segments.end()) return std::nullopt;
   const CleanedInputs inputs{.first = static_cast<std::size_t>(first - segments.begin()),
@@ -94,7 +94,7 @@ Status begin_cleaning(Draft& draft, Version index, const BeginCleaning& command)
   cleaning.pass = std::move(pass);
   if (producers_from.offset > cleaning.producers_from.offset) cleaning.producers_from = producers_from;
   if (cleaning.next_producers_from.offset <= cleaning.producers_from.offset) {
-    cleaning.next_producers_from = {.offset = before->last().base, .index = before->last().epoch.value()};
+    cleaning.next_producers_from = {.offset = before->last().base, .index = before->last().opened().value()};
   }
   draft.put_partition(std::move(partition));
   return {};
@@ -121,7 +121,7 @@ Status stage_cleaned(Draft& draft, const StageCleaned& command) {
   pass.staged = SegmentInfo{.id = SegmentId(command.segment_id()),
                             .base = first->base,
                             .end = last->end,
-                            .epoch = first->epoch,
+                            .epoch = first->opened(),
                             .state = SegmentState::kSealed,
                             .leader = last->leader,
                             .replicas = {pass.cleaner},

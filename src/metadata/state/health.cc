@@ -49,6 +49,21 @@ bool is_available(const View& view, const PartitionInfo& partition) {
   return count_replicas_up(view, partition.last()) > partition.last().replicas.size() / 2;
 }
 
+bool lacks_replicas(const View& view, NodeId node) {
+  const auto can_hold = [](const NodeInfo& one) { return one.stays() && one.degradation != Degradation::kDiskFull; };
+  const auto nodes = static_cast<std::size_t>(std::ranges::count_if(std::views::values(view.nodes()), can_hold));
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, partition] : bucket.partitions) {
+      for (const SegmentInfo& segment : partition->segments) {
+        if (segment.has_replica(node) && (segment.sealed() || view.original(segment, node))) continue;
+        const std::size_t up = count_replicas_up(view, segment);  // without one there is nothing to copy
+        if (up > 0 && up < std::min<std::size_t>(partition->topic->replicas_wanted, nodes)) return true;
+      }
+    }
+  }
+  return false;
+}
+
 PartitionHealth judge_topics(const View& view, const std::set<NodeId>& unreachable) {
   PartitionHealth health;
   for (const auto& bucket : view.buckets()) {

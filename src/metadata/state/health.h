@@ -31,4 +31,7 @@ struct PartitionHealth {
 /// nodes as down then, and no other node can take over what they lead.
 PartitionHealth judge_topics(const View& view, const std::set<NodeId>& unreachable = {});
 
+/// Some segment has fewer replicas than the nodes that are up could give it, and none on `node`.
+bool lacks_replicas(const View& view, NodeId node);
+
 }  // namespace walrus::metadata

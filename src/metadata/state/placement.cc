@@ -150,7 +150,7 @@ bool held_beside(const View& view, const SegmentInfo& segment, NodeId node) {
   return std::ranges::any_of(segment.replicas, [&](NodeId holder) { return holder != node && view.is_up(holder); });
 }
 
-bool better_placement_exists(const View& view, const PartitionInfo& partition) {
+bool better_placement_exists(const View& view, const PartitionInfo& partition, std::span<const NodeId> restarting) {
   const SegmentInfo& open = partition.last();
   const std::vector<NodeId> order = placement_order(view.nodes(), open.leader);
   if (order.size() < fewest_replicas(view.nodes(), partition.topic->replicas_wanted)) return false;
@@ -160,7 +160,8 @@ bool better_placement_exists(const View& view, const PartitionInfo& partition) {
     const NodeInfo* node = view.find_node(replica);
     if (node == nullptr || node->state == NodeState::kRemoved || !view.original(open, replica)) return true;
     if (node->draining && !best.draining) return true;
-    if (node->serves() || (node->state == NodeState::kUp && !best.serves())) ++healthy;
+    const bool returns = std::ranges::find(restarting, replica) != restarting.end();
+    if (returns || node->serves() || (node->state == NodeState::kUp && !best.serves())) ++healthy;
   }
   const std::size_t possible = std::min<std::size_t>(partition.topic->replicas_wanted, order.size());
   if (healthy < possible) return true;

@@ -13,6 +13,8 @@ namespace walrus::metadata {
 
 /// From this metadata level on, leaders and replicas move to nodes that have less than their share.
 inline constexpr std::uint32_t kBalanceLevel = 3;
+/// From this level on an open segment can get another leader.
+inline constexpr std::uint32_t kTransferLevel = 5;
 
 /// The nodes that may get a new segment, best first: those that are up, in the order of their ids, from the one after
 /// `previous` round to `previous` itself. The nodes in `avoid` come last: they are used only when the others are too
@@ -63,7 +65,8 @@ bool held_beside(const View& view, const SegmentInfo& segment, NodeId node);
 /// A new segment of the partition would have better nodes than the open one: more that are up (as far as wanted), more
 /// racks, or none that is draining, was removed or has lost its disk. False while too few nodes are up for a new
 /// segment.
-bool better_placement_exists(const View& view, const PartitionInfo& partition);
+/// Replicas on the nodes in `restarting` count as healthy.
+bool better_placement_exists(const View& view, const PartitionInfo& partition, std::span<const NodeId> restarting = {});
 
 /// The leader of the partition's open segment is degraded, and a healthy node would lead the next one.
 bool must_hand_over(const View& view, const PartitionInfo& partition);

@@ -114,6 +114,30 @@ Result<std::shared_ptr<PartitionInfo>> seal_last(const Draft& draft, Version ind
   return open_next(draft, index, before, std::move(seal));
 }
 
+/// Gives the open segment to the replica that leads fewest, with `index` as its epoch. Null if it has to be sealed.
+std::shared_ptr<PartitionInfo> transfer_last(const Draft& draft, Version index, const PartitionInfo& before,
+                                             const Seal& seal) {
+  const SegmentInfo& last = before.last();
+  const auto holds = [&](NodeId node) {
+    return std::ranges::count(seal.holders, node) > 0 && !disk_is_gone(draft, last, node);
+  };
+  if (seal.end < last.base || !std::ranges::all_of(last.replicas, holds)) return nullptr;
+  std::vector<NodeId> passed_over = seal.avoid;
+  for (const auto& [id, node] : draft.nodes()) {
+    if (id == last.leader || !last.has_replica(id) || !node.serves()) passed_over.push_back(id);
+  }
+  const NodeId leader = least_loaded(draft.nodes(), draft.open_segments_led, passed_over);
+  if (leader == NodeId()) return nullptr;
+  auto partition = std::make_shared<PartitionInfo>(before);
+  SegmentInfo& open = partition->segments.change_back();
+  open.first_epoch = last.opened();
+  open.epoch = Epoch(index);
+  open.transferred_end = seal.end;
+  open.leader = leader;
+  std::ranges::rotate(open.replicas, std::ranges::find(open.replicas, leader));
+  return partition;
+}
+
 /// Seals the last segment of `before`, of which no disk is left, at an end past all offsets that it can have had.
 Status seal_as_lost(Draft& draft, Version index, const PartitionInfo& before) {
   const SegmentInfo& last = before.last();
@@ -149,13 +173,16 @@ Status seal_and_open(Draft& draft, Version index, const SealAndOpen& command) {
   if (cursor > end) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("cursor {} is past the segment's end {}", cursor, end));
   }
-  WALRUS_ASSIGN(auto partition, seal_last(draft, index, *before,
-                                          {.end = end,
-                                           .hash = command.hash(),
-                                           .holders = node_ids(command.holders()),
-                                           .avoid = node_ids(command.avoid()),
-                                           .bytes = command.bytes(),
-                                           .latest_ms = command.latest_ms()}));
+  Seal seal{.end = end,
+            .hash = command.hash(),
+            .holders = node_ids(command.holders()),
+            .avoid = node_ids(command.avoid()),
+            .bytes = command.bytes(),
+            .latest_ms = command.latest_ms()};
+  auto partition = command.prefer_transfer() ? transfer_last(draft, index, *before, seal) : nullptr;
+  if (!partition) {
+    WALRUS_ASSIGN(partition, seal_last(draft, index, *before, std::move(seal)));
+  }
   --draft.open_segments_led[last.leader];
   ++draft.open_segments_led[partition->last().leader];
   Offset& shared = draft.groups_for_writing(*partition)[std::string(kSharedGroup)].offset;
@@ -238,7 +265,7 @@ Status trim_topic(Draft& draft, const TrimTopic& command) {
   partition->segments.drop_front(static_cast<std::size_t>(kept - before->segments.begin()));
   if (cuts) partition->first_kept = limit;
   const SegmentInfo* staged = partition->cleaning->staged();
-  if (staged != nullptr && staged->epoch < partition->segments.front().epoch) cancel_cleaning(*partition);
+  if (staged != nullptr && staged->epoch < partition->segments.front().opened()) cancel_cleaning(*partition);
   forget_old_aborts(draft, *partition);
   // Creates the shared cursor, so that it begins at the partition's start from now on, not at 0.
   draft.groups_for_writing(*partition)[std::string(kSharedGroup)];
@@ -274,6 +301,8 @@ void write_segment(const SegmentInfo& segment, Snapshot::Segment& written) {
   written.set_base(segment.base.value());
   written.set_end(segment.end.value());
   written.set_epoch(segment.epoch.value());
+  written.set_first_epoch(segment.first_epoch.value());
+  written.set_transferred_end(segment.transferred_end.value());
   written.set_state(static_cast<std::uint32_t>(segment.state));
   written.set_leader(segment.leader.value());
   for (const NodeId replica : segment.replicas) written.add_replicas(replica.value());
@@ -314,6 +343,8 @@ Result<SegmentInfo> read_segment(const Snapshot::Segment& from) {
   for (const Snapshot::Discard& discard : from.discards()) {
     segment.discards.push_back({.node = NodeId(discard.node_id()), .version = discard.version()});
   }
+  segment.first_epoch = Epoch(from.first_epoch());
+  segment.transferred_end = Offset(from.transferred_end());
   for (const std::uint64_t replica : from.replicas()) segment.replicas.emplace_back(replica);
   return segment;
 }

@@ -1,0 +1,29 @@
+// Finds the partitions that differ between two views. Buckets that the views share are skipped. Pure; any thread.
+#pragma once
+
+#include <cstddef>
+
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+/// Calls `visit(earlier, partition)` for each partition of `now` that is new or has changed. `earlier` is null for a
+/// new one. A null `before` counts as an empty view.
+template <class Visit>
+void each_changed_partition(const View* before, const View& now, Visit&& visit) {
+  const View& old = before != nullptr ? *before : *View::empty();
+  if (now.same_partitions(old)) return;
+  for (std::size_t i = 0; i < View::kBuckets; ++i) {
+    if (&old.bucket(i) == &now.bucket(i)) continue;
+    auto next = old.bucket(i).partitions.begin();
+    const auto end = old.bucket(i).partitions.end();
+    for (const auto& [name, partition] : now.bucket(i).partitions) {
+      while (next != end && next->second != partition && next->first < name) ++next;
+      const bool known = next != end && (next->second == partition || next->second->id == partition->id);
+      const PartitionInfo* const earlier = known ? (next++)->second.get() : nullptr;
+      if (earlier != partition.get()) visit(earlier, *partition);
+    }
+  }
+}
+
+}  // namespace walrus::metadata
