@@ -40,7 +40,7 @@ spec:
   replicas: 3
   podManagementPolicy: Parallel  # the first three begin the cluster together
   updateStrategy: {type: RollingUpdate}
-  minReadySeconds: 30  # a node gets its copies back before the next one stops
+  minReadySeconds: 30  # leaders and clients come back to a node before the next one stops
   selector:
     matchLabels: {app.kubernetes.io/name: walrus}
   template:
@@ -79,8 +79,8 @@ spec:
             - {name: kafka, containerPort: 9092}
             - {name: admin, containerPort: 9190}
             - {name: internal, containerPort: 6000}
-          readinessProbe:
-            httpGet: {path: /readyz, port: admin}
+          readinessProbe:  # a rolling update goes on only when this node has all its replicas again
+            httpGet: {path: "/readyz?replicas", port: admin}
             periodSeconds: 2
           livenessProbe:  # not /readyz: a restart does not bring a lost majority back
             tcpSocket: {port: admin}

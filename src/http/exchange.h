@@ -26,7 +26,7 @@
 
 namespace walrus::http {
 
-enum class Probe : std::uint8_t { kHealth, kReadiness };
+enum class Probe : std::uint8_t { kHealth, kReadiness, kCaughtUp };
 
 /// What all requests share; it outlives them.
 struct Context {

@@ -149,7 +149,12 @@ void Node::check_join_addresses() {
 void Node::log_when_ready() {
   if (ready_logged_ || !metadata_->ready()) return;
   ready_logged_ = true;
-  notify_systemd("READY=1\nSTATUS=serves clients at " + client_address_);
+  const std::string status = "READY=1\nSTATUS=serves clients at " + client_address_;
+  catch_up_ = std::make_unique<CatchUp>(loop_, metadata_->client(), config_.node_id, *shard_context_->replica_behind,
+                                        [this, status] {
+                                          if (!stop_.in_flight()) notify_systemd(status);
+                                        });
+  if (!catch_up_->done()) notify_systemd(status + ", catching up");  // Debian's postinst waits while it says so
   log::info("node {} is ready: clients {}, peers {}, data {}, cluster {}", config_.node_id, client_address_,
             peer_address_, config_.node_directory(), metadata_->client().view()->cluster_id());
   if (admin_listener_) {
@@ -267,11 +272,12 @@ void Node::collect_quorum(io::Loop& caller, kafka::QuorumDone done) {
 }
 
 std::string Node::fault(http::Probe probe) const {
-  if (probe == http::Probe::kReadiness && stop_.in_flight()) return "it is stopping";
+  if (probe != http::Probe::kHealth && stop_.in_flight()) return "it is stopping";
   if (!metadata_->ready() || !metadata_->status().leader_id) return "no Raft leader known";
   const std::int64_t expires = security_->certificates().expires();
   if (expires != 0 && expires < loop_.wall_ms() / 1000) return "its certificate has expired";
-  if (probe == http::Probe::kReadiness) return {};  // a degraded node still passes requests on
+  if (probe == http::Probe::kCaughtUp && !(catch_up_ && catch_up_->done())) return "its replicas are catching up";
+  if (probe != http::Probe::kHealth) return {};  // a degraded node still passes requests on
   const metadata::NodeInfo* self = metadata_->client().view()->find_node(config_.node_id);
   return self != nullptr ? std::string(metadata::reason_of(self->degradation)) : std::string();
 }

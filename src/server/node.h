@@ -31,6 +31,7 @@
 #include "net/peer/peer_acceptor.h"
 #include "net/peer/peer_transport.h"
 #include "server/admin_loop.h"
+#include "server/catch_up.h"
 #include "server/config.h"
 #include "server/first_user.h"
 #include "server/identity.h"
@@ -124,6 +125,7 @@ class Node {
   std::unique_ptr<metadata::MetadataService> metadata_;
   metadata::MetadataClient::Subscription node_table_;
   metadata::MetadataClient::Subscription readiness_;
+  std::unique_ptr<CatchUp> catch_up_;      // from when the node is ready
   std::unique_ptr<FirstUser> first_user_;  // null unless --admin-user-file is given
   std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<PeerProbes> peer_probes_;

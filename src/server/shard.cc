@@ -53,6 +53,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
                                                              .fsync = config.fsync,
                                                              .may_have_lost = context.may_have_lost,
                                                              .monitor_interval = config.monitor_interval,
+                                                             .restart_grace = config.repair_grace,
                                                              .disk_lags = context.disk_lags,
                                                              .counters = self->counters_});
   const auto owns = [&context, number](std::string_view partition) {
@@ -182,6 +183,7 @@ void Shard::open_repair(ShardContext& context, const std::function<bool(std::str
                               .map_bytes = config.cleaner_map_bytes,
                               .free_bytes = [volume = context.volume] { return volume->available(); }});
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
+  broker_->replicas().on_behind([behind = context.replica_behind] { *behind = true; });
   failover_->on_incomplete([this](storage::SegmentKey key) { scrubber_->suspect(key); });
 }
 

@@ -50,8 +50,9 @@ struct ShardContext {
   cleaner::SharedState& cleaners;
   NodeSecurity& security;
   access::AtStart access_at_start;
-  bool may_have_lost = false;                         ///< as in leader::LeaderOptions
-  std::shared_ptr<std::atomic<bool>> disk_lags = {};  ///< likewise
+  bool may_have_lost = false;  ///< as in leader::LeaderOptions
+  std::shared_ptr<std::atomic<bool>> replica_behind = std::make_shared<std::atomic<bool>>();  ///< see CatchUp
+  std::shared_ptr<std::atomic<bool>> disk_lags = {};                                          ///< likewise
   std::shared_ptr<storage::Volume> volume;
   /// Builds the reply to METRICS; called on `caller`, calls back there.
   std::function<void(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done)> metrics;

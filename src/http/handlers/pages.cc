@@ -42,7 +42,9 @@ Result<std::string> gunzip(std::string_view gzipped) {
 }  // namespace
 
 Handled get_health(Exchange& exchange) { return probe(exchange, Probe::kHealth); }
-Handled get_readiness(Exchange& exchange) { return probe(exchange, Probe::kReadiness); }
+Handled get_readiness(Exchange& exchange) {
+  return probe(exchange, exchange.request.query() == "replicas" ? Probe::kCaughtUp : Probe::kReadiness);
+}
 
 Handled get_metrics(Exchange& exchange) {
   stats::Collector& collector = exchange.context.stats.collector();
