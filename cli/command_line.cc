@@ -271,6 +271,19 @@ void add_node(CLI::App& app, CommandLine& line) {
   remove->add_flag("--lose-data", line.node.lose_data, "even if it has the only replica of some data");
 }
 
+void add_transaction(CLI::App& app, CommandLine& line) {
+  auto* transaction = app.add_subcommand("transaction", "the transactions of Kafka clients: list, abort");
+  transaction->require_subcommand(1);
+  transaction->ignore_case();
+  transaction->callback([&line] { line.command = Command::kTransaction; });
+  transaction->add_subcommand("list", "print the unfinished transactions, the oldest first")
+      ->add_flag("--json", line.transactions.json, "as one line of JSON");
+  transaction->add_subcommand("abort", "abort an open transaction, and fence its producer")
+      ->add_option("id", line.transactions.abort, "its transactional id")
+      ->required()
+      ->check(reject_empty);
+}
+
 void add_users(CLI::App& app, CommandLine& line) {
   auto* user = app.add_subcommand("user", "the users of the cluster: list, add, password, rate, delete");
   user->require_subcommand(1);
@@ -316,8 +329,8 @@ void add_acls(CLI::App& app, CommandLine& line) {
     auto* operations = sub->add_option("operations", line.acls.operations,
                                        "comma-separated: read, write, create, delete, alter, describe, all");
     auto* resource = sub->add_option("resource", line.acls.resource,
-                                     "topic NAME, topics PREFIX, group NAME, groups PREFIX, or cluster; the name * "
-                                     "means all");
+                                     "topic NAME, topics PREFIX, group NAME, groups PREFIX, transactional-id NAME, "
+                                     "transactional-ids PREFIX, or cluster; the name * means all");
     resource->expected(1, 2);
     operations->check(reject_empty);  // or a variable that is not set would stand for all ACLs
     if (action == Action::kAdd) operations->required(), resource->required();
@@ -397,6 +410,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   add_groups(app, line, arguments);
   add_tail(app, line, arguments);
   add_node(app, line);
+  add_transaction(app, line);
   add_users(app, line);
   add_acls(app, line);
   std::string completion;

@@ -16,6 +16,7 @@
 #include "cli/status.h"
 #include "cli/top.h"
 #include "cli/topic_command.h"
+#include "cli/transaction_command.h"
 #include "cli/user_command.h"
 #include "cli/write_command.h"
 #include "walrus/client/connection.h"
@@ -38,6 +39,7 @@ enum class Command : std::uint8_t {
   kExport,
   kTopic,
   kNode,
+  kTransaction,
   kGroup,
   kUser,
   kAcl,
@@ -56,6 +58,7 @@ struct CommandLine {
   ExportOptions exporting{};
   TopicCommandOptions topics{};
   NodeOptions node{};
+  TransactionOptions transactions{};
   StatusOptions status{};
   TopOptions top{};
   GroupCommandOptions groups{};

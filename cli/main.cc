@@ -51,6 +51,8 @@ cli::ExitStatus run(const cli::CommandLine& line) {
       return cli::run_user(connection, line.users);
     case cli::Command::kAcl:
       return cli::run_acl(connection, line.acls);
+    case cli::Command::kTransaction:
+      return cli::run_transaction(connection, line.transactions);
     case cli::Command::kNode:
       return cli::run_node(connection, line.node);
   }

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <unistd.h>
 
+#include "base/text_encoding.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
@@ -55,10 +56,28 @@ ExitStatus list(client::Connection& connection, bool as_json) {
   return print_text(as_json ? all.dump() + "\n" : table_text(rows));
 }
 
+/// The partitions whose readers wait for a transaction. It ends at the first one whose leader does not reply.
+std::string held_back_table(client::Connection& connection, const std::string& description) {
+  const Json topic = Json::parse(description, nullptr, false);
+  if (!topic.contains("partitions_in_transactions")) return {};
+  std::vector<TableRow> rows{{"PARTITION", "LAST STABLE OFFSET", "HELD BACK BY"}};
+  for (const Json& name : topic["partitions_in_transactions"]) {
+    const Json state = Json::parse(ask(connection, "STATE " + cell(name)).value_or(""), nullptr, false);
+    if (!state.is_object()) {
+      rows.push_back({cell(name), "unknown", "-"});
+      break;
+    }
+    if (!state.contains("last_stable_offset")) continue;
+    rows.push_back(
+        {cell(name), cell(state["last_stable_offset"]), printable(cell(state.value("held_back_by", Json())))});
+  }
+  return rows.size() > 1 ? "\n" + table_text(rows) : "";
+}
+
 ExitStatus describe(client::Connection& connection, const TopicCommandOptions& options) {
   const auto reply = ask(connection, "DESCRIBE " + options.topic);
   if (!reply) return report(reply.error(), RequestKind::kOther, options.topic);
-  return print_text(options.json ? *reply + "\n" : topic_description(*reply));
+  return print_text(options.json ? *reply + "\n" : topic_description(*reply) + held_back_table(connection, *reply));
 }
 
 /// On a terminal the name has to be typed again; otherwise --yes is required.

@@ -12,6 +12,7 @@ import { NodePage, NodesPage } from "./pages/nodes";
 import { OverviewPage, Verdict } from "./pages/overview";
 import { TopicPage } from "./pages/topic/topic";
 import { TopicsPage } from "./pages/topics";
+import { TransactionsPage } from "./pages/transactions";
 import { plain, seconds } from "./ui/format";
 import { go, href, useRoute } from "./ui/route";
 import { Failure, State, UserText } from "./ui/text";
@@ -35,6 +36,7 @@ function Page({ cluster }: { cluster: Resource<Cluster> }) {
     case "topics": return first ? <TopicPage name={first} /> : <TopicsPage />;
     case "groups": return second ? <GroupPage topic={first} name={second} kind={query.kind} /> : <GroupsPage />;
     case "nodes": return first ? <NodePage id={first} /> : <NodesPage cluster={cluster.data} />;
+    case "transactions": return <TransactionsPage />;
     case "access": return <AccessPage />;
     default: return <><h1>There is no such page</h1><p><a href="#/">Go to the overview</a></p></>;
   }

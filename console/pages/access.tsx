@@ -11,7 +11,7 @@ import { ListFilter, PAGE_ROWS, Pager, Table } from "../ui/table";
 import { Amount, Failure, State, UserText } from "../ui/text";
 
 const OPERATIONS = ["read", "write", "create", "delete", "alter", "describe", "describe_configs", "alter_configs", "idempotent_write", "all"];
-const RESOURCES = ["topic", "group", "cluster"];
+const RESOURCES = ["topic", "group", "transactional-id", "cluster"];
 
 type AclFields = Record<"user" | "operation" | "resource" | "name" | "host", string> & { prefixed: boolean; deny: boolean };
 

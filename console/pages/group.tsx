@@ -12,6 +12,7 @@ import { KINDS } from "./groups";
 import { HistoryCharts } from "./history";
 import { Queue } from "./queue";
 import { LagTime, partitionName, POSITIONS, TopicLink } from "./shared";
+import { HeldBackNote } from "./transactions";
 
 const TYPING_MS = 250;
 
@@ -95,6 +96,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
           {group.unanswered_partitions.length > 0 && (
             <State tone="warning">No answer for {counted(group.unanswered_partitions.length, "partition")}</State>
           )}
+          <HeldBackNote topic={topic} />
           <HistoryCharts title="Lag" of={{ topic, group: name, kind: group.kind }} />
           {group.settings && <Queue group={group} settings={group.settings} />}
           {group.assignments && (

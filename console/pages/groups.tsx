@@ -3,7 +3,7 @@ import { api } from "../api/client";
 import type { GroupList, GroupRow } from "../api/types";
 import { useResource } from "../api/use_resource";
 import { counted, quoted, whole } from "../ui/format";
-import { go, groupHref, useRoute } from "../ui/route";
+import { go, groupHref, href, useRoute } from "../ui/route";
 import { ListFilter, Pager, Table } from "../ui/table";
 import { Command, Failure, UserText } from "../ui/text";
 import { CoverageNote, LagRecords, LagTime, TopicLink } from "./shared";
@@ -39,6 +39,8 @@ export function GroupsPage({ topic }: { topic?: string }) {
         {topic === undefined && <h1>Groups <span className="muted">{data && whole(data.total)}</span></h1>}
         <ListFilter label="Filter groups" />
         <CoverageNote coverage={data?.coverage} />
+        <span className="grow" />
+        <a href={href(["transactions"], { topic })}>Transactions</a>
       </div>
       <Failure error={error} />
       <GroupTable groups={data?.groups} sort={sort} empty={q || skip ? "No group matches." : none} />

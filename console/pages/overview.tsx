@@ -30,7 +30,7 @@ export function OverviewPage({ cluster: { data: cluster, error } }: { cluster: R
           {cluster.findings.map(({ severity, text, advice, subject }) => (
             <li key={text}>
               <State tone={severity === "critical" ? "bad" : "warning"}>{text}</State> {advice}{" "}
-              {subject === "topics" ? <a href={href(["topics"], { sort: "health" })}>Show topics</a> : <a href="#/nodes">Show nodes</a>}
+              <a href={href([subject], { sort: subject === "topics" && "health" })}>Show {subject}</a>
             </li>
           ))}
         </ul>

@@ -120,6 +120,13 @@ Result<Operation> parse_operation(std::string_view word) {
   return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of {}", word, known));
 }
 
+std::optional<Resource> resource_named(std::string_view word) {
+  for (const Resource resource : {Resource::kTopic, Resource::kGroup, Resource::kCluster, Resource::kTransactionalId}) {
+    if (access::word_for(resource) == word) return resource;
+  }
+  return std::nullopt;
+}
+
 bool is_administrator(const metadata::AccessPtr& access, const std::string& user) {
   return access && access->users.contains(user) &&
          access->allows({.user = user, .address = metadata::kAny}, Operation::kAlter, Resource::kCluster,

@@ -3,6 +3,7 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -31,6 +32,7 @@ Json segment_json(const metadata::SegmentInfo& segment);
 /// ANONYMOUS is case-insensitive.
 std::string user_named(std::string_view user);
 Result<metadata::Operation> parse_operation(std::string_view word);
+std::optional<metadata::Resource> resource_named(std::string_view word);
 bool is_administrator(const metadata::AccessPtr& access, const std::string& user);
 Json users_json(const metadata::AccessPtr& access, bool requires_login);
 Json acls_json(const metadata::View& view);

@@ -99,6 +99,13 @@ Result<Request> parse_user(Verb verb, std::string_view rest) {
   return Request{.verb = verb, .payload = without_trailing_blanks(without_leading_blanks(rest)), .name = user};
 }
 
+Result<Request> parse_abort(Verb verb, std::string_view rest) {
+  const std::string_view id = without_trailing_blanks(without_leading_blanks(rest));
+  if (id.empty()) return fail(ErrorCode::kIncomplete, "ABORT requires a transactional id");
+  if (!valid_name_word(id)) return fail(ErrorCode::kInvalidArgument, "a transactional id is named like a group");
+  return Request{.verb = verb, .name = id};
+}
+
 struct VerbRule {
   std::string_view word;
   Verb verb;
@@ -138,6 +145,8 @@ constexpr VerbRule kVerbs[] = {
     {"NODES", Verb::kNodes, parse_nothing},
     {"DRAIN", Verb::kDrain, parse_node},
     {"REMOVE", Verb::kRemove, parse_node},
+    {"TRANSACTIONS", Verb::kTransactions, parse_nothing},
+    {"ABORT", Verb::kAbort, parse_abort},
     {"AUTH", Verb::kAuth, parse_auth},
     {"USERS", Verb::kUsers, parse_nothing},
     {"SETUSER", Verb::kSetUser, parse_user},

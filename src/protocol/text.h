@@ -55,6 +55,8 @@ enum class Verb : std::uint8_t {
   kNodes,
   kDrain,
   kRemove,
+  kTransactions,
+  kAbort,
   kAuth,
   kUsers,
   kSetUser,

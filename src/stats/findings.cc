@@ -7,6 +7,8 @@
 #include <iterator>
 #include <string_view>
 
+#include "admin/transactions.h"
+
 namespace walrus::stats {
 namespace {
 
@@ -14,6 +16,7 @@ constexpr std::int64_t kClockToleranceMs = 2'000;
 constexpr std::int64_t kSecondsPerDay = 86'400;
 constexpr std::int64_t kCertificateWarningDays = 30;
 constexpr std::uint64_t kLowDiskShare = 10;
+constexpr std::int64_t kLongTransactionMinutes = 5;
 
 std::string counted(std::uint64_t count, std::string_view one, std::string_view several) {
   return fmt::format("{} {}", count, count == 1 ? one : several);
@@ -89,6 +92,12 @@ std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics
         {.text = counted(own.health.under_replicated, "partition is", "partitions are") + " under-replicated.",
          .advice = "The cluster restores the replicas by itself, once enough nodes are up.",
          .subject = "topics"});
+  }
+  const std::int64_t minutes = admin::open_transactions(view, figures.answered_ms).oldest_age_ms / 60'000;
+  if (minutes >= kLongTransactionMinutes) {
+    findings.push_back({.text = fmt::format("A transaction has been open for {} minutes.", minutes),
+                        .advice = "Readers of its partitions wait for it. Check its producer, or abort it.",
+                        .subject = "transactions"});
   }
   std::vector<Finding> ordered;
   std::ranges::copy_if(findings, std::back_inserter(ordered), &Finding::critical);

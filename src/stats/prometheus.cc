@@ -253,6 +253,10 @@ void add_group_series(Exposition& out, const Collector& collector) {
 std::string prometheus_text(const Collector& collector) {
   Exposition out;
   add_node_series(out, collector.node());
+  const admin::OpenTransactions open = collector.transactions();
+  out.gauge("transactions_open", "open transactions of the cluster", open.count);
+  out.gauge("oldest_transaction_age_seconds", "for how long the oldest of them has been open",
+            static_cast<double>(open.oldest_age_ms) / 1e3);
   add_process_series(out, collector.node());
   add_request_series(out, collector.totals());
   add_topic_series(out, collector);

@@ -144,6 +144,9 @@ void administer(broker::Broker& broker, const protocol::Request& request, const 
   call.change = change_of(request);
   if (admin_area(request.verb) == AdminArea::kUsers) return execute_user_request(call, request, to);
   if (admin_area(request.verb) == AdminArea::kNodes) return execute_node_request(call, request, to);
+  if (admin_area(request.verb) == AdminArea::kTransactions) {
+    return execute_transaction_request(call, request, broker.loop(), to);
+  }
   const Status accepted = request.verb == Verb::kRegister ? broker.check_accepting() : Status();
   accepted ? execute_topic_request(call, request, broker.topic_defaults(), to) : to.refuse(accepted.error());
 }

@@ -65,6 +65,7 @@ Action action_of(Verb verb) {
     case Verb::kForget:
       return Action::kDeleteCursor;
     case Verb::kTopics:
+    case Verb::kTransactions:
       return Action::kListTopics;
     case Verb::kCursors:
     case Verb::kState:
@@ -88,6 +89,7 @@ Action action_of(Verb verb) {
     case Verb::kRecover:
     case Verb::kDrain:
     case Verb::kRemove:
+    case Verb::kAbort:
     case Verb::kSetUser:
     case Verb::kDelUser:
     case Verb::kGrant:

@@ -10,6 +10,7 @@ import { Connections } from "../connections";
 import { GroupsPage } from "../groups";
 import { HistoryCharts } from "../history";
 import { Health } from "../topics";
+import { HeldBackNote } from "../transactions";
 import { RecordsTab } from "./records";
 import { SegmentsTab } from "./segments";
 import { SettingsTab } from "./settings";
@@ -50,6 +51,7 @@ export function TopicPage({ name }: { name: string }) {
       <Failure error={error} />
       {topic && (
         <>
+          <HeldBackNote topic={name} />
           <nav className="tabs" aria-label="Tabs">
             {Object.entries(TABS).map(([each, label]) => (
               <a key={each} href={topicHref(name, { tab: each !== "records" && each })} aria-current={each === tab ? "page" : undefined}>{label}</a>

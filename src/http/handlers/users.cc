@@ -29,8 +29,9 @@ Result<metadata::Acl> acl_in(const Parameters& parameters) {
   WALRUS_ASSIGN(const std::string user, parameters.required("user"));
   acl.user = admin::user_named(user);
   WALRUS_TRY(parameters.required("resource"));
-  WALRUS_ASSIGN(const std::string resource, parameters.choice("resource", {"topic", "group", "cluster"}));
-  acl.resource = resource == "topic" ? Resource::kTopic : resource == "group" ? Resource::kGroup : Resource::kCluster;
+  WALRUS_ASSIGN(const std::string resource,
+                parameters.choice("resource", {"topic", "group", "cluster", "transactional-id"}));
+  acl.resource = admin::resource_named(resource).value_or(Resource::kTopic);
   WALRUS_ASSIGN(acl.prefixed, parameters.flag("prefixed"));
   WALRUS_ASSIGN(acl.deny, parameters.flag("deny"));
   acl.host = parameters.text("host").value_or(std::string(metadata::kAny));

@@ -10,6 +10,7 @@
 
 #include "admin/call.h"
 #include "admin/topic_defaults.h"
+#include "io/loop.h"
 #include "metadata/state/access.h"
 #include "protocol/text.h"
 
@@ -37,13 +38,17 @@ void execute_topic_request(const admin::Call& call, const protocol::Request& req
                            const admin::TopicDefaults& defaults, TextDone done);
 /// NODES, DRAIN, REMOVE
 void execute_node_request(const admin::Call& call, const protocol::Request& request, TextDone done);
+/// TRANSACTIONS, ABORT
+void execute_transaction_request(const admin::Call& call, const protocol::Request& request, const io::Loop& loop,
+                                 TextDone done);
 /// USERS, SETUSER, DELUSER, RIGHTS, GRANT, REVOKE
 void execute_user_request(const admin::Call& call, const protocol::Request& request, TextDone done);
 
 /// What SETUSER says after the user: "[new=1|0] [admin=1] [rate=N] [scram-sha-256=…] [scram-sha-512=…]".
 Result<metadata::SetUser> parse_user_change(std::string_view user, std::string_view text);
 /// What GRANT and REVOKE say after the user: "[deny=1] [host=address] <operation>[,<operation>…] <resource>", where a
-/// resource is `cluster`, `topic=<name>`, `topics=<beginning of names>`, `group=…` or `groups=…`.
+/// resource is `cluster`, `topic=<name>`, `topics=<beginning of names>`, or the same for `group` and
+/// `transactional-id`.
 Result<std::vector<metadata::Acl>> parse_acls(std::string_view user, std::string_view text);
 
 }  // namespace walrus::text

@@ -68,6 +68,10 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
       json["partition_leaders"].push_back(view.find_partition(topic, index)->last().leader.value());
     }
   }
+  for (std::uint32_t index = 0; index < topic.partitions; ++index) {
+    const metadata::PartitionPtr one = view.find_partition(topic, index);
+    if (view.transaction_floor(*one)) json["partitions_in_transactions"].push_back(one->name);
+  }
   return admin::json_text(json);
 }
 

@@ -61,15 +61,17 @@ Status parse_resource(std::string_view word, Acl& acl) {
   }
   const auto equals = word.find('=');
   const std::string_view kind = word.substr(0, equals);
-  acl.prefixed = kind == "topics" || kind == "groups";
-  acl.resource = kind.starts_with("group") ? Resource::kGroup : Resource::kTopic;
-  const bool known = acl.prefixed || kind == "topic" || kind == "group";
-  if (known && equals != std::string_view::npos) {
+  acl.prefixed = kind.ends_with('s');
+  const auto resource = admin::resource_named(kind.substr(0, kind.size() - (acl.prefixed ? 1 : 0)));
+  if (resource && resource != Resource::kCluster && equals != std::string_view::npos) {
+    acl.resource = *resource;
     acl.name = protocol::name_in(word.substr(equals + 1));
     if (acl.prefixed || !acl.name.empty()) return {};
   }
   return fail(ErrorCode::kInvalidArgument,
-              fmt::format("'{}' is none of cluster, topic=NAME, topics=BEGINNING, group=NAME, groups=BEGINNING", word));
+              fmt::format("'{}' is none of cluster, topic=NAME, topics=BEGINNING, group=NAME, groups=BEGINNING, "
+                          "transactional-id=NAME, transactional-ids=BEGINNING",
+                          word));
 }
 
 /// The arguments of a change are not understood.

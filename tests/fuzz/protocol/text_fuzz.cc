@@ -118,6 +118,10 @@ std::string write_out(const protocol::Request& request) {
       return "STATE " + topic;
     case protocol::Verb::kMetrics:
       return "METRICS";
+    case protocol::Verb::kTransactions:
+      return "TRANSACTIONS";
+    case protocol::Verb::kAbort:
+      return "ABORT " + std::string(request.name);
     case protocol::Verb::kStats:
       return "STATS";
     case protocol::Verb::kTopics:

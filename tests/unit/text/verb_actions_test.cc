@@ -50,6 +50,8 @@ const std::map<Verb, std::string>& requests() {
                                                   {Verb::kRecover, "RECOVER logs lose-data"},
                                                   {Verb::kNodes, "NODES"},
                                                   {Verb::kDrain, "DRAIN 1"},
+                                                  {Verb::kTransactions, "TRANSACTIONS"},
+                                                  {Verb::kAbort, "ABORT billing"},
                                                   {Verb::kRemove, "REMOVE 1"},
                                                   {Verb::kAuth, "AUTH SCRAM-SHA-256 x"},
                                                   {Verb::kUsers, "USERS"},
