@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "storage/record_batch.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::stats {
 namespace {
@@ -32,7 +33,7 @@ std::int64_t timestamp_at(const SharedBytes& batch, Offset offset) {
 double RecordAges::seconds(const metadata::PartitionInfo& partition, const std::string& group, Offset first_unread) {
   Known& known = known_[{partition.id, group}];
   known.partition = partition.name;
-  known.wanted = first_unread;
+  if (std::exchange(known.wanted, first_unread) != first_unread) known.searched = first_unread;
   known.asked_in = round_;
   return seconds(partition.id, group);
 }
@@ -44,6 +45,24 @@ double RecordAges::seconds(PartitionId partition, const std::string& group) {
     known.seconds = has_age ? static_cast<double>(loop_.wall_ms() - known.timestamp_ms) / 1e3 : 0;
   }
   return known.seconds;
+}
+
+void RecordAges::learn(Known& known, broker::PartitionReader::Part part) const {
+  // Beyond the bytes of this round: it is the first in the next.
+  if (part.batches.empty() && known.searched < part.last_stable) return;
+  known.read_in = round_;
+  storage::empty_aborted(std::move(part.aborted), part.batches);
+  for (const SharedBytes& batch : part.batches) {
+    const auto header = storage::parse_batch_header(batch.view());
+    if (!header || (!header->control() && header->records > 0)) {
+      known.read = known.wanted;
+      known.timestamp_ms = timestamp_at(batch, known.searched);
+      return;
+    }
+    known.searched = header->end_offset();
+    known.has_gaps = true;
+  }
+  if (known.searched >= part.last_stable) known.seconds = 0;
 }
 
 io::Flow<bool> RecordAges::look_up() {
@@ -59,23 +78,26 @@ io::Flow<bool> RecordAges::look_up() {
   std::vector<broker::PartitionReader::PartitionRead> reads;
   reads.reserve(missing.size());
   for (const Known* known : missing) {
-    reads.push_back({.partition = known->partition, .from = known->wanted, .max_bytes = 1});
+    reads.push_back({.partition = known->partition,
+                     .from = known->searched,
+                     .max_bytes = known->has_gaps ? kMaxAgeReadBytes / kMaxAgeReads : 1});
   }
 
   using Parts = std::vector<Result<broker::PartitionReader::Part>>;
   const auto waiting = std::make_shared<bool>();
   io::Timer limit;
-  const Parts parts = co_await io::completion<Parts>([&](auto done) {
+  Parts parts = co_await io::completion<Parts>([&](auto done) {
     limit = loop_.after(kAgeReadTime, [done] { done(Parts()); });
-    reader_.read(std::move(reads), {.min_bytes = 0, .max_bytes = kMaxAgeReadBytes}, waiting, done);
+    reader_.read(std::move(reads),
+                 {.min_bytes = 0, .max_bytes = kMaxAgeReadBytes, .isolation = Isolation::kReadCommitted}, waiting,
+                 done);
   });
   for (std::size_t i = 0; i < missing.size(); ++i) {
-    const bool failed = i >= parts.size() || !parts[i];
-    if (!failed && parts[i]->batches.empty()) continue;  // beyond the bytes of this round: it is the first in the next
-    missing[i]->read_in = round_;
-    if (failed) continue;
-    missing[i]->read = missing[i]->wanted;
-    missing[i]->timestamp_ms = timestamp_at(parts[i]->batches.front(), missing[i]->wanted);
+    if (i < parts.size() && parts[i]) {
+      learn(*missing[i], *std::move(parts[i]));
+    } else {
+      missing[i]->read_in = round_;
+    }
   }
   co_return !parts.empty();
 }

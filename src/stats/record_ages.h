@@ -1,4 +1,4 @@
-// The age of the first unread record of each group that lags, which is its lag in seconds.
+// The age of the first unread committed record of each group that lags, which is its lag in seconds.
 //
 // That takes a read of the record. Its timestamp is kept until the group moves, so a stalled group costs nothing. With
 // more moving groups than one round may read, they take turns, and keep their last age meanwhile. Loop thread only.
@@ -32,12 +32,16 @@ class RecordAges {
   struct Known {
     std::string partition;
     Offset wanted;
+    Offset searched = {};             // from `wanted` up to here there are only markers and aborted records
+    bool has_gaps = false;            // so one batch may not be enough
     std::optional<Offset> read = {};  // the record whose timestamp is known
     std::int64_t timestamp_ms = 0;
     double seconds = 0;
     std::uint64_t asked_in = 0;  // the round
     std::uint64_t read_in = 0;
   };
+
+  void learn(Known& known, broker::PartitionReader::Part part) const;
 
   io::Loop& loop_;
   broker::PartitionReader& reader_;
