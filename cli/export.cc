@@ -4,6 +4,10 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <map>
+#include <optional>
+#include <tuple>
+#include <utility>
 #include <vector>
 
 #include "base/text_encoding.h"
@@ -12,10 +16,12 @@
 #include "cli/one_off.h"
 #include "io/posix_disk.h"
 #include "metadata/service/stored_view.h"
+#include "metadata/state/transactions.h"
 #include "security/base64.h"
 #include "storage/offline_reader.h"
 #include "storage/plain_batch.h"
 #include "storage/record_batch.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::cli {
 namespace {
@@ -30,7 +36,8 @@ void set_bytes(nlohmann::ordered_json& to, const std::string& field, std::string
 }
 
 /// `partition` is null when the metadata does not know the id.
-std::string exported_line(const storage::RecordView& record, PartitionId id, const metadata::PartitionInfo* partition) {
+std::string exported_line(const storage::RecordView& record, PartitionId id, const metadata::PartitionInfo* partition,
+                          bool in_doubt) {
   nlohmann::ordered_json line;
   if (partition != nullptr) {
     line["topic"] = partition->topic->name;
@@ -49,20 +56,76 @@ std::string exported_line(const storage::RecordView& record, PartitionId id, con
   }
   set_bytes(line, "value", record.value);
   if (record.null_value) line["value"] = nullptr;
+  if (in_doubt) line["transaction"] = "unknown";
   return line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace) + "\n";
 }
 
-/// The batch's valid records: not trimmed, and not past the end at which their segment was sealed.
+/// How the transactions of a partition ended, by the markers on this node. It reads the partition when first asked.
+class StoredOutcomes {
+ public:
+  StoredOutcomes(storage::OfflineReader reader, const std::vector<storage::SegmentKey>& keys)
+      : reader_(std::move(reader)), keys_(keys) {}
+
+  metadata::Outcome of(const storage::BatchHeader& batch, PartitionId id, const metadata::PartitionInfo* partition) {
+    if (std::exchange(partition_, id) != id) read_markers(partition);
+    const auto found = ended_.lower_bound({batch.producer_id, batch.base_offset});
+    const bool known =
+        found != ended_.end() && found->first.first == batch.producer_id && found->second.first <= batch.base_offset;
+    return known ? found->second.outcome : metadata::Outcome::kNone;
+  }
+
+ private:
+  struct Ended {
+    Offset first;  // from here to the marker no batch is missing, which could be an earlier marker
+    metadata::Outcome outcome;
+  };
+
+  void read_markers(const metadata::PartitionInfo* partition) {
+    ended_.clear();
+    Offset first;
+    Offset next;
+    for (const storage::SegmentKey key : keys_) {
+      if (key.partition != partition_) continue;
+      const metadata::SegmentInfo* segment = partition != nullptr ? partition->find(key.segment) : nullptr;
+      // The export itself reports what cannot be read.
+      std::ignore = reader_.read(key, [&](const SharedBytes& batch) -> Status {
+        WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
+        if (segment != nullptr && segment->sealed() && header.base_offset >= segment->end) return {};
+        if (std::exchange(next, header.end_offset()) != header.base_offset) first = header.base_offset;
+        if (!header.control()) return {};
+        WALRUS_ASSIGN(const storage::Marker marker, storage::parse_marker(batch.view()));
+        ended_[{header.producer_id, header.base_offset}] = {
+            first, marker.commit ? metadata::Outcome::kCommit : metadata::Outcome::kAbort};
+        return {};
+      });
+    }
+  }
+
+  storage::OfflineReader reader_;
+  const std::vector<storage::SegmentKey>& keys_;
+  std::optional<PartitionId> partition_;
+  std::map<std::pair<std::int64_t, Offset>, Ended> ended_;  // by producer and offset of the marker
+};
+
+/// The batch's valid records: not aborted, not trimmed, and not past the end at which their segment was sealed.
 Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKey key,
-                                   const metadata::PartitionInfo* partition) {
+                                   const metadata::PartitionInfo* partition, StoredOutcomes& outcomes) {
   const metadata::SegmentInfo* segment = partition != nullptr ? partition->find(key.segment) : nullptr;
+  WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(stored.view()));
+  const bool is_cleaned = segment != nullptr && segment->cleaned();  // and so has no aborted records
+  const metadata::Outcome outcome = header.transactional() && !is_cleaned
+                                        ? outcomes.of(header, key.partition, partition)
+                                        : metadata::Outcome::kCommit;
+  if (outcome == metadata::Outcome::kAbort) return std::string();
   storage::DecompressionBudget budget;
   WALRUS_ASSIGN(const SharedBytes batch, storage::plain(stored, budget));
   storage::BatchReader records(batch.view());
   for (std::string lines;;) {
     WALRUS_ASSIGN(const auto record, records.next());
     if (!record || (segment != nullptr && segment->sealed() && record->offset >= segment->end)) return lines;
-    if (!partition || record->offset >= partition->start()) lines += exported_line(*record, key.partition, partition);
+    if (!partition || record->offset >= partition->start()) {
+      lines += exported_line(*record, key.partition, partition, outcome == metadata::Outcome::kNone);
+    }
   }
 }
 
@@ -92,14 +155,16 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   }
   WALRUS_ASSIGN(storage::OfflineReader reader, storage::OfflineReader::open(disk, directory));
   bool whole = stored.has_value();
-  for (const storage::SegmentKey key : current_segments(reader.segments(), *view)) {
+  const std::vector<storage::SegmentKey> keys = current_segments(reader.segments(), *view);
+  StoredOutcomes outcomes(reader, keys);
+  for (const storage::SegmentKey key : keys) {
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
     const bool wanted = only.empty() || (partition && (partition->name == only || partition->topic->name == only));
     const bool is_catalog = key.partition == PartitionId();  // of an embedded store
     if (!wanted || is_catalog || view->deleted_partitions().contains(key.partition)) continue;
     ExitStatus printed = ExitStatus::kOk;
     const Status read = reader.read(key, [&](const SharedBytes& batch) -> Status {
-      WALRUS_ASSIGN(const std::string lines, exported_lines(batch, key, partition.get()));
+      WALRUS_ASSIGN(const std::string lines, exported_lines(batch, key, partition.get(), outcomes));
       printed = print_text(lines);
       return printed == ExitStatus::kOk ? Status() : fail(ErrorCode::kIo);
     });

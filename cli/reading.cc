@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <deque>
 #include <iterator>
 #include <system_error>
 #include <utility>
@@ -111,13 +112,48 @@ class Reading {
     if (!options_.from.empty()) return {};
     const auto start = page("FETCH " + partition_name() + " earliest max=1 bytes=1");
     if (!start) return std::unexpected(start.error());
-    const std::uint64_t wanted = end->end_offset() - std::min(end->end_offset(), options_.last);
-    position().next = std::max(wanted, first_of(*start));
+    const auto first = first_of_last(first_of(*start), end->end_offset());
+    if (!first) return std::unexpected(first.error());
+    position().next = *first;
     position().fetch_from = std::to_string(position().next);
     return {};
   }
 
-  static std::uint64_t first_of(const client::Records& page) { return page.next_offset() - page.size(); }
+  static std::uint64_t first_of(const client::Records& page) {
+    return page.empty() ? page.next_offset() : (*page.begin()).offset;
+  }
+
+  /// Where the last records begin. Transactions and compaction leave offsets without a record, so it counts the records
+  /// in growing ranges, from the end backwards.
+  client::Result<std::uint64_t> first_of_last(std::uint64_t start, std::uint64_t end) {
+    std::uint64_t until = end;
+    for (std::uint64_t missing = options_.last; missing > 0;) {
+      if (until <= start || until - start <= missing) return start;
+      const std::uint64_t from = until - std::min(until - start, std::max(missing, end - until));
+      std::deque<std::uint64_t> offsets;
+      for (std::uint64_t next = from; next < until;) {
+        const auto got =
+            page(fmt::format("FETCH {} {} max={}", partition_name(), next, std::min(until - next, kRecordsAtATime)));
+        if (!got) return std::unexpected(got.error());
+        if (got->next_offset() <= next) return from;
+        next = got->next_offset();
+        for (const client::Record& record : *got) {
+          if (record.offset < until) offsets.push_back(record.offset);
+          if (offsets.size() > missing) offsets.pop_front();
+        }
+      }
+      missing -= offsets.size();
+      until = missing == 0 ? offsets.front() : from;
+    }
+    return until;
+  }
+
+  /// A FETCH of tail has passed offsets without a record. A time that no record has reached stays the position.
+  bool passed_gap(const client::Records& got) const {
+    const std::string& from = position().fetch_from;
+    return !from.empty() && got.next_offset() > position().next &&
+           (!from.starts_with('@') || got.next_offset() < got.end_offset());
+  }
 
   /// Sends a request that moves no cursor. Returns no records, without waiting for the reply, after a request to stop
   /// or once nothing reads stdout.
@@ -167,7 +203,7 @@ class Reading {
       }
       broken_ = false;
       reached_ = true;
-      if (got->empty()) {
+      if (got->empty() && !passed_gap(*got)) {
         if (ended()) continue;
         ++idle;
         go_to_next_partition();

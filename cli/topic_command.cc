@@ -123,7 +123,7 @@ ExitStatus trim(client::Connection& connection, const TopicCommandOptions& optio
     const auto found =
         client::records_of(connection.call(fmt::format("FETCH {} {} max=1 bytes=1", options.topic, options.before)));
     if (!found) return report(found.error(), RequestKind::kOther, options.topic);
-    offset = std::to_string(found->next_offset() - found->size());
+    offset = std::to_string(found->empty() ? found->next_offset() : (*found->begin()).offset);
   }
   const ExitStatus status = change(connection, fmt::format("TRIM {} {}", options.topic, offset), options.topic);
   if (status == ExitStatus::kOk) note_other_partitions(connection, options.topic);

@@ -15,6 +15,7 @@
 #include "http/handlers/support.h"
 #include "http/record_json.h"
 #include "http/record_scan.h"
+#include "metadata/state/transactions.h"
 #include "protocol/words.h"
 
 namespace walrus::http {
@@ -69,12 +70,31 @@ struct ReadOptions {
   }
 };
 
-/// "-N" has found the last N records of each partition. Skips those that are not among the last N of all.
-io::Flow<Status> keep_last(RecordScan& scan, std::uint64_t wanted) {
+/// `range` covers the last `wanted` offsets, but transactions and compaction leave offsets without a record. Moves its
+/// start back until it has enough records or the time is up, and returns their number.
+io::Flow<Result<std::uint64_t>> reach_back(Exchange& exchange, RecordScan::Range& range, std::uint64_t wanted,
+                                           io::TimePoint deadline) {
+  const Offset last = std::max(std::min(range.end, range.until), range.next);
+  const bool has_gaps = range.partition->topic->options.compacted ||
+                        exchange.context.metadata.view()->transactions().partitions.find(range.partition->id);
+  if (!has_gaps || exchange.context.loop.now() >= deadline) co_return last - range.next;
+  const Offset start = range.partition->readable_start();
   std::uint64_t count = 0;
-  for (const RecordScan::Range& range : scan.ranges()) {
-    count += std::max(std::min(range.end, range.until), range.next) - range.next;
+  for (Offset until = last; range.next < until;) {
+    RecordScan scan(exchange, {{.partition = range.partition, .next = range.next, .end = range.end, .until = until}});
+    WALRUS_CO_TRY(co_await scan.run([&count](std::uint32_t, const storage::RecordView&) {
+      ++count;
+      return Verdict::kSkipped;
+    }));
+    if (count >= wanted || !scan.finished() || exchange.context.loop.now() >= deadline) break;
+    until = range.next;
+    range.next = Offset(until.value() - std::min(last - until, until - start));
   }
+  co_return count;
+}
+
+/// "-N" has found the last N records of each partition, `count` in all. Skips those that are not among the last N.
+io::Flow<Status> keep_last(RecordScan& scan, std::uint64_t count, std::uint64_t wanted) {
   if (count <= wanted) co_return Status();
   co_return co_await scan.run([&](std::uint32_t, const storage::RecordView&) {
     return --count == wanted ? Verdict::kLastTaken : Verdict::kSkipped;
@@ -171,8 +191,14 @@ Handled read_records(Exchange& exchange) {
   if (is_tail && !request.header("last-event-id").empty()) text = request.header("last-event-id");
   WALRUS_CO_ASSIGN(const TopicPosition from, parse_topic_position("from", text));
   WALRUS_CO_ASSIGN(auto ranges, co_await ranges_to_read(exchange, from));
+  const io::TimePoint deadline = exchange.context.loop.now() + limits::kMaxScanTime;
+  std::uint64_t count = 0;
+  for (std::size_t i = 0; i < ranges.size() && from.before_end; ++i) {
+    WALRUS_CO_ASSIGN(const std::uint64_t found, co_await reach_back(exchange, ranges[i], *from.before_end, deadline));
+    count += found;
+  }
   RecordScan scan(exchange, std::move(ranges));
-  if (from.before_end) WALRUS_CO_TRY(co_await keep_last(scan, *from.before_end));
+  if (from.before_end) WALRUS_CO_TRY(co_await keep_last(scan, count, *from.before_end));
   if (is_tail) co_return co_await tail(exchange, scan, options);
   WALRUS_CO_ASSIGN(const Json page, co_await read_page(exchange, scan, options, options.wait));
   co_return json_response(page);
