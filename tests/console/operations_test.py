@@ -5,6 +5,7 @@ import socket
 from console_case import ConsoleCase, call
 from node_case import ROOT_PASSWORD
 from nodes import until
+from transactional import Transactional
 
 
 class Operations(ConsoleCase):
@@ -165,6 +166,21 @@ class Operations(ConsoleCase):
         page.fill(password="another one")
         page.submit("Save")
         page.see("Log in to Walrus")
+
+    def test_a_transaction_that_holds_readers_back_is_aborted(self):
+        node, page = self.start(), self.page
+        self.topic(node, "t")
+        Transactional(node, "billing").begin("open")
+        self.cli(node, "put", "t", "held back")
+        page.open(node, "topics/t")
+        page.see("for the transaction of billing")
+        page.click("Show transactions")
+        page.click("Abort", row="billing")
+        page.fill(confirm="billing")
+        page.submit("Abort")
+        page.see("No transaction holds readers back")
+        page.click("t")
+        page.see_column("Records", "Value", ["held back"])
 
     def test_a_status_port_offers_no_records_and_no_changes(self):
         node, page = self.start("--http-api", "status"), self.page
