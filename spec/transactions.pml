@@ -217,7 +217,7 @@ inline reconnect() {
 }
 
 /* The producer's request reaches the metadata. On a connection that may be stale it is repeated on a new one.
- * implemented by: the state machine of the metadata */
+ * implemented by: metadata/state/transaction_table.cc, init(), add(), end(), check_origin() */
 inline request() {
   atomic {
     next != PRODUCE && next != DONE && !waits ->
@@ -246,13 +246,13 @@ inline request() {
   }
 }
 
-/* implemented by: the handler of AddPartitionsToTxn */
+/* implemented by: transactions/coordinator.cc, earlier_are_marked() */
 inline answer_add() {
   atomic { waits && MAY_ANSWER -> waits = false; next = PRODUCE }
 }
 
 /* A batch joins the oldest listed transaction without a marker. It is refused only with a current view.
- * implemented by: the leader of the partition */
+ * implemented by: transactions/participant.cc, check() */
 inline produce() {
   atomic {
     if
@@ -302,7 +302,7 @@ inline arrive() {
   }
 }
 
-/* implemented by: the controller */
+/* implemented by: controller/deletion/expired_transactions.cc, plan_expired_transactions() */
 inline time_out() {
   atomic { OPEN -> d_step { decide(ABORT); raise_epoch() } }
 }
@@ -327,7 +327,7 @@ inline learn() {
   atomic { view < index -> d_step { view++; read() } }
 }
 
-/* implemented by: the leader of the partition */
+/* implemented by: transactions/participant.cc, append_marker() */
 inline write_marker() {
   atomic {
     loaded && OLDEST != 0 && decided_at[OLDEST] <= view ->
@@ -347,7 +347,7 @@ inline replicate() {
   atomic { committed < written -> d_step { committed++; read() } }
 }
 
-/* implemented by: the leader of the partition */
+/* implemented by: transactions/participant.cc, report_markers() */
 inline report_marker() {
   atomic { TO_REPORT != 0 -> d_step { t = TO_REPORT; index++; marked_at[t] = index; read() } }
 }
@@ -370,7 +370,7 @@ inline fail_over() {
 }
 
 /* A batch belongs to the next marker, or without one to the oldest transaction that lacks its marker.
- * implemented by: the leader of the partition */
+ * implemented by: producers/partition_producers.cc, load() */
 inline load() {
   atomic {
     !loaded ->
