@@ -17,6 +17,7 @@
 #include "tests/chaos/idempotent_producer.h"
 #include "tests/chaos/kafka_clients.h"
 #include "tests/chaos/nemesis.h"
+#include "tests/chaos/transaction_clients.h"
 
 namespace walrus::chaos {
 
@@ -108,6 +109,7 @@ class Run {
     }
     groups_ = std::make_unique<GroupClients>(cluster_.ports(), topics_.front(), seed += 1'000);
     kafka_ = std::make_unique<KafkaClients>(cluster_.kafka_servers());
+    transactions_ = std::make_unique<TransactionClients>(cluster_.kafka_servers(), options_.seed);
     for (const std::string& topic : topics_) {
       for (int i = 0; i < 2; ++i) {
         consumers_.push_back(
@@ -200,6 +202,9 @@ class Run {
     }
     if (!kafka_->finish(kSettleTime)) complain("L1: the Kafka consumers have not read everything after all faults");
     for (const std::string& violation : kafka_->violations()) complain(violation);
+    for (const std::string& violation : transactions_->finish(cluster_.kafka_servers(), kSettleTime)) {
+      complain(violation);
+    }
     if (!drained_) write_states();
     for (auto& consumer : consumers_) consumer->stop();
     for (auto& consumer : consumers_) consumer->join();
@@ -297,6 +302,7 @@ class Run {
     report_.numbers["Kafka: records acknowledged"] = kafka_->acknowledged();
     report_.numbers["Kafka: records read"] = kafka_->read();
     report_.numbers["Kafka: rebalances"] = kafka_->rebalances();
+    transactions_->count(report_.numbers);
     static const char* const gets[] = {"GET: delivered", "GET: EMPTY", "GET: refused", "GET: outcome unknown"};
     for (const auto& consumer : consumers_) {
       for (const Get& get : consumer->log().gets) ++report_.numbers[gets[static_cast<std::size_t>(get.outcome)]];
@@ -316,6 +322,7 @@ class Run {
   std::vector<std::unique_ptr<Consumer>> consumers_;
   std::unique_ptr<GroupClients> groups_;
   std::unique_ptr<KafkaClients> kafka_;
+  std::unique_ptr<TransactionClients> transactions_;
   bool drained_ = false;
   RunReport report_;
 };

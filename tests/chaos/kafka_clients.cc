@@ -1,13 +1,10 @@
 #include "tests/chaos/kafka_clients.h"
 
 #include <fmt/core.h>
-#include <librdkafka/rdkafka.h>
 
 #include <algorithm>
-#include <array>
-#include <memory>
-#include <stdexcept>
 
+#include "tests/chaos/rdkafka.h"
 #include "tests/harness/eventually.h"
 
 namespace walrus::chaos {
@@ -23,26 +20,10 @@ constexpr int kFlushMs = 60'000;
 constexpr int kLookUpMs = 5'000;
 constexpr auto kBetweenRecords = 5ms;
 
-using Client = std::unique_ptr<rd_kafka_t, decltype(&rd_kafka_destroy)>;
-using Partitions = std::unique_ptr<rd_kafka_topic_partition_list_t, decltype(&rd_kafka_topic_partition_list_destroy)>;
-
-void set(rd_kafka_conf_t* settings, const char* name, const std::string& value) {
-  std::array<char, 512> error{};
-  if (rd_kafka_conf_set(settings, name, value.c_str(), error.data(), error.size()) == RD_KAFKA_CONF_OK) return;
-  throw std::runtime_error(error.data());
-}
-
-Client open_client(rd_kafka_type_t type, rd_kafka_conf_t* settings) {
-  rd_kafka_conf_set_log_cb(settings, nullptr);  // it tells of each lost connection
-  std::array<char, 512> error{};
-  Client client(rd_kafka_new(type, settings, error.data(), error.size()), rd_kafka_destroy);
-  if (!client) throw std::runtime_error(error.data());
-  return client;
-}
-
-std::string text_of(const rd_kafka_message_t& message) {
-  return {static_cast<const char*>(message.payload), message.len};
-}
+using rdkafka::Client;
+using rdkafka::open_client;
+using rdkafka::Partitions;
+using rdkafka::text_of;
 
 }  // namespace
 
@@ -99,9 +80,7 @@ KafkaClients::KafkaClients(std::string servers) : servers_(std::move(servers)) {
 KafkaClients::~KafkaClients() { producing_ = consuming_ = false; }
 
 void KafkaClients::produce(int producer) {
-  rd_kafka_conf_t* settings = rd_kafka_conf_new();
-  set(settings, "bootstrap.servers", servers_);
-  set(settings, "enable.idempotence", "true");
+  rd_kafka_conf_t* settings = rdkafka::new_settings({{"bootstrap.servers", servers_}, {"enable.idempotence", "true"}});
   rd_kafka_conf_set_opaque(settings, this);
   rd_kafka_conf_set_dr_msg_cb(settings, Callbacks::on_delivered);
   const Client client = open_client(RD_KAFKA_PRODUCER, settings);
@@ -125,10 +104,8 @@ void KafkaClients::produce(int producer) {
 }
 
 void KafkaClients::consume() {
-  rd_kafka_conf_t* settings = rd_kafka_conf_new();
-  set(settings, "bootstrap.servers", servers_);
-  set(settings, "group.id", "kafka");
-  set(settings, "auto.offset.reset", "earliest");
+  rd_kafka_conf_t* settings = rdkafka::new_settings(
+      {{"bootstrap.servers", servers_}, {"group.id", "kafka"}, {"auto.offset.reset", "earliest"}});
   rd_kafka_conf_set_opaque(settings, this);
   rd_kafka_conf_set_rebalance_cb(settings, Callbacks::on_rebalance);
   rd_kafka_conf_set_offset_commit_cb(settings, Callbacks::on_commit);
