@@ -1,13 +1,16 @@
 #!/usr/bin/env python3
-"""walrusd beside a real Apache Kafka, with librdkafka as the client of both, round by round.
+"""walrusd beside a real Apache Kafka, with the same client for both, round by round.
 
 Called by `./dev bench kafka`. Prints tables in Markdown. It needs Java, Maven and librdkafka-dev; Kafka's jars come by name
-into the build directory. Each server is one node, and all keep their data on the same disk.
+into the build directory. Each server is one node, and all keep their data on the same disk. The rows about transactions and
+cleaning use franz-go in place of librdkafka, and need Go.
 """
 import argparse
+import functools
 import json
 import pathlib
 import re
+import shutil
 import statistics
 import subprocess
 import sys
@@ -41,6 +44,13 @@ ROWS = [
     Row("consume", "one consumer, 1 KiB", 1024, reads=True),
 ]
 
+# The arguments of franz-load, by the title of the table.
+TRANSACTIONS = {f"transactions of one record, protocol {protocol}, {who}": [f"-producers={count}", f"-v1={protocol == 'v1'}"]
+                for protocol in ("v2", "v1") for count, who in ((64, "64 producers"), (1, "one producer"))}
+NAMES = [*(row.name for row in ROWS), "transactions", "cleaning"]
+
+Figures = dict[str, dict[str, float]]  # by the title of the table
+
 
 class WalrusForKafka(Walrus):
     """walrusd whose Kafka port is self.port."""
@@ -61,11 +71,27 @@ class WalrusForKafka(Walrus):
 
 
 class Client:
-    """kafka-load (bench/kafka) with the same arguments for all servers, and Kafka's tool for topics."""
+    """The programs of bench/kafka with the same arguments for all servers, and Kafka's tool for topics."""
 
-    def __init__(self, program: str, jars: pathlib.Path) -> None:
-        self.program = program
-        self.jars = jars
+    def __init__(self, programs: Programs, directory: pathlib.Path) -> None:
+        self.programs = programs
+        self.directory = directory
+
+    @functools.cached_property
+    def jars(self) -> pathlib.Path:
+        return fetch_jars(self.directory / "kafka-tools-jars", [TOOLS, LIBRARIES[-1]])
+
+    @functools.cached_property
+    def franz_load(self) -> str:
+        if shutil.which("go") is None:
+            raise Trouble("`go` is not installed")
+        folder = shutil.copytree(ROOT / "bench/kafka/franz", self.directory / "franz-load", dirs_exist_ok=True)
+        self.run("go", "-C", str(folder), "build", "-mod=mod", "-buildvcs=false")
+        return f"{folder}/franz-load"
+
+    def franz(self, server: Server, *arguments: str) -> dict[str, float]:
+        result: dict[str, float] = json.loads(self.run(self.franz_load, f"-addr=127.0.0.1:{server.port}", *arguments))
+        return result | {"memory": resident_mib(server)}
 
     def run(self, *command: str) -> str:
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=1200)
@@ -81,7 +107,7 @@ class Client:
         arguments = ["--addr", f"127.0.0.1:{server.port}", "--partitions", str(row.partitions), "--records", str(records)]
         if what == "produce":
             arguments += ["--size", str(row.size), "--producers", str(row.producers), *(["--wait"] if row.waits else [])]
-        result: dict[str, Any] = json.loads(self.run(self.program, what, *arguments))
+        result: dict[str, Any] = json.loads(self.run(self.programs["kafka-load"], what, *arguments))
         return result
 
 
@@ -94,7 +120,7 @@ def resident_mib(server: Server) -> float:
     return int(peak[1]) / 1024
 
 
-def measure(client: Client, server: Server, row: Row, records: int) -> dict[str, float]:
+def measure_row(client: Client, server: Server, row: Row, records: int) -> dict[str, float]:
     client.create_topic(server, row.partitions)
     if row.waits:
         records //= 20
@@ -107,16 +133,29 @@ def measure(client: Client, server: Server, row: Row, records: int) -> dict[str,
     return {"rate": result["records_per_second"], "memory": resident_mib(server)} | p99
 
 
+def measure(client: Client, server: Server, name: str, records: int) -> Figures:
+    if name == "transactions":
+        client.franz(server, "-producers=64", "-for=20s")  # Java compiles Kafka's code meanwhile
+        return {title: client.franz(server, *arguments) for title, arguments in TRANSACTIONS.items()}
+    if name == "cleaning":
+        client.franz(server, f"-clean={records // 10}", "-for=1s")  # likewise
+        title = f"cleaning {records // 2:,} records of 1 KiB to a quarter; p99 of a writer of another topic"
+        return {title: client.franz(server, f"-clean={records // 2}", "-for=3s")}
+    return {row.title: measure_row(client, server, row, records) for row in ROWS if row.name == name}
+
+
 def median(results: list[dict[str, float]], what: str) -> float:
     return statistics.median(each[what] for each in results)
 
 
-def table(title: str, results: dict[str, list[dict[str, float]]]) -> str:
-    lines = [f"### {title}", "", "| server | records/s (least – most) | p99 | memory | walrusd has |", "|---|---|---|---|---|"]
+def table(title: str, unit: str, results: dict[str, list[dict[str, float]]]) -> str:
+    lines = [f"### {title}", "", f"| server | {unit}/s (least – most) | p99 | memory | walrusd has |", "|---|---|---|---|---|"]
     own = median(results["walrusd"], "rate") if "walrusd" in results else 0
     for label, each in results.items():
         rates = [one["rate"] for one in each]
         p99 = f"{median(each, 'p99'):,.1f} ms" if "p99" in each[0] else "–"
+        if "p99 before" in each[0]:
+            p99 = f"{median(each, 'p99'):,.2f} ms, before {median(each, 'p99 before'):,.2f} ms"
         times = "–" if label == "walrusd" or not own else f"{own / statistics.median(rates):.2f} times the rate"
         lines.append(f"| {label} | {statistics.median(rates):,.0f} ({min(rates):,.0f} – {max(rates):,.0f}) | {p99} | "
                      f"{median(each, 'memory'):,.0f} MiB | {times} |")
@@ -129,8 +168,11 @@ def main() -> None:
     parser.add_argument("--directory", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--rounds", type=int, default=3, help="of everything (3)")
     parser.add_argument("--records", type=int, default=2_000_000, help="written in each round (2000000)")
-    parser.add_argument("--only", type=lambda text: text.split(","), help=f"rows: {', '.join(row.name for row in ROWS)}")
+    parser.add_argument("--only", type=lambda text: text.split(","), help=f"rows: {', '.join(NAMES)}")
+    parser.add_argument("--against", type=pathlib.Path, metavar="WALRUSD", help="another build of walrusd in the place of Kafka")
     chosen = parser.parse_args()
+    if unknown := set(chosen.only or []) - set(NAMES):
+        parser.error(f"no such row: {', '.join(sorted(unknown))}")
     programs = {pathlib.Path(path).name: path for path in chosen.programs}
     if busy():
         print("the machine is busy: the figures will not be its own", file=sys.stderr)
@@ -138,29 +180,31 @@ def main() -> None:
           f"all servers in turn in each; figures are medians.\n")
     try:
         jars = fetch_jars(pathlib.Path(chosen.directory) / "kafka-jars", LIBRARIES)
-        tools = fetch_jars(pathlib.Path(chosen.directory) / "kafka-tools-jars", [TOOLS, LIBRARIES[-1]])
     except Trouble as trouble:
         sys.exit(f"not measured: {trouble}")
-    client = Client(programs["kafka-load"], tools)
+    client = Client(programs, pathlib.Path(chosen.directory))
     with tempfile.TemporaryDirectory(dir=chosen.directory, prefix="bench-kafka-") as folder:
         servers: dict[str, Callable[[], Server]] = {
             "walrusd": lambda: WalrusForKafka(folder, programs),
             "Kafka, synced": lambda: ApacheKafka(folder, jars, synced=True),
             "Kafka, not synced": lambda: ApacheKafka(folder, jars),
         }
-        for row in ROWS:
-            if chosen.only and row.name not in chosen.only:
-                continue
-            results: dict[str, list[dict[str, float]]] = {}
+        if chosen.against:
+            servers = {"walrusd": servers["walrusd"],
+                       "the other walrusd": lambda: WalrusForKafka(folder, {"walrusd": str(chosen.against.resolve())})}
+        for name in chosen.only or NAMES:
+            results: dict[str, dict[str, list[dict[str, float]]]] = {}
             for number in range(chosen.rounds):
                 for label, make in servers.items():
-                    print(f"{row.name}, round {number + 1} of {chosen.rounds}: {label}", file=sys.stderr)
+                    print(f"{name}, round {number + 1} of {chosen.rounds}: {label}", file=sys.stderr)
                     try:
                         with make() as server:
-                            results.setdefault(label, []).append(measure(client, server, row, chosen.records))
+                            for title, figures in measure(client, server, name, chosen.records).items():
+                                results.setdefault(title, {}).setdefault(label, []).append(figures)
                     except Trouble as trouble:
                         print(f"  left out: {trouble}", file=sys.stderr)
-            print(table(row.title, {label: each for label, each in results.items() if each}), flush=True)
+            for title, of_servers in results.items():
+                print(table(title, {"transactions": "transactions", "cleaning": "MB"}.get(name, "records"), of_servers), flush=True)
 
 
 if __name__ == "__main__":
