@@ -24,6 +24,8 @@ from ecosystem_clusters import Cluster, KafkaNode, WalrusCluster, running
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ROOT / "tests" / "ecosystem"
 PATIENCE = 600  # seconds for all checks of one program
+CHECKS = ["codecs", "time", "group", "admin", "transactions", "compacted", "outage"]
+PYTHON = "../python/venv/bin/python"  # with confluent-kafka, from the folder of any language
 
 
 @dataclass(frozen=True)
@@ -43,6 +45,11 @@ LANGUAGES = {
                      jars=(f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}", "org.slf4j:slf4j-nop:1.7.36")),
     "java-3": Language(("java", "javac", "mvn"), folder="java",
                        jars=("org.apache.kafka:kafka-clients:3.9.1", "org.slf4j:slf4j-nop:1.7.36")),
+    "flink": Language(("java", "javac", "mvn"), build="javac -proc:none -cp jars/* CopyOnce.java",
+                      jars=("org.apache.flink:flink-clients:2.0.0", "org.apache.flink:flink-connector-base:2.0.0",
+                            "org.apache.flink:flink-connector-kafka:4.0.1-2.0", "org.slf4j:slf4j-simple:1.7.36")),
+    "streams-eos": Language(("java", "javac", "mvn"), folder="streams", build="javac -cp jars/* CountOnce.java",
+                            jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", "org.slf4j:slf4j-simple:1.7.36")),
     "streams": Language(("java", "javac", "mvn"),
                         jars=(f"org.apache.kafka:kafka-streams:{apache_kafka.VERSION}", "org.slf4j:slf4j-nop:1.7.36")),
     "connect": Language(("java", "javac", "mvn"),
@@ -71,22 +78,31 @@ class Client:
     variants: tuple[str, ...] = ("",)  # it runs once for each, as $VARIANT
     alone: bool = False  # on a cluster of its own: it adds users, or looks at all topics
     beside_kafka: bool = False  # with one more node of Apache Kafka, at $KAFKA
+    library: bool = False  # it has the CHECKS
+
+    def languages(self) -> list[str]:
+        return [self.language, *(["python"] if self.library or self.command.startswith(PYTHON) else [])]
 
 
 CLIENTS = {
-    "java": Client("java", "java -cp jars/* Checks.java"),
-    "java-3": Client("java-3", "java -cp jars/* Checks.java"),
+    "java": Client("java", "java -cp jars/* Checks.java", library=True),
+    "java-3": Client("java-3", "java -cp jars/* Checks.java", library=True),
     "streams": Client("streams", "java -cp jars/* WordCount.java"),
     "connect": Client("connect", "java -cp jars/* CopyFile.java"),
-    "franz-go": Client("go", "bin/franz"),
-    "sarama": Client("go", "bin/sarama"),
-    "sarama-1.45": Client("sarama-1.45", "bin/sarama", variants=("2.4.0", "2.8.0", "3.6.0")),
-    "kafka-go": Client("go", "bin/segmentio"),
-    "kafkajs": Client("node", "node checks.js"),
-    "confluent-kafka": Client("python", "venv/bin/python confluent.py"),
-    "aiokafka": Client("python", "venv/bin/python aio.py"),
-    "rdkafka": Client("rust", "target/debug/checks"),
+    "franz-go": Client("go", "bin/franz", library=True),
+    "sarama": Client("go", "bin/sarama", library=True),
+    "sarama-1.45": Client("sarama-1.45", "bin/sarama", variants=("2.4.0", "2.8.0", "3.6.0"), library=True),
+    "kafka-go": Client("go", "bin/segmentio", library=True),
+    "kafkajs": Client("node", "node checks.js", library=True),
+    "confluent-kafka": Client("python", "venv/bin/python confluent.py", library=True),
+    "aiokafka": Client("python", "venv/bin/python aio.py", library=True),
+    "rdkafka": Client("rust", "target/debug/checks", library=True),
     "verifiable": Client("tools", "python3 verifiable.py"),
+    "copier": Client("tools", f"{PYTHON} ../python/exactly_once.py"),
+    "streams-eos": Client("streams-eos", f"{PYTHON} ../python/exactly_once.py"),
+    "flink": Client("flink", f"{PYTHON} ../python/exactly_once.py"),
+    "compaction-tester": Client("tools", f"{PYTHON} ../python/compaction_tester.py"),
+    "franz-go-kills": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
     "franz-go-suite": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
     "tools": Client("tools", "python3 commands.py", alone=True),
     "mirror-maker": Client("mirror", "python3 move.py", alone=True, beside_kafka=True),
@@ -155,15 +171,31 @@ def run_program(label: str, command: list[str], folder: pathlib.Path, environmen
             end()
 
 
+def environment_for(cluster: Cluster, bootstrap: str) -> dict[str, str]:
+    # Settings of the user's own cluster must not reach the programs.
+    inherited = {key: value for key, value in os.environ.items() if not key.startswith(("WALRUS_", "KGO_"))}
+    return inherited | cluster.environment() | {"BOOTSTRAP": bootstrap, "DOCS": str(ROOT / "docs")}
+
+
+@functools.cache
+def make_compacted(cluster: Cluster, bootstrap: str, directory: pathlib.Path) -> str:
+    """The offsets that are left in the topic `compacted`, which all libraries read."""
+    done = subprocess.run([PYTHON, "make_compacted.py"], cwd=prepare("python", directory), env=environment_for(cluster, bootstrap),
+                          capture_output=True, text=True, check=False)
+    if done.returncode != 0:
+        raise Trouble(f"no compacted topic: {done.stderr.strip()[-1500:]}")
+    return done.stdout.strip()
+
+
 def run(name: str, cluster: Cluster, bootstrap: str, chosen: argparse.Namespace) -> bool:
     """Whether all checks of a client have passed."""
     client = CLIENTS[name]
     folder = prepare(client.language, chosen.directory)
     if subprocess.run(LANGUAGES[client.language].build.split(), cwd=folder, check=False).returncode != 0:
         return False
-    # Settings of the user's own cluster must not reach the programs.
-    environment = {key: value for key, value in os.environ.items() if not key.startswith(("WALRUS_", "KGO_"))}
-    environment |= cluster.environment() | {"BOOTSTRAP": bootstrap, "CLIENT": name, "DOCS": str(ROOT / "docs")}
+    environment = environment_for(cluster, bootstrap) | {"CLIENT": name}
+    if client.library and "compacted" in (chosen.check or CHECKS):
+        environment["COMPACTED"] = make_compacted(cluster, bootstrap, chosen.directory)
     passed = True
     with contextlib.ExitStack() as others:
         if client.beside_kafka:
@@ -190,7 +222,8 @@ def run_all(names: list[str], chosen: argparse.Namespace) -> int:
     results: dict[str, str] = {}
     for name in names:
         try:
-            prepare(CLIENTS[name].language, chosen.directory)
+            for language in CLIENTS[name].languages():
+                prepare(language, chosen.directory)
         except Trouble as trouble:
             print(f"{name}: SKIPPED, {trouble}", flush=True)
             results[name] = "skipped"
@@ -211,7 +244,7 @@ def main() -> int:
     parser.add_argument("--against", choices=["walrus", "kafka"], default="walrus",
                         help="three nodes of walrusd (the default), or Apache Kafka, which shows that the checks are right")
     parser.add_argument("--client", action="append", choices=list(CLIENTS), help="only this one; may be repeated")
-    parser.add_argument("--check", action="append", choices=["codecs", "time", "group", "admin", "outage"],
+    parser.add_argument("--check", action="append", choices=CHECKS,
                         help="only this one, of the libraries that have it; may be repeated")
     parser.add_argument("--segment-entries", type=int, metavar="N",
                         help="walrusd seals a segment after so many records; each new one raises the leader epoch that clients see")

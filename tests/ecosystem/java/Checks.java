@@ -25,6 +25,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.errors.InvalidProducerEpochException;
+import org.apache.kafka.common.errors.ProducerFencedException;
 import org.apache.kafka.common.serialization.StringDeserializer;
 import org.apache.kafka.common.serialization.StringSerializer;
 
@@ -232,6 +234,62 @@ public class Checks {
     admin.deleteTopics(List.of(CLIENT + "-admin")).all().get();
   }
 
+  static KafkaProducer<String, String> transactionalProducer(String id) {
+    var producer = new KafkaProducer<>(settings(Map.of("transactional.id", id)), new StringSerializer(), new StringSerializer());
+    producer.initTransactions();
+    return producer;
+  }
+
+  static List<String> readCommitted(String topic, long start, long end) {
+    var place = new TopicPartition(topic, 0);
+    List<String> found = new ArrayList<>();
+    var settings = settings(Map.of("isolation.level", "read_committed", "fetch.max.wait.ms", 50));
+    try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
+      consumer.assign(List.of(place));
+      consumer.seek(place, start);
+      long deadline = System.currentTimeMillis() + PATIENCE_MS;
+      while (consumer.position(place) < end) {
+        if (System.currentTimeMillis() > deadline) same("position", consumer.position(place), end);
+        readSome(consumer).forEach(each -> found.add(each.value()));
+      }
+    }
+    return found;
+  }
+
+  static void transactions() throws Exception {
+    String name = CLIENT + "-transactions";
+    var place = new TopicPartition(name, 0);
+    var values = List.of("first", "aborted", "second", "fenced");
+    create(name, 1, Map.of());
+    try (var producer = transactionalProducer(name); var consumer = consumer(name)) {
+      for (String value : values) {
+        producer.beginTransaction();
+        producer.send(new ProducerRecord<>(name, value)).get();
+        producer.sendOffsetsToTransaction(Map.of(place, new OffsetAndMetadata(values.indexOf(value))), consumer.groupMetadata());
+        if (value.equals("aborted")) producer.abortTransaction();
+        else if (!value.equals("fenced")) producer.commitTransaction();
+      }
+      transactionalProducer(name).close();
+      try {
+        producer.commitTransaction();
+        throw new AssertionError("a producer has committed after its successor began");
+      } catch (ProducerFencedException | InvalidProducerEpochException expected) {
+        same("committed offset", consumer.committed(Set.of(place)).get(place).offset(), 2L);
+      }
+    }
+    same("committed records", readCommitted(name, 0, 2 * values.size()), List.of("first", "second"));
+    same("all records", readAll(name, null).stream().map(ConsumerRecord::value).toList(), values);
+  }
+
+  static void compacted() {
+    var wanted = new ArrayList<>(List.of(System.getenv("COMPACTED").split(" ")));
+    long end = Long.parseLong(wanted.get(wanted.size() - 1)) + 1;
+    for (long start = 0; start < end; ++start) {
+      same("records from " + start, readCommitted("compacted", start, end), wanted);
+      wanted.remove(String.valueOf(start));
+    }
+  }
+
   static void produceSlowly(KafkaProducer<String, String> producer, int first, int end, List<String> acknowledged)
       throws InterruptedException {
     for (int number = first; number < end; ++number) {
@@ -266,6 +324,8 @@ public class Checks {
     checks.put("time", Checks::readByTime);
     checks.put("group", Checks::group);
     checks.put("admin", Checks::administer);
+    checks.put("transactions", Checks::transactions);
+    checks.put("compacted", Checks::compacted);
     checks.put("outage", Checks::outage);
     for (String name : names.length > 0 ? List.of(names) : checks.keySet()) {
       checks.get(name).run();

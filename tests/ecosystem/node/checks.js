@@ -166,6 +166,44 @@ async function administer() {
   await admin.deleteTopics({ topics: [topic] })
 }
 
+// The committed values of partition 0 from an offset on, up to the value `last`.
+async function readUntil(topic, offset, last) {
+  const groupId = `kafkajs-${topic}-from-${offset}`
+  const consumer = kafka.consumer({ groupId, maxWaitTimeInMs: 100 })
+  const found = []
+  await consumer.connect()
+  await consumer.subscribe({ topic })
+  const running = consumer.run({ eachMessage: async ({ message }) => found.push(message.value.toString()) })
+  consumer.seek({ topic, partition: 0, offset: String(offset) })
+  await running
+  await eventually(`${topic} is read from ${offset}`, () => found.includes(last))
+  await consumer.disconnect()
+  return found
+}
+
+async function transactions() {
+  const topic = 'kafkajs-transactions'
+  await create(topic, 1)
+  const producer = kafka.producer({ transactionalId: topic, idempotent: true, maxInFlightRequests: 1 })
+  await producer.connect()
+  for (const [number, value] of ['first', 'aborted', 'second', 'aborted'].entries()) {
+    const transaction = await producer.transaction()
+    await transaction.send({ topic, messages: [{ value }] })
+    await transaction.sendOffsets({ consumerGroupId: topic, topics: [{ topic, partitions: [{ partition: 0, offset: String(number) }] }] })
+    await (value === 'aborted' ? transaction.abort() : transaction.commit())
+  }
+  await producer.disconnect()
+  await withProducer((plain) => plain.send({ topic, messages: [{ value: 'plain' }] }))
+  same(await readUntil(topic, 0, 'plain'), ['first', 'second', 'plain'])
+  same((await admin.fetchOffsets({ groupId: topic, topics: [topic] }))[0].partitions[0].offset, '2')
+}
+
+async function compacted() {
+  const kept = process.env.COMPACTED.split(' ')
+  await Promise.all(Array.from({ length: Number(kept.at(-1)) + 1 }, async (_, start) =>
+    same(await readUntil('compacted', start, kept.at(-1)), kept.filter((offset) => Number(offset) >= start))))
+}
+
 async function outage() {
   await create('kafkajs-outage', 1)
   const answer = once(createInterface({ input: process.stdin }), 'line')
@@ -187,7 +225,7 @@ async function outage() {
   same((await readAll('kafkajs-outage')).map(({ value }) => value.toString()), acknowledged)
 }
 
-const checks = { codecs, time: readByTime, group, admin: administer, outage }
+const checks = { codecs, time: readByTime, group, admin: administer, transactions, compacted, outage }
 await admin.connect()
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(checks)) {
   await checks[name]()

@@ -11,7 +11,8 @@ from typing import Any
 from aiokafka import AIOKafkaConsumer, AIOKafkaProducer, ConsumerRecord, TopicPartition
 from aiokafka.admin import AIOKafkaAdminClient, NewPartitions, NewTopic, RecordsToDelete
 from aiokafka.admin.config_resource import ConfigResource, ConfigResourceType
-from checks import CODECS, PATIENCE, ask_to_kill_leader, read_once_in_order, run, same, wait_until_killed
+from checks import (CODECS, PATIENCE, TRANSACTIONS, ask_to_kill_leader, compacted_from_each_offset, read_once_in_order, run, same,
+                    wait_until_killed)
 
 SERVER: dict[str, Any] = {"bootstrap_servers": os.environ["BOOTSTRAP"]}
 if "LOGIN" in os.environ:
@@ -150,6 +151,35 @@ async def administer() -> None:
         await admin.delete_topics([topic])
 
 
+async def read_committed(topic: str, start: int, end: int) -> list[bytes]:
+    place, found = TopicPartition(topic, 0), []
+    async with AIOKafkaConsumer(**SERVER, isolation_level="read_committed") as consumer, asyncio.timeout(PATIENCE):
+        consumer.assign([place])
+        consumer.seek(place, start)
+        while await consumer.position(place) < end:
+            found += [each.value for each in (await consumer.getmany(timeout_ms=200)).get(place, [])]
+    return found
+
+
+async def transactions() -> None:
+    name = "aiokafka-transactions"
+    await create(name, 1)
+    async with AIOKafkaProducer(**SERVER, transactional_id=name) as sender:
+        for number, value in enumerate(TRANSACTIONS):
+            await sender.begin_transaction()
+            await sender.send_and_wait(name, value)
+            await sender.send_offsets_to_transaction({TopicPartition(name, 0): number}, name)
+            await (sender.abort_transaction() if value == b"aborted" else sender.commit_transaction())
+    same("committed records", await read_committed(name, 0, 2 * len(TRANSACTIONS)), [b"first", b"second"])
+    async with administrator() as admin:
+        same("committed offsets", [each.offset for each in (await admin.list_consumer_group_offsets(name)).values()], [2])
+
+
+async def compacted() -> None:
+    for start, wanted in compacted_from_each_offset():
+        same(f"records from {start}", list(map(int, await read_committed("compacted", start, wanted[-1] + 1))), wanted)
+
+
 async def outage() -> None:
     await create("aiokafka-outage", 1)
     acknowledged = []
@@ -168,5 +198,6 @@ async def outage() -> None:
     read_once_in_order(acknowledged, [each.value.decode() for each in await read_all("aiokafka-outage")])
 
 
-ALL = {"codecs": codecs, "time": read_by_time, "group": group, "admin": administer, "outage": outage}
+ALL = {"codecs": codecs, "time": read_by_time, "group": group, "admin": administer, "transactions": transactions, "compacted": compacted,
+       "outage": outage}
 run({name: lambda check=check: asyncio.run(check()) for name, check in ALL.items()})

@@ -1,24 +1,13 @@
 #!/usr/bin/env python3
 """confluent-kafka (librdkafka) against $BOOTSTRAP."""
-import os
 import time
 from collections.abc import Callable
 
-from checks import CODECS, PATIENCE, ask_to_kill_leader, eventually, read_once_in_order, run, same, wait_until_killed
+from checks import (CODECS, PATIENCE, TRANSACTIONS, ask_to_kill_leader, compacted_from_each_offset, eventually, read_once_in_order, run,
+                    same, wait_until_killed)
+from cluster import SERVER, admin, create, read_to_end
 from confluent_kafka import Consumer, ConsumerGroupTopicPartitions, Message, Producer, TopicPartition
-from confluent_kafka.admin import (AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, NewTopic,
-                                   OffsetSpec)
-
-SERVER = {"bootstrap.servers": os.environ["BOOTSTRAP"]}
-if "LOGIN" in os.environ:
-    SERVER |= {"security.protocol": "SASL_SSL", "sasl.mechanism": os.environ["LOGIN"], "sasl.username": "checks",
-               "sasl.password": "secret", "ssl.ca.location": os.environ["CA"]}
-
-admin = AdminClient(SERVER)
-
-
-def create(topic: str, partitions: int, **config: str) -> None:
-    admin.create_topics([NewTopic(topic, partitions, config=config)])[topic].result()
+from confluent_kafka.admin import AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions, OffsetSpec
 
 
 def read_all(topic: str, from_time: int | None = None) -> list[Message]:
@@ -159,6 +148,28 @@ def administer() -> None:
     admin.delete_topics(["confluent-admin"])["confluent-admin"].result()
 
 
+def transactions() -> None:
+    name = "confluent-transactions"
+    create(name, 1)
+    producer, consumer = Producer({**SERVER, "transactional.id": name}), Consumer({**SERVER, "group.id": name})
+    producer.init_transactions(PATIENCE)
+    for number, value in enumerate(TRANSACTIONS):
+        producer.begin_transaction()
+        producer.produce(name, value)
+        producer.flush(PATIENCE)
+        producer.send_offsets_to_transaction([TopicPartition(name, 0, number)], consumer.consumer_group_metadata(), PATIENCE)
+        producer.abort_transaction(PATIENCE) if value == b"aborted" else producer.commit_transaction(PATIENCE)
+    same("committed offset", consumer.committed([TopicPartition(name, 0)], PATIENCE)[0].offset, 2)
+    consumer.close()
+    same("committed records", [each.value() for each in read_to_end(name)], [b"first", b"second"])
+    same("all records", [each.value() for each in read_to_end(name, level="read_uncommitted")], TRANSACTIONS)
+
+
+def compacted() -> None:
+    for start, wanted in compacted_from_each_offset():
+        same(f"records from {start}", [int(each.value()) for each in read_to_end("compacted", offset=start)], wanted)
+
+
 def outage() -> None:
     create("confluent-outage", 1)
     acknowledged: list[str] = []
@@ -184,4 +195,5 @@ def outage() -> None:
     read_once_in_order(acknowledged, [each.value().decode() for each in read_all("confluent-outage")])
 
 
-run({"codecs": codecs, "time": read_by_time, "group": group, "admin": administer, "outage": outage})
+run({"codecs": codecs, "time": read_by_time, "group": group, "admin": administer, "transactions": transactions, "compacted": compacted,
+     "outage": outage})

@@ -6,7 +6,7 @@ import re
 import subprocess
 import time
 
-from kafka_tools import BOOTSTRAP, ON_WALRUS, ask_runner, attempt, eventually, run_checks, same, table, tool
+from kafka_tools import BOOTSTRAP, ON_WALRUS, ask_runner, attempt, eventually, java, run_checks, same, table, tool
 
 NODES = len(BOOTSTRAP.split(","))
 
@@ -202,6 +202,27 @@ def features():
     prints("kafka-features describe", rf"^Feature: {name}\s.*FinalizedVersionLevel: [1-9]", patience=0)
 
 
+def transactions():
+    endings = {"to-abort": "abort --topic to-abort --partition 0 --start-offset 1",
+               "to-terminate": "forceTerminateTransaction --transactionalId to-terminate"}
+    for name in endings:
+        create(name)
+        write(name, 1)
+    subprocess.run(java("LeaveOpen.java", *endings), check=True)
+    for name, ending in endings.items():
+        write(name, 1)
+        listed, = (row for row in table(tool("kafka-transactions list")) if row["TransactionalId"] == name)
+        described, = table(tool(f"kafka-transactions describe --transactional-id {name}"))
+        same((listed["TransactionState"], described["TransactionTimeoutMs"], described["TopicPartitions"]),
+             ("Ongoing", "600000", f"{name}-0"))
+        producers = table(tool(f"kafka-transactions describe-producers --topic {name} --partition 0"))
+        same([row["CurrentTransactionStartOffset"] for row in producers if row["ProducerId"] == listed["ProducerId"]], ["1"])
+        same(table(tool(f"kafka-transactions find-hanging --topic {name} --max-transaction-timeout 0")), [])
+        tool(f"kafka-transactions {ending}")
+        same(tool(f"kafka-console-consumer --topic {name} --partition 0 --offset 0 --max-messages 2 --timeout-ms 30000 "
+                  "--isolation-level read_committed"), "value0\nvalue0\n")
+
+
 def users():
     user = "kafka-configs --entity-type users --entity-name shop"
     tool(f"{user} --alter --add-config SCRAM-SHA-256=[iterations=4096,password=secret]")
@@ -264,5 +285,5 @@ def lost_node():
 
 
 run_checks(topics, topic_ids, topic_configs, broker_configs, console, group_offsets, group_states, group_types, get_offsets, log_dirs,
-           cluster, api_versions, delete_records, leader_election, reassignments, metadata_quorum, features, users, acls,
+           cluster, api_versions, delete_records, leader_election, reassignments, metadata_quorum, features, transactions, users, acls,
            *([no_offsets_topic, lost_node] if ON_WALRUS else []))

@@ -260,15 +260,20 @@ func (c Client) outage() {
 func (c Client) Run() {
 	checks := map[string]func(){
 		"codecs": c.codecs, "time": c.readByTime, "group": c.group, "admin": c.administer, "outage": c.outage,
+		"transactions": c.transactions, "compacted": c.compacted,
 	}
 	names := os.Args[1:]
 	if len(names) == 0 {
-		names = []string{"codecs", "time", "group", "admin", "outage"}
+		names = []string{"codecs", "time", "group", "admin", "transactions", "compacted", "outage"}
 	}
 	if !c.Idempotent {
 		fmt.Println("skip idempotence:", ErrNotOffered)
 	}
 	for _, name := range names {
+		if name == "transactions" && c.Transact == nil {
+			fmt.Println("skip transactions:", ErrNotOffered)
+			continue
+		}
 		checks[name]()
 		fmt.Println("ok", name)
 	}

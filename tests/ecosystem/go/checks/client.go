@@ -58,6 +58,12 @@ type Admin interface {
 	DeleteGroup(group string) error
 }
 
+// Transaction writes one record, and ends when that is acknowledged.
+type Transaction struct {
+	Value  string
+	Commit bool
+}
+
 // Client is one client library.
 type Client struct {
 	Name string
@@ -67,6 +73,10 @@ type Client struct {
 	NewProducer func(topic, codec string) (Producer, error)
 	// Read gives partition 0 from a time, or from its first record if that is zero, to its end.
 	Read func(ctx context.Context, topic string, from time.Time) ([]Record, error)
+	// ReadCommitted delivers partition 0 from an offset on, until deliver returns false.
+	ReadCommitted func(ctx context.Context, topic string, offset int64, deliver func(Record) bool) error
+	// Transact runs the transactions with one producer. It is nil if the library has no transactional producer.
+	Transact func(topic string, transactions []Transaction) error
 	// Join reads as a member of the group until ctx is done. Then it leaves the group and returns.
 	Join func(ctx context.Context, group, topic string, deliver func(Record)) error
 }

@@ -3,6 +3,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -77,6 +78,39 @@ func (a admin) read(ctx context.Context, topic string, from time.Time) ([]checks
 		})
 	}
 	return records, nil
+}
+
+func readCommitted(ctx context.Context, topic string, offset int64, deliver func(checks.Record) bool) error {
+	client, err := connect(kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.FetchMaxWait(checks.ShortWait),
+		kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: {0: kgo.NewOffset().At(offset)}}))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for {
+		fetches := client.PollFetches(ctx)
+		if err := fetches.Err(); err != nil {
+			return err
+		}
+		for _, read := range fetches.Records() {
+			if !deliver(given(read)) {
+				return nil
+			}
+		}
+	}
+}
+
+func transact(topic string, transactions []checks.Transaction) error {
+	client, err := connect(kgo.DefaultProduceTopic(topic), kgo.TransactionalID(topic))
+	if err != nil {
+		return err
+	}
+	defer client.Close()
+	for _, each := range transactions {
+		err = errors.Join(err, client.BeginTransaction(), client.ProduceSync(ctx, kgo.StringRecord(each.Value)).FirstErr(),
+			client.EndTransaction(ctx, kgo.TransactionEndTry(each.Commit)))
+	}
+	return err
 }
 
 func join(ctx context.Context, group, topic string, deliver func(checks.Record)) error {
@@ -209,5 +243,6 @@ func main() {
 	}
 	defer client.Close()
 	operator := admin{kadm.NewClient(client)}
-	checks.Client{Name: "franz", Idempotent: true, Admin: operator, NewProducer: newProducer, Read: operator.read, Join: join}.Run()
+	checks.Client{Name: "franz", Idempotent: true, Admin: operator, NewProducer: newProducer, Read: operator.read, Join: join,
+		ReadCommitted: readCommitted, Transact: transact}.Run()
 }

@@ -144,6 +144,54 @@ func (a admin) read(ctx context.Context, topic string, from time.Time) ([]checks
 	}
 }
 
+func readCommitted(ctx context.Context, topic string, offset int64, deliver func(checks.Record) bool) error {
+	config := newConfig()
+	config.Consumer.IsolationLevel = sarama.ReadCommitted
+	config.Consumer.MaxWaitTime = checks.ShortWait
+	consumer, err := sarama.NewConsumer(checks.Bootstrap, config)
+	if err != nil {
+		return err
+	}
+	defer consumer.Close()
+	partition, err := consumer.ConsumePartition(topic, 0, offset)
+	if err != nil {
+		return err
+	}
+	defer partition.Close()
+	for {
+		select {
+		case read := <-partition.Messages():
+			if !deliver(given(read)) {
+				return nil
+			}
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+func transact(topic string, transactions []checks.Transaction) error {
+	config := newConfig()
+	config.Producer.Idempotent = true
+	config.Producer.RequiredAcks = sarama.WaitForAll
+	config.Producer.Return.Successes = true
+	config.Producer.Transaction.ID = topic
+	config.Net.MaxOpenRequests = 1
+	sender, err := sarama.NewSyncProducer(checks.Bootstrap, config)
+	if err != nil {
+		return err
+	}
+	for _, each := range transactions {
+		end := sender.AbortTxn
+		if each.Commit {
+			end = sender.CommitTxn
+		}
+		records := []*sarama.ProducerMessage{{Topic: topic, Value: sarama.StringEncoder(each.Value)}}
+		err = errors.Join(err, sender.BeginTxn(), sender.SendMessages(records), end())
+	}
+	return errors.Join(err, sender.Close())
+}
+
 type member struct{ deliver func(checks.Record) }
 
 func (member) Setup(sarama.ConsumerGroupSession) error   { return nil }
@@ -299,5 +347,6 @@ func main() {
 	}
 	defer operator.Close()
 	a := admin{operator, client}
-	checks.Client{Name: "sarama" + version, Idempotent: idempotent, Admin: a, NewProducer: newProducer, Read: a.read, Join: join}.Run()
+	checks.Client{Name: "sarama" + version, Idempotent: idempotent, Admin: a, NewProducer: newProducer, Read: a.read, Join: join,
+		ReadCommitted: readCommitted, Transact: transact}.Run()
 }

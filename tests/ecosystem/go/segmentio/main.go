@@ -81,6 +81,23 @@ func (a admin) read(ctx context.Context, topic string, from time.Time) ([]checks
 	}
 }
 
+func readCommitted(ctx context.Context, topic string, offset int64, deliver func(checks.Record) bool) error {
+	reader := kafka.NewReader(kafka.ReaderConfig{
+		Brokers: checks.Bootstrap, Topic: topic, MaxBytes: 1 << 20, MaxWait: checks.ShortWait, IsolationLevel: kafka.ReadCommitted,
+	})
+	defer reader.Close()
+	if err := reader.SetOffset(offset); err != nil {
+		return err
+	}
+	for {
+		read, err := reader.ReadMessage(ctx)
+		isMarker := len(read.Key) == 4 && read.Key[0] == 0 // this client delivers them as records
+		if err != nil || !isMarker && !deliver(given(read)) {
+			return err
+		}
+	}
+}
+
 func join(ctx context.Context, group, topic string, deliver func(checks.Record)) error {
 	reader := kafka.NewReader(kafka.ReaderConfig{
 		Brokers: checks.Bootstrap, GroupID: group, Topic: topic, StartOffset: kafka.FirstOffset,
@@ -249,5 +266,5 @@ func (a admin) DeleteGroup(group string) error {
 
 func main() {
 	a := admin{&kafka.Client{Addr: kafka.TCP(checks.Bootstrap...), Timeout: time.Minute}}
-	checks.Client{Name: "segmentio", Admin: a, NewProducer: newProducer, Read: a.read, Join: join}.Run()
+	checks.Client{Name: "segmentio", Admin: a, NewProducer: newProducer, Read: a.read, Join: join, ReadCommitted: readCommitted}.Run()
 }

@@ -203,6 +203,47 @@ fn administer() {
     block_on(admin.delete_topics(&[topic], &options)).unwrap()[0].as_ref().unwrap();
 }
 
+/// The committed values of partition 0 from an offset on, up to the value `last`.
+fn read_until(topic: &str, start: i64, last: &str) -> Vec<String> {
+    let consumer: BaseConsumer = settings(&[("group.id", "unused"), ("enable.auto.commit", "false")]).create().unwrap();
+    let mut places = TopicPartitionList::new();
+    places.add_partition_offset(topic, 0, Offset::Offset(start)).unwrap();
+    consumer.assign(&places).unwrap();
+    let mut found = Vec::new();
+    eventually("the last record is read", || {
+        found.extend(std::iter::from_fn(|| read_one(&consumer)).map(|read| text(read.payload())));
+        found.last().is_some_and(|value| value == last)
+    });
+    found
+}
+
+fn transactions() {
+    let name = "rdkafka-transactions";
+    create(name, 1, &[]);
+    let producer: FutureProducer = settings(&[("transactional.id", name)]).create().unwrap();
+    producer.init_transactions(PATIENCE).unwrap();
+    for value in ["first", "aborted", "second"] {
+        producer.begin_transaction().unwrap();
+        producer.send_result(FutureRecord::<(), _>::to(name).payload(value)).expect("the queue has room");
+        producer.flush(PATIENCE).unwrap();
+        match value {
+            "aborted" => producer.abort_transaction(PATIENCE).unwrap(),
+            _ => producer.commit_transaction(PATIENCE).unwrap(),
+        }
+    }
+    assert_eq!(read_until(name, 0, "second"), ["first", "second"]);
+}
+
+fn compacted() {
+    let kept = std::env::var("COMPACTED").expect("COMPACTED is set");
+    let mut wanted: Vec<_> = kept.split(' ').collect();
+    let last = *wanted.last().unwrap();
+    for start in 0..=last.parse::<i64>().unwrap() {
+        assert_eq!(read_until("compacted", start, last), wanted, "from {start}");
+        wanted.retain(|value| *value != start.to_string());
+    }
+}
+
 fn outage() {
     create("rdkafka-outage", 1, &[]);
     let producer = producer("none");
@@ -238,8 +279,15 @@ fn outage() {
 }
 
 fn main() {
-    let checks: [(&str, fn()); 5] =
-        [("codecs", codecs), ("time", read_by_time), ("group", group), ("admin", administer), ("outage", outage)];
+    let checks: [(&str, fn()); 7] = [
+        ("codecs", codecs),
+        ("time", read_by_time),
+        ("group", group),
+        ("admin", administer),
+        ("transactions", transactions),
+        ("compacted", compacted),
+        ("outage", outage),
+    ];
     let names: HashSet<_> = std::env::args().skip(1).collect();
     for (name, check) in checks {
         if names.is_empty() || names.contains(name) {
