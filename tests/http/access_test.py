@@ -28,7 +28,7 @@ class Access(ApiCase):
 
     def test_every_operation_needs_a_login_and_a_permission(self):
         self.root("PUT /topics/1")
-        filtered = {("GET", "/v1/topics"), ("GET", "/v1/groups")}
+        filtered = {("GET", "/v1/transactions"), ("GET", "/v1/topics"), ("GET", "/v1/groups")}
         for method, path in OPERATIONS:
             if path in ("/v1/login", "/v1/openapi.json"):
                 continue
