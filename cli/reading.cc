@@ -55,9 +55,11 @@ class Reading {
     partition_ = 0;
     return run(
         [this] {
-          return fmt::format("FETCH {} {} max={}{}", partition_name(), position().fetch_from, wanted(), wait());
+          return fmt::format("FETCH {} {} max={}{}{}", partition_name(), position().fetch_from, wanted(), wait(),
+                             has_gaps_ ? " gaps=1" : "");
         },
         [this](const client::Records& got) {
+          has_gaps_ = has_gaps_ || (position().next != 0 && got[0].offset > position().next);
           position().next = got.next_offset();
           position().fetch_from = std::to_string(got.next_offset());
           return true;
@@ -283,6 +285,7 @@ class Reading {
   Unprinted unprinted_;
   bool reached_ = false;  // the server has answered once
   bool broken_ = false;
+  bool has_gaps_ = false;  // a FETCH has skipped offsets, so the server is new enough for gaps=1
 };
 
 /// Moves the group, forward or back, to the first record that the reader of stdout has not read.

@@ -47,7 +47,8 @@ std::string write_out(const protocol::ReadBounds& bounds) {
 }
 
 std::string write_out(const protocol::FetchArguments& fetch) {
-  return " " + write_out(fetch.from) + write_out(fetch.bounds) + " wait=" + std::to_string(fetch.wait_ms);
+  return " " + write_out(fetch.from) + write_out(fetch.bounds) + " wait=" + std::to_string(fetch.wait_ms) +
+         (fetch.bounds.gaps ? " gaps=1" : "");
 }
 
 std::string write_out(const protocol::Request& request, const protocol::GroupArguments& group) {
