@@ -2,7 +2,7 @@
 """walrusd beside a real Apache Kafka, with the same client for both, round by round.
 
 Called by `./dev bench kafka`. Prints tables in Markdown. It needs Java, Maven and librdkafka-dev; Kafka's jars come by name
-into the build directory. Each server is one node, and all keep their data on the same disk. The rows about transactions and
+into the build directory. Each server is one node, except in the row three-nodes, and all keep their data on the same disk. The rows about transactions and
 cleaning use franz-go in place of librdkafka, and need Go.
 """
 import argparse
@@ -19,6 +19,7 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from apache_kafka import LIBRARIES, VERSION, ApacheKafka, fetch_jars
+from bench_kafka_cluster import NODES, compare
 from bench_servers import Programs, Server, Trouble, Walrus, busy, free_ports, machine
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -47,7 +48,7 @@ ROWS = [
 # The arguments of franz-load, by the title of the table.
 TRANSACTIONS = {f"transactions of one record, protocol {protocol}, {who}": [f"-producers={count}", f"-v1={protocol == 'v1'}"]
                 for protocol in ("v2", "v1") for count, who in ((64, "64 producers"), (1, "one producer"))}
-NAMES = [*(row.name for row in ROWS), "transactions", "cleaning"]
+NAMES = [*(row.name for row in ROWS), "transactions", "cleaning", *NODES]
 
 Figures = dict[str, dict[str, float]]  # by the title of the table
 
@@ -193,6 +194,12 @@ def main() -> None:
             servers = {"walrusd": servers["walrusd"],
                        "the other walrusd": lambda: WalrusForKafka(folder, {"walrusd": str(chosen.against.resolve())})}
         for name in chosen.only or NAMES:
+            if name in NODES:
+                try:
+                    compare(name, folder, programs, jars, chosen.against, chosen.rounds, max(chosen.records // 10, 2000))
+                except Trouble as trouble:
+                    print(f"  left out: {trouble}", file=sys.stderr)
+                continue
             results: dict[str, dict[str, list[dict[str, float]]]] = {}
             for number in range(chosen.rounds):
                 for label, make in servers.items():

@@ -1,0 +1,83 @@
+"""Clusters of walrusd and of Apache Kafka on 127.0.0.1, for measurements, and what their processes have used."""
+import contextlib
+import json
+import os
+import pathlib
+import time
+import uuid
+from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any, TypeVar
+
+from apache_kafka import ApacheKafka
+from bench_servers import Programs, Server, Trouble, Walrus, ask, free_ports
+
+Node = TypeVar("Node", bound=Server)
+
+
+def until(is_true: Callable[[], object], what: str, seconds: float = 120) -> None:
+    deadline = time.monotonic() + seconds
+    while not is_true():
+        if time.monotonic() > deadline:
+            raise Trouble(f"waited {seconds} s in vain: {what}")
+        time.sleep(0.05)
+
+
+@contextlib.contextmanager
+def running(nodes: list[Node]) -> Iterator[list[Node]]:
+    try:
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(Server.start, nodes))
+        yield nodes
+    finally:
+        for node in nodes:
+            node.end_process(hard=True)  # the last ones would wait for a majority
+        for node in nodes:
+            node.stop()
+
+
+class WalrusNode(Walrus):
+    def __init__(self, parent: str, programs: Programs, number: int, ports: list[int]) -> None:
+        super().__init__(parent, programs)
+        self.port, self.raft_port, self.kafka_port, self.admin_port = ports
+        self.flags = ["--node-id", str(number), "--kafka-port", str(self.kafka_port), "--admin-port", str(self.admin_port)]
+
+    def metrics(self) -> Any:
+        return json.loads(ask(self.port, "METRICS")[3:])
+
+
+@contextlib.contextmanager
+def walrus_nodes(parent: str, programs: Programs, count: int) -> Iterator[list[WalrusNode]]:
+    ports = free_ports(4 * count)
+    nodes = [WalrusNode(parent, programs, index + 1, ports[index::count]) for index in range(count)]
+    for node in nodes[1:]:
+        node.flags += ["--join", f"127.0.0.1:{nodes[0].raft_port}"]
+    with running(nodes):
+        until(lambda: all(node.metrics()["voters"] == count for node in nodes), "all nodes vote")
+        yield nodes
+
+
+def kafka_nodes(parent: str, jars: pathlib.Path, count: int) -> contextlib.AbstractContextManager[list[ApacheKafka]]:
+    """Each is a broker and a controller, and does not sync."""
+    ports = free_ports(2 * count)
+    voters = ",".join(f"{index + 1}@127.0.0.1:{port}" for index, port in enumerate(ports[count:]))
+    nodes = [ApacheKafka(parent, jars, port) for port in ports[:count]]
+    cluster_id = str(uuid.uuid4())
+    for index, node in enumerate(nodes):
+        node.format_arguments = ("--cluster-id", cluster_id)
+        with node.settings.open("a", encoding="utf-8") as settings:  # the later line counts
+            settings.write(f"node.id={index + 1}\ncontroller.quorum.voters={voters}\ninter.broker.listener.name=CLIENTS\n"
+                           f"listeners=CLIENTS://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{ports[count + index]}\n"
+                           f"advertised.listeners=CLIENTS://127.0.0.1:{node.port}\noffsets.topic.replication.factor={count}\n")
+    return running(nodes)
+
+
+def processor_seconds(nodes: Sequence[Server]) -> float:
+    fields = [pathlib.Path(f"/proc/{node.pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split() for node in nodes]
+    return sum(int(each[11]) + int(each[12]) for each in fields) / os.sysconf("SC_CLK_TCK")
+
+
+def proc_sum(nodes: Sequence[Server], file: str, name: str) -> int:
+    """Of the line `name` in /proc/<pid>/<file>."""
+    return sum(int(pathlib.Path(f"/proc/{node.pid}/{file}").read_text(encoding="utf-8").split(f"\n{name}:")[1].split()[0])
+               for node in nodes)
