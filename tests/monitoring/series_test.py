@@ -185,6 +185,18 @@ class Readiness(NodeCase):
         until(lambda: all(get(node.admin_port, "/readyz")[0] == 200 for node in nodes), "all are ready")
         Client(nodes).ask("REGISTER logs")
 
+    def test_a_restarted_node_has_all_its_replicas_once_it_says_so(self):
+        nodes = self.start_cluster(3)
+        client = Client(nodes[:1])
+        nodes[2].process.terminate()
+        nodes[2].process.wait()
+        client.ask("REGISTER logs")
+        client.ask("PUT logs missed")
+        self.launch(nodes[2])
+        until(lambda: get(nodes[2].admin_port, "/readyz?replicas")[0] == 200, "it has caught up")
+        segments = json.loads(client.ask("STATE logs"))["segments"]
+        self.assertEqual({len(segment["replicas"]) for segment in segments}, {3})
+
 
 class Top(NodeCase):
     def test_shows_traffic_lag_and_a_dead_node(self):
