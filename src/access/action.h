@@ -16,6 +16,7 @@ enum class Action : std::uint8_t {
   kRead,              ///< without a group
   kReadInGroup,       ///< read, commit, seek, lease or acknowledge
   kDeleteCursor,
+  kAlterGroupConfigs,
   kWriteDeadLetters,  ///< have a work queue write to a topic, and create it if it is missing
   kListTopics,        ///< needs a login at most; the list has only topics that the client may describe
   kDescribeTopic,
@@ -50,6 +51,8 @@ constexpr RequiredAcls acls_for(Action action) {
       return {.topic = Operation::kRead, .group = Operation::kRead};
     case Action::kDeleteCursor:
       return {.topic = Operation::kDescribe, .group = Operation::kDelete};
+    case Action::kAlterGroupConfigs:
+      return {.group = Operation::kAlterConfigs};
     case Action::kDescribeTopic:
       return {.topic = Operation::kDescribe};
     case Action::kCreateTopic:

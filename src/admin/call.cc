@@ -36,7 +36,7 @@ void attempt(const Call& call, Plan plan, unsigned attempts_left, io::Done done)
 
 Status Call::authorize(access::Action action, std::string_view topic) const {
   if (authorizer == nullptr) return {};
-  const Status allowed = authorizer->check(*caller, action, topic);
+  const Status allowed = authorizer->check(*caller, action, topic, group);
   if (!allowed) audit_refusal(*caller, change, allowed.error());
   return allowed;
 }

@@ -24,6 +24,7 @@ struct Call {
   /// For the audit log, in the protocol's syntax and without secrets: "DELETE logs". Empty for a read.
   std::string change = {};
   bool validate_only = false;  ///< the change is checked, but not made
+  std::string group = {};      ///< for an action that needs an ACL of a group
 
   static Call of_node(metadata::MetadataClient& client) {
     return {.metadata = client, .authorizer = nullptr, .caller = nullptr};

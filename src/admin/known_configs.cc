@@ -165,8 +165,12 @@ Result<std::string> check_config(std::string_view name, std::string_view value) 
   if (config == nullptr) {
     return wrong_value(fmt::format("Unknown topic config name: {}; did you mean {}?", name, nearest_config(name)));
   }
-  auto spelling = canonical_value(*config, without_blanks(value));
-  if (!spelling) return wrong_value(fmt::format("{}={}: {}", name, value, spelling.error().detail));
+  return check_value(*config, value);
+}
+
+Result<std::string> check_value(const KnownConfig& config, std::string_view value) {
+  auto spelling = canonical_value(config, without_blanks(value));
+  if (!spelling) return wrong_value(fmt::format("{}={}: {}", config.name, value, spelling.error().detail));
   return spelling;
 }
 

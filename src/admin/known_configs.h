@@ -44,6 +44,7 @@ const KnownConfig* find_config(std::string_view name);
 /// Normalizes any value that Kafka accepts to the form that Kafka shows. kInvalidArgument says why a value is invalid,
 /// or suggests the closest config for an unknown name.
 Result<std::string> check_config(std::string_view name, std::string_view value);
+Result<std::string> check_value(const KnownConfig& config, std::string_view value);
 
 /// The items of a value of the type kList, each once, trimmed.
 std::vector<std::string_view> list_items(std::string_view value);

@@ -34,16 +34,6 @@ bool lags_more(const GroupFigures& one, const GroupFigures& other) {
   return std::tie(one.topic(), one.name()) < std::tie(other.topic(), other.name());
 }
 
-std::uint64_t lag_of(const metadata::GroupInfo& group, Offset start, Offset end) {
-  const Offset first = std::clamp(group.offset, std::min(start, end), end);
-  std::uint64_t lag = end - first;
-  if (!group.queue) return lag;
-  for (const metadata::OffsetRange& done : group.queue->done) {
-    lag -= std::clamp(done.end, first, end) - std::clamp(done.begin, first, end);
-  }
-  return lag;
-}
-
 bool is_in_use(std::string_view name, const metadata::GroupInfo& group, const metadata::PartitionInfo& partition) {
   return name != metadata::kSharedGroup || group.offset > partition.start();
 }
@@ -78,7 +68,7 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
     if (partition.last().leader != self_ || !is_in_use(name, group, partition)) continue;
     any = true;
     GroupFigures& row = add_lag(rows, partition, name, group.queue ? GroupFigures::QUEUE : GroupFigures::CURSOR,
-                                group.offset, lag_of(group, partition.start(), end_of(partition)));
+                                group.offset, metadata::lag_of(group, partition.start(), end_of(partition)));
     if (!group.queue) continue;
     row.set_failed(row.failed() + group.queue->failures.size());
     const broker::OpenSegment* const open = open_segment(partition);
@@ -118,7 +108,7 @@ LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
         if (!partition || partition->last().leader != self_ || !position.has_offset()) return;
         with_groups.insert(partition->id);
         add_lag(groups, *partition, name, GroupFigures::KAFKA, position.offset,
-                lag_of({.offset = position.offset}, partition->start(), end_of(*partition)));
+                metadata::lag_of({.offset = position.offset}, partition->start(), end_of(*partition)));
       });
     }
   }

@@ -24,8 +24,6 @@ std::string_view kind_name(GroupFigures::Kind kind);
 std::string group_key(std::string_view topic, std::string_view name, GroupFigures::Kind kind);
 /// The order of groups with the worst lag first.
 bool lags_more(const GroupFigures& one, const GroupFigures& other);
-/// Records from its position up to `end` that a group still has to deliver.
-std::uint64_t lag_of(const metadata::GroupInfo& group, Offset start, Offset end);
 /// GET's cursor exists in every partition, but is a group only once it has been used.
 bool is_in_use(std::string_view name, const metadata::GroupInfo& group, const metadata::PartitionInfo& partition);
 

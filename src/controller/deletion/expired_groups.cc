@@ -14,6 +14,7 @@ std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, c
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, group] : bucket.consumer_groups) {
       if (group->members > 0 || !group->pending.empty() || time.ms_since(group->changed) <= kLifeMs) continue;
+      if (group->type == metadata::GroupType::kShare) continue;  // its work queues do not expire either
       if (commands.size() == max_commands) return commands;
       metadata::CommitOffsets::Change& change = *commands.emplace_back().mutable_commit_offsets()->add_changes();
       change.set_group(name);

@@ -112,7 +112,7 @@ Json standings_json(const metadata::View& view, const std::vector<Standing>& sta
     const auto queue = stored != groups->end() && !one.is_kafka ? stored->second.queue : nullptr;
     if (queue) add_queue(json, one.partition->index, *queue);
     if (queue || one.is_kafka) group.set_kind(queue ? stats::GroupFigures::QUEUE : stats::GroupFigures::KAFKA);
-    const std::uint64_t lag = stats::lag_of({.offset = one.offset, .queue = queue}, one.partition->start(), one.end);
+    const std::uint64_t lag = metadata::lag_of({.offset = one.offset, .queue = queue}, one.partition->start(), one.end);
     group.set_lag_records(group.lag_records() + lag);
     json["partitions"].push_back({{"partition", one.partition->index},
                                   {"offset", one.offset.value()},

@@ -10,6 +10,7 @@
 #include "metadata/state/cleaning_table.h"
 #include "metadata/state/consumer_group_table.h"
 #include "metadata/state/cursor_table.h"
+#include "metadata/state/group_config_table.h"
 #include "metadata/state/holder_table.h"
 #include "metadata/state/node_table.h"
 #include "metadata/state/producer_table.h"
@@ -103,6 +104,8 @@ Status ClusterState::apply(Version index, const Command& command) {
       return raise_level(draft_, command.raise_level());
     case Command::kOpenConsumerGroup:
       return open_consumer_group(draft_, index, command.open_consumer_group());
+    case Command::kSetGroupConfigs:
+      return set_group_configs(draft_, command.set_group_configs());
     case Command::kCommitOffsets:
       return commit_offsets(draft_, index, command.commit_offsets(), results_);
     case Command::kChangeTransactions:
@@ -155,6 +158,7 @@ std::string ClusterState::snapshot() const {
   write_topics(draft_, to);
   write_producers(draft_, to);
   write_consumer_groups(draft_, to);
+  write_group_configs(draft_, to);
   write_transactions(draft_, to);
   if (draft_.access()) write_access(*draft_.access(), *to.mutable_access());
   return to.SerializeAsString();
@@ -179,6 +183,7 @@ Status ClusterState::restore(std::string_view bytes) {
   WALRUS_TRY(restore_topics(fresh.draft_, from));
   WALRUS_TRY(restore_producers(fresh.draft_, from));
   WALRUS_TRY(restore_consumer_groups(fresh.draft_, from));
+  WALRUS_TRY(restore_group_configs(fresh.draft_, from));
   WALRUS_TRY(restore_transactions(fresh.draft_, from));
   if (from.has_access()) WALRUS_TRY(put_access(fresh.draft_, read_access(from.access())));
   if (const std::string broken = fresh.broken_invariant(); !broken.empty()) {

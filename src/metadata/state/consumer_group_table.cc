@@ -38,6 +38,11 @@ Result<std::vector<ConsumerPositions::Change>> positions_from(const CommitOffset
   return positions;
 }
 
+Result<GroupType> group_type_from(std::uint32_t number) {
+  if (number > std::to_underlying(GroupType::kShare)) return fail(ErrorCode::kCorrupt, "unknown type of group");
+  return static_cast<GroupType>(number);
+}
+
 /// `budget`: the bytes that the group's stored members may occupy.
 void add_piece(const MembersPiece& piece, std::size_t budget, ConsumerGroup& group) {
   StoredMembers stored{.total_bytes = piece.total_bytes(), .checksum = piece.checksum()};
@@ -160,6 +165,7 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
     return fail(ErrorCode::kRefused, fmt::format("group {} has offsets in an open transaction", change.group()));
   }
   if (change.forget()) return put_consumer_group(draft, change.group(), nullptr);
+  WALRUS_ASSIGN(const GroupType type, group_type_from(change.group_type()));
   WALRUS_ASSIGN(const auto positions, positions_from(change, draft));
   auto after = std::make_shared<ConsumerGroup>(*before);
   if (change.has_transaction()) {
@@ -174,6 +180,7 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
   if (change.has_generation()) {
     after->generation = change.generation();
     after->members = change.members();
+    after->type = type;
     after->stored = nullptr;
     if (!change.protocol_type().empty()) after->protocol_type = change.protocol_type();
   }
@@ -267,6 +274,7 @@ void write_consumer_groups(const Draft& draft, Snapshot& to) {
       written.set_protocol_type(group->protocol_type);
       written.set_revision(group->revision);
       written.set_changed(group->changed);
+      written.set_group_type(std::to_underlying(group->type));
       if (group->stored) write_pieces(*group->stored, written);
       write_positions(group->positions, *written.mutable_positions());
       for (const PendingPositions& pending : group->pending) {
@@ -287,6 +295,7 @@ Status restore_consumer_groups(Draft& draft, const Snapshot& from) {
                                                                .protocol_type = read.protocol_type(),
                                                                .revision = read.revision(),
                                                                .changed = read.changed()});
+    WALRUS_ASSIGN(group->type, group_type_from(read.group_type()));
     WALRUS_TRY(restore_positions(read.name(), read.positions(), group->positions));
     for (const Snapshot::PendingPositions& one : read.pending()) {
       group->pending.push_back({.producer = ProducerId(one.producer_id())});

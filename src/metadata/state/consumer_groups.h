@@ -91,6 +91,17 @@ struct PendingPositions {
   ConsumerPositions positions = {};  ///< never empty
 };
 
+/// The protocol of a group's members. The values are stored.
+enum class GroupType : std::uint8_t {
+  kClassic = 0,   ///< one of the members assigns the partitions
+  kConsumer = 1,  ///< the coordinator does (KIP-848)
+  kShare = 2,     ///< likewise, and each partition is a work queue (KIP-932)
+};
+/// Kafka's name of the type.
+constexpr const char* name_of(GroupType type) {
+  return type == GroupType::kShare ? "share" : type == GroupType::kConsumer ? "consumer" : "classic";
+}
+
 struct ConsumerGroup {
   Epoch epoch;  ///< Raft index of the command that named the coordinator
   NodeId coordinator;
@@ -103,6 +114,7 @@ struct ConsumerGroup {
   std::shared_ptr<const StoredMembers> stored = {};  ///< of that generation; null: none
   /// In the order of arrival. An offset that takes effect removes those of its partition that arrived before it.
   std::vector<PendingPositions> pending = {};
+  GroupType type = GroupType::kClassic;
 
   bool has_stored_members() const { return stored && stored->bytes == stored->total_bytes; }
   std::size_t stored_bytes() const { return stored ? stored->total_bytes : 0; }

@@ -130,6 +130,7 @@ void rewind_groups_to(Draft& draft, const PartitionInfo& partition, Offset end) 
     std::erase_if(queue.done, [end](const OffsetRange& range) { return range.begin >= end; });
     if (!queue.done.empty()) queue.done.back().end = std::min(queue.done.back().end, end);
     std::erase_if(queue.failures, [end](const QueueFailure& one) { return one.offset >= end; });
+    std::erase_if(queue.leases, [end](const QueueLease& one) { return one.first + one.count > end; });
     group.queue = std::make_shared<const QueueInfo>(std::move(queue));
   }
 }

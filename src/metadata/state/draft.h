@@ -35,6 +35,7 @@ class Draft : public View {
   Groups& groups_for_writing(const PartitionInfo& partition);
   std::map<NodeId, NodeInfo>& nodes_for_writing();
   std::map<PartitionId, DeletedPartition>& deleted_for_writing();
+  ConfiguredGroups& configured_groups_for_writing() { return for_writing(configured_groups_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
   /// Replaces `part` by a copy, unless no view shares it; a null one is created. Its owner must be writable.
   template <class Part>

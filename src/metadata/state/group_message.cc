@@ -10,6 +10,7 @@ QueueState to_message(const QueueInfo& queue) {
   settings.set_retry_delay_ms(queue.settings.retry_delay_ms);
   settings.set_in_flight(queue.settings.in_flight);
   settings.set_dead_topic(queue.settings.dead_topic);
+  settings.set_of_share_group(queue.settings.of_share_group);
   for (const OffsetRange& range : queue.done) {
     message.add_done(range.begin.value());
     message.add_done(range.end - range.begin);
@@ -19,7 +20,18 @@ QueueState to_message(const QueueInfo& queue) {
     written.set_offset(failure.offset.value());
     written.set_tries(failure.attempts);
     written.set_due_ms(failure.due_ms);
+    written.set_rejected(failure.rejected);
   }
+  for (const QueueLease& lease : queue.leases) {
+    QueueState::Lease& written = *message.add_leases();
+    written.set_first(lease.first.value());
+    written.set_count(lease.count);
+    written.set_tries(lease.attempts);
+    written.set_left_ms(lease.left_ms);
+    written.set_member(lease.holder.member);
+    written.set_session(lease.holder.session);
+  }
+  message.set_handed_over_ms(queue.handed_over_ms);
   return message;
 }
 
@@ -31,7 +43,9 @@ Result<QueueInfo> queue_from(const QueueState& message, Offset offset) {
                                .max_attempts = message.settings().max_tries(),
                                .retry_delay_ms = message.settings().retry_delay_ms(),
                                .in_flight = message.settings().in_flight(),
-                               .dead_topic = message.settings().dead_topic()}};
+                               .dead_topic = message.settings().dead_topic(),
+                               .of_share_group = message.settings().of_share_group()},
+                  .handed_over_ms = message.handed_over_ms()};
   if (message.done_size() % 2 != 0) return corrupt();
   Offset min_offset = offset;
   for (int i = 0; i + 1 < message.done_size(); i += 2) {
@@ -44,7 +58,20 @@ Result<QueueInfo> queue_from(const QueueState& message, Offset offset) {
   for (const QueueState::Failure& read : message.failures()) {
     if (Offset(read.offset()) < min_offset) return corrupt();
     min_offset = Offset(read.offset()) + 1;
-    queue.failures.push_back({.offset = Offset(read.offset()), .attempts = read.tries(), .due_ms = read.due_ms()});
+    queue.failures.push_back({.offset = Offset(read.offset()),
+                              .attempts = read.tries(),
+                              .due_ms = read.due_ms(),
+                              .rejected = read.rejected()});
+  }
+  std::uint64_t leased = 0;
+  for (const QueueState::Lease& read : message.leases()) {
+    leased += read.count();
+    if (leased > limits::kMaxLeases) return fail(ErrorCode::kCorrupt, "a work queue has too many leases");
+    queue.leases.push_back({.first = Offset(read.first()),
+                            .count = read.count(),
+                            .attempts = read.tries(),
+                            .left_ms = read.left_ms(),
+                            .holder = {.member = read.member(), .session = read.session()}});
   }
   return queue;
 }

@@ -1,6 +1,7 @@
 // A partition's groups and their positions. GET's cursor is the group "_shared". Immutable parts of a view (view.h).
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <functional>
@@ -24,6 +25,7 @@ struct QueueSettings {
   std::uint32_t retry_delay_ms = 0;              ///< before it is redelivered after a failure
   std::uint32_t in_flight = limits::kMaxLeases;  ///< records leased at a time; 1: strictly in order
   std::string dead_topic = {};                   ///< empty: none
+  bool of_share_group = false;                   ///< a share group of Kafka clients has used it
 
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
@@ -39,7 +41,28 @@ struct QueueFailure {
   Offset offset;
   std::uint32_t attempts = 0;  ///< so far
   std::int64_t due_ms = 0;     ///< earliest redelivery, in milliseconds since 1970
+  bool rejected = false;       ///< it is a dead letter, whatever its attempts
   friend bool operator==(const QueueFailure&, const QueueFailure&) = default;
+};
+
+/// The first metadata level with groups whose coordinator assigns, group configs, and leases that are handed over.
+inline constexpr std::uint32_t kAssignedGroupsLevel = 5;
+
+/// The member of a share group that has a lease. Zero for a worker of another protocol.
+struct LeaseHolder {
+  std::uint64_t member = 0;   ///< hash of its id
+  std::uint32_t session = 0;  ///< tells its share sessions apart
+  friend bool operator==(const LeaseHolder&, const LeaseHolder&) = default;
+};
+
+/// Consecutive records that were on lease when their queue was handed over.
+struct QueueLease {
+  Offset first;
+  std::uint32_t count = 0;
+  std::uint32_t attempts = 0;  ///< with this one
+  std::uint32_t left_ms = 0;   ///< from QueueInfo::handed_over_ms on
+  LeaseHolder holder = {};
+  friend bool operator==(const QueueLease&, const QueueLease&) = default;
 };
 
 /// Exceptions to "all before the group's offset is done, and nothing from there on", ascending, none before the offset.
@@ -47,6 +70,8 @@ struct QueueInfo {
   QueueSettings settings;
   std::vector<OffsetRange> done;
   std::vector<QueueFailure> failures;
+  std::vector<QueueLease> leases = {};  ///< only from a roll or a clean stop; they may begin before the offset
+  std::int64_t handed_over_ms = 0;      ///< since 1970
   friend bool operator==(const QueueInfo&, const QueueInfo&) = default;
 };
 
@@ -67,6 +92,17 @@ inline bool knows_past(const GroupInfo& group, Offset end) {
   const QueueInfo& queue = *group.queue;
   return (!queue.done.empty() && queue.done.back().end > end) ||
          (!queue.failures.empty() && queue.failures.back().offset >= end);
+}
+
+/// Records from its position up to `end` that a group still has to deliver.
+inline std::uint64_t lag_of(const GroupInfo& group, Offset start, Offset end) {
+  const Offset first = std::clamp(group.offset, std::min(start, end), end);
+  std::uint64_t lag = end - first;
+  if (!group.queue) return lag;
+  for (const OffsetRange& done : group.queue->done) {
+    lag -= std::clamp(done.end, first, end) - std::clamp(done.begin, first, end);
+  }
+  return lag;
 }
 
 using Groups = std::map<std::string, GroupInfo, std::less<>>;  ///< by name

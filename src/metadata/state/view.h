@@ -137,6 +137,10 @@ struct ProducerInfo {
 };
 using ProducerPtr = std::shared_ptr<const ProducerInfo>;
 
+/// Group configs by name, as Kafka clients set them (metadata/state/group_configs.h).
+using GroupConfigs = std::map<std::string, std::string, std::less<>>;
+using ConfiguredGroups = std::map<std::string, std::shared_ptr<const GroupConfigs>, std::less<>>;
+
 struct ConsumerGroup;  // metadata/state/consumer_groups.h
 struct Transactions;   // metadata/state/transactions.h
 class Access;          // metadata/state/access.h
@@ -182,6 +186,8 @@ class View {
   /// a record, and neither leads nor recovers the segment.
   bool original(const SegmentInfo& segment, NodeId node) const;
   const std::map<PartitionId, DeletedPartition>& deleted_partitions() const { return *deleted_; }
+  /// Null while no group has had configs.
+  const ConfiguredGroups* configured_groups() const { return configured_groups_.get(); }
   /// Null while everybody may do everything.
   const std::shared_ptr<const Access>& access() const { return access_; }
   /// Changes of transactions leave same_partitions() true; this is another object after one.
@@ -222,6 +228,7 @@ class View {
   std::size_t topic_count_ = 0;
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
+  std::shared_ptr<const ConfiguredGroups> configured_groups_;
   std::shared_ptr<const Access> access_;
   std::shared_ptr<const Transactions> transactions_;             // null before the first one
   std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by name, of a partition or a producer

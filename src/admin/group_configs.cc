@@ -1,0 +1,179 @@
+#include "admin/group_configs.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include "base/edit_distance.h"
+#include "base/limits.h"
+#include "base/text_encoding.h"
+#include "metadata/state/group_config_table.h"
+#include "metadata/state/group_configs.h"
+#include "protocol/topic_name.h"
+
+namespace walrus::admin {
+namespace {
+
+constexpr std::size_t kMaxGroupConfigText = 300;
+
+struct GroupConfig {
+  KnownConfig known;
+  std::string_view why_fixed = {};  // if only the default is accepted
+};
+
+std::vector<GroupConfig> make_group_configs() {
+  using enum ConfigType;
+  const auto number = [](std::string_view name, std::int64_t value, std::int64_t min, std::int64_t max) {
+    return GroupConfig{{.name = name, .type = kInt, .value = std::to_string(value), .min = min, .max = max}};
+  };
+  const std::int64_t session = metadata::kGroupSessionTimeout.count();
+  const std::int64_t heartbeat = metadata::kGroupHeartbeatInterval.count();
+  const metadata::QueueSettings queue = metadata::share_queue_settings();
+  constexpr std::string_view kPaced = "the size of a group decides how often its partitions are assigned";
+  constexpr std::string_view kInline = "the coordinator assigns on its own thread";
+  return {
+      {{"consumer.assignment.interval.ms", kInt, "0"}, kPaced},
+      {{"consumer.assignor.offload.enable", kBoolean, "false"}, kInline},
+      number(metadata::kConsumerHeartbeatConfig, heartbeat, 100, 60'000),
+      number(metadata::kConsumerSessionConfig, session, 1'000, 1'800'000),
+      {{"errors.deadletterqueue.copy.record.enable", kBoolean, "true"}, "a dead letter is a copy of the record"},
+      {{metadata::kDeadTopicConfig, kString, ""}},
+      {{"share.assignment.interval.ms", kInt, "0"}, kPaced},
+      {{"share.assignor.offload.enable", kBoolean, "false"}, kInline},
+      {{metadata::kShareStartConfig, kString, "latest"}},
+      number(metadata::kShareAttemptsConfig, queue.max_attempts, 1, limits::kMaxAttempts),
+      number(metadata::kShareHeartbeatConfig, heartbeat, 100, 60'000),
+      {{"share.isolation.level", kString, "read_committed"}, "work queues deliver committed records only"},
+      number(metadata::kShareInFlightConfig, queue.in_flight, 1, limits::kMaxQueueExceptions),
+      number(metadata::kShareLeaseConfig, queue.lease_ms, 100,
+             std::chrono::milliseconds(limits::kMaxLeaseTime).count()),
+      {{metadata::kShareRenewConfig, kBoolean, "true"}},
+      number(metadata::kShareSessionConfig, session, 1'000, 1'800'000),
+  };
+}
+
+const std::vector<GroupConfig>& known_group_configs() {
+  static const std::vector<GroupConfig> all = make_group_configs();
+  return all;
+}
+
+/// A duration of ISO 8601 in lower case, such as "p1dt12h" or "pt0.5s".
+std::optional<double> iso_duration_ms(std::string_view text) {
+  if (!text.starts_with('p') || text.ends_with('p') || text.ends_with('t')) return std::nullopt;
+  text.remove_prefix(1);
+  const auto take = [&text](char unit) {
+    const std::size_t digits = text.find_first_not_of("0123456789.");
+    if (digits == std::string_view::npos || text[digits] != unit) return 0.0;
+    double number = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + digits, number);
+    if (error == std::errc() && end == text.data() + digits) text.remove_prefix(digits + 1);
+    return number;
+  };
+  double seconds = take('d') * 86'400;
+  if (text.starts_with('t')) {
+    text.remove_prefix(1);
+    for (const auto& [unit, length] : {std::pair('h', 3'600), {'m', 60}, {'s', 1}}) seconds += take(unit) * length;
+  }
+  return text.empty() ? std::optional(seconds * 1'000) : std::nullopt;
+}
+
+Result<std::string> check_group_config(std::string_view name, std::string_view typed) {
+  if (!is_utf8(name) || !is_utf8(typed) || std::max(name.size(), typed.size()) > kMaxGroupConfigText) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("configs are UTF-8 of up to {} bytes", kMaxGroupConfigText));
+  }
+  const GroupConfig& config = *std::ranges::min_element(
+      known_group_configs(), {}, [name](const GroupConfig& one) { return edit_distance(name, one.known.name); });
+  if (config.known.name != name) {
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("Unknown group config name: {}; did you mean {}?", name, config.known.name));
+  }
+  WALRUS_ASSIGN(std::string value, check_value(config.known, typed));
+  const auto invalid = [&](std::string_view reason) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("{}={}: {}", name, typed, reason));
+  };
+  if (!config.why_fixed.empty() && value != config.known.value) {
+    return invalid(fmt::format("it can only be {}, since {}", config.known.value, config.why_fixed));
+  }
+  if (name == metadata::kShareStartConfig) WALRUS_TRY(share_start(value, 0));
+  if (name == metadata::kDeadTopicConfig && !value.empty() &&
+      (!protocol::valid_topic_name(value) || value.contains('#'))) {
+    return invalid("no topic can have this name");
+  }
+  return value;
+}
+
+Status check_timing(const metadata::GroupConfigs& configs, std::string_view heartbeat, std::string_view session) {
+  if (metadata::number_in(configs, heartbeat).value_or(metadata::kGroupHeartbeatInterval.count()) <
+      metadata::number_in(configs, session).value_or(metadata::kGroupSessionTimeout.count())) {
+    return {};
+  }
+  return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be greater than {}", session, heartbeat));
+}
+
+}  // namespace
+
+Result<protocol::Position> share_start(std::string_view value, std::int64_t now_ms) {
+  using Kind = protocol::Position::Kind;
+  constexpr std::string_view kByDuration = "by_duration:";
+  const std::string text = lower_case(value);
+  if (text == "earliest") return protocol::Position{.kind = Kind::kEarliest};
+  if (text == "latest") return protocol::Position{.kind = Kind::kLatest};
+  if (const auto ago =
+          text.starts_with(kByDuration) ? iso_duration_ms(text.substr(kByDuration.size())) : std::nullopt) {
+    return protocol::Position{Kind::kTime,
+                              static_cast<std::uint64_t>(std::max(static_cast<double>(now_ms) - *ago, 0.0))};
+  }
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("{}={}: it is earliest, latest, or a duration such as by_duration:PT12H",
+                          metadata::kShareStartConfig, value));
+}
+
+std::vector<TopicConfig> all_group_configs(const metadata::View& view, std::string_view group) {
+  std::vector<TopicConfig> all;
+  for (const auto& [known, why_fixed] : known_group_configs()) {
+    const auto value = metadata::text_in(metadata::group_configs(view, group), known.name);
+    all.push_back({.name = std::string(known.name),
+                   .value = std::string(value.value_or(known.value)),
+                   .is_default = !value,
+                   .type = known.type});
+  }
+  return all;
+}
+
+Result<metadata::GroupConfigs> changed_group_configs(metadata::GroupConfigs configs, const ConfigChange& change) {
+  if (!change.append.empty() || !change.subtract.empty()) {
+    return fail(ErrorCode::kInvalidArgument, "no config of a group is a list");
+  }
+  if (change.replace_all) configs.clear();
+  for (const std::string& name : change.unset) configs.erase(name);
+  for (const auto& [name, value] : change.set) {
+    WALRUS_ASSIGN(configs[name], check_group_config(name, value));
+  }
+  WALRUS_TRY(check_timing(configs, metadata::kConsumerHeartbeatConfig, metadata::kConsumerSessionConfig));
+  WALRUS_TRY(check_timing(configs, metadata::kShareHeartbeatConfig, metadata::kShareSessionConfig));
+  return configs;
+}
+
+void alter_group_configs(const Call& call, ConfigChange change, io::Done done) {
+  Plan plan = [call, change = std::move(change)](const metadata::View& view) -> Result<metadata::Command> {
+    const metadata::GroupConfigs& before = metadata::group_configs(view, call.group);
+    WALRUS_ASSIGN(const metadata::GroupConfigs after, changed_group_configs(before, change));
+    const std::string_view dead = metadata::text_in(after, metadata::kDeadTopicConfig).value_or("");
+    if (!dead.empty() && dead != metadata::text_in(before, metadata::kDeadTopicConfig)) {
+      WALRUS_TRY(call.authorize(access::Action::kWriteDeadLetters, dead));
+    }
+    metadata::Command command;
+    metadata::SetGroupConfigs& set = *command.mutable_set_group_configs();
+    set.set_group(call.group);
+    *set.mutable_configs() = metadata::to_config_list(after);
+    *set.mutable_expected() = metadata::to_config_list(before);
+    return command;
+  };
+  change_cluster(call, access::Action::kAlterGroupConfigs, {}, std::move(plan), std::move(done),
+                 OnConflict::kPlanAgain);
+}
+
+}  // namespace walrus::admin

@@ -1,0 +1,29 @@
+// The configs of consumer groups and share groups: names, defaults, bounds, and changes. A value that promises
+// something Walrus does not do is rejected with the reason.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/call.h"
+#include "admin/topic_configs.h"
+#include "admin/topics.h"
+#include "protocol/read_requests.h"
+
+namespace walrus::admin {
+
+/// With the defaults of those that are not set, by name.
+std::vector<TopicConfig> all_group_configs(const metadata::View& view, std::string_view group);
+
+/// In canonical form. kInvalidArgument names the config and the reason.
+Result<metadata::GroupConfigs> changed_group_configs(metadata::GroupConfigs configs, const ConfigChange& change);
+
+/// Of the call's group. Naming a dead-letter topic needs the ACLs to write to it.
+void alter_group_configs(const Call& call, ConfigChange change, io::Done done);
+
+/// Where a value of share.auto.offset.reset lets a group start at the time `now_ms`.
+Result<protocol::Position> share_start(std::string_view value, std::int64_t now_ms);
+
+}  // namespace walrus::admin
