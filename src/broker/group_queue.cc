@@ -17,6 +17,7 @@ constexpr std::size_t kMaxJoinedSpans = 1'000;
 
 /// LEASE is not idempotent: records whose response was lost are delivered again only later.
 bool is_idempotent(const cursors::GroupCall& call) {
+  if (call.verb == Verb::kAcquire || call.verb == Verb::kAcknowledge) return false;
   return call.verb == Verb::kRead ? !call.advance : call.verb != Verb::kLease && call.verb != Verb::kNack;
 }
 

@@ -72,6 +72,8 @@ class PartitionReader {
   void read(std::vector<PartitionRead> requests, const Bounds& bounds, std::weak_ptr<const void> reader, Done done);
   /// Completes every read with the data that it has. Later reads do not wait.
   void stop_waiting();
+  bool is_stopping() const { return stopped_; }
+  const ShardDirectory& brokers() const { return directory_; }
 
   /// The first record that is kept.
   void find_start(const std::string& partition, FoundDone done);

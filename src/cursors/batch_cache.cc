@@ -1,5 +1,6 @@
 #include "cursors/batch_cache.h"
 
+#include <algorithm>
 #include <atomic>
 #include <utility>
 
@@ -71,6 +72,16 @@ std::optional<SharedBytes> BatchCache::take(Offset first, std::uint64_t max_reco
   if (next_ >= end_ || builder.empty()) clear();
   if (builder.empty()) return std::nullopt;
   return builder.finish_shared(base);
+}
+
+storage::Batches BatchCache::from(Offset first) {
+  if (first < begin_ || first >= end_) return {};
+  used_ = true;
+  const auto ends_before = [first](const SharedBytes& batch) {
+    const auto header = storage::parse_batch_header(batch.view());
+    return header && header->end_offset() <= first;
+  };
+  return {std::ranges::partition_point(batches_, ends_before), batches_.end()};
 }
 
 void BatchCache::clear() {

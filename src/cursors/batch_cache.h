@@ -23,6 +23,8 @@ class BatchCache {
   /// The next records from `first` on, as next_records() finds them, in a batch of their own. Nothing if they are not
   /// here, or if a read would return more of them.
   std::optional<SharedBytes> take(Offset first, std::uint64_t max_records, std::size_t max_bytes);
+  /// The batches as they are, from the one with `first` on; none if that is not here.
+  storage::Batches from(Offset first);
   /// To be called from time to time: releases batches that were not used since the last call.
   void drop_idle();
 

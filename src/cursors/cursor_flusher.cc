@@ -7,9 +7,7 @@ namespace walrus::cursors {
 
 namespace {
 constexpr auto kRetryDelay = std::chrono::milliseconds(20);
-// A proposal that is too large would be retried forever. The last group that is added to one may be a work queue with
-// as many failures (at most 30 bytes in protobuf) and done ranges (20) as a queue can have.
-constexpr std::size_t kMaxQueueBytes = limits::kMaxQueueExceptions * (30 + 20);
+// A proposal that is too large would be retried forever. The last group that is added to one may be a full work queue.
 static_assert(limits::kMaxGroupBytesPerProposal + kMaxQueueBytes + 4 * limits::kKiB <= limits::kMaxCommandBytes);
 }  // namespace
 

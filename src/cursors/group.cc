@@ -62,6 +62,7 @@ void Group::execute(const GroupCall& call, GroupDone done) {
   if (call.verb == Verb::kForget) return forget(std::move(done));
   if (Status status = usable(); !status) return done(fail(status.error()));
   if (!work_ && (call.verb == Verb::kRead || call.verb == Verb::kCommit)) reads_ = true;
+  if (work_) work_->follow_configs();
   switch (call.verb) {
     case Verb::kRead:
       return serve({.call = call, .until = context_->loop.now() + call.wait, .done = std::move(done)});
@@ -84,10 +85,28 @@ void Group::execute(const GroupCall& call, GroupDone done) {
       if (!work_) return done(fail(ErrorCode::kConflict, "the record is not on lease"));
       return call.verb == Verb::kNack ? work_->give_up(call.queue, std::move(done))
                                       : work_->extend(call.queue, std::move(done));
+    case Verb::kShare:
+    case Verb::kAcquire:
+    case Verb::kAcknowledge:
+    case Verb::kRelease:
+    case Verb::kWatch:
+      return execute_for_share_group(call, std::move(done));
     case Verb::kForget:
     case Verb::kList:
       return;
   }
+}
+
+void Group::execute_for_share_group(const GroupCall& call, GroupDone done) {
+  if (call.verb == Verb::kShare) {
+    if (reads_) return done(refuse_lease());
+    const bool is_new = !work_;
+    return as_work_queue().share(is_new, std::move(done));
+  }
+  if (!work_) return done(fail(ErrorCode::kNotFound, "the group is no work queue"));
+  if (call.verb == Verb::kAcknowledge) return work_->acknowledge(call.share, std::move(done));
+  if (call.verb == Verb::kRelease) return work_->release(call.share.holder, std::move(done));
+  work_->lease(call, std::move(done));
 }
 
 WorkGroup& Group::as_work_queue() {
@@ -125,7 +144,7 @@ void Group::serve(PendingRead read) {
     return wake_later();
   }
   if (work_) return work_->serve(std::move(read));
-  if (read.call.verb == Verb::kLease) {
+  if (read.call.verb != Verb::kRead) {
     read.done(refuse_lease());
     return wake_later();
   }
@@ -231,6 +250,12 @@ void Group::freeze() {
   frozen_ = true;
   cursor_->freeze();
   parked_.fail_all({ErrorCode::kNotLeader, {}});
+}
+
+void Group::hand_over_leases() {
+  if (on_lease() == 0 || record_.deleting() || record_.ended()) return;
+  work_->hand_over();
+  on_moved();
 }
 
 void Group::fail_waiters() { parked_.fail_all({ErrorCode::kUnavailable, "the node is stopping"}); }

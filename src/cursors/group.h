@@ -31,6 +31,9 @@ namespace walrus::cursors {
 
 class WorkGroup;
 
+/// Of a work queue in a proposal: as many failures (at most 30 bytes in protobuf) and done ranges (20) as it can have.
+inline constexpr std::size_t kMaxQueueBytes = limits::kMaxQueueExceptions * (30 + 20);
+
 class Group : public std::enable_shared_from_this<Group> {
  public:
   /// `stored` is what Raft knows, `position` where to continue: not below the stored one, and within what can be read.
@@ -61,6 +64,8 @@ class Group : public std::enable_shared_from_this<Group> {
 
   /// The group no longer changes: later calls and parked reads get kNotLeader.
   void freeze();
+  /// After freeze(): Raft learns of the leases, so that the next owner keeps them.
+  void hand_over_leases();
   /// The node is stopping: clients of parked reads should retry at another one.
   void fail_waiters();
   /// Another node owns the group: what Raft has not confirmed gets kNotLeader.
@@ -96,6 +101,7 @@ class Group : public std::enable_shared_from_this<Group> {
   bool has_more() const;
   WorkGroup& as_work_queue();
   void end_work_queue(GroupDone done);
+  void execute_for_share_group(const GroupCall& call, GroupDone done);
   void serve(PendingRead read);
   void read_records(PendingRead read);
   void respond_empty(GroupDone done) const;

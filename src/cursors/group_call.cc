@@ -29,6 +29,14 @@ void write_call(const GroupCall& call, peer::Group& to) {
   if (call.queue.max_attempts) to.set_max_tries(*call.queue.max_attempts);
   if (call.queue.in_flight) to.set_in_flight(*call.queue.in_flight);
   if (call.queue.dead_topic) to.set_dead_topic(*call.queue.dead_topic);
+  to.set_member(call.share.holder.member);
+  to.set_session(call.share.holder.session);
+  to.set_whole_batches(call.share.whole_batches);
+  for (const Acknowledgement& one : call.share.acknowledgements) {
+    to.add_acknowledgements(one.first.value());
+    to.add_acknowledgements(one.last.value());
+    to.add_acknowledgements(std::to_underlying(one.type));
+  }
 }
 
 namespace {
@@ -36,8 +44,16 @@ namespace {
 /// The client's node has checked these bounds already.
 bool within_bounds(const GroupCall& call) {
   const auto max_ms = static_cast<std::uint32_t>(limits::kMaxLeaseTime / std::chrono::milliseconds(1));
-  const bool reads = call.verb == GroupCall::Verb::kRead || call.verb == GroupCall::Verb::kLease;
-  if (reads && (call.records == 0 || call.bytes == 0 || call.wait > limits::kMaxReadWait)) return false;
+  const bool reads = call.verb == GroupCall::Verb::kRead || call.verb == GroupCall::Verb::kLease ||
+                     call.verb == GroupCall::Verb::kAcquire;
+  if (reads && (call.records == 0 || call.bytes == 0)) return false;
+  if (call.wait > limits::kMaxReadWait) return false;
+  Offset next;
+  for (const Acknowledgement& one : call.share.acknowledgements) {
+    if (one.first < next || one.last < one.first || one.last.value() > INT64_MAX) return false;
+    if (one.type > Acknowledgement::Type::kRenew) return false;
+    next = one.last + 1;
+  }
   std::uint64_t count = 0;
   for (const protocol::OffsetSpan& span : call.queue.spans) {
     if (span.first > span.last || span.last - span.first >= limits::kMaxLeases) return false;
@@ -51,7 +67,7 @@ bool within_bounds(const GroupCall& call) {
 }  // namespace
 
 Result<GroupCall> read_call(const peer::Group& from) {
-  if (from.verb() < 1 || from.verb() > static_cast<std::uint32_t>(GroupCall::Verb::kEndQueue)) {
+  if (from.verb() < 1 || from.verb() > static_cast<std::uint32_t>(GroupCall::Verb::kWatch)) {
     return fail(ErrorCode::kUnsupported,
                 fmt::format("request {} about a group is not known to this version of walrusd", from.verb()));
   }
@@ -71,6 +87,12 @@ Result<GroupCall> read_call(const peer::Group& from) {
   if (from.has_max_tries()) call.queue.max_attempts = from.max_tries();
   if (from.has_in_flight()) call.queue.in_flight = from.in_flight();
   if (from.has_dead_topic()) call.queue.dead_topic = from.dead_topic();
+  call.share = {.holder = {.member = from.member(), .session = from.session()}, .whole_batches = from.whole_batches()};
+  for (int i = 0; i + 2 < from.acknowledgements_size(); i += 3) {
+    call.share.acknowledgements.push_back({.first = Offset(from.acknowledgements(i)),
+                                           .last = Offset(from.acknowledgements(i + 1)),
+                                           .type = static_cast<Acknowledgement::Type>(from.acknowledgements(i + 2))});
+  }
   if (!within_bounds(call)) {
     return fail(ErrorCode::kCorrupt, "a request about a group exceeds the bounds of the protocol");
   }
@@ -82,7 +104,8 @@ namespace {
 /// A smaller batch is sent whole, even if some of its records were not asked for: to build a new one costs more.
 constexpr std::size_t kSmallBatch = 4 * limits::kKiB;
 
-/// The batches that hold the records of the response. Large ones are cut down to these records.
+}  // namespace
+
 storage::Batches batches_to_send(const GroupResponse& response) {
   storage::Batches wanted;
   for (const SharedBytes& batch : response.batches) {
@@ -97,8 +120,6 @@ storage::Batches batches_to_send(const GroupResponse& response) {
   return wanted;
 }
 
-}  // namespace
-
 io::Message group_reply(const GroupResponse& response) {
   peer::GroupReply header;
   header.set_first(response.first.value());
@@ -106,6 +127,13 @@ io::Message group_reply(const GroupResponse& response) {
   header.set_end(response.end.value());
   header.set_json(response.json);
   for (const std::uint32_t attempts : response.attempts) header.add_tries(attempts);
+  for (const AcquiredRange& range : response.acquired) {
+    header.add_acquired(range.first.value());
+    header.add_acquired(range.last.value());
+    header.add_acquired(range.attempts);
+  }
+  header.set_has_more(response.has_more);
+  header.set_lease_ms(response.lease_ms);
   return io::make_message(peer::GROUP_REPLY, header, replication::join_batches(batches_to_send(response)));
 }
 
@@ -115,7 +143,14 @@ Result<GroupResponse> group_response_from(const io::Message& message) {
                          .next = Offset(header.next()),
                          .end = Offset(header.end()),
                          .json = std::move(*header.mutable_json()),
-                         .attempts = {header.tries().begin(), header.tries().end()}};
+                         .attempts = {header.tries().begin(), header.tries().end()},
+                         .has_more = header.has_more(),
+                         .lease_ms = header.lease_ms()};
+  for (int i = 0; i + 2 < header.acquired_size(); i += 3) {
+    response.acquired.push_back({.first = Offset(header.acquired(i)),
+                                 .last = Offset(header.acquired(i + 1)),
+                                 .attempts = static_cast<std::uint32_t>(header.acquired(i + 2))});
+  }
   if (!message.body.empty()) {
     WALRUS_ASSIGN(response.batches, replication::split_batches(message.body));
   }

@@ -13,6 +13,7 @@
 #include "cursors/requester.h"
 #include "io/loop.h"
 #include "io/transport.h"
+#include "metadata/state/groups.h"
 #include "protocol/queue_requests.h"
 #include "storage/segment.h"
 
@@ -21,6 +22,28 @@ class Group;
 }
 
 namespace walrus::cursors {
+
+/// What a member of a share group says about consecutive records that it has on lease.
+struct Acknowledgement {
+  /// The values are Kafka's.
+  enum class Type : std::uint8_t { kGap = 0, kAccept = 1, kRelease = 2, kReject = 3, kRenew = 4 };
+  Offset first;
+  Offset last;
+  Type type = Type::kAccept;
+};
+
+struct ShareArguments {
+  metadata::LeaseHolder holder = {};
+  bool whole_batches = false;  ///< kAcquire may exceed its number of records to reach the end of a batch
+  std::vector<Acknowledgement> acknowledgements = {};  ///< ascending, without overlaps
+};
+
+struct AcquiredRange {
+  Offset first;
+  Offset last;
+  std::uint32_t attempts = 0;  ///< this one included
+  friend bool operator==(const AcquiredRange&, const AcquiredRange&) = default;
+};
 
 struct GroupCall {
   /// The values are sent between nodes.
@@ -36,6 +59,12 @@ struct GroupCall {
     kNack = 9,
     kExtend = 10,
     kEndQueue = 11,
+    // For share groups. All but the first fail with kNotFound unless the group is a work queue.
+    kShare = 12,        ///< makes the group a work queue of a share group; a new one starts at `offset`
+    kAcquire = 13,      ///< leases records to a holder, also across offsets that it cannot have
+    kAcknowledge = 14,  ///< all or nothing; kConflict unless the holder's member has the records
+    kRelease = 15,      ///< ends the leases of a holder; with session 0, those of all its sessions
+    kWatch = 16,        ///< waits until records can be leased
   };
   Verb verb = Verb::kList;
   std::string group;
@@ -47,6 +76,7 @@ struct GroupCall {
   protocol::QueueArguments queue = {};  ///< verbs of work queues
   /// READ, LEASE: the client that waits; at the leader, the node that asks for it.
   std::shared_ptr<const Requester> reader = {};
+  ShareArguments share = {};
 };
 
 struct GroupResponse {
@@ -56,8 +86,14 @@ struct GroupResponse {
   storage::Batches batches = {};             ///< READ, LEASE: they hold the records
   std::string json = {};                     ///< LIST
   std::vector<std::uint32_t> attempts = {};  ///< LEASE: how often each record has been delivered, this time included
+  std::vector<AcquiredRange> acquired = {};  ///< kAcquire: ascending; the batches may have other records, too
+  bool has_more = false;                     ///< kAcquire, kWatch: more records can be leased
+  std::uint32_t lease_ms = 0;                ///< kAcquire, kAcknowledge
 };
 using GroupDone = std::move_only_function<void(Result<GroupResponse>)>;
+
+/// The batches that hold the records of the response. Large ones are cut down to these records.
+storage::Batches batches_to_send(const GroupResponse& response);
 
 /// To and from GROUP and GROUP_REPLY messages. The caller sets the address of the partition. kCorrupt when malformed.
 void write_call(const GroupCall& call, peer::Group& to);

@@ -9,6 +9,7 @@
 #include "cursors/group_cursor.h"
 #include "io/file.h"
 #include "io/loop.h"
+#include "metadata/state/groups.h"
 #include "storage/record_batch.h"
 
 namespace walrus::cursors {
@@ -39,6 +40,9 @@ struct GroupContext {
   std::function<void(io::Done done)> confirm;
   /// A work queue has given up a record.
   std::function<void(const std::string& group)> on_dead_letter = [](const std::string&) {};
+  /// The settings in effect for a work queue that has these of its own.
+  std::function<metadata::QueueSettings(const std::string& group, metadata::QueueSettings own)> effective_settings =
+      [](const std::string&, metadata::QueueSettings own) { return own; };
 };
 
 }  // namespace walrus::cursors

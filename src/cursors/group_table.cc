@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "cursors/kafka_groups.h"
+#include "metadata/state/group_configs.h"
 
 namespace walrus::cursors {
 
@@ -20,13 +21,13 @@ metadata::GroupInfo stored_in(const metadata::Groups& groups, std::string_view n
 }  // namespace
 
 GroupTable::GroupTable(GroupContext context, metadata::MetadataClient& metadata)
-    : context_(with_timer(std::move(context))), metadata_(metadata) {
+    : context_(completed(std::move(context))), metadata_(metadata) {
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
   const std::string name(metadata::kSharedGroup);
   shared_ = open(name, partition ? stored_in(*metadata_.view()->groups(*partition), name) : metadata::GroupInfo{});
 }
 
-std::shared_ptr<const GroupContext> GroupTable::with_timer(GroupContext context) {
+std::shared_ptr<const GroupContext> GroupTable::completed(GroupContext context) {
   context.call_at = [this](io::TimePoint at) {
     if (!frozen_) arm(at);
   };
@@ -34,6 +35,11 @@ std::shared_ptr<const GroupContext> GroupTable::with_timer(GroupContext context)
     if (frozen_) return;
     any_parked_ = true;
     arm(until);
+  };
+  context.effective_settings = [this](const std::string& group, metadata::QueueSettings own) {
+    const metadata::ViewPtr view = metadata_.view();
+    const metadata::PartitionPtr partition = view->find_partition(context_->partition);
+    return partition ? metadata::effective_settings(*view, partition->topic->name, group, std::move(own)) : own;
   };
   return std::make_shared<const GroupContext>(std::move(context));
 }
@@ -48,7 +54,13 @@ std::shared_ptr<Group> GroupTable::open(const std::string& name, const metadata:
   return groups_[name] = std::move(group);
 }
 
-Result<std::shared_ptr<Group>> GroupTable::find_or_open(const std::string& name) {
+bool GroupTable::exists(const std::string& name) const {
+  if (const auto known = groups_.find(name); known != groups_.end()) return !known->second->record().deleted();
+  const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
+  return partition && metadata_.view()->groups(*partition)->contains(name);
+}
+
+Result<std::shared_ptr<Group>> GroupTable::find_or_open(const std::string& name, Offset start) {
   if (const auto known = groups_.find(name); known != groups_.end() && !known->second->record().deleted()) {
     return known->second;
   }
@@ -65,7 +77,7 @@ Result<std::shared_ptr<Group>> GroupTable::find_or_open(const std::string& name)
   metadata::GroupInfo known = stored_in(*stored, name);
   // A group of this name may have been deleted, with proposals that are still on their way to Raft: the new one
   // outranks them.
-  if (is_new) known.generation = metadata_.view()->version();
+  if (is_new) known = {.offset = start, .generation = metadata_.view()->version()};
   return open(name, known);
 }
 
@@ -92,7 +104,11 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
       return change_kafka_group(metadata_, context_->loop, context_->partition, call, std::move(done));
     }
   }
-  const auto group = find_or_open(call.group);
+  if (call.verb > Verb::kShare && !exists(call.group)) return done(fail(ErrorCode::kNotFound, "no such work queue"));
+  if (const Offset end = context_->records.high_watermark(); call.verb == Verb::kShare && call.offset > end) {
+    return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", end)));
+  }
+  const auto group = find_or_open(call.group, call.verb == Verb::kShare ? call.offset : Offset());
   if (!group) return done(fail(group.error()));
   if (call.verb != Verb::kSeek) return (*group)->execute(call, std::move(done));
   // A group is told of a trim once, so it must not move back into deleted records later.
@@ -121,6 +137,7 @@ std::string GroupTable::list() const {
                     {"committed", row.second.value()},
                     {"end", end.value()},
                     {"lag", end > row.first ? end - row.first : 0}});
+    if (partition) add_queue_type(*metadata_.view(), *partition, name, list.back());
   }
   add_kafka_groups(*metadata_.view(), context_->partition, end, list);
   return list.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
@@ -171,7 +188,10 @@ void GroupTable::drop_idle() {
 void GroupTable::freeze() {
   frozen_ = true;
   expiry_.cancel();
-  for (auto& [name, group] : groups_) group->freeze();
+  for (auto& [name, group] : groups_) {
+    group->freeze();
+    if (metadata_.view()->level() >= metadata::kAssignedGroupsLevel) group->hand_over_leases();
+  }
 }
 
 void GroupTable::fail_waiters() {
@@ -179,7 +199,8 @@ void GroupTable::fail_waiters() {
 }
 
 void GroupTable::end() {
-  freeze();
+  frozen_ = true;
+  expiry_.cancel();
   for (auto& [name, group] : groups_) group->end();
 }
 

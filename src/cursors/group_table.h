@@ -33,16 +33,19 @@ class GroupTable {
   void on_trim(Offset start);
   /// To be called from time to time; see GroupCursor.
   void drop_idle();
-  // See Group.
+  /// For a roll or a clean stop: freezes the groups, and has their leases handed over.
   void freeze();
+  // See Group.
   void end();
   void fail_waiters();
   /// A group has changed, and Raft does not know it yet. GET's position does not count: a roll's proposal carries it.
   bool unwritten() const;
 
  private:
-  std::shared_ptr<const GroupContext> with_timer(GroupContext context);
-  Result<std::shared_ptr<Group>> find_or_open(const std::string& name);
+  std::shared_ptr<const GroupContext> completed(GroupContext context);
+  bool exists(const std::string& name) const;
+  /// A new group starts at `start`, or at the first record.
+  Result<std::shared_ptr<Group>> find_or_open(const std::string& name, Offset start);
   std::shared_ptr<Group> open(const std::string& name, const metadata::GroupInfo& stored);
   /// The groups that Raft knows, and those that exist only here so far.
   std::size_t count(const metadata::Groups& stored) const;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "metadata/state/consumer_groups.h"
+#include "metadata/state/group_configs.h"
 
 namespace walrus::cursors {
 
@@ -21,8 +22,19 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
                       {"lag", end > position->offset ? end - position->offset : 0},
                       {"kind", "kafka"},
                       {"members", group->members}});
+      if (group->type != metadata::GroupType::kClassic) rows.back()["type"] = name_of(group->type);
     }
   }
+}
+
+void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, std::string_view name,
+                    nlohmann::ordered_json& row) {
+  const metadata::GroupInfo* const state = metadata::find_queue(view, partition, name);
+  if (state == nullptr) return;
+  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
+  const bool is_share = group && group->type == metadata::GroupType::kShare && state->queue->settings.of_share_group;
+  row["type"] = is_share ? "share" : "queue";
+  if (is_share) row["members"] = group->members;
 }
 
 bool is_kafka_group(const metadata::View& view, PartitionId partition, std::string_view name) {

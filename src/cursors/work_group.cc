@@ -7,6 +7,8 @@
 
 #include "cursors/group.h"
 #include "cursors/record_run.h"
+#include "cursors/share_leases.h"
+#include "metadata/state/group_configs.h"
 #include "metadata/state/group_message.h"
 
 namespace walrus::cursors {
@@ -23,7 +25,17 @@ metadata::QueueInfo with_local_times(metadata::QueueInfo queue, std::int64_t now
   for (metadata::QueueFailure& failure : queue.failures) {
     failure.due_ms = now_ms + std::clamp<std::int64_t>(failure.due_ms - wall_ms, 0, longest);
   }
+  queue.handed_over_ms = now_ms - std::clamp<std::int64_t>(wall_ms - queue.handed_over_ms, 0, longest);
   return queue;
+}
+
+metadata::QueueSettings changed_by(const protocol::QueueArguments& change, metadata::QueueSettings settings) {
+  settings.lease_ms = change.visible_ms.value_or(settings.lease_ms);
+  settings.max_attempts = change.max_attempts.value_or(settings.max_attempts);
+  settings.retry_delay_ms = change.delay_ms.value_or(settings.retry_delay_ms);
+  settings.in_flight = change.in_flight.value_or(settings.in_flight);
+  settings.dead_topic = change.dead_topic.value_or(settings.dead_topic);
+  return settings;
 }
 
 }  // namespace
@@ -36,7 +48,9 @@ WorkGroup::WorkGroup(Group& group, Offset position)
 WorkGroup::WorkGroup(Group& group, const metadata::QueueInfo& stored, Offset position)
     : group_(group),
       queue_(with_local_times(stored, now_ms(), group.context().loop.wall_ms()), group.record().stored().offset),
-      dead_letters_(group, queue_) {
+      dead_letters_(group, queue_),
+      own_settings_(stored.settings) {
+  follow_configs();
   queue_.trim(position);
   group.context().call_at(group.context().loop.now());
 }
@@ -56,17 +70,42 @@ void WorkGroup::write(metadata::CommitCursors::Position& to) const {
   for (metadata::QueueFailure& failure : state.failures) {  // by the wall clock, which other nodes know, too
     failure.due_ms = std::max<std::int64_t>(0, failure.due_ms - now_ms()) + group_.context().loop.wall_ms();
   }
+  state.settings = own_settings_;
+  if (handing_over_) {
+    state.leases = queue_.leases(now_ms());
+    state.handed_over_ms = group_.context().loop.wall_ms();
+  }
   *to.mutable_queue() = metadata::to_message(state);
+  if (handing_over_ && to.queue().ByteSizeLong() > kMaxQueueBytes) to.mutable_queue()->clear_leases();
+}
+
+void WorkGroup::follow_configs() {
+  if (!of_share_group()) return;
+  metadata::QueueSettings settings = group_.context().effective_settings(group_.name(), own_settings_);
+  if (settings == queue_.settings()) return;
+  queue_.set_settings(std::move(settings));
+  group_.context().call_at(group_.context().loop.now());  // other records may be dead letters now
+}
+
+void WorkGroup::share(bool is_new, GroupDone done) {
+  if (!of_share_group()) {
+    if (is_new) own_settings_ = metadata::share_queue_settings();
+    own_settings_.of_share_group = true;
+    follow_configs();
+    group_.record().mark_changed();
+  }
+  group_.respond_when_written(std::move(done));
 }
 
 void WorkGroup::configure(const protocol::QueueArguments& change, GroupDone done) {
-  metadata::QueueSettings settings = queue_.settings();
-  settings.lease_ms = change.visible_ms.value_or(settings.lease_ms);
-  settings.max_attempts = change.max_attempts.value_or(settings.max_attempts);
-  settings.retry_delay_ms = change.delay_ms.value_or(settings.retry_delay_ms);
-  settings.in_flight = change.in_flight.value_or(settings.in_flight);
-  settings.dead_topic = change.dead_topic.value_or(settings.dead_topic);
-  queue_.set_settings(std::move(settings));
+  metadata::QueueSettings own = changed_by(change, own_settings_);
+  metadata::QueueSettings effective = group_.context().effective_settings(group_.name(), own);
+  if (changed_by(change, effective) != effective) {
+    return done(
+        fail(ErrorCode::kRefused, "a config of the share group sets this: change or delete it with kafka-configs"));
+  }
+  own_settings_ = std::move(own);
+  queue_.set_settings(std::move(effective));
   group_.record().mark_changed();
   group_.respond_when_written(std::move(done));
   dead_letters_.move_all();
@@ -92,7 +131,16 @@ void WorkGroup::lease(const GroupCall& call, GroupDone done) {
 }
 
 void WorkGroup::serve(PendingRead lease) {
-  const auto run = leasing_ ? std::nullopt : queue_.next_run(now_ms(), lease.call.records, readable_end());
+  if (lease.call.verb == GroupCall::Verb::kWatch) {
+    if (!has_more()) return group_.park(std::move(lease));
+    lease.done(GroupResponse{.has_more = true});
+    return group_.wake_later();
+  }
+  const bool acquires = lease.call.verb == GroupCall::Verb::kAcquire;
+  // A member of a share group waits with kWatch: it may get records of another partition meanwhile.
+  if (acquires && leasing_) return lease.done(GroupResponse());
+  const auto run =
+      leasing_ ? std::nullopt : queue_.next_run(now_ms(), acquires ? 1 : lease.call.records, readable_end());
   const io::TimePoint now = group_.context().loop.now();
   if (leasing_ && lease.until <= now) lease.until = now + kWaitForOtherLease;
   if (!run) return group_.park(std::move(lease));
@@ -120,20 +168,28 @@ void WorkGroup::serve_again(PendingRead lease) {
 }
 
 void WorkGroup::read_for_lease(WorkQueue::Run run, PendingRead lease) {
-  auto cached = group_.cursor().kept().take(run.first, run.count, lease.call.bytes);
-  storage::BatchesDone on_read = [weak = weak(), run,
+  const bool acquires = lease.call.verb == GroupCall::Verb::kAcquire;
+  storage::Batches cached;
+  if (acquires) {
+    cached = group_.cursor().kept().from(run.first);
+  } else if (auto batch = group_.cursor().kept().take(run.first, run.count, lease.call.bytes)) {
+    cached.push_back(*std::move(batch));
+  }
+  storage::BatchesDone on_read = [weak = weak(), run, acquires, from_cache = !cached.empty(),
                                   lease = std::move(lease)](Result<storage::Batches> batches) mutable {
     const auto self = weak.lock();
     if (!self || self->group_.frozen()) return lease.done(fail(ErrorCode::kNotLeader));
     self->leasing_ = false;
-    if (batches) {
+    if (batches && acquires) {
+      self->acquire(std::move(lease), *batches, from_cache);
+    } else if (batches) {
       self->grant(run, std::move(lease), std::move(*batches));
     } else {
       lease.done(fail(batches.error()));
     }
     self->group_.wake_later();
   };
-  if (cached) return on_read(storage::Batches{*std::move(cached)});
+  if (!cached.empty()) return on_read(std::move(cached));
   group_.context().records.read(run.first, std::move(on_read));
 }
 
@@ -157,6 +213,46 @@ void WorkGroup::grant(WorkQueue::Run run, PendingRead lease, storage::Batches ba
                          .attempts = queue_.grant(run, until)};
   group_.context().call_at(time_of(until));
   lease.done(std::move(response));
+}
+
+void WorkGroup::acquire(PendingRead lease, const storage::Batches& batches, bool from_cache) {
+  const Offset before = queue_.offset();
+  GroupResponse response{.end = readable_end(), .lease_ms = queue_.settings().lease_ms};
+  const Status acquired = acquire_records(queue_, batches, lease.call, now_ms(), response);
+  if (queue_.offset() != before) group_.on_moved();
+  if (!acquired) return lease.done(fail(acquired.error()));
+  if (!from_cache) group_.cursor().kept().keep(batches, response.next);
+  response.has_more = has_more();
+  group_.context().call_at(time_of(now_ms() + response.lease_ms));
+  lease.done(std::move(response));
+}
+
+void WorkGroup::acknowledge(const ShareArguments& share, GroupDone done) {
+  if (const Status applied = apply_acknowledgements(queue_, share, now_ms()); !applied) {
+    return done(fail(applied.error()));
+  }
+  const std::uint32_t lease_ms = queue_.settings().lease_ms;
+  group_.context().call_at(time_of(now_ms() + lease_ms));
+  on_leases_ended([lease_ms, done = std::move(done)](Result<GroupResponse> written) mutable {
+    // The next leader must not judge them again: it would call them invalid, though they may have taken effect.
+    if (!written) return done(fail(ErrorCode::kOutcomeUnknown, written.error().detail));
+    written->lease_ms = lease_ms;
+    done(std::move(written));
+  });
+}
+
+void WorkGroup::release(metadata::LeaseHolder holder, GroupDone done) {
+  if (!queue_.release(holder, now_ms() + queue_.settings().retry_delay_ms)) return done(GroupResponse());
+  on_leases_ended(std::move(done));
+}
+
+void WorkGroup::on_leases_ended(GroupDone done) {
+  group_.record().mark_changed();
+  group_.respond_when_written(std::move(done));
+  if (const auto delay = queue_.settings().retry_delay_ms; delay > 0)
+    group_.context().call_at(time_of(now_ms() + delay));
+  dead_letters_.move_all();
+  group_.wake();
 }
 
 void WorkGroup::acknowledge(const std::vector<protocol::OffsetSpan>& records, GroupDone done) {
@@ -187,11 +283,8 @@ void WorkGroup::give_up(const protocol::QueueArguments& lease, GroupDone done) {
   if (!queue_.nack(Offset(lease.spans.front().first), lease.attempts, due)) {
     return done(fail(ErrorCode::kConflict, "the record is not on lease, or with another worker by now"));
   }
-  group_.record().mark_changed();
-  group_.respond_when_written(std::move(done));
   group_.context().call_at(time_of(due));
-  dead_letters_.move_all();
-  group_.wake();
+  on_leases_ended(std::move(done));
 }
 
 void WorkGroup::extend(const protocol::QueueArguments& lease, GroupDone done) {
@@ -204,6 +297,7 @@ void WorkGroup::extend(const protocol::QueueArguments& lease, GroupDone done) {
 }
 
 std::optional<io::TimePoint> WorkGroup::expire() {
+  follow_configs();
   if (queue_.expire(now_ms())) group_.on_moved();
   dead_letters_.move_all();
   group_.wake();

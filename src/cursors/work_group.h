@@ -1,6 +1,6 @@
-// The part of a group that is a work queue (docs/internals/adr/0007): executes QUEUE, LEASE, ACK, NACK and EXTEND.
-// WorkQueue has the rules; this class adds the clock, reads the records, and has changes written to Raft. Loop thread
-// only.
+// The part of a group that is a work queue (docs/internals/adr/0007): executes QUEUE, LEASE, ACK, NACK and EXTEND,
+// and the calls of share groups. WorkQueue has the rules; this class adds the clock, reads the records, and has changes
+// written to Raft. Loop thread only.
 #pragma once
 
 #include <memory>
@@ -27,6 +27,7 @@ class WorkGroup {
   /// Everything before it is done.
   Offset offset() const { return queue_.offset(); }
   std::size_t on_lease() const { return queue_.on_lease(); }
+  bool of_share_group() const { return own_settings_.of_share_group; }
   /// A record can be leased now.
   bool has_more();
 
@@ -36,6 +37,12 @@ class WorkGroup {
   void acknowledge(const std::vector<protocol::OffsetSpan>& records, GroupDone done);
   void give_up(const protocol::QueueArguments& lease, GroupDone done);
   void extend(const protocol::QueueArguments& lease, GroupDone done);
+  /// `is_new`: the queue gets Kafka's default settings.
+  void share(bool is_new, GroupDone done);
+  void acknowledge(const ShareArguments& share, GroupDone done);
+  void release(metadata::LeaseHolder holder, GroupDone done);
+  /// Applies the configs that the queue's share group has now.
+  void follow_configs();
 
   /// Completes a LEASE with the next records, or parks it.
   void serve(PendingRead lease);
@@ -47,9 +54,12 @@ class WorkGroup {
   /// The group is no work queue any more: forgets leases, failures and settings.
   void retire() {
     restart(offset());
+    own_settings_ = {};
     queue_.set_settings({});
   }
 
+  /// From now on write() includes the leases.
+  void hand_over() { handing_over_ = true; }
   void write(metadata::CommitCursors::Position& to) const;
 
  private:
@@ -61,10 +71,15 @@ class WorkGroup {
   void serve_again(PendingRead lease);
   void read_for_lease(WorkQueue::Run run, PendingRead lease);
   void grant(WorkQueue::Run run, PendingRead lease, storage::Batches batches);
+  void acquire(PendingRead lease, const storage::Batches& batches, bool from_cache);
+  /// Leases have ended: responds when Raft knows it.
+  void on_leases_ended(GroupDone done);
 
   Group& group_;
   WorkQueue queue_;
   DeadLetters dead_letters_;
+  metadata::QueueSettings own_settings_;  // queue_ has those in effect
+  bool handing_over_ = false;
   bool leasing_ = false;  // records are being read for a lease
 };
 

@@ -10,8 +10,31 @@ WorkQueue::WorkQueue(const metadata::QueueInfo& stored, Offset offset)
     : settings_(stored.settings), offset_(offset), next_(offset) {
   for (const metadata::OffsetRange& range : stored.done) done_[range.begin] = range.end;
   for (const metadata::QueueFailure& failure : stored.failures) {
-    failures_[failure.offset] = {.due_ms = failure.due_ms, .attempts = failure.attempts};
+    failures_[failure.offset] = {.due_ms = failure.due_ms, .attempts = failure.attempts, .rejected = failure.rejected};
   }
+  for (const metadata::QueueLease& lease : stored.leases) {
+    for (Offset record = lease.first; record < lease.first + lease.count; record += 1) {
+      if (done(record)) continue;
+      failures_.erase(record);
+      leases_[record] = {
+          .until_ms = stored.handed_over_ms + lease.left_ms, .attempts = lease.attempts, .holder = lease.holder};
+    }
+  }
+}
+
+std::vector<metadata::QueueLease> WorkQueue::leases(std::int64_t now_ms) const {
+  std::vector<metadata::QueueLease> runs;
+  for (const auto& [offset, lease] : leases_) {
+    const auto left_ms = static_cast<std::uint32_t>(std::max<std::int64_t>(lease.until_ms - now_ms, 0));
+    const metadata::QueueLease* const last = runs.empty() ? nullptr : &runs.back();
+    const bool continues = last != nullptr && last->first + last->count == offset && last->attempts == lease.attempts &&
+                           last->left_ms == left_ms && last->holder == lease.holder;
+    if (!continues) {
+      runs.push_back({.first = offset, .attempts = lease.attempts, .left_ms = left_ms, .holder = lease.holder});
+    }
+    ++runs.back().count;
+  }
+  return runs;
 }
 
 metadata::QueueInfo WorkQueue::state() const {
@@ -23,7 +46,8 @@ metadata::QueueInfo WorkQueue::state() const {
     if (lease.attempts > 1) failures[offset] = {.due_ms = 0, .attempts = lease.attempts - 1};
   }
   for (const auto& [offset, failure] : failures) {
-    state.failures.push_back({.offset = offset, .attempts = failure.attempts, .due_ms = failure.due_ms});
+    state.failures.push_back(
+        {.offset = offset, .attempts = failure.attempts, .due_ms = failure.due_ms, .rejected = failure.rejected});
   }
   return state;
 }
@@ -42,7 +66,8 @@ Offset WorkQueue::next_after(Offset offset) const {
 }
 
 bool WorkQueue::may_give(Offset offset, std::int64_t now_ms) const {
-  if (done(offset) || leases_.contains(offset)) return false;
+  const bool past_all_leases = leases_.empty() || offset > leases_.rbegin()->first;
+  if (done(offset) || (!past_all_leases && leases_.contains(offset))) return false;
   const auto failure = failures_.find(offset);
   return failure == failures_.end() || (failure->second.due_ms <= now_ms && !dead(failure->second));
 }
@@ -87,7 +112,8 @@ std::optional<WorkQueue::Run> WorkQueue::next_run(std::int64_t now_ms, std::uint
   return run;
 }
 
-std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms) {
+std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder) {
+  none_expires_before_ = std::min(none_expires_before_, until_ms);
   std::vector<std::uint32_t> attempts;
   attempts.reserve(run.count);
   for (std::uint32_t i = 0; i < run.count; ++i) {
@@ -95,8 +121,9 @@ std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms) {
     const auto failure = failures_.find(offset);
     attempts.push_back(failure == failures_.end() ? 1 : failure->second.attempts + 1);
     if (failure != failures_.end()) failures_.erase(failure);
-    leases_[offset] = {.until_ms = until_ms, .attempts = attempts.back()};
+    leases_.emplace_hint(leases_.end(), offset, Lease{until_ms, attempts.back(), holder});
   }
+  if (next_ == run.first) next_ += run.count;
   while (leases_.contains(next_) || failures_.contains(next_) || done(next_)) next_ = next_after(next_);
   return attempts;
 }
@@ -156,13 +183,40 @@ bool WorkQueue::extend(Offset offset, std::uint32_t attempts, std::int64_t until
   const auto lease = leases_.find(offset);
   if (lease == leases_.end() || (attempts != 0 && lease->second.attempts != attempts)) return false;
   lease->second.until_ms = until_ms;
+  none_expires_before_ = std::min(none_expires_before_, until_ms);
   return true;
 }
 
+void WorkQueue::reject(Offset offset) {
+  if (nack(offset, 0, 0)) failures_[offset].rejected = true;
+}
+
+bool WorkQueue::holds(std::uint64_t member, Offset begin, Offset end) const {
+  for (auto lease = leases_.find(begin); begin < end; begin += 1, ++lease) {
+    if (lease == leases_.end() || lease->first != begin || lease->second.holder.member != member) return false;
+  }
+  return true;
+}
+
+bool WorkQueue::release(metadata::LeaseHolder holder, std::int64_t due_ms) {
+  std::vector<Offset> held;
+  for (const auto& [offset, lease] : leases_) {
+    if (holder.session == 0 ? lease.holder.member == holder.member : lease.holder == holder) held.push_back(offset);
+  }
+  for (const Offset offset : held) nack(offset, 0, due_ms);
+  return !held.empty();
+}
+
 bool WorkQueue::expire(std::int64_t now_ms) {
+  if (now_ms < none_expires_before_) return false;
+  none_expires_before_ = std::numeric_limits<std::int64_t>::max();
   std::vector<std::pair<Offset, std::uint32_t>> late;
   for (const auto& [offset, lease] : leases_) {
-    if (lease.until_ms <= now_ms) late.emplace_back(offset, lease.attempts);
+    if (lease.until_ms <= now_ms) {
+      late.emplace_back(offset, lease.attempts);
+    } else {
+      none_expires_before_ = std::min(none_expires_before_, lease.until_ms);
+    }
   }
   for (const auto& [offset, attempts] : late) fail(offset, attempts, now_ms + settings_.retry_delay_ms);
   return !late.empty();

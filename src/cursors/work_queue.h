@@ -9,8 +9,8 @@
 //
 // With settings().in_flight == 1 records are done strictly in order: nothing is delivered before all before it is done.
 //
-// The next owner starts from state(): settings, records done ahead of the offset, failures. Leases are not in it, so
-// the next owner delivers those records again. Bounds: limits::kMaxQueueExceptions. One thread.
+// The next owner starts from state(): settings, records done ahead of the offset, failures. After a crash it
+// delivers the leased records again; a planned handover adds leases(). Bounds: limits::kMaxQueueExceptions. One thread.
 #pragma once
 
 #include <cstdint>
@@ -34,6 +34,8 @@ class WorkQueue {
   }
   Offset offset() const { return offset_; }
   metadata::QueueInfo state() const;
+  /// With the time that is left of each.
+  std::vector<metadata::QueueLease> leases(std::int64_t now_ms) const;
 
   /// Consecutive records.
   struct Run {
@@ -44,18 +46,24 @@ class WorkQueue {
   std::optional<Run> next_run(std::int64_t now_ms, std::uint32_t max, Offset end);
   /// Puts a run on lease; how often each record has been delivered, this time included. REQUIRES: next_run() has
   /// returned it, and the queue has not changed since.
-  std::vector<std::uint32_t> grant(Run run, std::int64_t until_ms);
+  std::vector<std::uint32_t> grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder = {});
 
   /// False for a record that was never delivered while too many others are done out of order.
   bool can_ack(Offset offset) const;
   /// Marks a record as done, on lease or not. False if it was done already.
   bool ack(Offset offset);
-  /// The offsets from `begin` up to `end` have no record: they count as done.
+  /// The offsets from `begin` up to `end` are done, or have no record.
   void pass_over(Offset begin, Offset end);
   /// Marks a record as failed. False unless it is on lease with this number of attempts (0: any).
   bool nack(Offset offset, std::uint32_t attempts, std::int64_t due_ms);
   /// Prolongs a lease. False if there is none with this number of attempts (0: any).
   bool extend(Offset offset, std::uint32_t attempts, std::int64_t until_ms);
+  /// Makes a record that is on lease a dead letter.
+  void reject(Offset offset);
+  /// The member has all records from `begin` up to `end` on lease.
+  bool holds(std::uint64_t member, Offset begin, Offset end) const;
+  /// Turns the holder's leases into failures; with session 0 those of all its sessions. True if there were any.
+  bool release(metadata::LeaseHolder holder, std::int64_t due_ms);
   /// Turns leases that have run out into failures. True if there were any.
   bool expire(std::int64_t now_ms);
   /// Starts again from `offset`, as if no record had been delivered.
@@ -63,7 +71,7 @@ class WorkQueue {
   /// Records before `start` were deleted.
   void trim(Offset start);
 
-  /// Records whose attempts are used up. They stay in state() until they are acknowledged.
+  /// Records that were rejected, or whose attempts are used up. They stay in state() until they are acknowledged.
   std::vector<metadata::QueueFailure> dead() const;
   /// The next time after `now_ms` at which a lease runs out or a failure is due again, if any.
   std::optional<std::int64_t> next_event_ms(std::int64_t now_ms) const;
@@ -73,15 +81,17 @@ class WorkQueue {
   struct Lease {
     std::int64_t until_ms = 0;
     std::uint32_t attempts = 0;
+    metadata::LeaseHolder holder = {};
   };
   struct Failure {
     std::int64_t due_ms = 0;
     std::uint32_t attempts = 0;
+    bool rejected = false;
   };
   bool done(Offset offset) const;
   Offset next_after(Offset offset) const;
   bool dead(const Failure& failure) const {
-    return settings_.max_attempts != 0 && failure.attempts >= settings_.max_attempts;
+    return failure.rejected || (settings_.max_attempts != 0 && failure.attempts >= settings_.max_attempts);
   }
   bool may_give(Offset offset, std::int64_t now_ms) const;
   std::optional<Offset> first_due(std::int64_t now_ms, Offset end);
@@ -94,7 +104,8 @@ class WorkQueue {
   std::map<Offset, Offset> done_;  // ranges after offset_: begin to end
   std::map<Offset, Lease> leases_;
   std::map<Offset, Failure> failures_;
-  std::int64_t none_due_before_ = 0;  // no failure is due earlier; saves a search at each write
+  std::int64_t none_due_before_ = 0;      // no failure is due earlier; saves a search at each write
+  std::int64_t none_expires_before_ = 0;  // likewise for leases
 };
 
 }  // namespace walrus::cursors

@@ -3,7 +3,7 @@
 //
 // From each partition, a Worker leases about as many records ahead as it has threads, and extends the leases while the
 // work lasts. Retriable errors (a failover, no reachable node) are retried indefinitely. Delivery is at least once:
-// leases end when a partition's leader changes, and another Worker may then get the same record.
+// leases end when a partition's leader crashes, and another Worker may then get the same record.
 #pragma once
 
 #include <chrono>
