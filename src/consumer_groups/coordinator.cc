@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "consumer_groups/handover.h"
 #include "io/message.h"
 
 namespace walrus::consumer_groups {
@@ -14,19 +13,24 @@ constexpr std::uint32_t kMinLevel = 2;  // the metadata level that has the comma
 constexpr auto kSweepInterval = 60s;
 constexpr auto kIdleTime = 10min;
 
+struct HeldResponse {
+  std::uint64_t revision;  // of the members that must be recorded first
+  Membership::PendingResponse send;
+};
+
 }  // namespace
 
 struct Coordinator::Group {
   std::string name;
   Epoch epoch = {};  // none while it is being opened
-  GroupMembers members{0};
-  std::optional<GroupMembers::Handover> handed_over = {};  // until it is open
-  std::vector<Work> waiting = {};                          // likewise
-  std::optional<std::uint64_t> recorded = {};              // revision of the members stored in the metadata
-  bool recorded_too_early = false;                         // at a metadata level that stores no members
+  Membership members = {};
+  std::optional<peer::GroupHandover> handed_over = {};  // until it is open
+  std::vector<Work> waiting = {};                       // likewise
+  std::optional<std::uint64_t> recorded = {};           // revision of the members stored in the metadata
+  bool recorded_too_early = false;                      // at a metadata level that stores no members
   bool recording = false;
-  std::vector<GroupMembers::PendingResponse> responses = {};  // held until the generation is recorded
-  std::size_t counted_bytes = 0;                              // this group's share of bytes_
+  std::vector<HeldResponse> responses = {};
+  std::size_t counted_bytes = 0;  // this group's share of bytes_
   io::TimePoint used = {};
   io::Timer timer = {};
   io::TimePoint timer_at = {};
@@ -134,12 +138,10 @@ void Coordinator::on_opened(const std::string& name, Epoch before, const Result<
   group.epoch = known->epoch;
   group.used = loop_.now();
   if (group.handed_over) {
-    group.members = GroupMembers(*std::exchange(group.handed_over, {}), loop_.now());
+    group.members = Membership(*std::exchange(group.handed_over, {}), loop_.now());
   } else {
-    auto stored = stored_members(*known);
-    group.members = stored ? GroupMembers(*std::move(stored), loop_.now())
-                           : GroupMembers(static_cast<std::int32_t>(known->generation), known->protocol_type);
-    if (group.members.members().size() == known->members) group.recorded = group.members.revision();
+    group.members = Membership(*known, loop_.now());
+    if (group.members.size() == known->members) group.recorded = group.members.revision();
   }
   flush_responses(group);
   for (Work& work : waiting) with_active_group(name, std::move(work));
@@ -152,8 +154,8 @@ void Coordinator::unload(const std::string& name) {
   groups_.erase(found);
   bytes_ -= group->counted_bytes;
   group->members.fail_waiting(GroupError::kNotCoordinator);
-  std::ranges::move(group->members.take_responses(), std::back_inserter(group->responses));
-  for (GroupMembers::PendingResponse& respond : group->responses) respond(GroupError::kNotCoordinator);
+  for (HeldResponse& response : group->responses) response.send(GroupError::kNotCoordinator);
+  for (Membership::PendingResponse& send : group->members.take_responses()) send(GroupError::kNotCoordinator);
   for (Work& work : group->waiting) work(nullptr, GroupError::kNotCoordinator);
 }
 
@@ -161,12 +163,17 @@ void Coordinator::unload(const std::string& name) {
 
 void Coordinator::flush_responses(Group& group) {
   bytes_ += group.members.bytes() - std::exchange(group.counted_bytes, group.members.bytes());
-  std::ranges::move(group.members.take_responses(), std::back_inserter(group.responses));
+  for (auto& send : group.members.take_responses())
+    group.responses.push_back({group.members.revision(), std::move(send)});
   set_timer(group);
-  if (group.recording) return;
+  // Later changes hold back no response: a large group may never be without one.
+  const auto held =
+      std::ranges::find_if(group.responses, [&](const auto& one) { return one.revision > group.recorded; });
+  std::vector<HeldResponse> ready(std::move_iterator(group.responses.begin()), std::move_iterator{held});
+  group.responses.erase(group.responses.begin(), held);
   const bool can_store_now = group.recorded_too_early && metadata_.view()->level() >= metadata::kStoredMembersLevel;
-  if (group.recorded != group.members.revision() || can_store_now) return record(group);
-  for (GroupMembers::PendingResponse& respond : std::exchange(group.responses, {})) respond(GroupError::kNone);
+  if (!group.recording && (group.recorded != group.members.revision() || can_store_now)) record(group);
+  for (HeldResponse& response : ready) response.send(GroupError::kNone);
 }
 
 void Coordinator::record(Group& group) {
@@ -177,7 +184,8 @@ void Coordinator::record(Group& group) {
   change.set_group(group.name);
   change.set_epoch(group.epoch.value());
   change.set_generation(static_cast<std::uint32_t>(group.members.generation()));
-  change.set_members(static_cast<std::uint32_t>(group.members.members().size()));
+  change.set_members(static_cast<std::uint32_t>(group.members.size()));
+  change.set_group_type(std::to_underlying(group.members.type()));
   change.set_protocol_type(group.members.protocol_type());
   auto done = [this, name = group.name, epoch = group.epoch, revision](GroupError error) {
     const auto found = groups_.find(name);
@@ -190,10 +198,10 @@ void Coordinator::record(Group& group) {
       return flush_responses(recorded);
     }
     // The members retry, which records the group again.
-    for (GroupMembers::PendingResponse& respond : std::exchange(recorded.responses, {})) respond(error);
+    for (HeldResponse& response : std::exchange(recorded.responses, {})) response.send(error);
   };
-  const bool stores = !group.recorded_too_early && !group.members.members().empty();
-  const std::string members = stores ? to_message(group.members).SerializeAsString() : std::string();
+  const bool stores = !group.recorded_too_early && group.members.size() > 0;
+  const std::string members = stores ? group.members.to_message().SerializeAsString() : std::string();
   if (!stores || members.size() > metadata::kMaxStoredGroupBytes) return writer_.write(std::move(change), done);
   writer_.write_with_members(std::move(change), members, done);
 }
@@ -210,7 +218,7 @@ void Coordinator::set_timer(Group& group) {
 void Coordinator::on_timer(const std::string& name) {
   with_active_group(name, [this](Group* group, GroupError) {
     if (group == nullptr) return;
-    group->members.tick(loop_.now());
+    group->members.tick(*metadata_.view(), loop_.now());
     flush_responses(*group);
   });
 }
@@ -227,7 +235,7 @@ void Coordinator::join(const std::string& group, JoinRequest request, JoinDone d
   open_and_run(group,
                [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
                  if (open == nullptr) return done({.error = error, .member = std::move(request.member.id)});
-                 open->members.join(std::move(request), loop_.now(), std::move(done));
+                 open->members.join(std::move(request), metadata_.view(), loop_.now(), std::move(done));
                  flush_responses(*open);
                });
 }
@@ -239,7 +247,7 @@ void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone d
   with_active_group(
       group, [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
         if (open == nullptr) return done({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
-        open->members.sync(std::move(request), loop_.now(), std::move(done));
+        open->members.sync(std::move(request), *metadata_.view(), loop_.now(), std::move(done));
         flush_responses(*open);
       });
 }
@@ -247,7 +255,37 @@ void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone d
 void Coordinator::heartbeat(const std::string& group, const MemberName& member, std::int32_t generation, Done done) {
   with_active_group(group, [this, member, generation, done = std::move(done)](Group* open, GroupError error) mutable {
     if (open == nullptr) return done(error == GroupError::kNone ? GroupError::kUnknownMemberId : error);
-    done(open->members.heartbeat(member, generation, loop_.now()));
+    error = open->members.heartbeat(member, generation, metadata_.view(), loop_.now());
+    if (open->members.type() != GroupType::kClassic) flush_responses(*open);
+    done(error);
+  });
+}
+
+void Coordinator::heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done) {
+  if (metadata_.view()->level() < metadata::kAssignedGroupsLevel) {
+    return done({.error = GroupError::kCoordinatorNotAvailable, .message = "this needs the upgrade of all nodes"});
+  }
+  const bool joins = request.epoch == kJoinEpoch;
+  // Members repeat their subscriptions after an error, so they get more space than those that join.
+  if (request.bytes() > 0 && bytes_ + request.bytes() > kMaxShardGroupBytes * (joins ? 1 : 2)) {
+    return done({.error = GroupError::kGroupMaxSizeReached});
+  }
+  Work work = [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
+    if (open == nullptr) return done({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
+    open->members.heartbeat(std::move(request), metadata_.view(), loop_.now(), std::move(done));
+    flush_responses(*open);
+  };
+  joins ? open_and_run(group, std::move(work)) : with_active_group(group, std::move(work));
+}
+
+void Coordinator::ensure_empty_share_group(const std::string& group, Done done) {
+  if (metadata_.view()->level() < metadata::kAssignedGroupsLevel) return done(GroupError::kCoordinatorNotAvailable);
+  open_and_run(group, [this, done = std::move(done)](Group* open, GroupError error) mutable {
+    if (open == nullptr) return done(error);
+    if (open->members.make_share_group(loop_.now()) != GroupError::kNone) return done(GroupError::kGroupIdNotFound);
+    if (open->members.size() > 0) return done(GroupError::kNonEmptyGroup);
+    open->responses.push_back({open->members.revision(), std::move(done)});
+    flush_responses(*open);
   });
 }
 
@@ -257,7 +295,7 @@ void Coordinator::leave(const std::string& group, std::vector<MemberName> member
         if (error != GroupError::kNone) return done(error, {});
         std::vector<GroupError> errors(members.size(), GroupError::kUnknownMemberId);
         for (std::size_t i = 0; open != nullptr && i < members.size(); ++i) {
-          errors[i] = open->members.leave(members[i], loop_.now());
+          errors[i] = open->members.leave(members[i], *metadata_.view(), loop_.now());
         }
         if (open != nullptr) flush_responses(*open);
         done(GroupError::kNone, std::move(errors));
@@ -268,10 +306,7 @@ void Coordinator::commit(const std::string& group, MemberName member, std::int32
                          ChangeWriter::Change change, Done done) {
   Work commit = [this, member = std::move(member), generation, change = std::move(change), done = std::move(done)](
                     Group* open, GroupError error) mutable {
-    // A transactional producer need not name a member, and may commit while the assignments are being made.
-    const bool unnamed = change.has_transaction() && generation < 0 && member.id.empty() && !member.instance;
-    if (open != nullptr && !unnamed) error = open->members.may_commit(member, generation, loop_.now());
-    if (change.has_transaction() && error == GroupError::kRebalanceInProgress) error = GroupError::kNone;
+    if (open != nullptr) error = open->members.may_commit(member, generation, change, *metadata_.view(), loop_.now());
     if (error != GroupError::kNone) return done(error);
     change.set_group(open->name);
     change.set_epoch(open->epoch.value());
@@ -316,30 +351,31 @@ std::vector<GroupSummary> Coordinator::list() {
   for (const auto& bucket : view->buckets()) {
     for (const auto& [name, known] : bucket.consumer_groups) {
       if (!owns_(name) || metadata::coordinator_of(*view, name) != self_) continue;
-      if (const Group* group = find(name); group != nullptr && group->epoch != Epoch()) {
-        groups.push_back({name, group->members.protocol_type(), group->members.state_name()});
-      } else {
-        const auto stored = stored_members(*known);
-        groups.push_back({name, known->protocol_type,
-                          !stored               ? "Empty"
-                          : stored->rebalancing ? "PreparingRebalance"
-                                                : "Stable"});
-      }
+      const auto add = [&](const Membership& members) {
+        groups.push_back({name, members.protocol_type(), members.state_name(), name_of(members.type())});
+      };
+      const Group* const open = find(name);
+      open != nullptr && open->epoch != Epoch() ? add(open->members) : add(Membership(*known, loop_.now()));
     }
   }
   return groups;
 }
 
-void Coordinator::describe(const std::string& group, std::move_only_function<void(GroupError, GroupDescription)> done) {
+void Coordinator::inspect(const std::string& group, InspectDone done) {
   read(group, [this, group, done = std::move(done)](GroupError error, const metadata::ViewPtr& view) mutable {
-    GroupDescription description;
-    const Group* open = error == GroupError::kNone ? find(group) : nullptr;
-    if (open != nullptr && open->epoch != Epoch()) {
-      description = open->members.describe();
-    } else if (metadata::find_consumer_group(*view, group) != nullptr) {
-      description.state = "Empty";
-    }
-    done(error, std::move(description));
+    const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*view, group);
+    if (error != GroupError::kNone || !known) return done(error, nullptr, view);
+    const Group* const open = find(group);
+    if (open != nullptr && open->epoch != Epoch()) return done(error, &open->members, view);
+    const Membership stored(*known, loop_.now());
+    done(error, &stored, view);
+  });
+}
+
+void Coordinator::describe(const std::string& group, std::move_only_function<void(GroupError, GroupDescription)> done) {
+  inspect(group, [done = std::move(done)](GroupError error, const Membership* members, const auto&) mutable {
+    const GroupMembers* const classic = members != nullptr ? members->classic() : nullptr;
+    done(error, classic != nullptr ? classic->describe() : GroupDescription());
   });
 }
 
@@ -349,7 +385,7 @@ void Coordinator::sweep() {
   sweep_ = loop_.after(kSweepInterval, [this] { sweep(); });
   std::vector<std::string> idle;
   for (const auto& [name, group] : groups_) {
-    const bool empty = group->members.members().empty() && group->waiting.empty() && group->responses.empty();
+    const bool empty = group->members.size() == 0 && group->waiting.empty() && group->responses.empty();
     if (empty && group->epoch != Epoch() && group->used + kIdleTime < loop_.now()) idle.push_back(name);
   }
   for (const std::string& name : idle) unload(name);
@@ -369,14 +405,14 @@ void Coordinator::take_over(const peer::GroupHandover& handover, Done done) {
   Group* group = in_time ? find(name) : nullptr;
   if (in_time && group == nullptr) group = open(name);
   if (group == nullptr) return done(GroupError::kNotCoordinator);
-  group->handed_over = handover_from(handover);
+  group->handed_over = handover;
   group->waiting.emplace_back([done = std::move(done)](Group*, GroupError error) mutable { done(error); });
 }
 
 void Coordinator::hand_over(const Group& group, std::shared_ptr<void> until_done) {
   const NodeId next = metadata::next_coordinator(*metadata_.view(), group.name, self_);
   if (next == NodeId()) return;
-  peer::GroupHandover message = to_message(group.members);
+  peer::GroupHandover message = group.members.to_message();
   message.set_group(group.name);
   message.set_epoch(group.epoch.value());
   transport_.call(next, io::make_message(peer::GROUP_HANDOVER, message), limits::kCallTimeout,
@@ -391,7 +427,7 @@ void Coordinator::stop(std::move_only_function<void()> done) {
       nullptr, [done = std::make_shared<decltype(done)>(std::move(done))](void*) { (*done)(); });
   std::vector<std::string> names;
   for (const auto& [name, group] : groups_) {
-    const bool stable = group->members.state() == GroupMembers::State::kStable && !group->recording;
+    const bool stable = group->members.can_hand_over() && !group->recording;
     if (stable && group->recorded == group->members.revision()) hand_over(*group, until_done);
     names.push_back(name);
   }

@@ -9,7 +9,7 @@
 // with them even after a crash. On a clean stop the next coordinators open the groups immediately.
 //
 // Errors: kNotCoordinator, the client must find the coordinator again; also returned while this node is cut off from
-// the Raft leader · kCoordinatorNotAvailable, the client must retry · the errors of GroupMembers and ChangeWriter.
+// the Raft leader · kCoordinatorNotAvailable, the client must retry · the errors of Membership and ChangeWriter.
 //
 // Loop thread only; other loops use CoordinatorDirectory. Callbacks may run before the call returns.
 #pragma once
@@ -24,7 +24,7 @@
 #include <vector>
 
 #include "consumer_groups/change_writer.h"
-#include "consumer_groups/group_members.h"
+#include "consumer_groups/membership.h"
 #include "io/callback_guard.h"
 #include "io/loop.h"
 #include "io/shard_directory.h"
@@ -53,6 +53,8 @@ class Coordinator {
   void join(const std::string& group, JoinRequest request, JoinDone done);
   void sync(const std::string& group, SyncRequest request, SyncDone done);
   void heartbeat(const std::string& group, const MemberName& member, std::int32_t generation, Done done);
+  /// Of a member of a consumer group of KIP-848, or of a share group.
+  void heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done);
   /// Receives the error of the whole request, or else one for each member.
   using LeaveDone = std::move_only_function<void(GroupError, std::vector<GroupError>)>;
   void leave(const std::string& group, std::vector<MemberName> members, LeaveDone done);
@@ -65,10 +67,17 @@ class Coordinator {
   /// `confirmed`: even if this node was replaced as the coordinator a moment ago, at the cost of a barrier.
   void read(const std::string& group, ReadDone done, bool confirmed = false);
   /// Executes an admin change, such as a deletion. `plan` fills it in, or returns why the members prevent it.
-  using Plan = std::move_only_function<GroupError(const GroupMembers& members, ChangeWriter::Change& change)>;
+  using Plan = std::move_only_function<GroupError(const Membership& members, ChangeWriter::Change& change)>;
   void change(const std::string& group, Plan plan, Done done);
+  /// Creates an empty share group unless it exists. kNonEmptyGroup if it has members, kGroupIdNotFound for another
+  /// type.
+  void ensure_empty_share_group(const std::string& group, Done done);
+  /// Like read(), but with the members, which are valid during the callback. Null: an error, or no such group.
+  using InspectDone = std::move_only_function<void(GroupError, const Membership*, const metadata::ViewPtr&)>;
+  void inspect(const std::string& group, InspectDone done);
   /// The groups of this shard that this node coordinates.
   std::vector<GroupSummary> list();
+  /// Only a classic group exists for this call.
   void describe(const std::string& group, std::move_only_function<void(GroupError, GroupDescription)> done);
 
   /// Takes over a group from a node that is stopping.

@@ -5,15 +5,11 @@
 
 namespace walrus::consumer_groups {
 
-namespace {
-
 std::size_t bytes_of(const std::vector<Protocol>& protocols) {
   std::size_t bytes = 0;
   for (const Protocol& protocol : protocols) bytes += sizeof protocol + protocol.name.size() + protocol.metadata.size();
   return bytes;
 }
-
-}  // namespace
 
 std::size_t JoinRequest::bytes() const {
   return client_id.size() + (member.instance ? member.instance->size() : 0) + bytes_of(protocols);

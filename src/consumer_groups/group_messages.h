@@ -25,6 +25,7 @@ enum class GroupError : std::int16_t {
   kInvalidSessionTimeout = 26,
   kRebalanceInProgress = 27,
   kInvalidCommitOffsetSize = 28,
+  kInvalidRequest = 42,
   kInvalidProducerEpoch = 47,
   kInvalidTxnState = 48,
   kInvalidProducerIdMapping = 49,
@@ -33,6 +34,9 @@ enum class GroupError : std::int16_t {
   kMemberIdRequired = 79,
   kGroupMaxSizeReached = 81,
   kFencedInstanceId = 82,
+  kFencedMemberEpoch = 110,
+  kUnreleasedInstanceId = 111,
+  kStaleMemberEpoch = 113,
 };
 
 /// How a member identifies itself.
@@ -47,6 +51,9 @@ struct Protocol {
   std::string metadata = {};
   friend bool operator==(const Protocol&, const Protocol&) = default;
 };
+
+/// Approximate memory use.
+std::size_t bytes_of(const std::vector<Protocol>& protocols);
 
 struct JoinRequest {
   MemberName member = {};
@@ -117,6 +124,7 @@ struct GroupSummary {
   std::string name = {};
   std::string protocol_type = {};
   std::string state = {};
+  std::string type = {};
 };
 
 using JoinDone = std::move_only_function<void(JoinResponse)>;

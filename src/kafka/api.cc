@@ -6,6 +6,7 @@
 
 #include "kafka/handlers/acls.h"
 #include "kafka/handlers/api_versions.h"
+#include "kafka/handlers/assigned_groups.h"
 #include "kafka/handlers/cluster.h"
 #include "kafka/handlers/configs.h"
 #include "kafka/handlers/fetch.h"
@@ -15,6 +16,7 @@
 #include "kafka/handlers/produce.h"
 #include "kafka/handlers/quotas.h"
 #include "kafka/handlers/scram_users.h"
+#include "kafka/handlers/share.h"
 #include "kafka/handlers/topics.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/request_bounds.h"
@@ -107,8 +109,17 @@ constexpr std::array kApis = {
     Api{61, "DescribeProducers", 0, 0, 0, handle<handle_describe_producers>},
     Api{65, "DescribeTransactions", 0, 0, 0, handle<handle_describe_transactions>},
     Api{66, "ListTransactions", 0, 2, 0, handle<handle_list_transactions>},
+    Api{68, "ConsumerGroupHeartbeat", 0, 1, 0, handle<handle_consumer_group_heartbeat>},
+    Api{69, "ConsumerGroupDescribe", 0, 1, 0, handle<handle_consumer_group_describe>},
     Api{74, "ListConfigResources", 0, 1, 0, handle<handle_list_config_resources>},
     Api{75, "DescribeTopicPartitions", 0, 0, 0, handle<handle_describe_topic_partitions>},
+    Api{76, "ShareGroupHeartbeat", 1, 1, 0, handle<handle_share_group_heartbeat>},
+    Api{77, "ShareGroupDescribe", 1, 1, 0, handle<handle_share_group_describe>},
+    Api{78, "ShareFetch", 1, 2, 0, handle<handle_share_fetch>},
+    Api{79, "ShareAcknowledge", 1, 2, 0, handle<handle_share_acknowledge>},
+    Api{90, "DescribeShareGroupOffsets", 0, 1, 0, handle<handle_describe_share_offsets>},
+    Api{91, "AlterShareGroupOffsets", 0, 0, 0, handle<handle_alter_share_offsets>},
+    Api{92, "DeleteShareGroupOffsets", 0, 0, 0, handle<handle_delete_share_offsets>},
 };
 
 }  // namespace

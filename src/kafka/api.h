@@ -25,6 +25,7 @@
 #include "kafka/messages/wire.h"
 #include "kafka/produce_order.h"
 #include "kafka/responder.h"
+#include "kafka/share_session.h"
 #include "metadata/metadata_client.h"
 #include "metadata/state/transactions.h"
 #include "net/client/connection_info.h"
@@ -95,6 +96,7 @@ struct Context {
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null
   /// The number of partitions in all fetch sessions of the shard.
   std::shared_ptr<std::size_t> session_partitions = std::make_shared<std::size_t>(0);
+  std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);  ///< likewise
 };
 
 /// The client that sent a request.
@@ -110,6 +112,7 @@ struct Caller {
   std::shared_ptr<access::Login> login = {};
   std::string_view listener = {};  ///< name of the listener that the client connected to; empty: --kafka-port
   std::shared_ptr<FetchSession> fetch_session = std::make_shared<FetchSession>();
+  std::shared_ptr<ShareSessions> share_sessions = std::make_shared<ShareSessions>();
   net::RecentTopics* recent_topics = nullptr;  ///< of the connection; may be null
   std::shared_ptr<ProduceOrder> produce_order = std::make_shared<ProduceOrder>();
   std::shared_ptr<metadata::RequestOrigin> origin =

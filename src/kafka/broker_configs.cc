@@ -57,7 +57,7 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   constant("log.cleaner.enable", kBoolean, false);
   constant("fetch.max.bytes", kInt, limits::kMaxReadBytes);
   constant("socket.request.max.bytes", kInt, limits::kMaxKafkaFrameBytes);
-  constant("group.coordinator.rebalance.protocols", kList, "classic");
+  constant("group.coordinator.rebalance.protocols", kList, "classic,consumer,share");
   constant("group.initial.rebalance.delay.ms", kInt, in_ms(consumer_groups::kInitialRebalanceDelay));
   constant("group.min.session.timeout.ms", kInt, in_ms(consumer_groups::kMinSessionTimeout));
   constant("group.max.session.timeout.ms", kInt, in_ms(consumer_groups::kMaxSessionTimeout));

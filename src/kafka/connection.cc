@@ -23,6 +23,10 @@ constexpr std::int16_t kSaslHandshakeKey = 17;
 constexpr std::int16_t kEndTxnKey = 26;
 constexpr std::int16_t kTxnOffsetCommitKey = 28;
 constexpr std::int16_t kSaslAuthenticateKey = 36;
+constexpr std::int16_t kShareFetchKey = 78;
+constexpr std::int16_t kShareAcknowledgeKey = 79;
+
+bool returns_records(std::int16_t key) { return key == kFetchKey || key == kShareFetchKey; }
 
 /// The length of the frame that `input` begins with, including the length prefix.
 std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big<std::uint32_t>(input.data()); }
@@ -30,11 +34,12 @@ std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big
 /// Null for the requests that wait for other members of a group.
 DurationHistogram* durations_of(std::int16_t key, Counters& counters) {
   if (key == kJoinGroupKey || key == kSyncGroupKey) return nullptr;
-  const bool commits = key == kOffsetCommitKey || key == kTxnOffsetCommitKey || key == kEndTxnKey;
-  const RequestClass kind = key == kProduceKey ? RequestClass::kWrite
-                            : key == kFetchKey ? RequestClass::kRead
-                            : commits          ? RequestClass::kCommit
-                                               : RequestClass::kAdmin;
+  const bool commits =
+      key == kOffsetCommitKey || key == kTxnOffsetCommitKey || key == kEndTxnKey || key == kShareAcknowledgeKey;
+  const RequestClass kind = key == kProduceKey     ? RequestClass::kWrite
+                            : returns_records(key) ? RequestClass::kRead
+                            : commits              ? RequestClass::kCommit
+                                                   : RequestClass::kAdmin;
   return &counters.durations(FrontEnd::kKafka, kind);
 }
 
@@ -64,6 +69,7 @@ void Connection::describe(net::ConnectionInfo& info) const {
 
 void Connection::on_closed() {
   open_.reset();
+  caller_.share_sessions->on_disconnected();
   self_.reset();
 }
 
@@ -71,7 +77,7 @@ void Connection::on_closed() {
 void Connection::on_access_change() {
   const access::Caller& user = *user_.caller();
   if (!user.by_password() || !user_.authorizer()->lacks_login(user)) return;
-  key_ == kFetchKey ? session_.close() : session_.end();
+  returns_records(key_) ? session_.close() : session_.end();
 }
 
 // Frames.
@@ -116,7 +122,7 @@ bool Connection::reserve_for_frame(std::size_t whole) {
 bool Connection::may_begin(std::int16_t key) const {
   const net::ResponseQueue& responses = session_.responses();
   if (!responses.empty() && (key != kProduceKey || key_ != kProduceKey)) return false;
-  return key != kFetchKey || session_.output().size() < limits::kFairClientBytes;
+  return !returns_records(key) || session_.output().size() < limits::kFairClientBytes;
 }
 
 bool Connection::take_request(std::string_view request) {
@@ -132,9 +138,9 @@ bool Connection::take_request(std::string_view request) {
     session_.end();
     return true;
   }
-  std::uint32_t response_bytes = limits::kMaxReadBytes;
+  std::uint32_t response_bytes = header->key == kShareFetchKey ? limits::kReadBytes : limits::kMaxReadBytes;
   if (!may_begin(header->key) ||
-      (header->key == kFetchKey && !session_.response_reservation().reserve(response_bytes))) {
+      (returns_records(header->key) && !session_.response_reservation().reserve(response_bytes))) {
     next_key_ = header->key;
     return false;
   }
@@ -144,7 +150,7 @@ bool Connection::take_request(std::string_view request) {
   if (caller_.client_id != header->client_id) caller_.client_id = header->client_id;
   if (key_ != kFetchKey) session_.owe_outcome();
   bare_login_ = key_ == kSaslHandshakeKey && header->version == 0;
-  const std::size_t charge = key_ == kFetchKey ? response_bytes : request.size() + limits::kWaitingReadBytes;
+  const std::size_t charge = returns_records(key_) ? response_bytes : request.size() + limits::kWaitingReadBytes;
   const std::uint64_t slot = session_.responses().open(charge);
   if (request.size() > limits::kMaxFrameBytes) session_.large_frame().on_request(slot);  // before it can complete
   handle_request_(
@@ -180,7 +186,7 @@ void Connection::respond(std::uint64_t slot, Result<std::vector<SharedBytes>> re
   }
   session_.large_frame().on_response(slot);
   if (key_ == kSaslHandshakeKey || key_ == kSaslAuthenticateKey) user_.on_logged_in();
-  if (key_ == kFetchKey) {
+  if (returns_records(key_)) {
     std::size_t bytes = 0;
     for (const SharedBytes& piece : *response) bytes += piece.size();
     session_.response_reservation().on_reply(bytes);

@@ -82,10 +82,18 @@ namespace walrus::kafka {
   X(kUnknownTopicId, 100)                                \
   X(kTransactionalIdNotFound, 105)                       \
   X(kFetchSessionTopicIdError, 106)                      \
+  X(kFencedMemberEpoch, 110)                             \
+  X(kUnreleasedInstanceId, 111)                          \
+  X(kUnsupportedAssignor, 112)                           \
+  X(kStaleMemberEpoch, 113)                              \
   X(kMismatchedEndpointType, 114)                        \
   X(kUnsupportedEndpointType, 115)                       \
   X(kTransactionAbortable, 120)                          \
-  X(kInvalidRegularExpression, 128)
+  X(kInvalidRecordState, 121)                            \
+  X(kShareSessionNotFound, 122)                          \
+  X(kInvalidShareSessionEpoch, 123)                      \
+  X(kInvalidRegularExpression, 128)                      \
+  X(kShareSessionLimitReached, 133)
 
 enum class KafkaError : std::int16_t {
 #define WALRUS_KAFKA_ERROR_ENUM(name, number) name = (number),

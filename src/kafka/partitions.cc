@@ -17,12 +17,10 @@ std::uint64_t cluster_half(const metadata::View& view) { return view.cluster_id(
 
 }  // namespace
 
-Uuid topic_uuid(const metadata::View& view, const metadata::TopicInfo& topic) {
-  return {cluster_half(view), topic.id.value()};
-}
+Uuid topic_uuid(const metadata::View& view, PartitionId topic) { return {cluster_half(view), topic.value()}; }
 
 metadata::TopicPtr find_topic(const metadata::View& view, const Uuid& id) {
-  metadata::TopicPtr topic = id.high() == cluster_half(view) ? view.find_topic(PartitionId(id.low())) : nullptr;
+  metadata::TopicPtr topic = id.high() == cluster_half(view) ? view.find_topic(topic_id_in(id)) : nullptr;
   return topic && valid_topic(topic->name) ? topic : nullptr;
 }
 

@@ -17,7 +17,12 @@ namespace walrus::kafka {
 bool valid_topic(std::string_view name);
 
 /// Kafka's id of the topic: half of the cluster's id, and the topic's own.
-Uuid topic_uuid(const metadata::View& view, const metadata::TopicInfo& topic);
+Uuid topic_uuid(const metadata::View& view, PartitionId topic);
+inline Uuid topic_uuid(const metadata::View& view, const metadata::TopicInfo& topic) {
+  return topic_uuid(view, topic.id);
+}
+/// The reverse, also for a topic that was deleted.
+inline PartitionId topic_id_in(const Uuid& id) { return PartitionId(id.low()); }
 /// Null when there is no such topic.
 metadata::TopicPtr find_topic(const metadata::View& view, const Uuid& id);
 metadata::TopicPtr find_topic(const metadata::View& view, std::string_view name);

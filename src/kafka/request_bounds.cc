@@ -176,6 +176,53 @@ Status RequestBounds::apply(OffsetFetchRequest& request) const {
   return bound(request.only);
 }
 
+Status RequestBounds::apply(ConsumerGroupHeartbeatRequest& request) const {
+  if (request.owned) WALRUS_TRY(check_partitions(*request.owned));
+  return request.topics ? check_topics(request.topics->size()) : Status();
+}
+
+Status RequestBounds::apply(GroupDescribeRequest& request) const {
+  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
+  drop_repeats(request.groups);
+  return {};
+}
+
+// Share groups.
+
+Status RequestBounds::apply(ShareGroupHeartbeatRequest& request) const {
+  return request.topics ? check_topics(request.topics->size()) : Status();
+}
+
+Status RequestBounds::apply(ShareAcknowledgeRequest& request) const { return check_partitions(request.topics); }
+
+Status RequestBounds::apply(ShareFetchRequest& request) const {
+  WALRUS_TRY(check_partitions(request.forgotten));
+  return apply(request.common);
+}
+
+Status RequestBounds::apply(DescribeShareGroupOffsetsRequest& request) const {
+  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
+  drop_repeats(request.groups, &DescribeShareGroupOffsetsRequest::Group::name);
+  for (DescribeShareGroupOffsetsRequest::Group& group : request.groups) {
+    if (!group.topics) continue;
+    WALRUS_TRY(check_partitions(*group.topics));
+    drop_repeated_partitions(*group.topics);
+  }
+  return {};
+}
+
+Status RequestBounds::apply(AlterShareGroupOffsetsRequest& request) const {
+  WALRUS_TRY(check_partitions(request.topics));
+  drop_repeated_partitions(request.topics);
+  return {};
+}
+
+Status RequestBounds::apply(DeleteShareGroupOffsetsRequest& request) const {
+  WALRUS_TRY(check_topics(request.topics.size()));
+  drop_repeats(request.topics, &DeleteShareGroupOffsetsRequest::Topic::name);
+  return {};
+}
+
 // Users and ACLs.
 
 Status RequestBounds::apply(CreateAclsRequest& request) const {

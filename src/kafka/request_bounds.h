@@ -9,6 +9,7 @@
 
 #include "base/result.h"
 #include "kafka/messages/api_versions.h"
+#include "kafka/messages/assigned_groups.h"
 #include "kafka/messages/cluster.h"
 #include "kafka/messages/configs.h"
 #include "kafka/messages/fetch.h"
@@ -18,6 +19,7 @@
 #include "kafka/messages/produce.h"
 #include "kafka/messages/quotas.h"
 #include "kafka/messages/security.h"
+#include "kafka/messages/share.h"
 #include "kafka/messages/topics.h"
 #include "kafka/messages/transactions.h"
 #include "metadata/metadata_client.h"
@@ -55,6 +57,14 @@ class RequestBounds {
   Status apply(OffsetCommitRequest& request) const;
   Status apply(OffsetFetchRequest& request) const;
   Status apply(OffsetDeleteRequest& request) const;
+  Status apply(ConsumerGroupHeartbeatRequest& request) const;
+  Status apply(ShareGroupHeartbeatRequest& request) const;
+  Status apply(GroupDescribeRequest& request) const;
+  Status apply(ShareFetchRequest& request) const;
+  Status apply(ShareAcknowledgeRequest& request) const;
+  Status apply(DescribeShareGroupOffsetsRequest& request) const;
+  Status apply(AlterShareGroupOffsetsRequest& request) const;
+  Status apply(DeleteShareGroupOffsetsRequest& request) const;
 
   Status apply(TxnOffsetCommitRequest& request) const;
   Status apply(AddPartitionsToTxnRequest& request) const;

@@ -112,8 +112,10 @@ Json group_row(const metadata::View& view, const GroupFigures& group) {
     row["failed"] = group.failed();
     row["dead"] = group.dead();
   }
-  if (const auto kafka = metadata::find_consumer_group(view, group.name());
-      kafka && group.kind() == GroupFigures::KAFKA) {
+  const metadata::ConsumerGroupPtr kafka = metadata::find_consumer_group(view, group.name());
+  if (kafka &&
+      group.kind() == (kafka->type == metadata::GroupType::kShare ? GroupFigures::QUEUE : GroupFigures::KAFKA)) {
+    row["type"] = name_of(kafka->type);
     row["members"] = kafka->members;
   }
   return row;

@@ -10,9 +10,11 @@ import signal
 import sys
 
 import apache_kafka
+import cases_consumer_groups
 import cases_groups
 import cases_records
 import cases_security
+import cases_share_groups
 import cases_topics
 import cases_transactions
 import recording
@@ -24,7 +26,8 @@ from connection import Connection
 from play import Play
 from servers import Kafka, Walrus
 
-CASES = cases_records.CASES | cases_topics.CASES | cases_groups.CASES | cases_security.CASES | cases_transactions.CASES
+CASES = (cases_records.CASES | cases_topics.CASES | cases_groups.CASES | cases_security.CASES | cases_transactions.CASES |
+         cases_consumer_groups.CASES | cases_share_groups.CASES)
 PATIENCE = 15  # seconds for an answer
 SHORT_PATIENCE = 3  # while shrinking: without some steps, others are never answered
 

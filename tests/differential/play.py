@@ -9,9 +9,10 @@ others are the administrator. What differs from run to run stands in requests an
     generation:one the generation that it was told         session      the id of the connection's fetch session
     time:500       so many ms after the case's base time   hex:00ff     bytes
     producer:@t    the producer id of transactional id @t  epoch:-1     counted from the last one told for the step's `transaction`
-    Records        a description (batches.py)
+    Records        a description (batches.py)              previous:one the member epoch before its last one
 
 A step with `transaction` ends when that id's markers are written. With `awaited` it begins when the id is in that state.
+A heartbeat with `until_assigned` is repeated until it brings partitions.
 """
 
 import json
@@ -31,7 +32,7 @@ NOT_COMPARED = {"ErrorMessage", "BatchIndexErrorMessage"}
 # Of these it counts only whether they are set.
 OWN_VALUES = {"Port", "ClusterId", "SessionId", "ProducerId", "LogDir", "TotalBytes", "UsableBytes", "FinalizedFeaturesEpoch",
               "LogEndOffset"}
-FOREIGN = re.compile(r"d[0-9a-f]{6}-.*|admin|fence|__consumer_offsets|__transaction_state")
+FOREIGN = re.compile(r"d[0-9a-f]{6}-.*|admin|fence|__consumer_offsets|__transaction_state|__share_group_state")
 AGE_OF_BASE_MS = 60_000
 CONCURRENT_TRANSACTIONS = 51
 
@@ -109,6 +110,8 @@ class Play:
             answer = self.connection(who).ask("ApiVersions", 0, {})
             return self.note(who, answer if isinstance(answer, str) else "the connection is open")
         answer = self.receive(who)
+        if step.get("until_assigned"):
+            return self.await_assignment(step, answer)
         creates = step["api"] == "Metadata" and step["request"].get("AllowAutoTopicCreation", True)
         if step["request"].get("validateOnly") or step["request"].get("ValidateOnly"):
             return answer
@@ -116,6 +119,13 @@ class Play:
             self.server.await_changes(self.connection("keeper"), in_background=creates or step["api"] == "DeleteTopics")
         if creates or step["api"] == "CreateTopics":
             self.learn_topic_ids({topic.get("Name") or "" for topic in step["request"].get("Topics") or []})
+        return answer
+
+    def await_assignment(self, step, answer):
+        deadline = time.monotonic() + self.patience
+        while answer["ErrorCode"] == 0 and not (answer["Assignment"] or {}).get("TopicPartitions") and time.monotonic() < deadline:
+            time.sleep(0.05)
+            answer = self.take(step | {"until_assigned": False, "request": step["request"] | {"MemberEpoch": answer["MemberEpoch"]}})
         return answer
 
     def receive(self, who):
@@ -132,6 +142,8 @@ class Play:
                 self.values[f"former:{who}"] = self.values.get(f"member:{who}", "nobody")
                 self.label(f"member:{who}", answer["MemberId"])
             self.values[f"generation:{who}"] = answer["GenerationId"]
+        elif answer.get("MemberEpoch", 0) > (known := self.values.get(f"generation:{who}", 0)):
+            self.values |= {f"previous:{who}": known, f"generation:{who}": answer["MemberEpoch"]}
         elif answer.get("SessionId"):
             self.values[f"session:{who}"] = answer["SessionId"]
         elif answer.get("ProducerId", -1) >= 0:
@@ -161,8 +173,8 @@ class Play:
         kind, _, rest = value.partition(":")
         if value == "session":
             return self.values.get(f"session:{who}", 0)
-        if kind in ("id", "member", "former", "generation"):
-            return self.values.get(value, {"id": self.values["id:other"], "generation": 1}.get(kind, "nobody"))
+        if kind in ("id", "member", "former", "generation", "previous"):
+            return self.values.get(value, {"id": self.values["id:other"], "generation": 1, "previous": 1}.get(kind, "nobody"))
         if kind == "producer" and rest:
             return self.values.get(value, 999_999)
         if kind == "epoch":
@@ -176,8 +188,8 @@ class Play:
             return self.neutral(None, read_batches(value), step)
         if isinstance(value, dict):
             return {key: self.neutral(key, part, step) for key, part in value.items() if key not in NOT_COMPARED}
-        if name == "Mechanisms":
-            return sorted(value)
+        if name in ("Mechanisms", "SubscribedTopicNames"):
+            return sorted(self.neutral(None, value, step))
         if isinstance(value, list):
             return [part for part in (self.neutral(name, part, step) for part in value) if not is_foreign(part, step)]
         if name in OWN_VALUES and value not in (None, "", -1) and (value != 0 or name == "ProducerId"):

@@ -20,6 +20,11 @@ authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer
 super.users=User:admin;User:ANONYMOUS
 controller.quorum.append.linger.ms=1
 group.coordinator.append.linger.ms=0
+group.consumer.assignment.interval.ms=0
+group.consumer.assignor.offload.enable=false
+group.share.assignment.interval.ms=0
+group.share.assignor.offload.enable=false
+share.coordinator.state.topic.num.partitions=1
 transaction.abort.timed.out.transaction.cleanup.interval.ms=200
 log.cleaner.backoff.ms=86400000
 log.retention.check.interval.ms=86400000
@@ -40,6 +45,7 @@ class Kafka(apache_kafka.ApacheKafka):
         groups = [{"GroupId": str(number)} for number in range(20)]
         while True:
             connection.ask("FindCoordinator", 0, {"Key": "any"})
+            connection.ask("FindCoordinator", 6, {"CoordinatorKeys": [f"any:{'A' * 21}Q:0"], "KeyType": 2})
             answers = connection.ask("OffsetFetch", 8,
                                      {"Groups": groups})["Groups"] + [connection.ask("InitProducerId", 0, {"TransactionalId": None})]
             connection.ask("FindCoordinator", 1, {"Key": "any", "KeyType": 1})

@@ -13,6 +13,7 @@
 
 #include "kafka/api.h"
 #include "kafka/messages/api_versions.h"
+#include "kafka/messages/assigned_groups.h"
 #include "kafka/messages/cluster.h"
 #include "kafka/messages/configs.h"
 #include "kafka/messages/fetch.h"
@@ -22,6 +23,7 @@
 #include "kafka/messages/produce.h"
 #include "kafka/messages/quotas.h"
 #include "kafka/messages/security.h"
+#include "kafka/messages/share.h"
 #include "kafka/messages/topics.h"
 #include "kafka/messages/transactions.h"
 #include "kafka/messages/wire.h"
@@ -183,6 +185,15 @@ inline std::vector<MessageForm> all_messages() {
   add_forms<DescribeProducersRequest, DescribeProducersResponse>(forms, 61);
   add_forms<DescribeTransactionsRequest, DescribeTransactionsResponse>(forms, 65);
   add_forms<ListTransactionsRequest, ListTransactionsResponse>(forms, 66);
+  add_forms<ConsumerGroupHeartbeatRequest, GroupHeartbeatResponse>(forms, 68);
+  add_forms<GroupDescribeRequest, ConsumerGroupDescribeResponse>(forms, 69);
+  add_forms<ShareGroupHeartbeatRequest, GroupHeartbeatResponse>(forms, 76);
+  add_forms<GroupDescribeRequest, ShareGroupDescribeResponse>(forms, 77);
+  add_forms<ShareFetchRequest, ShareFetchResponse>(forms, 78);
+  add_forms<ShareAcknowledgeRequest, ShareAcknowledgeResponse>(forms, 79);
+  add_forms<DescribeShareGroupOffsetsRequest, DescribeShareGroupOffsetsResponse>(forms, 90);
+  add_forms<AlterShareGroupOffsetsRequest, AlterShareGroupOffsetsResponse>(forms, 91);
+  add_forms<DeleteShareGroupOffsetsRequest, DeleteShareGroupOffsetsResponse>(forms, 92);
   return forms;
 }
 

@@ -8,11 +8,11 @@
 #include <vector>
 
 #include "base/text_encoding.h"
-#include "consumer_groups/handover.h"
+#include "consumer_groups/membership.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
-#include "http/member_assignment.h"
 #include "metadata/state/consumer_groups.h"
+#include "metadata/state/group_configs.h"
 
 namespace walrus::http {
 namespace {
@@ -74,20 +74,19 @@ std::unexpected<Error> no_such_group() { return fail(ErrorCode::kNotFound, "the 
 
 Json members_json(const metadata::View& view, const std::string& name, std::string_view topic) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
-  const auto stored = group ? consumer_groups::stored_members(*group) : std::nullopt;
   Json rows = Json::array();
-  if (!stored) return rows;
-  for (const auto& [id, member] : stored->members) {
-    rows.push_back({{"id", id},
+  if (!group) return rows;
+  for (auto& member : consumer_groups::Membership(*group, {}).summarize(view)) {
+    rows.push_back({{"id", member.id},
                     {"client_id", member.client_id},
                     {"host", member.client_host},
-                    {"partitions", assigned_partitions(member.assignment, topic)}});
+                    {"partitions", member.partitions[std::string(topic)]}});
   }
   return rows;
 }
 
-void add_queue(Json& to, std::uint32_t partition, const metadata::QueueInfo& queue) {
-  const metadata::QueueSettings& settings = queue.settings;
+void add_queue(Json& to, std::uint32_t partition, const metadata::QueueInfo& queue,
+               const metadata::QueueSettings& settings) {
   to["settings"] = {{"visible", settings.lease_ms},
                     {"tries", settings.max_attempts},
                     {"delay", settings.retry_delay_ms},
@@ -110,7 +109,10 @@ Json standings_json(const metadata::View& view, const std::vector<Standing>& sta
     const auto groups = view.groups(*one.partition);
     const auto stored = groups->find(group.name());
     const auto queue = stored != groups->end() && !one.is_kafka ? stored->second.queue : nullptr;
-    if (queue) add_queue(json, one.partition->index, *queue);
+    if (queue) {
+      add_queue(json, one.partition->index, *queue,
+                metadata::effective_settings(view, group.topic(), group.name(), queue->settings));
+    }
     if (queue || one.is_kafka) group.set_kind(queue ? stats::GroupFigures::QUEUE : stats::GroupFigures::KAFKA);
     const std::uint64_t lag = metadata::lag_of({.offset = one.offset, .queue = queue}, one.partition->start(), one.end);
     group.set_lag_records(group.lag_records() + lag);
@@ -185,7 +187,7 @@ Handled get_group(Exchange& exchange) {
   Json json = stats::group_row(*view, group);
   json.update(details);
   json["unanswered_partitions"] = standings.unanswered;
-  if (group.kind() == stats::GroupFigures::KAFKA) {
+  if (group.kind() == stats::GroupFigures::KAFKA || json.contains("members")) {
     json["assignments"] = members_json(*view, exchange.name, exchange.topic);
   }
   co_return json_response(json);

@@ -16,6 +16,7 @@
 #include "http/handlers/support.h"
 #include "http/record_json.h"
 #include "http/record_scan.h"
+#include "metadata/state/group_configs.h"
 #include "protocol/key_partition.h"
 #include "protocol/queue_requests.h"
 #include "protocol/topic_name.h"
@@ -139,12 +140,12 @@ io::Flow<Status> add_lines(Exchange& exchange, TopicWrite& write) {
 }
 
 Result<std::string> dead_topic_of(const Exchange& exchange, const Partitions& partitions) {
+  const metadata::ViewPtr view = exchange.context.metadata.view();
   for (const metadata::PartitionPtr& partition : partitions) {
-    const auto groups = exchange.context.metadata.view()->groups(*partition);
-    const auto group = groups->find(exchange.name);
-    if (group != groups->end() && group->second.queue && !group->second.queue->settings.dead_topic.empty()) {
-      return group->second.queue->settings.dead_topic;
-    }
+    const metadata::GroupInfo* const group = metadata::find_queue(*view, *partition, exchange.name);
+    if (group == nullptr) continue;
+    const auto settings = metadata::effective_settings(*view, exchange.topic, exchange.name, group->queue->settings);
+    if (!settings.dead_topic.empty()) return settings.dead_topic;
   }
   return fail(ErrorCode::kNotFound, "the topic has no work queue of this name with a dead-letter topic");
 }

@@ -1,5 +1,5 @@
 // Handles ApiVersions, the first request of a client. Its features are the metadata level and, once all nodes
-// know transactions, their protocol v2.
+// know them, protocol v2 of transactions and the groups of Kafka 4.
 #pragma once
 
 #include <cstdint>
@@ -20,6 +20,11 @@ inline void handle_api_versions(const Context& context, const Caller&, const Api
   response.features->push_back({.name = kTransactions, .min = 1, .max = 2});
   if (std::cmp_greater_equal(level, metadata::kTransactionsLevel))
     response.finalized->push_back({.name = kTransactions, .max = 2, .min = 2});
+  for (const char* const groups : {"group.version", "share.version"}) {
+    response.features->push_back({.name = groups, .min = 1, .max = 1});
+    if (std::cmp_less(level, metadata::kAssignedGroupsLevel)) continue;
+    response.finalized->push_back({.name = groups, .max = 1, .min = 1});
+  }
   responder.send(response);
 }
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/group_configs.h"
 #include "admin/topic_configs.h"
 #include "admin/topics.h"
 #include "kafka/broker_configs.h"
@@ -14,6 +15,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
+#include "metadata/state/consumer_groups.h"
 
 namespace walrus::kafka {
 namespace {
@@ -25,9 +27,10 @@ using metadata::Resource;
 
 DescribeConfigsResponse::Config describe(const admin::TopicConfig& config, ResourceType of, bool wants_synonyms) {
   const bool of_node = of == ResourceType::kNode;
-  const ConfigSource source = config.is_default ? ConfigSource::kDefault
-                              : of_node         ? ConfigSource::kNode
-                                                : ConfigSource::kTopic;
+  const ConfigSource source = config.is_default            ? ConfigSource::kDefault
+                              : of_node                    ? ConfigSource::kNode
+                              : of == ResourceType::kGroup ? ConfigSource::kGroup
+                                                           : ConfigSource::kTopic;
   DescribeConfigsResponse::Config described{.name = config.name,
                                             .value = config.value,
                                             .read_only = of_node,
@@ -51,8 +54,13 @@ std::vector<admin::TopicConfig> configs_of_resource(const Context& context, cons
     }
     const bool invalid = found.error == KafkaError::kUnknownTopicOrPartition && !valid_topic(resource_response.name);
     refuse(resource_response, invalid ? KafkaError::kInvalidTopic : found.error, found.message);
+  } else if (resource_response.type == ResourceType::kGroup) {
+    const Status may = caller.check(Operation::kDescribeConfigs, Resource::kGroup, resource_response.name);
+    if (may && !resource_response.name.empty()) return admin::all_group_configs(*view, resource_response.name);
+    may ? refuse(resource_response, KafkaError::kInvalidRequest, "the name of the group is empty")
+        : refuse(resource_response, KafkaError::kGroupAuthorizationFailed, may.error().message());
   } else if (resource_response.type != ResourceType::kNode) {
-    refuse(resource_response, KafkaError::kInvalidRequest, "only topics and brokers have configs");
+    refuse(resource_response, KafkaError::kInvalidRequest, "only topics, groups and brokers have configs");
   } else if (const Status allowed = caller.check(Operation::kDescribeConfigs, Resource::kCluster); !allowed) {
     refuse(resource_response, allowed.error());
   } else if (resource_response.name == std::to_string(context.self.value())) {
@@ -103,16 +111,40 @@ Result<admin::ConfigChange> checked_change_of(const auto& resource) {
   return change_of(resource);
 }
 
+io::Done end_config_step(AlterConfigsResponse::Resource& resource_response, Steps& steps) {
+  return [&resource_response, done = end_step(resource_response, steps, true)](const Status& changed) mutable {
+    const bool invalid = !changed && changed.error().code == ErrorCode::kInvalidArgument;
+    if (invalid) refuse(resource_response, KafkaError::kInvalidConfig, changed.error().message());
+    done(invalid ? Status() : changed);
+  };
+}
+
+void alter_group(admin::Call call, admin::ConfigChange change, AlterConfigsResponse::Resource& resource_response,
+                 Steps& steps) {
+  call.group = resource_response.name;
+  if (const Status allowed = call.authorize(access::Action::kAlterGroupConfigs); !allowed) {
+    return refuse(resource_response, KafkaError::kGroupAuthorizationFailed, allowed.error().message());
+  }
+  if (call.group.empty() || call.group.size() > metadata::kMaxConsumerGroupBytes) {
+    return refuse(resource_response, KafkaError::kInvalidRequest, "the name of a group has 1 to 1,024 bytes");
+  }
+  admin::alter_group_configs(call, std::move(change), end_config_step(resource_response, steps));
+}
+
 void alter_one(const Context& context, const Caller& caller, Result<admin::ConfigChange> change, bool only_validate,
                AlterConfigsResponse::Resource& resource_response, Steps& steps) {
   if (!change) return refuse(resource_response, change.error());
+  if (resource_response.type == ResourceType::kGroup) {
+    return alter_group(admin_call(context, caller, "alter configs of group " + resource_response.name, only_validate),
+                       *std::move(change), resource_response, steps);
+  }
   if (resource_response.type != ResourceType::kTopic) {
     if (!authorize_first(admin_call(context, caller, "alter configs"), access::Action::kAlterClusterConfigs, {},
                          resource_response)) {
       return;
     }
     return refuse(resource_response, KafkaError::kInvalidRequest,
-                  "only those of topics can be changed; a node has settings of walrusd");
+                  "only those of topics and groups can be changed; a node has settings of walrusd");
   }
   const admin::Call call =
       admin_call(context, caller, "alter configs of topic " + resource_response.name, only_validate);
@@ -122,13 +154,8 @@ void alter_one(const Context& context, const Caller& caller, Result<admin::Confi
                   resource_response.name.empty() ? KafkaError::kInvalidRequest : KafkaError::kInvalidTopic,
                   "no topic has such a name");
   }
-  admin::alter_topic(
-      call, resource_response.name, {.configs = *std::move(change)}, context.options.topic_defaults,
-      [&resource_response, done = end_step(resource_response, steps, true)](const Status& changed) mutable {
-        const bool invalid = !changed && changed.error().code == ErrorCode::kInvalidArgument;
-        if (invalid) refuse(resource_response, KafkaError::kInvalidConfig, changed.error().message());
-        done(invalid ? Status() : changed);
-      });
+  admin::alter_topic(call, resource_response.name, {.configs = *std::move(change)}, context.options.topic_defaults,
+                     end_config_step(resource_response, steps));
 }
 
 template <class Request>
@@ -194,6 +221,9 @@ void handle_list_config_resources(const Context& context, const Caller& caller,
   const metadata::ViewPtr view = context.metadata.view();
   if (types.contains(kTopic)) {
     each_topic(*view, [&](const metadata::TopicPtr& topic) { response.resources.push_back({topic->name, kTopic}); });
+  }
+  if (types.contains(kGroup) && view->configured_groups() != nullptr) {
+    for (const auto& [group, configs] : *view->configured_groups()) response.resources.push_back({group, kGroup});
   }
   for (const NodeId node : std::views::keys(view->nodes())) {
     if (!types.contains(kNode) || !find_live_broker(context, caller, *view, node)) continue;

@@ -11,6 +11,7 @@
 #include "consumer_groups/coordinator.h"
 #include "kafka/brokers.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/share.h"
 #include "kafka/handlers/transactions.h"
 #include "metadata/state/consumer_groups.h"
 
@@ -89,7 +90,19 @@ class WordFilter {
   std::set<std::string> words_;
 };
 
+GroupError plan_deletion(const consumer_groups::Membership& members, consumer_groups::ChangeWriter::Change& change) {
+  change.set_forget(true);
+  change.set_if_empty(true);
+  return members.size() == 0 ? GroupError::kNone : GroupError::kNonEmptyGroup;
+}
+
 }  // namespace
+
+void inspect_group(const Context& context, const std::string& group, Coordinator::InspectDone done) {
+  context.coordinators.post_to_owner(group, [group, done = std::move(done)](Coordinator& coordinator) mutable {
+    coordinator.inspect(group, std::move(done));
+  });
+}
 
 void handle_find_coordinator(const Context& context, const Caller& caller, const FindCoordinatorRequest& request,
                              Responder responder) {
@@ -211,22 +224,22 @@ void handle_leave_group(const Context& context, const Caller& caller, const Leav
 
 void handle_list_groups(const Context& context, const Caller& caller, const ListGroupsRequest& request,
                         Responder responder) {
-  constexpr const char* kType = "classic";
   struct Listing {
     Responder responder;
     std::size_t shards_left;
     WordFilter states;
+    WordFilter types;
     ListGroupsResponse response = {};
   };
-  if (!WordFilter(request.types).passes(kType)) return responder.send(ListGroupsResponse());
-  const auto listing =
-      std::make_shared<Listing>(std::move(responder), context.coordinators.shards.size(), WordFilter(request.states));
+  const auto listing = std::make_shared<Listing>(std::move(responder), context.coordinators.shards.size(),
+                                                 WordFilter(request.states), WordFilter(request.types));
   auto add = io::on_loop(context.loop, [listing, caller](std::vector<consumer_groups::GroupSummary> groups) {
     const bool sees_all = caller.may(Operation::kDescribe, metadata::Resource::kCluster);
     for (consumer_groups::GroupSummary& group : groups) {
-      if (!listing->states.passes(group.state)) continue;
+      if (!listing->states.passes(group.state) || !listing->types.passes(group.type)) continue;
       if (!sees_all && !caller.may(Operation::kDescribe, metadata::Resource::kGroup, group.name)) continue;
-      listing->response.groups.push_back({std::move(group.name), std::move(group.protocol_type), group.state, kType});
+      listing->response.groups.push_back(
+          {std::move(group.name), std::move(group.protocol_type), group.state, group.type});
     }
     if (--listing->shards_left == 0) listing->responder.send(listing->response);
   });
@@ -255,7 +268,7 @@ void handle_describe_groups(const Context& context, const Caller& caller, Owned<
           group_response.name = name;
           group_response.error = code_of(error);
           if (group_response.state == "Dead" && version >= 6) {
-            refuse(group_response, KafkaError::kGroupIdNotFound, "there is no such group");
+            refuse(group_response, KafkaError::kGroupIdNotFound, "there is no such classic group");
           }
           if (group_response.error == KafkaError::kNone) group_response.operations = operations;
           end();
@@ -276,19 +289,18 @@ void handle_delete_groups(const Context& context, const Caller& caller, Owned<De
     DeleteGroupsResponse::Group& group_response = response.groups[i];
     group_response.error = group_error(requester, Operation::kDelete, group_response.name);
     if (group_response.error != KafkaError::kNone) return;
-    auto done = io::on_loop(context.loop, [&group_response, end = steps.call()](GroupError error) {
-      group_response.error = code_of(error);
-      end();
-    });
-    context.coordinators.post_to_owner(
-        group_response.name, [name = group_response.name, done = std::move(done)](Coordinator& coordinator) mutable {
-          const auto forget = [](const consumer_groups::GroupMembers& members,
-                                 consumer_groups::ChangeWriter::Change& change) {
-            change.set_forget(true);
-            change.set_if_empty(true);
-            return members.members().empty() ? GroupError::kNone : GroupError::kNonEmptyGroup;
-          };
-          coordinator.change(name, forget, std::move(done));
+    delete_share_queues(
+        context, requester, group_response.name, [&context, &group_response, end = steps.call()](KafkaError of_queues) {
+          group_response.error = of_queues;
+          if (of_queues != KafkaError::kNone) return end();
+          auto done = io::on_loop(context.loop, [&group_response, end = end](GroupError error) {
+            group_response.error = code_of(error);
+            end();
+          });
+          context.coordinators.post_to_owner(group_response.name, [name = group_response.name, done = std::move(done)](
+                                                                      Coordinator& coordinator) mutable {
+            coordinator.change(name, plan_deletion, std::move(done));
+          });
         });
   };
   respond_in_steps(context, caller, std::move(outline), std::move(responder), request->groups.size(),

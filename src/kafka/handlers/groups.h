@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "consumer_groups/group_messages.h"
+#include "consumer_groups/coordinator.h"
 #include "kafka/api.h"
 #include "kafka/errors.h"
 #include "kafka/messages/groups.h"
@@ -27,6 +27,9 @@ inline consumer_groups::MemberName member_name(std::string_view id, std::optiona
   if (instance) name.instance = std::string(*instance);
   return name;
 }
+
+/// `done` runs on the coordinator's loop.
+void inspect_group(const Context& context, const std::string& group, consumer_groups::Coordinator::InspectDone done);
 
 void handle_find_coordinator(const Context&, const Caller&, const FindCoordinatorRequest&, Responder);
 void handle_join_group(const Context&, const Caller&, const JoinGroupRequest&, Responder);

@@ -49,10 +49,15 @@ void respond_in_steps(const Context& context, const Caller& caller, Response out
 
 /// Rejects every part whose name occurs more than once, as Kafka does: the request is ambiguous.
 void refuse_repeated(auto& response_parts) {
-  std::map<std::string_view, std::size_t> times;
-  for (const auto& response_part : response_parts) ++times[response_part.name];
+  const auto key_of = [](const auto& part) {
+    std::pair<std::string_view, int> key(part.name, 0);
+    if constexpr (requires { part.type; }) key.second = static_cast<std::uint8_t>(part.type);
+    return key;
+  };
+  std::map<std::pair<std::string_view, int>, std::size_t> times;
+  for (const auto& response_part : response_parts) ++times[key_of(response_part)];
   for (auto& response_part : response_parts) {
-    if (times[response_part.name] > 1) {
+    if (times[key_of(response_part)] > 1) {
       refuse(response_part, KafkaError::kInvalidRequest, "the request names it more than once");
     }
   }

@@ -3,7 +3,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -116,19 +115,15 @@ void fetch_offsets(const Caller& caller, const metadata::View& view, const Offse
   }
 }
 
-/// The topics that the members subscribe to; nullopt when that cannot be determined.
-std::optional<std::set<std::string_view>> subscribed_topics(const consumer_groups::GroupMembers& members) {
-  std::set<std::string_view> topics;
-  for (const auto& [id, member] : members.members()) {
-    if (members.protocol().empty()) return std::nullopt;
-    std::int16_t version = 0;
-    std::vector<std::string_view> names;
-    Reader reader(member.metadata_for(members.protocol()), 0, false);
-    reader(version, names);
-    if (!reader.status()) return std::nullopt;
-    topics.insert(names.begin(), names.end());
-  }
-  return topics;
+/// A member of a consumer group names itself in OffsetFetch, so that it learns when it is out of date.
+GroupError check_fetcher(const consumer_groups::Membership* members, const OffsetFetchRequest::Group& request) {
+  const consumer_groups::AssignedGroup* const group = members != nullptr ? members->assigned() : nullptr;
+  if (group == nullptr || group->type == metadata::GroupType::kShare) return GroupError::kNone;
+  if (request.member.value_or("").empty() && request.member_epoch < 0) return GroupError::kNone;
+  const auto member = group->members.find(std::string(request.member.value_or("")));
+  if (member == group->members.end()) return GroupError::kUnknownMemberId;
+  if (member->second.epoch == request.member_epoch) return GroupError::kNone;
+  return member->second.is_classic() ? GroupError::kIllegalGeneration : GroupError::kStaleMemberEpoch;
 }
 
 /// The offsets to delete, with their indexes in the response. Only the coordinator's loop uses it while plan() may run.
@@ -141,9 +136,10 @@ struct OffsetDeletion {
   OffsetDeleteResponse response;
   std::vector<Offset> offsets = {};
 
-  GroupError plan(const consumer_groups::GroupMembers& members, ChangeWriter::Change& change) {
-    if (!members.members().empty() && members.protocol_type() != "consumer") return GroupError::kNonEmptyGroup;
-    const auto subscribed = subscribed_topics(members);
+  GroupError plan(const consumer_groups::Membership& members, ChangeWriter::Change& change) {
+    if (members.type() == metadata::GroupType::kShare) return GroupError::kGroupIdNotFound;
+    if (members.size() > 0 && members.protocol_type() != "consumer") return GroupError::kNonEmptyGroup;
+    const auto subscribed = members.subscribed_topics();
     Positions positions;
     for (const Offset& offset : offsets) {
       PartitionErrors& topic = response.topics[offset.topic];
@@ -168,7 +164,8 @@ struct CommitRules {
   ChangeWriter::Change transaction = {};  ///< its fields in the change
 
   KafkaError error_for(GroupError error) const {
-    if (error == GroupError::kGroupIdNotFound && !knows_group_not_found) return KafkaError::kIllegalGeneration;
+    const bool is_new_code = error == GroupError::kGroupIdNotFound || error == GroupError::kStaleMemberEpoch;
+    if (is_new_code && !knows_group_not_found) return KafkaError::kIllegalGeneration;
     return error == GroupError::kInvalidTxnState && knows_abortable ? KafkaError::kTransactionAbortable
                                                                     : code_of(error);
   }
@@ -275,9 +272,11 @@ void handle_offset_fetch(const Context& context, const Caller& caller, Owned<Off
           if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(*view, group_response);
           end();
         });
-    context.coordinators.post_to_owner(
-        group_request.name, [name = group_response.name, stable = request->stable, done = std::move(done)](
-                                Coordinator& coordinator) mutable { coordinator.read(name, std::move(done), stable); });
+    inspect_group(context, group_response.name,
+                  [&group_request, done = std::move(done)](GroupError error, const consumer_groups::Membership* members,
+                                                           const metadata::ViewPtr& view) mutable {
+                    done(error != GroupError::kNone ? error : check_fetcher(members, group_request), view);
+                  });
   };
   OffsetFetchResponse outline;
   outline.groups.resize(request->groups.size());

@@ -11,7 +11,6 @@
 
 #include "base/assert.h"
 #include "http/guard.h"
-#include "http/member_assignment.h"
 #include "http/parameters.h"
 #include "http/position.h"
 #include "http/record_json.h"
@@ -56,7 +55,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   std::ignore = parameters.add_body(body);
   std::ignore = parameters.check_names("from key configs");
   std::ignore = parse_topic_position("from", parameters.text("from").value_or(""));
-  std::ignore = assigned_partitions(body, "t");
   check_record(body, size % 8);
   return 0;
 }

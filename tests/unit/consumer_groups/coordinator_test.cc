@@ -247,7 +247,7 @@ TEST_F(CoordinatorTest, ACleanStopCostsNoRebalance) {
 
 TEST_F(CoordinatorTest, AGroupIsDeletedWhenItIsEmpty) {
   const auto remove = [&] {
-    const auto forget = [](const GroupMembers&, ChangeWriter::Change& change) {
+    const auto forget = [](const Membership&, ChangeWriter::Change& change) {
       change.set_forget(true);
       change.set_if_empty(true);
       return GroupError::kNone;

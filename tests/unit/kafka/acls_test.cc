@@ -65,6 +65,7 @@ class KafkaAcls : public KafkaTest {
   using Requests = std::map<std::string_view, Request>;
   void add_topic_requests(Requests& all);
   void add_group_requests(Requests& all);
+  void add_assigned_group_requests(Requests& all);
   void add_cluster_requests(Requests& all);
   void add_transaction_requests(Requests& all);
   void add_other_requests(Requests& all);
@@ -160,6 +161,43 @@ void KafkaAcls::add_group_requests(Requests& all) {
   });
   group("OffsetDelete", "delete",
         [this] { return error_of(ask<OffsetDeleteResponse>(47, 0, OffsetDeleteRequest{.group = "billing"})); });
+}
+
+/// tests/differential covers the ACLs of the topics in the requests about records and offsets.
+void KafkaAcls::add_assigned_group_requests(Requests& all) {
+  const auto group = [&all](std::string_view api, const char* operation, std::function<KafkaError()> ask) {
+    all[api] = {{std::string(operation) + " group=billing"}, {kGroupRefused}, std::move(ask)};
+  };
+  const auto heartbeat = [&all, this](std::string_view api, std::int16_t key, auto request) {
+    request.topics.emplace(1, "logs");
+    all[api] = {{"read group=billing", "describe topic=logs"}, {kGroupRefused, kTopicRefused}, [=, this] {
+                  return ask_flexible<GroupHeartbeatResponse>(key, 1, request).error;
+                }};
+  };
+  heartbeat("ConsumerGroupHeartbeat", 68, ConsumerGroupHeartbeatRequest{.group = "billing"});
+  heartbeat("ShareGroupHeartbeat", 76, ShareGroupHeartbeatRequest{.group = "billing"});
+  group("ConsumerGroupDescribe", "describe", [this] {
+    return ask_flexible<ConsumerGroupDescribeResponse>(69, 1, GroupDescribeRequest{{"billing"}}).groups.at(0).error;
+  });
+  group("ShareGroupDescribe", "describe", [this] {
+    return ask_flexible<ShareGroupDescribeResponse>(77, 1, GroupDescribeRequest{{"billing"}}).groups.at(0).error;
+  });
+  group("ShareFetch", "read",
+        [this] { return ask_flexible<ShareFetchResponse>(78, 2, ShareFetchRequest{{.group = "billing"}}).error; });
+  group("ShareAcknowledge", "read",
+        [this] { return ask_flexible<ShareAcknowledgeResponse>(79, 2, ShareAcknowledgeRequest{"billing"}).error; });
+  group("DescribeShareGroupOffsets", "describe", [this] {
+    return ask_flexible<DescribeShareGroupOffsetsResponse>(90, 1,
+                                                           DescribeShareGroupOffsetsRequest{{{.name = "billing"}}})
+        .groups.at(0)
+        .error;
+  });
+  group("AlterShareGroupOffsets", "read", [this] {
+    return ask_flexible<AlterShareGroupOffsetsResponse>(91, 0, AlterShareGroupOffsetsRequest{"billing"}).error;
+  });
+  group("DeleteShareGroupOffsets", "delete", [this] {
+    return ask_flexible<DeleteShareGroupOffsetsResponse>(92, 0, DeleteShareGroupOffsetsRequest{"billing"}).error;
+  });
 }
 
 void KafkaAcls::add_cluster_requests(Requests& all) {
@@ -281,6 +319,7 @@ TEST_F(KafkaAcls, AreThoseThatEachApiNeeds) {
   add_topic_requests(all);
   add_group_requests(all);
   add_cluster_requests(all);
+  add_assigned_group_requests(all);
   add_transaction_requests(all);
   add_other_requests(all);
   const auto authorization = testing::AnyOf(kTopicRefused, kIdRefused, kGroupRefused, kClusterRefused);

@@ -1,0 +1,93 @@
+// The members of one group, whatever their protocol. Passes each request to GroupMembers or AssignedMembers, and
+// changes between the two: the first member of KIP-848 makes a classic group a consumer group, and it is classic again
+// when only classic members are left. A share group stays one until it is deleted.
+//
+// Pure: responses queue for take_responses(), and must wait until the group is stored at revision().
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "consumer_groups/assigned_members.h"
+#include "consumer_groups/consumer_protocol.h"
+#include "consumer_groups/group_members.h"
+#include "metadata.pb.h"
+#include "peer.pb.h"
+
+namespace walrus::consumer_groups {
+
+class Membership {
+ public:
+  using PendingResponse = GroupMembers::PendingResponse;
+
+  /// Of a new group.
+  Membership() = default;
+  Membership(const peer::GroupHandover& message, io::TimePoint now);
+  /// With the members that the metadata stores, if any.
+  Membership(const metadata::ConsumerGroup& stored, io::TimePoint now);
+  peer::GroupHandover to_message() const;
+
+  void heartbeat(MemberHeartbeat request, const metadata::ViewPtr& view, io::TimePoint now, HeartbeatDone done);
+  /// Makes an unused group a share group. kGroupIdNotFound if it is another kind of group.
+  GroupError make_share_group(io::TimePoint now);
+
+  // As in GroupMembers.
+  void join(JoinRequest request, const metadata::ViewPtr& view, io::TimePoint now, JoinDone done);
+  void sync(SyncRequest request, const metadata::View& view, io::TimePoint now, SyncDone done);
+  GroupError heartbeat(const MemberName& member, std::int32_t generation, const metadata::ViewPtr& view,
+                       io::TimePoint now);
+  GroupError leave(const MemberName& member, const metadata::View& view, io::TimePoint now);
+  GroupError may_commit(const MemberName& member, std::int32_t generation,
+                        const metadata::CommitOffsets::Change& change, const metadata::View& view, io::TimePoint now);
+  void tick(const metadata::View& view, io::TimePoint now);
+  std::optional<io::TimePoint> next_deadline() const;
+  std::vector<PendingResponse> take_responses();
+  void fail_waiting(GroupError error) { classic_.fail_waiting(error); }
+
+  GroupType type() const { return assigned_ ? assigned_->group().type : GroupType::kClassic; }
+  std::size_t size() const { return assigned_ ? assigned_->group().members.size() : classic_.members().size(); }
+  /// Or the group epoch. It never decreases, also when the type changes.
+  std::int32_t generation() const { return assigned_ ? assigned_->group().epoch : classic_.generation(); }
+  std::uint64_t revision() const {
+    return revisions_before_ + (assigned_ ? assigned_->revision() : classic_.revision());
+  }
+  std::size_t bytes() const { return assigned_ ? assigned_->bytes() : classic_.bytes(); }
+  std::string protocol_type() const { return assigned_ ? name_of(type()) : classic_.protocol_type(); }
+  const char* state_name() const { return assigned_ ? assigned_->group().state_name() : classic_.state_name(); }
+  /// Another coordinator can continue without a rebalance.
+  bool can_hand_over() const { return assigned_ ? size() > 0 : classic_.state() == GroupMembers::State::kStable; }
+
+  /// Exactly one of the two is not null.
+  const GroupMembers* classic() const { return assigned_ ? nullptr : &classic_; }
+  const AssignedGroup* assigned() const { return assigned_ ? &assigned_->group() : nullptr; }
+
+  /// Nothing when the members' metadata does not tell.
+  std::optional<std::set<std::string>> subscribed_topics() const;
+  struct MemberSummary {
+    std::string id;
+    std::string client_id;
+    std::string client_host;
+    PartitionsByTopic partitions;
+  };
+  std::vector<MemberSummary> summarize(const metadata::View& view) const;
+
+ private:
+  HeartbeatResult execute(MemberHeartbeat request, const metadata::ViewPtr& view, io::TimePoint now);
+  void become(AssignedMembers members);
+  void become(GroupMembers members);
+  void become_classic_if_due(const metadata::View& view, io::TimePoint now);
+  template <class Response>
+  void respond(std::move_only_function<void(Response)> done, Response response);
+
+  GroupMembers classic_{0};  // empty while there is assigned_
+  std::optional<AssignedMembers> assigned_;
+  std::uint64_t revisions_before_ = 0;  // the last change of type
+  std::vector<PendingResponse> responses_;
+  bool has_offsets_ = false;
+};
+
+}  // namespace walrus::consumer_groups

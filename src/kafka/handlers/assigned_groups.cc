@@ -1,0 +1,283 @@
+#include "kafka/handlers/assigned_groups.h"
+
+#include <algorithm>
+#include <chrono>
+#include <ranges>
+#include <utility>
+
+#include "admin/name_pattern.h"
+#include "consumer_groups/coordinator.h"
+#include "consumer_groups/mixed_group.h"
+#include "kafka/handlers/groups.h"
+#include "kafka/handlers/joint_response.h"
+#include "kafka/partitions.h"
+#include "kafka/share_queues.h"
+#include "metadata/state/group_configs.h"
+
+namespace walrus::kafka {
+namespace {
+
+using consumer_groups::AssignedGroup;
+using consumer_groups::Coordinator;
+using consumer_groups::GroupError;
+using consumer_groups::MemberHeartbeat;
+using metadata::GroupType;
+using metadata::Operation;
+
+// Heartbeats.
+
+void sort_uniquely(auto& items) {
+  std::ranges::sort(items);
+  items.erase(std::ranges::unique(items).begin(), items.end());
+}
+
+/// Why no coordinator would accept the request; null if it is well-formed.
+const char* flaw_of(const ConsumerGroupHeartbeatRequest& request, GroupType type, std::int16_t version) {
+  const bool joins = request.epoch == consumer_groups::kJoinEpoch;
+  if (request.member.empty() && (version > 0 || !joins)) return "the member id is empty";
+  if (request.member.size() > consumer_groups::kMaxMemberIdBytes) return "the member id is too long";
+  if (request.group.empty() || request.instance == "" || request.rack == "") {
+    return "the group id, instance id or rack is empty";
+  }
+  if (request.epoch < (request.instance ? consumer_groups::kAwayEpoch : consumer_groups::kLeaveEpoch)) {
+    return "the member epoch is invalid";
+  }
+  if (!joins) return nullptr;
+  if (type == GroupType::kShare)
+    return request.topics && !request.topics->empty() ? nullptr : "a new member needs topics";
+  if (request.rebalance_timeout_ms < 0) return "a new member needs a rebalance timeout";
+  if (!request.owned || !request.owned->empty()) return "a new member has an empty list of partitions";
+  return request.topics || request.pattern ? nullptr : "a new member needs topics or a pattern";
+}
+
+GroupHeartbeatResponse check_heartbeat(const Caller& caller, const ConsumerGroupHeartbeatRequest& request,
+                                       GroupType type, std::int16_t version) {
+  if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
+    return {.error = error};
+  }
+  for (const std::string_view topic : request.topics.value_or(std::vector<std::string_view>())) {
+    const Status allowed = caller.check(Operation::kDescribe, metadata::Resource::kTopic, topic);
+    if (!allowed) return {.error = KafkaError::kTopicAuthorizationFailed, .message = allowed.error().message()};
+  }
+  if (const char* const flaw = flaw_of(request, type, version)) {
+    return {.error = KafkaError::kInvalidRequest, .message = flaw};
+  }
+  if (type == GroupType::kShare && !valid_share_group(request.group)) {
+    return {.error = KafkaError::kInvalidGroupId, .message = kShareGroupNameRule};
+  }
+  if (request.assignor && request.assignor != consumer_groups::kUniformAssignor &&
+      request.assignor != consumer_groups::kRangeAssignor) {
+    return {.error = KafkaError::kUnsupportedAssignor, .message = "the assignors are uniform and range"};
+  }
+  return {};
+}
+
+MemberHeartbeat heartbeat_from(const Context& context, const Caller& caller,
+                               const ConsumerGroupHeartbeatRequest& request, GroupType type) {
+  using std::chrono::milliseconds;
+  const metadata::ViewPtr view = context.metadata.view();
+  const auto time = [&](std::string_view of_consumer, std::string_view of_share, milliseconds usual) {
+    const auto set = metadata::number_in(metadata::group_configs(*view, request.group),
+                                         type == GroupType::kShare ? of_share : of_consumer);
+    return set ? milliseconds(*set) : usual;
+  };
+  MemberHeartbeat heartbeat{.type = type,
+                            .member = member_name(request.member, request.instance),
+                            .epoch = request.epoch,
+                            .client_id = caller.client_id,
+                            .client_host = '/' + caller.address,
+                            .session_timeout = time(metadata::kConsumerSessionConfig, metadata::kShareSessionConfig,
+                                                    metadata::kGroupSessionTimeout),
+                            .interval = time(metadata::kConsumerHeartbeatConfig, metadata::kShareHeartbeatConfig,
+                                             metadata::kGroupHeartbeatInterval),
+                            .rack = std::optional<std::string>(request.rack),
+                            .pattern = std::optional<std::string>(request.pattern),
+                            .assignor = std::optional<std::string>(request.assignor)};
+  if (request.member.empty()) heartbeat.member.id = Uuid(context.loop.random(), context.loop.random()).hex();
+  if (request.rebalance_timeout_ms >= 0) heartbeat.rebalance_timeout = milliseconds(request.rebalance_timeout_ms);
+  if (request.epoch == consumer_groups::kJoinEpoch) {  // a static member inherits no subscription
+    heartbeat.topics.emplace();
+    heartbeat.pattern = request.pattern.value_or("");
+    heartbeat.assignor = request.assignor.value_or("");
+  }
+  if (request.topics) {
+    auto valid = *request.topics | std::views::filter(valid_topic);
+    sort_uniquely(heartbeat.topics.emplace(valid.begin(), valid.end()));
+  }
+  if (!request.owned) return heartbeat;
+  heartbeat.owned.emplace();
+  for (const PartitionsOfTopicId& topic : *request.owned) {
+    for (const std::int32_t index : topic.partitions) {
+      heartbeat.owned->push_back({topic_id_in(topic.id), static_cast<std::uint32_t>(index)});
+    }
+  }
+  sort_uniquely(*heartbeat.owned);
+  return heartbeat;
+}
+
+Result<consumer_groups::TopicNames> matching_topics(const Caller& caller, const metadata::View& view,
+                                                    std::string_view pattern) {
+  consumer_groups::TopicNames names;
+  if (pattern.empty()) return names;
+  WALRUS_ASSIGN(const admin::NamePattern compiled, admin::NamePattern::compile(pattern));
+  each_topic(view, [&](const metadata::TopicPtr& topic) {
+    if (compiled.matches(topic->name) && caller.may(Operation::kDescribe, metadata::Resource::kTopic, topic->name)) {
+      names.push_back(topic->name);
+    }
+  });
+  std::ranges::sort(names);
+  return names;
+}
+
+GroupHeartbeatResponse heartbeat_response(const metadata::View& view, const std::string& member,
+                                          const consumer_groups::HeartbeatResult& result) {
+  GroupHeartbeatResponse response{
+      .epoch = result.epoch, .interval_ms = static_cast<std::int32_t>(result.interval / std::chrono::milliseconds(1))};
+  refuse(response, code_of(result.error), result.message);
+  if (result.error == GroupError::kNone) response.member = member;
+  if (!result.assignment) return response;
+  std::vector<PartitionsOfTopicId>& topics = response.assignment.emplace().topics;
+  for (const consumer_groups::TopicPartition& partition : *result.assignment) {
+    const Uuid id = topic_uuid(view, partition.topic);
+    if (topics.empty() || topics.back().id != id) topics.push_back({.id = id});
+    topics.back().partitions.push_back(static_cast<std::int32_t>(partition.index));
+  }
+  return response;
+}
+
+/// Patterns are matched here, where the member's ACLs can be checked.
+void send_heartbeat(const Context& context, const Caller& caller, const std::string& group, MemberHeartbeat heartbeat,
+                    const std::optional<std::string>& pattern, Responder responder) {
+  if (pattern) {
+    auto matched = matching_topics(caller, *context.metadata.view(), *pattern);
+    if (!matched) {
+      return responder.send(
+          GroupHeartbeatResponse{.error = KafkaError::kInvalidRegularExpression, .message = matched.error().detail});
+    }
+    heartbeat.matched = *std::move(matched);
+  }
+  auto done = io::on_loop(context.loop, [&context, caller, group, heartbeat, responder = std::move(responder)](
+                                            const consumer_groups::HeartbeatResult& result) mutable {
+    if (result.pattern_to_match.empty()) {
+      return responder.send(heartbeat_response(*context.metadata.view(), heartbeat.member.id, result));
+    }
+    send_heartbeat(context, caller, group, std::move(heartbeat), result.pattern_to_match, std::move(responder));
+  });
+  context.coordinators.post_to_owner(
+      group, [group, heartbeat = std::move(heartbeat), done = std::move(done)](Coordinator& coordinator) mutable {
+        coordinator.heartbeat(group, std::move(heartbeat), std::move(done));
+      });
+}
+
+void handle_group_heartbeat(const Context& context, const Caller& caller, const ConsumerGroupHeartbeatRequest& request,
+                            GroupType type, Responder responder) {
+  const GroupHeartbeatResponse refusal = check_heartbeat(caller, request, type, responder.version());
+  if (refusal.error != KafkaError::kNone) return responder.send(refusal);
+  const MemberHeartbeat heartbeat = heartbeat_from(context, caller, request, type);
+  send_heartbeat(context, caller, std::string(request.group), heartbeat, heartbeat.pattern, std::move(responder));
+}
+
+// Descriptions.
+
+/// False if the caller may not describe one of the assigned topics.
+bool describe_members(const Caller& caller, const metadata::View& view, const AssignedGroup& group, auto& to) {
+  bool allowed = true;
+  const auto describe = [&](const consumer_groups::TopicPartitions& partitions) {
+    DescribedAssignment assignment;
+    for (auto& [name, indexes] : consumer_groups::by_topic_name(partitions, view)) {
+      allowed = allowed && caller.may(Operation::kDescribe, metadata::Resource::kTopic, name);
+      assignment.topics.push_back({topic_uuid(view, *view.find_topic(name)), name, std::move(indexes)});
+    }
+    return assignment;
+  };
+  for (const auto& [id, member] : group.members) {
+    consumer_groups::TopicPartitions owned = member.assignment();
+    for (const auto& [partition, since] : member.revoking) owned.push_back(partition);
+    std::ranges::sort(owned);
+    to.push_back({.id = id,
+                  .instance = member.instance,
+                  .rack = member.rack,
+                  .epoch = member.epoch,
+                  .client_id = member.client_id,
+                  .client_host = member.client_host,
+                  .topics = member.subscription.topics,
+                  .pattern = member.subscription.pattern,
+                  .assignment = describe(owned),
+                  .target = describe(member.target),
+                  .type = static_cast<std::int8_t>(member.is_classic() ? 0 : 1)});
+  }
+  if (!allowed) to.clear();
+  return allowed;
+}
+
+template <class Response>
+void describe_assigned_groups(const Context& context, const Caller& caller, const GroupDescribeRequest& request,
+                              GroupType type, Responder responder) {
+  Response outline;
+  for (const std::string_view name : request.groups) outline.groups.push_back({.name = std::string(name)});
+  auto describe = [&context, type, with_operations = request.with_operations](
+                      const Caller& requester, Response& response, std::size_t i, Steps& steps) {
+    typename Response::Group& to = response.groups[i];
+    to.error = group_error(requester, Operation::kDescribe, to.name);
+    if (to.error != KafkaError::kNone) return;
+    auto done = io::on_loop(
+        context.loop, [&requester, &to, type, with_operations, end = steps.call()](
+                          GroupError error, const std::optional<AssignedGroup>& group, const metadata::ViewPtr& view) {
+          if (error != GroupError::kNone) {
+            to.error = code_of(error);
+          } else if (!group) {
+            refuse(to, KafkaError::kGroupIdNotFound, std::string("there is no such ") + name_of(type) + " group");
+          } else if (!describe_members(requester, *view, *group, to.members)) {
+            refuse(to, KafkaError::kTopicAuthorizationFailed, "the group has topics that the client may not describe");
+          } else {
+            to.state = group->state_name();
+            to.epoch = group->epoch;
+            to.assignment_epoch = group->assignment_epoch;
+            to.assignor = group->assignor();
+            if (with_operations) to.operations = requester.allowed_operations(metadata::Resource::kGroup, to.name);
+          }
+          end();
+        });
+    inspect_group(
+        context, to.name,
+        [type, done = std::move(done)](GroupError error, const consumer_groups::Membership* members,
+                                       const metadata::ViewPtr& view) mutable {
+          done(error,
+               members != nullptr && members->type() == type ? std::optional(*members->assigned()) : std::nullopt,
+               view);
+        });
+  };
+  respond_in_steps(context, caller, std::move(outline), std::move(responder), request.groups.size(),
+                   Concurrency::kChanges, describe);
+}
+
+}  // namespace
+
+void handle_consumer_group_heartbeat(const Context& context, const Caller& caller,
+                                     const ConsumerGroupHeartbeatRequest& request, Responder responder) {
+  handle_group_heartbeat(context, caller, request, GroupType::kConsumer, std::move(responder));
+}
+
+void handle_share_group_heartbeat(const Context& context, const Caller& caller,
+                                  const ShareGroupHeartbeatRequest& request, Responder responder) {
+  const ConsumerGroupHeartbeatRequest common{.group = request.group,
+                                             .member = request.member,
+                                             .epoch = request.epoch,
+                                             .rack = request.rack,
+                                             .topics = request.topics};
+  handle_group_heartbeat(context, caller, common, GroupType::kShare, std::move(responder));
+}
+
+void handle_consumer_group_describe(const Context& context, const Caller& caller, const GroupDescribeRequest& request,
+                                    Responder responder) {
+  describe_assigned_groups<ConsumerGroupDescribeResponse>(context, caller, request, GroupType::kConsumer,
+                                                          std::move(responder));
+}
+
+void handle_share_group_describe(const Context& context, const Caller& caller, const GroupDescribeRequest& request,
+                                 Responder responder) {
+  describe_assigned_groups<ShareGroupDescribeResponse>(context, caller, request, GroupType::kShare,
+                                                       std::move(responder));
+}
+
+}  // namespace walrus::kafka

@@ -1,0 +1,14 @@
+// Handles the heartbeats and descriptions of consumer groups (KIP-848) and share groups (KIP-932).
+#pragma once
+
+#include "kafka/api.h"
+#include "kafka/messages/assigned_groups.h"
+
+namespace walrus::kafka {
+
+void handle_consumer_group_heartbeat(const Context&, const Caller&, const ConsumerGroupHeartbeatRequest&, Responder);
+void handle_share_group_heartbeat(const Context&, const Caller&, const ShareGroupHeartbeatRequest&, Responder);
+void handle_consumer_group_describe(const Context&, const Caller&, const GroupDescribeRequest&, Responder);
+void handle_share_group_describe(const Context&, const Caller&, const GroupDescribeRequest&, Responder);
+
+}  // namespace walrus::kafka

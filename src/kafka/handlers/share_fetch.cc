@@ -1,0 +1,316 @@
+// ShareFetch and ShareAcknowledge (share.h).
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <memory>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "admin/group_configs.h"
+#include "base/refusal_log.h"
+#include "broker/partition_reader.h"
+#include "kafka/handlers/groups.h"
+#include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/share.h"
+#include "kafka/share_queues.h"
+#include "metadata/state/group_configs.h"
+#include "storage/record_batch.h"
+
+namespace walrus::kafka {
+namespace {
+
+using cursors::Acknowledgement;
+using QueueResult = Result<cursors::GroupResponse>;
+using QueueVerb = cursors::GroupCall::Verb;
+
+constexpr std::size_t kPartitionsAtOnce = 8;  // they divide the records and bytes of a fetch
+
+/// Nothing if the batches are malformed.
+std::optional<std::vector<Acknowledgement>> acknowledgements_in(const AcknowledgedPartition& partition, bool renews) {
+  const auto max_type = std::to_underlying(renews ? Acknowledgement::Type::kRenew : Acknowledgement::Type::kReject);
+  std::vector<Acknowledgement> ranges;
+  std::int64_t previous = -1;
+  for (const AcknowledgedPartition::Batch& batch : partition.batches) {
+    if (batch.first <= std::exchange(previous, batch.last) || batch.last < batch.first) return std::nullopt;
+    const Offset first(static_cast<std::uint64_t>(batch.first));
+    const Offset last(static_cast<std::uint64_t>(batch.last));
+    if (batch.types.size() != 1 && batch.types.size() != last - first + 1) return std::nullopt;
+    for (std::size_t i = 0; i < batch.types.size(); ++i) {
+      if (batch.types[i] > max_type || ranges.size() > limits::kMaxLeases) return std::nullopt;
+      if (i == 0 || batch.types[i] != batch.types[i - 1]) {
+        ranges.push_back({.first = first + i, .type = static_cast<Acknowledgement::Type>(batch.types[i])});
+      }
+      ranges.back().last = batch.types.size() == 1 ? last : first + i;
+    }
+  }
+  return ranges;
+}
+
+KafkaError acknowledge_error(ErrorCode code) {
+  if (code == ErrorCode::kOutcomeUnknown) return KafkaError::kRequestTimedOut;
+  const bool not_leased = code == ErrorCode::kConflict || code == ErrorCode::kNotFound || code == ErrorCode::kRefused;
+  return not_leased ? KafkaError::kInvalidRecordState : read_error(code);
+}
+
+KafkaError acquire_error(ErrorCode code) {
+  if (code == ErrorCode::kRefused || code == ErrorCode::kInvalidArgument) return KafkaError::kInvalidRequest;
+  return code == ErrorCode::kOffsetOutOfRange ? KafkaError::kNotLeaderOrFollower : read_error(code);
+}
+
+/// A ShareFetch or ShareAcknowledge in flight. The next records are leased while the acknowledgements are written.
+class PendingShare : public std::enable_shared_from_this<PendingShare> {
+ public:
+  PendingShare(const Context& context, Caller caller, std::shared_ptr<ShareSession> session, Responder responder)
+      : context_(context), caller_(std::move(caller)), session_(std::move(session)), responder_(std::move(responder)) {}
+
+  /// `fetch` is null for a ShareAcknowledge.
+  void start(const ShareAcknowledgeRequest& request, const ShareFetchRequest* fetch) {
+    is_fetch_ = fetch != nullptr;
+    closes_ = request.session_epoch == kCloseShareSession;
+    for (const auto& topic : request.topics) {
+      for (const AcknowledgedPartition& partition : topic.partitions) {
+        const Key key(topic.id, partition.index);
+        if (!partition.batches.empty() || !is_fetch_) acknowledge(key, partition, request.renews);
+        if (is_fetch_ && !closes_ && !session_->contains(key)) add(key);
+      }
+    }
+    if (fetch != nullptr && !closes_) begin_fetch(*fetch);
+    advance();
+  }
+
+ private:
+  using Key = ShareSession::Key;
+
+  FoundPartition find(const Key& key) const {
+    const metadata::ViewPtr view = context_.metadata.view();
+    return find_topic(caller_, metadata::Operation::kRead, *view, {}, key.first).partition(*view, key.second);
+  }
+  std::string config(std::string_view name, std::string_view usual) const {
+    const metadata::ViewPtr view = context_.metadata.view();
+    return std::string(metadata::text_in(metadata::group_configs(*view, session_->group()), name).value_or(usual));
+  }
+
+  /// `in_flight` counts the call until `done` has run.
+  void call(const std::string& partition, cursors::GroupCall request, std::size_t& in_flight, QueueDone done,
+            protocol::Position position = {}) {
+    request.group = session_->group();
+    ++in_flight;
+    auto on_result = [self = shared_from_this(), &in_flight, done = std::move(done)](const QueueResult& result) {
+      if (result && result->lease_ms > 0)
+        self->lease_ms_ = std::min(self->lease_ms_.value_or(UINT32_MAX), result->lease_ms);
+      done(result);
+      --in_flight;
+      self->advance();
+    };
+    call_queue(context_, partition, std::move(request), std::move(on_result), position);
+  }
+
+  void acknowledge(const Key& key, const AcknowledgedPartition& request, bool renews) {
+    ShareOutcome& outcome = partitions_[key].acknowledged;
+    auto ranges = acknowledgements_in(request, renews);
+    if (!ranges) return refuse(outcome, KafkaError::kInvalidRequest, "the acknowledgements are malformed");
+    const FoundPartition partition = find(key);
+    if (!partition || ranges->empty()) return refuse(outcome, partition.error, {});
+    if (std::ranges::count(*ranges, Acknowledgement::Type::kRenew, &Acknowledgement::type) > 0 &&
+        config(metadata::kShareRenewConfig, "true") != "true") {
+      return refuse(outcome, KafkaError::kInvalidRecordState, "the group's config does not allow renewals");
+    }
+    session_->note_leases(partition->name);  // they may be from an earlier session
+    call(partition->name,
+         {.verb = QueueVerb::kAcknowledge,
+          .share = {.holder = session_->holder(), .acknowledgements = *std::move(ranges)}},
+         writing_, [&outcome](const QueueResult& result) {
+           if (!result) refuse(outcome, acknowledge_error(result.error().code), result.error().message());
+         });
+  }
+
+  void add(const Key& key) {
+    partitions_.try_emplace(key);
+    if (!session_->add(key)) return fail_fetch(key, KafkaError::kShareSessionLimitReached);
+    if (const FoundPartition partition = find(key)) caller_.note_topic(Direction::kOut, partition->topic->name);
+  }
+
+  void begin_fetch(const ShareFetchRequest& request) {
+    for (const auto& topic : request.forgotten) {
+      for (const std::int32_t index : topic.partitions) session_->forget({topic.id, index});
+    }
+    max_records_ = static_cast<std::uint32_t>(std::max(request.max_records, 0));
+    max_bytes_ = std::min(static_cast<std::size_t>(std::max(request.max_bytes, 1)), caller_.max_reply_bytes);
+    whole_batches_ = request.acquire_mode == ShareFetchRequest::kWholeBatches;
+    const auto wait = std::min<io::Duration>(std::chrono::milliseconds(request.max_wait_ms), limits::kMaxReadWait);
+    deadline_ = context_.loop.now() + wait;
+    if (request.max_wait_ms <= 0) session_->make_all_ready();  // it cannot wait for what a watch is about to report
+    unasked_ = session_->size();
+  }
+
+  /// Runs after each event, and does whatever comes next.
+  void advance() {
+    timer_.cancel();
+    session_->await_ready(nullptr);
+    if (acquiring_ > 0 || (max_records_ > 0 && !has_result_ && go_on_fetching())) return;
+    has_result_ = true;
+    if (writing_ == 0 && std::exchange(closes_, false)) {
+      for (const std::string& partition : session_->leased_partitions()) {
+        call(partition, {.verb = QueueVerb::kRelease, .share = {.holder = {.member = session_->holder().member}}},
+             writing_, [](const QueueResult&) {});
+      }
+    }
+    if (writing_ > 0) return;
+    if (is_fetch_) return respond<ShareFetchResponse>([](SharePartitionFetched& part) { return std::move(part); });
+    respond<ShareAcknowledgeResponse>([](const SharePartitionFetched& part) {
+      return SharePartitionAcknowledged{part.index, part.acknowledged, part.leader};
+    });
+  }
+
+  /// Asks the next ready partitions, or waits for one. False when the fetch is over.
+  bool go_on_fetching() {
+    const io::Duration wait = deadline_ - context_.loop.now();
+    const bool is_late = wait <= io::Duration::zero();
+    // An ACL may have been revoked while the request waited.
+    const bool allowed = caller_.may(metadata::Operation::kRead, metadata::Resource::kGroup, session_->group());
+    if (!allowed || session_->size() == 0 || (is_late && unasked_ == 0)) return false;
+    const std::vector<Key> ready = session_->next_ready(std::min<std::size_t>(kPartitionsAtOnce, max_records_));
+    unasked_ -= std::min(unasked_, ready.size());
+    for (const Key& key : ready) acquire(key, ready.size());
+    if (!ready.empty() || is_late) return acquiring_ > 0;
+    if (writing_ == 0) responder_.wait();  // a clean stop waits for the outcome of acknowledgements
+    session_->await_ready([self = shared_from_this()] { self->advance(); });
+    timer_ = context_.loop.after(wait, [this] { shared_from_this()->advance(); });
+    return true;
+  }
+
+  void acquire(const Key& key, std::size_t parts) {
+    const FoundPartition partition = find(key);
+    if (!partition) return fail_fetch(key, partition.error);
+    const cursors::GroupCall request{.verb = QueueVerb::kAcquire,
+                                     .records = static_cast<std::uint32_t>(max_records_ / parts),
+                                     .bytes = static_cast<std::uint32_t>(std::max<std::size_t>(max_bytes_ / parts, 1)),
+                                     .share = {.holder = session_->holder(), .whole_batches = whole_batches_}};
+    const auto send = [this, key, request, info = partition.info](const QueueResult& opened) {
+      if (!opened) return on_acquired(key, *info, opened);
+      call(info->name, request, acquiring_,
+           [this, key, info](const QueueResult& result) { on_acquired(key, *info, result); });
+    };
+    const metadata::ViewPtr view = context_.metadata.view();
+    if (has_share_queue(*view, *partition, session_->group())) return send({});
+    // A late request must not bring back the queue of a deleted group.
+    const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*view, session_->group());
+    if (!group || group->type != metadata::GroupType::kShare) {
+      return fail_fetch(key, KafkaError::kUnknownTopicOrPartition, "this node knows no such share group");
+    }
+    const auto start = admin::share_start(config(metadata::kShareStartConfig, "latest"), context_.loop.wall_ms());
+    if (!start) return send(fail(start.error()));
+    call(partition->name, {.verb = QueueVerb::kShare}, acquiring_, send, *start);
+  }
+
+  void on_acquired(const Key& key, const metadata::PartitionInfo& partition, const QueueResult& result) {
+    if (!result) return fail_fetch(key, acquire_error(result.error().code), result.error().message());
+    if (!result->has_more) session_->watch(key, partition.name);
+    if (result->acquired.empty()) return;
+    session_->note_leases(partition.name);
+    if (!context_.metadata.view()->find_partition(partition.id)) return fail_fetch(key, KafkaError::kUnknownTopicId);
+    has_result_ = true;
+    SharePartitionFetched& part = partitions_[key];
+    std::uint64_t records = 0;
+    for (const cursors::AcquiredRange& range : result->acquired) {
+      const auto count = static_cast<std::int16_t>(std::min<std::uint32_t>(range.attempts, INT16_MAX));
+      part.acquired.push_back({range.first.value(), range.last.value(), count});
+      records += range.last - range.first + 1;
+    }
+    const metadata::SegmentInfo* const segment = partition.holding(result->first);  // one read stays in one segment
+    part.records.batches = broker::sent_batches(
+        {.batches = result->batches,
+         .epochs = std::vector(result->batches.size(), segment != nullptr ? segment->number() : SegmentId())});
+    std::uint64_t bytes = 0;
+    for (const SharedBytes& batch : result->batches) bytes += batch.size();
+    context_.counters->add_traffic(FrontEnd::kKafka, Direction::kOut, partition.name, records, bytes);
+  }
+
+  void fail_fetch(const Key& key, KafkaError error, std::string message = {}) {
+    // Clients do not show the message.
+    if (error == KafkaError::kInvalidRequest) log_refusal("share group " + session_->group() + ": " + message);
+    refuse(partitions_[key].fetched, error, std::move(message));
+    has_result_ = true;
+  }
+
+  template <class Response>
+  void respond(auto convert) {
+    const metadata::ViewPtr view = context_.metadata.view();
+    Response response{
+        .lease_ms = lease_ms_.value_or(
+            metadata::effective_settings(*view, {}, session_->group(), metadata::share_queue_settings()).lease_ms)};
+    for (auto& [key, part] : partitions_) {
+      part.index = key.second;
+      constexpr KafkaError kMoved = KafkaError::kNotLeaderOrFollower;
+      if (part.fetched.error == kMoved || part.acknowledged.error == kMoved) part.leader = {.id = -1, .epoch = -1};
+      if (response.topics.empty() || response.topics.back().id != key.first)
+        response.topics.push_back({.id = key.first});
+      response.topics.back().partitions.push_back(convert(part));
+    }
+    responder_.send(response);
+  }
+
+  const Context& context_;
+  const Caller caller_;
+  const std::shared_ptr<ShareSession> session_;  // owns this object while it waits
+  Responder responder_;
+  std::map<Key, SharePartitionFetched> partitions_;  // of the response
+  std::optional<std::uint32_t> lease_ms_;            // the shortest
+  std::uint32_t max_records_ = 0;
+  std::size_t max_bytes_ = 0;
+  io::TimePoint deadline_;
+  std::size_t unasked_ = 0;    // so many partitions may still be asked after the deadline
+  std::size_t acquiring_ = 0;  // calls in flight
+  std::size_t writing_ = 0;    // likewise
+  io::Timer timer_;
+  bool is_fetch_ = false;
+  bool closes_ = false;
+  bool whole_batches_ = false;
+  bool has_result_ = false;
+};
+
+KafkaError check_share_request(const Caller& caller, const ShareAcknowledgeRequest& request,
+                               const ShareFetchRequest* fetch) {
+  if (!request.group) return KafkaError::kInvalidRequest;
+  const KafkaError denied = group_error(caller, metadata::Operation::kRead, *request.group);
+  if (denied != KafkaError::kNone) return denied;
+  const std::size_t id_bytes = request.member.value_or("").size();
+  if (!valid_share_group(*request.group) || id_bytes == 0 || id_bytes > consumer_groups::kMaxMemberIdBytes) {
+    return KafkaError::kInvalidRequest;
+  }
+  const bool opens = request.session_epoch == kOpenShareSession;
+  if (fetch == nullptr) return opens ? KafkaError::kInvalidShareSessionEpoch : KafkaError::kNone;
+  const bool wants_records =
+      fetch->max_records != 0 || fetch->max_bytes != 0 || fetch->min_bytes != 0 || fetch->max_wait_ms != 0;
+  const bool acknowledges = std::ranges::any_of(request.topics, [](const auto& topic) {
+    return std::ranges::any_of(topic.partitions, [](const auto& partition) { return !partition.batches.empty(); });
+  });
+  return (request.renews && wants_records) || (opens && acknowledges) ? KafkaError::kInvalidRequest : KafkaError::kNone;
+}
+
+template <class Response>
+void handle_share_request(const Context& context, const Caller& caller, const ShareAcknowledgeRequest& request,
+                          const ShareFetchRequest* fetch, Responder responder) {
+  if (const KafkaError error = check_share_request(caller, request, fetch); error != KafkaError::kNone) {
+    return responder.send(Response{.error = error});
+  }
+  auto [session, error] =
+      caller.share_sessions->begin_request(context, *request.group, *request.member, request.session_epoch);
+  if (!session) return responder.send(Response{.error = error});
+  std::make_shared<PendingShare>(context, caller, std::move(session), std::move(responder))->start(request, fetch);
+}
+
+}  // namespace
+
+void handle_share_fetch(const Context& context, const Caller& caller, const ShareFetchRequest& request,
+                        Responder responder) {
+  handle_share_request<ShareFetchResponse>(context, caller, request.common, &request, std::move(responder));
+}
+
+void handle_share_acknowledge(const Context& context, const Caller& caller, const ShareAcknowledgeRequest& request,
+                              Responder responder) {
+  handle_share_request<ShareAcknowledgeResponse>(context, caller, request, nullptr, std::move(responder));
+}
+
+}  // namespace walrus::kafka

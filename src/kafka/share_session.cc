@@ -1,0 +1,127 @@
+#include "kafka/share_session.h"
+
+#include <algorithm>
+#include <limits>
+
+#include "base/name_hash.h"
+#include "broker/partition_reader.h"
+#include "kafka/api.h"
+#include "kafka/messages/share.h"
+#include "kafka/share_queues.h"
+
+namespace walrus::kafka {
+namespace {
+
+constexpr std::size_t kMaxShareSessions = 16;                // of a connection
+constexpr std::size_t kMaxShareSessionPartitions = 100'000;  // of a shard; each may have a call of 1 KiB in flight
+
+}  // namespace
+
+ShareSession::ShareSession(const Context& context, std::string group, std::string_view member)
+    : context_(context),
+      shard_partitions_(context.share_session_partitions),
+      group_(std::move(group)),
+      holder_{.member = name_hash(member) | 1U, .session = static_cast<std::uint32_t>(context.loop.random()) | 1U} {}
+
+bool ShareSession::begin_request(std::int32_t epoch) {
+  if (epoch == kOpenShareSession || epoch == kCloseShareSession) {
+    clear();
+  } else if (epoch != next_epoch_) {
+    return false;
+  }
+  next_epoch_ = epoch == std::numeric_limits<std::int32_t>::max() ? 1 : epoch + 1;
+  return true;
+}
+
+bool ShareSession::add(const Key& key) {
+  if (contains(key)) return true;
+  if (*shard_partitions_ >= kMaxShareSessionPartitions) return false;
+  ++*shard_partitions_;
+  partitions_.insert(key);
+  ready_.insert(key);
+  return true;
+}
+
+void ShareSession::forget(const Key& key) {
+  *shard_partitions_ -= partitions_.erase(key);
+  ready_.erase(key);
+}
+
+void ShareSession::clear() {
+  *shard_partitions_ -= std::exchange(partitions_, {}).size();
+  ready_.clear();
+}
+
+std::vector<ShareSession::Key> ShareSession::next_ready(std::size_t max) {
+  std::vector<Key> keys(std::min(max, ready_.size()));
+  for (Key& key : keys) {
+    const auto next = ready_.upper_bound(last_asked_);
+    key = last_asked_ = next == ready_.end() ? *ready_.begin() : *next;
+  }
+  return keys;
+}
+
+void ShareSession::watch(const Key& key, const std::string& partition) {
+  ready_.erase(key);
+  if (!contains(key) || !watched_.insert(key).second) return;
+  call_queue(context_, partition,
+             {.verb = cursors::GroupCall::Verb::kWatch, .group = group_, .wait = limits::kGroupReadTurn},
+             [weak = weak_from_this(), key, partition](const Result<cursors::GroupResponse>& watched) {
+               const auto self = weak.lock();
+               if (!self) return;
+               self->watched_.erase(key);
+               if (!self->contains(key)) return;
+               if (watched && !watched->has_more && self->on_ready_) return self->watch(key, partition);
+               self->ready_.insert(key);  // after an error, too: the fetch reports it
+               self->wake();
+             });
+}
+
+void ShareSession::wake() {
+  if (on_ready_) std::exchange(on_ready_, nullptr)();
+}
+
+void ShareSession::note_leases(const std::string& partition) {
+  if (leased_.size() < kMaxShareSessionPartitions) leased_.insert(partition);
+  if (closed_) release_leases();
+}
+
+void ShareSession::on_disconnected() {
+  closed_ = true;
+  clear();
+  // A stopping node closes its connections first, in the same turn of the loop.
+  context_.loop.post([self = shared_from_this()] {
+    self->release_leases();
+    self->wake();
+  });
+}
+
+void ShareSession::release_leases() {
+  if (context_.reader.is_stopping()) return;
+  for (const std::string& partition : std::exchange(leased_, {})) {
+    // If this fails, the leases run out.
+    call_queue(context_, partition,
+               {.verb = cursors::GroupCall::Verb::kRelease, .group = group_, .share = {.holder = holder_}},
+               [](const auto&) {});
+  }
+}
+
+ShareSessions::Found ShareSessions::begin_request(const Context& context, std::string_view group,
+                                                  std::string_view member, std::int32_t epoch) {
+  const std::pair<std::string, std::string> key(group, member);
+  if (!sessions_.contains(key)) {
+    if (epoch != kOpenShareSession) return {nullptr, KafkaError::kShareSessionNotFound};
+    if (sessions_.size() >= kMaxShareSessions) return {nullptr, KafkaError::kShareSessionLimitReached};
+    sessions_[key] = std::make_shared<ShareSession>(context, key.first, member);
+  }
+  std::shared_ptr<ShareSession> session = sessions_.at(key);
+  if (!session->begin_request(epoch)) return {nullptr, KafkaError::kInvalidShareSessionEpoch};
+  if (epoch == kCloseShareSession) sessions_.erase(key);
+  return {std::move(session)};
+}
+
+void ShareSessions::on_disconnected() {
+  for (const auto& [key, session] : std::exchange(sessions_, {})) session->on_disconnected();
+}
+
+}  // namespace walrus::kafka
