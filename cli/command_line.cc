@@ -176,12 +176,14 @@ void add_groups(CLI::App& app, CommandLine& line, Arguments& arguments) {
       line.command = Command::kGroup;
       line.groups.action = action;
     });
-    sub->add_option("topic", line.groups.topic, "the topic's name")->required()->check(reject_empty);
+    sub->add_option("topic", line.groups.topic, "the topic's name")
+        ->required(action != Action::kList)
+        ->check(reject_empty);
     if (action == Action::kList) return sub;
     sub->add_option("group", line.groups.group, "the group's name")->required()->check(reject_empty);
     return sub;
   };
-  add(Action::kList, "list", "print each group's position and lag")
+  add(Action::kList, "list", "print each group's position and lag; without a topic, the groups of all topics")
       ->add_flag("--json", line.groups.json, "as one line of JSON");
   add(Action::kDescribe, "describe", "print one group's position and lag")
       ->add_flag("--json", line.groups.json, "as one line of JSON");

@@ -6,11 +6,13 @@
 #include <algorithm>
 #include <map>
 #include <optional>
+#include <tuple>
 #include <vector>
 
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
+#include "cli/topic_command.h"
 #include "protocol/name_word.h"
 #include "walrus/client/partitions.h"
 
@@ -60,13 +62,51 @@ ExitStatus forget(client::Connection& connection, const GroupCommandOptions& opt
   return print_text("OK\n");
 }
 
+std::string kind_of(const OrderedJson& group) { return group.value("type", group.value("kind", std::string("text"))); }
+
+/// One row for each group and topic, with the lag in all partitions.
+ExitStatus list_all(client::Connection& connection, bool as_json) {
+  const auto topics = all_topics(connection);
+  if (!topics) return report(topics.error(), RequestKind::kOther, {});
+  ExitStatus status = ExitStatus::kOk;
+  std::map<std::tuple<std::string, std::string, std::string>, OrderedJson> sums;
+  for (const auto& described : *topics) {
+    const std::string topic = described.value("topic", std::string());
+    for (std::uint32_t partition = 0; partition < described.value("partitions", 1U); ++partition) {
+      const auto reply = ask(connection, "CURSORS " + client::partition_name(topic, partition));
+      if (!reply) {
+        status = report(reply.error(), RequestKind::kOther, topic);
+        if (status != ExitStatus::kRefused) return status;
+        break;
+      }
+      for (const OrderedJson& group : OrderedJson::parse(*reply, nullptr, false)) {
+        const std::string name = group.value("group", std::string());
+        if (name == "_shared") continue;  // every topic has GET's cursor
+        OrderedJson& sum = sums[{name, topic, kind_of(group)}];
+        if (sum.is_null()) sum = {{"group", name}, {"topic", topic}, {"kind", kind_of(group)}};
+        if (group.contains("members")) sum["members"] = group["members"];
+        sum["lag"] = sum.value("lag", std::uint64_t{0}) + group.value("lag", std::uint64_t{0});
+      }
+    }
+  }
+  std::vector<TableRow> rows{{"GROUP", "TOPIC", "KIND", "MEMBERS", "LAG"}};
+  OrderedJson all = OrderedJson::array();
+  for (const auto& [key, sum] : sums) {
+    const auto& [name, topic, kind] = key;
+    rows.push_back({name, topic, kind, sum.contains("members") ? sum["members"].dump() : "-", sum["lag"].dump()});
+    all.push_back(sum);
+  }
+  const ExitStatus printed = print_text(as_json ? all.dump() + "\n" : table_text(rows));
+  return status == ExitStatus::kOk ? printed : status;
+}
+
 }  // namespace
 
 std::string group_table(const std::string& json, const std::string& only) {
   const OrderedJson groups = OrderedJson::parse(json, nullptr, false);
   if (!groups.is_array()) return json + "\n";
-  const bool any_of_kafka =
-      std::ranges::any_of(groups, [](const OrderedJson& group) { return group.is_object() && group.contains("kind"); });
+  const bool any_of_kafka = std::ranges::any_of(
+      groups, [](const OrderedJson& group) { return group.is_object() && group.contains("members"); });
   const bool partitioned = !groups.empty() && groups.front().is_object() && groups.front().contains("partition");
   std::vector<TableRow> rows{{"GROUP", "OFFSET", "COMMITTED", "END", "LAG"}};
   if (any_of_kafka) rows[0].insert(rows[0].begin() + 1, {"KIND", "MEMBERS"});
@@ -78,7 +118,7 @@ std::string group_table(const std::string& json, const std::string& only) {
     TableRow row{name};
     if (partitioned) row.push_back(group.value("partition", OrderedJson(0)).dump());
     if (any_of_kafka) {
-      row.push_back(group.value("kind", std::string("text")));
+      row.push_back(kind_of(group));
       row.push_back(group.contains("members") ? group["members"].dump() : "-");
     }
     for (const char* field : {"offset", "committed", "end", "lag"}) {
@@ -90,6 +130,7 @@ std::string group_table(const std::string& json, const std::string& only) {
 }
 
 ExitStatus run_group(client::Connection& connection, const GroupCommandOptions& options) {
+  if (options.topic.empty()) return list_all(connection, options.json);
   const auto partitions = count_partitions(connection, options.topic);
   if (!partitions) return report(partitions.error(), RequestKind::kOther, options.topic);
   switch (options.action) {

@@ -12,7 +12,7 @@ namespace walrus::cli {
 struct GroupCommandOptions {
   enum class Action : std::uint8_t { kList, kDescribe, kSeek, kDelete };
   Action action = Action::kList;
-  std::string topic{};
+  std::string topic{};     ///< list: empty for all topics
   std::string group{};     ///< for all but list
   std::string position{};  ///< seek
   bool json = false;       ///< list, describe

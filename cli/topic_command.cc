@@ -35,25 +35,16 @@ TableRow row_of(const Json& object, std::initializer_list<const char*> fields) {
 
 ExitStatus list(client::Connection& connection, bool as_json) {
   std::vector<TableRow> rows{{"TOPIC", "SEGMENTS", "REPLICAS", "LEADER", "START", "SEALED UP TO", "SEALED BYTES"}};
-  auto all = Json::array();
-  std::string after;
-  for (bool more = true; more;) {
-    const auto reply = ask(connection, after.empty() ? "TOPICS" : "TOPICS after=" + after);
-    if (!reply) return report(reply.error(), RequestKind::kOther, {});
-    const Json page = Json::parse(*reply, nullptr, false);
-    const Json topics = page.is_object() ? page.value("topics", Json::array()) : Json::array();
-    for (const Json& topic : topics) {
-      rows.push_back(row_of(topic, {"topic", "segments", "replicas", "leader_node", "start_offset", "sealed_end_offset",
-                                    "sealed_bytes"}));
-      if (const Json up = topic.value("copies_up", Json()); !up.is_null() && up < topic.value("replicas", Json())) {
-        rows.back()[2] = cell(up) + " of " + rows.back()[2];
-      }
-      all.push_back(topic);
+  const auto all = all_topics(connection);
+  if (!all) return report(all.error(), RequestKind::kOther, {});
+  for (const Json& topic : *all) {
+    rows.push_back(row_of(
+        topic, {"topic", "segments", "replicas", "leader_node", "start_offset", "sealed_end_offset", "sealed_bytes"}));
+    if (const Json up = topic.value("copies_up", Json()); !up.is_null() && up < topic.value("replicas", Json())) {
+      rows.back()[2] = cell(up) + " of " + rows.back()[2];
     }
-    more = !topics.empty() && page.value("more", false);
-    if (more) after = topics.back().value("topic", std::string());
   }
-  return print_text(as_json ? all.dump() + "\n" : table_text(rows));
+  return print_text(as_json ? all->dump() + "\n" : table_text(rows));
 }
 
 /// The partitions whose readers wait for a transaction. It ends at the first one whose leader does not reply.
@@ -131,6 +122,20 @@ ExitStatus trim(client::Connection& connection, const TopicCommandOptions& optio
 }
 
 }  // namespace
+
+client::Result<Json> all_topics(client::Connection& connection) {
+  auto all = Json::array();
+  for (bool more = true; more;) {
+    const auto reply =
+        ask(connection, all.empty() ? "TOPICS" : "TOPICS after=" + all.back().value("topic", std::string()));
+    if (!reply) return std::unexpected(reply.error());
+    const Json page = Json::parse(*reply, nullptr, false);
+    const Json topics = page.is_object() ? page.value("topics", Json::array()) : Json::array();
+    for (const Json& topic : topics) all.push_back(topic);
+    more = !topics.empty() && page.value("more", false);
+  }
+  return all;
+}
 
 std::string topic_description(const std::string& json) {
   const Json topic = Json::parse(json, nullptr, false);

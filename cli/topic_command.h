@@ -1,6 +1,8 @@
 // walrus-cli topic list|describe|create|alter|trim|delete|recover: the topics of the cluster. Main thread.
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
+
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -20,6 +22,9 @@ struct TopicCommandOptions {
   bool lose_data = false;              ///< recover: confirms the loss
   bool json = false;                   ///< list, describe: as the server sent it
 };
+
+/// The rows of all pages of TOPICS.
+client::Result<nlohmann::json> all_topics(client::Connection& connection);
 
 ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& options);
 

@@ -1,4 +1,4 @@
-// One group in one topic: a cursor, a work queue or a Kafka consumer group.
+// One group in one topic: a cursor, a work queue, or a consumer group or share group of Kafka clients.
 import { useEffect, useState } from "react";
 import { api, send } from "../api/client";
 import type { Group, Seek } from "../api/types";
@@ -8,7 +8,7 @@ import { counted, whole } from "../ui/format";
 import { go, topicHref } from "../ui/route";
 import { Table } from "../ui/table";
 import { Facts, Failure, State, UserText } from "../ui/text";
-import { KINDS } from "./groups";
+import { kindOf } from "./groups";
 import { HistoryCharts } from "./history";
 import { Queue } from "./queue";
 import { LagTime, partitionName, POSITIONS, TopicLink } from "./shared";
@@ -85,7 +85,7 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
         <>
           <Facts facts={{
             Topic: <TopicLink name={topic} />,
-            Kind: KINDS[group.kind],
+            Kind: kindOf(group),
             "Lag in records": whole(group.lag_records),
             "Lag in time": <LagTime value={group.lag_seconds} />,
             Members: group.members,

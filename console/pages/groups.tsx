@@ -8,11 +8,13 @@ import { ListFilter, Pager, Table } from "../ui/table";
 import { Command, Failure, UserText } from "../ui/text";
 import { CoverageNote, LagRecords, LagTime, TopicLink } from "./shared";
 
-export const KINDS = { cursor: "cursor", queue: "work queue", kafka: "Kafka group" };
+const KINDS = { cursor: "cursor", queue: "work queue", kafka: "Kafka group", classic: "Kafka group", consumer: "KIP-848 group", share: "share group" };
+
+export const kindOf = ({ kind, type }: Pick<GroupRow, "kind" | "type">) => KINDS[type ?? kind];
 
 function activityOf({ kind, members, leased = 0, failed = 0 }: GroupRow): string {
-  if (kind === "queue") return `${whole(leased)} leased, ${whole(failed)} failed`;
-  return members === undefined ? "" : counted(members, "member");
+  if (kind !== "queue") return members === undefined ? "" : counted(members, "member");
+  return `${whole(leased)} leased, ${members === undefined ? `${whole(failed)} failed` : counted(members, "member")}`;
 }
 
 export function GroupTable({ groups, brief = false, sort, empty }: { groups?: GroupRow[]; brief?: boolean; sort?: string; empty: ReactNode }) {
@@ -20,7 +22,7 @@ export function GroupTable({ groups, brief = false, sort, empty }: { groups?: Gr
     <Table label="Groups" rows={groups} id={groupHref} open={(group) => go(groupHref(group))} sort={sort} empty={empty} columns={[
       { title: "Group", sort: "name", cell: (group) => <a href={groupHref(group)}><UserText text={group.name} /></a> },
       { title: "Topic", sort: "topic", cell: (group) => <TopicLink name={group.topic} /> },
-      !brief && { title: "Kind", width: 120, only: "wide", cell: (group) => KINDS[group.kind] },
+      !brief && { title: "Kind", width: 120, only: "wide", cell: kindOf },
       !brief && { title: "Activity", width: 200, only: "widest", cell: activityOf },
       { title: "Lag in records", width: 112, number: true, only: "wide", cell: (group) => <LagRecords value={group.lag_records} /> },
       { title: "Lag in time", sort: "lag", width: 104, number: true, cell: (group) => <LagTime value={group.lag_seconds} /> },

@@ -40,7 +40,7 @@ TEST(GroupTable, PassesOnWhatItDoesNotUnderstand) {
 TEST(GroupCommand, NeedsAnActionAndItsNames) {
   for (const std::vector<std::string>& arguments :
        std::vector<std::vector<std::string>>{{"group"},
-                                             {"group", "list"},
+                                             {"group", "list", ""},
                                              {"group", "seek", "logs", "g"},
                                              {"group", "delete", "logs"},
                                              {"consume", "logs", "--from", "earliest"}}) {
