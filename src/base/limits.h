@@ -108,7 +108,7 @@ inline constexpr std::size_t kMaxUnwrittenBytes = 16 * kMiB;  ///< durable but n
 /// The same when the disk is slow; at this bound producers wait.
 inline constexpr std::size_t kMaxUnwrittenStalledBytes = 96 * kMiB;
 /// A segment is written out when this much of it is unwritten.
-inline constexpr std::size_t kSegmentWriteBytes = 256 * kKiB;
+inline constexpr std::size_t kSegmentWriteBytes = 768 * kKiB;
 /// From this size on the whole blocks of a write bypass the page cache.
 inline constexpr std::size_t kSegmentDirectBytes = 64 * kKiB;
 /// A segment file is synced when this much was written since the last sync.
