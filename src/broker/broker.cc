@@ -314,7 +314,7 @@ void Broker::check_placement() {
 
 void Broker::balance_leaders() {
   const LeaderBalance::Moves moves = balance_.moves(*metadata_.view(), loop_.now());
-  std::uint64_t left = kMovedAtATime;
+  std::uint64_t left = std::max(kMovedAtATime, metadata_.view()->partition_count() / 100);  // moves() walks them all
   for (const metadata::PartitionPtr& led : moves.partitions) {
     if (directory_.shard_of(led->name) != options_.shard) continue;
     if (const auto leader = leaders_.find(*led)) (*leader)->move_elsewhere(moves.avoid);

@@ -46,13 +46,14 @@ bool may_move(const metadata::PartitionInfo& partition, metadata::Version cause)
 
 void LeaderBalance::on_view(const metadata::View& before, const metadata::View& now, io::TimePoint time) {
   const ViewChange change(before, now);
+  if (change.partitions_or_nodes() || now.level() != before.level()) even_ = false;
   if ((change.nodes() && node_began_to_serve(before, now)) || (change.partitions() && leader_is_lost(before, now))) {
     cause_ = {.version = now.version(), .settled_at = time + kSettleTime};
   }
 }
 
 LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePoint time) {
-  if (!cause_) return {};
+  if (!cause_ || (even_ && time < cause_->settled_at)) return {};
   Moves moves;
   metadata::SegmentsLed led;
   for (const auto& [id, node] : view.nodes()) {
@@ -84,7 +85,8 @@ LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePo
                                [&](NodeId node) { return std::ranges::count(moves.avoid, node) == 0; });
   });
   moves.partitions.resize(std::min<std::size_t>(moves.partitions.size(), too_many));
-  if (moves.partitions.empty() && time >= cause_->settled_at) cause_.reset();
+  even_ = moves.partitions.empty();
+  if (even_ && time >= cause_->settled_at) cause_.reset();
   return moves;
 }
 

@@ -36,6 +36,7 @@ class LeaderBalance {
   };
 
   const NodeId self_;
+  bool even_ = false;           // moves() has found none, and nothing has changed since
   std::optional<Cause> cause_;  // the last one, until the load is even
 };
 

@@ -155,7 +155,10 @@ void Controller::plan() {
     log::info("{}", describe(*view, command.set_node_state()));
     propose(std::move(command));
   }
-  for (metadata::Command& command : plan_seals(*view, kSealsPerTick)) {
+  const bool unchanged = view->same_partitions(*needs_no_seal_) && &view->nodes() == &needs_no_seal_->nodes();
+  auto seals = unchanged ? std::vector<metadata::Command>() : plan_seals(*view, kSealsPerTick);
+  if (seals.empty()) needs_no_seal_ = view;
+  for (metadata::Command& command : seals) {
     log::info("topic {} segment {}: its leader is lost, node {} finds the end",
               view->find_partition(PartitionId(command.begin_seal().topic_id()))->name,
               command.begin_seal().segment_id(), command.begin_seal().recoverer());

@@ -90,6 +90,7 @@ class Controller {
   metadata::Degradation logged_degradation_{};
   io::TimePoint next_retention_{};
   io::TimePoint next_future_log_{};
+  metadata::ViewPtr needs_no_seal_ = metadata::View::empty();  // the last view in which no segment was stuck
   std::size_t proposals_in_flight_ = 0;
   io::Timer timer_;
   io::CallbackGuard guard_;

@@ -103,7 +103,7 @@ void LeaderTable::follow(PartitionId id, const metadata::PartitionInfo* partitio
 bool LeaderTable::check(io::Duration regrow_delay) {
   constexpr std::size_t kIdleRollsAtATime = 256;
   restarting_.observe(*context_.metadata.view(), context_.loop.now());
-  std::size_t left = kIdleRollsAtATime;
+  std::size_t left = std::max(kIdleRollsAtATime, leaders_.size() / 32);  // each call walks all leaders
   for (const auto& [id, leader] : leaders_) {
     const bool idle = leader->idle();
     if (idle && left == 0) continue;

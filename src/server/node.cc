@@ -31,6 +31,11 @@ constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
 /// For the whole of a clean stop. Acknowledged records are on disk in any case.
 constexpr auto kStopTimeout = std::chrono::seconds(15);
 
+/// How much longer the steps of a stop may take with many partitions. The shipped files kill a node after 30 s.
+io::Duration extra_stop_time(const metadata::View& view) {
+  return std::chrono::milliseconds(std::min<std::size_t>(view.partition_count() / 10, 10'000));
+}
+
 }  // namespace
 
 Node::Node(const Config& config)
@@ -346,7 +351,7 @@ void Node::pause_cleaning(bool paused) {
 
 io::Flow<> Node::stop() {
   notify_systemd("STOPPING=1");
-  const io::Timer watchdog = loop_.after(kStopTimeout, [] {
+  const io::Timer watchdog = loop_.after(kStopTimeout + extra_stop_time(*metadata_->client().view()), [] {
     log::warn("the clean stop timed out; exiting, the next start replays the WAL");
     log::flush();
     std::_Exit(0);
@@ -391,7 +396,8 @@ io::Flow<> Node::hand_partitions_over() {
   const auto leads_more = [this] {
     return metadata::leads_what_others_can(*metadata_->client().view(), config_.node_id);
   };
-  while (leads_more() && loop_.now() - begun < limits::kHandOverTimeout) co_await io::delay(loop_, kHandOverPoll);
+  const io::Duration timeout = limits::kHandOverTimeout + extra_stop_time(*metadata_->client().view());
+  while (leads_more() && loop_.now() - begun < timeout) co_await io::delay(loop_, kHandOverPoll);
 }
 
 io::Flow<> Node::each_shard(ShardStep step) {

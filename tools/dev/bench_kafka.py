@@ -2,7 +2,8 @@
 """walrusd beside a real Apache Kafka, with the same client for both, round by round.
 
 Called by `./dev bench kafka`. Prints tables in Markdown. It needs Java, Maven and librdkafka-dev; Kafka's jars come by name
-into the build directory. Each server is one node, except in the row three-nodes, and all keep their data on the same disk. The rows about transactions and
+into the build directory. Each server is one node, except in the row three-nodes, and all keep their data on the same disk.
+The rows about transactions and
 cleaning use franz-go in place of librdkafka, and need Go.
 """
 import argparse

@@ -18,6 +18,7 @@ from bench_servers import Programs, Trouble, ask, draw, machine
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOPIC_PARTITIONS = 500
+MAX_IN_TOPICS = 19_500  # past the limit of a cluster, only topics with one partition can be created
 PIPELINED = 4000
 STOP, WHOLE, WRITTEN = "first stop, s", "from the start until all replicas are whole, s", "from kill -9 until all are written, s"
 
@@ -86,7 +87,7 @@ def restart(node: WalrusNode, writes_to: WalrusNode) -> tuple[float, float, floa
 
 
 def measure(folder: str, programs: Programs, partitions: int) -> dict[str, float]:
-    topics = [f"idle{number}" for number in range(partitions // TOPIC_PARTITIONS)]
+    topics = [f"idle{number}" for number in range(min(partitions, MAX_IN_TOPICS) // TOPIC_PARTITIONS)]
     names = [f"{topic}#{index}" if index else topic for topic in topics for index in range(TOPIC_PARTITIONS)]
     with walrus_nodes(folder, programs, 3) as nodes:
         first, second, third = nodes
@@ -94,6 +95,10 @@ def measure(folder: str, programs: Programs, partitions: int) -> dict[str, float
             node.keep = True  # ext4 is slow to create files after many were deleted
         for topic in ["busy0", "busy1", "busy2", *(f"{topic} partitions={TOPIC_PARTITIONS}" for topic in topics)]:
             ask_until_ok(first, [f"REGISTER {topic}"])
+        single = [f"single{number}" for number in range(partitions - len(names))]
+        with ThreadPoolExecutor(64) as pool:
+            list(pool.map(lambda part: ask_until_ok(first, [f"REGISTER {name}" for name in single[part::64]]), range(64)))
+        names += single
         ask_until_ok(first, [f"PUT {name} x" for name in names])
         stops, wholes, waits = zip(restart(third, first), restart(first, second), restart(second, third), restart(third, first))
         states = [json.loads(state) for state in ask_until_ok(first, [f"STATE {name}" for name in names])]
