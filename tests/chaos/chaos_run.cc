@@ -130,6 +130,7 @@ class Run {
     const auto end = Clock::now() + options_.duration;
     while (Clock::now() < end) {
       nemesis.step();
+      transactions_->set_servers(cluster_.kafka_servers());
       std::this_thread::sleep_for(20ms);
     }
     nemesis.heal();
@@ -202,7 +203,7 @@ class Run {
     }
     if (!kafka_->finish(kSettleTime)) complain("L1: the Kafka consumers have not read everything after all faults");
     for (const std::string& violation : kafka_->violations()) complain(violation);
-    for (const std::string& violation : transactions_->finish(cluster_.kafka_servers(), kSettleTime)) {
+    for (const std::string& violation : transactions_->finish(kSettleTime)) {
       complain(violation);
     }
     if (!drained_) write_states();

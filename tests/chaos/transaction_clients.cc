@@ -45,8 +45,9 @@ void create_topic(const std::string& servers, const char* name, int partitions,
   rd_kafka_event_destroy(result);
   rd_kafka_queue_destroy(queue);
   rd_kafka_NewTopic_destroy(topic);
-  if (error != RD_KAFKA_RESP_ERR_NO_ERROR)
+  if (error != RD_KAFKA_RESP_ERR_NO_ERROR) {
     throw std::runtime_error(fmt::format("{}: {}", name, rd_kafka_err2str(error)));
+  }
 }
 
 /// One life of a transactional program. After a call that returns false it is replaced.
@@ -169,11 +170,21 @@ TransactionClients::TransactionClients(std::string servers, std::uint64_t seed) 
   threads_.emplace_back([this](const std::stop_token& stop) { follow(stop); });
 }
 
+void TransactionClients::set_servers(std::string servers) {
+  const std::lock_guard guard(mutex_);
+  servers_ = std::move(servers);
+}
+
+std::string TransactionClients::current_servers() {
+  const std::lock_guard guard(mutex_);
+  return servers_;
+}
+
 void TransactionClients::produce(const std::stop_token& stop, std::size_t id, std::uint64_t seed) {
   std::mt19937_64 random(seed);
   TransactionHistory& history = histories_[id];
   while (!stop.stop_requested()) {
-    Instance instance(servers_, id);
+    Instance instance(current_servers(), id);
     for (bool alive = instance.init() && instance.note_offset(history); alive && !stop.stop_requested();) {
       std::this_thread::sleep_for(20ms);
       const bool last = finishing_;  // it sets a key, by which readers know the end of the table
@@ -197,7 +208,7 @@ void TransactionClients::produce(const std::stop_token& stop, std::size_t id, st
 }
 
 void TransactionClients::follow(const std::stop_token& stop) {
-  Reader reader(*this, servers_, &TransactionHistory::live);
+  Reader reader(*this, current_servers(), &TransactionHistory::live);
   while (!stop.stop_requested() && (producing_ > 0 || !has_last_commits(&TransactionHistory::live))) reader.read();
   following_ = false;
 }
@@ -220,7 +231,7 @@ bool TransactionClients::cleaned() const {
   });
 }
 
-std::vector<std::string> TransactionClients::finish(const std::string& servers, std::chrono::seconds timeout) {
+std::vector<std::string> TransactionClients::finish(std::chrono::seconds timeout) {
   finishing_ = true;
   const bool followed = test::eventually([this] { return !following_; }, timeout);
   threads_.clear();  // stops them, and waits
@@ -229,7 +240,7 @@ std::vector<std::string> TransactionClients::finish(const std::string& servers, 
   if (!followed) violations.emplace_back("L4: the committed reader does not get the last commits");
   bool read = false;
   const auto read_anew = [&] {
-    Reader reader(*this, servers, &TransactionHistory::last);
+    Reader reader(*this, current_servers(), &TransactionHistory::last);
     read = test::eventually(
         [&] {
           reader.read();

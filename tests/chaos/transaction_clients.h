@@ -10,6 +10,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <mutex>
 #include <stop_token>
 #include <string>
 #include <thread>
@@ -24,8 +25,11 @@ class TransactionClients {
   /// `servers`: as bootstrap.servers has them.
   TransactionClients(std::string servers, std::uint64_t seed);
 
+  /// Nodes come and go, and a new client must find one.
+  void set_servers(std::string servers);
+
   /// After the faults: each producer commits once more, the table is cleaned, and all is read. Returns the violations.
-  std::vector<std::string> finish(const std::string& servers, std::chrono::seconds timeout);
+  std::vector<std::string> finish(std::chrono::seconds timeout);
   /// After finish().
   void count(std::map<std::string, std::uint64_t>& numbers) const;
 
@@ -33,12 +37,14 @@ class TransactionClients {
   static constexpr std::size_t kIds = 3;
   class Reader;
 
+  std::string current_servers();
   void produce(const std::stop_token& stop, std::size_t id, std::uint64_t seed);
   void follow(const std::stop_token& stop);
   bool has_last_commits(Reading TransactionHistory::* reading) const;
   bool cleaned() const;
 
-  const std::string servers_;
+  std::mutex mutex_;  // of servers_
+  std::string servers_;
   std::atomic<bool> finishing_ = false;
   std::atomic<std::size_t> producing_ = kIds;
   std::atomic<bool> following_ = true;
