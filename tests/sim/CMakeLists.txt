@@ -1,5 +1,5 @@
 add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.cc history.cc invariants.cc nemesis.cc
-  compaction_chaos.cc keyed_clients.cc
+  compaction_chaos.cc group_chaos.cc keyed_clients.cc
   newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc workload.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_text walrus_controller walrus_consumer_groups walrus_metadata walrus_storage

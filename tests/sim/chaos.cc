@@ -10,6 +10,7 @@
 #include "peer.pb.h"
 #include "tests/sim/compaction_chaos.h"
 #include "tests/sim/consumers.h"
+#include "tests/sim/group_chaos.h"
 #include "tests/sim/group_clients.h"
 #include "tests/sim/invariants.h"
 #include "tests/sim/nemesis.h"
@@ -171,6 +172,7 @@ std::vector<Fault> faults_of(const ChaosOptions& options) {
 ChaosReport run_chaos(const ChaosOptions& options) {
   if (options.compaction) return run_compaction_chaos(options);
   if (options.transactions) return run_transaction_chaos(options);
+  if (options.groups) return run_group_chaos(options);
   return Chaos(options).run();
 }
 

@@ -19,6 +19,7 @@ struct ChaosOptions {
   bool verbose = false;                              ///< print each fault
   std::string* trace = nullptr;                      ///< gets a line for each message and fault
   bool compaction = false;                           ///< the run of compaction_chaos.h, which writes no trace
+  bool groups = false;                               ///< likewise that of group_chaos.h
   bool transactions = false;                         ///< likewise, that of transactions/chaos.h
 };
 

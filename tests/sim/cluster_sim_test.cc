@@ -32,6 +32,14 @@ TEST_P(ClusterSim, NothingAcknowledgedIsLostUnderFaultsOfAllKinds) {
 
 INSTANTIATE_TEST_SUITE_P(Seeds, ClusterSim, testing::Range<std::uint64_t>(1, 5));
 
+TEST(ClusterSim, APartitionHasOneOwnerAndNoRecordIsDoneWithoutAnAcknowledgement) {
+  for (std::uint64_t seed = 1; seed <= 2; ++seed) {
+    const ChaosReport report = run_chaos({.seed = seed, .duration = 15s, .groups = true});
+    EXPECT_EQ(report.wrong, "") << "walrus-sim --groups --time 15 --seed " << seed;
+    EXPECT_GT(report.delivered, 10u);
+  }
+}
+
 TEST(ClusterSim, TheSameSeedGivesTheSameTraceByteForByte) {
   std::string first;
   std::string second;

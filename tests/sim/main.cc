@@ -40,7 +40,9 @@ void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t
   for (const auto& fault : needed) fmt::print("    {}\n", walrus::sim::describe(fault));
   fmt::print("  repeat: walrus-sim --seed {} --nodes {} --time {} --verbose{}{}\n", options.seed, options.nodes,
              seconds_of(options.duration), options.compaction ? " --compaction" : "",
-             options.transactions ? " --transactions" : "");
+             options.transactions ? " --transactions"
+             : options.groups     ? " --groups"
+                                  : "");
   std::fflush(stdout);
 }
 
@@ -140,6 +142,9 @@ int main(int argc, char** argv) {
       ->excludes("--trace", "--scenario");
   app.add_flag("--transactions", options.transactions, "transactional clients in place of the usual ones")
       ->excludes("--trace", "--scenario", "--compaction");
+  app.add_flag("--groups", options.groups,
+               "a consumer group of KIP-848 and a share group in place of the usual clients")
+      ->excludes("--trace", "--scenario", "--compaction", "--transactions");
   app.add_option("--shrink", told.shrink_runs, "runs in which to find the faults that a red seed takes")
       ->capture_default_str();
   app.add_option("--planted-bug", told.bug, "run with a bug that walrus-sim-planted contains on purpose")

@@ -214,7 +214,21 @@ TEST_F(QueueTest, OneInFlightIsInOrder) {
   EXPECT_EQ(lease(3, 10), (Jobs{{1, 1, "1"}}));
 }
 
-TEST_F(QueueTest, ARollGivesWhatWasWithWorkersAgainAndNothingThatIsDone) {
+TEST_F(QueueTest, ALeaseOutlivesARollUntilItsTimeIsUp) {
+  cluster_.raise_level();
+  create("jobs");
+  put_numbers(0, 9);
+  EXPECT_EQ(lease(1, 9, 5'000).size(), 9u);
+  put_numbers(9, 11);
+  ASSERT_GE(cluster_.view()->find_partition("jobs")->segments.size(), 2u);
+  EXPECT_EQ(lease(2), (Jobs{{1, 9, "9"}}));
+  EXPECT_EQ(nack(1, 2, 1, 0), "OK");
+  EXPECT_EQ(lease(2), (Jobs{{2, 2, "2"}}));
+  world_.run_for(4100ms);
+  EXPECT_EQ(lease(2), (Jobs{{2, 0, "0"}}));
+}
+
+TEST_F(QueueTest, BeforeAllNodesAreUpgradedARollGivesWhatWasWithWorkersAgainAndNothingThatIsDone) {
   create("jobs");
   put_numbers(0, 9);
   EXPECT_EQ(lease(1, 9, 60'000).size(), 9u);

@@ -1,0 +1,115 @@
+#include "cursors/share_leases.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <random>
+
+#include "metadata/state/group_message.h"
+#include "storage/record_batch.h"
+#include "tests/fakes/test_seed.h"
+
+namespace walrus::cursors {
+namespace {
+
+class ShareLeases : public testing::Test {
+ protected:
+  using Ranges = std::vector<AcquiredRange>;
+  using enum Acknowledgement::Type;
+
+  /// 'x' is a record, '.' an offset without one.
+  void add_batch(std::string_view offsets) {
+    storage::BatchBuilder builder;
+    for (const char offset : offsets) offset == 'x' ? builder.add("v", 1) : builder.leave_out(1);
+    log_.push_back(builder.finish_shared(std::exchange(end_, end_ + offsets.size())));
+  }
+  Ranges acquire(std::uint64_t member, std::uint32_t records, bool whole_batches = false,
+                 std::uint32_t bytes = 1 << 20) {
+    GroupResponse response{.end = end_};
+    EXPECT_TRUE(acquire_records(
+        queue_, log_, {.records = records, .bytes = bytes, .share = {{member, 1}, whole_batches}}, now_ms_, response));
+    return response.acquired;
+  }
+  bool acknowledge(std::uint64_t member, Offset first, Offset last, Acknowledgement::Type type) {
+    return apply_acknowledgements(queue_, {.holder = {member, 2}, .acknowledgements = {{first, last, type}}}, now_ms_)
+        .has_value();
+  }
+  void hand_over() {
+    metadata::QueueInfo state = queue_.state();
+    state.leases = queue_.leases(now_ms_);
+    state.handed_over_ms = now_ms_;
+    queue_ = WorkQueue(metadata::queue_from(metadata::to_message(state), queue_.offset()).value(), queue_.offset());
+  }
+
+  storage::Batches log_;
+  Offset end_;
+  WorkQueue queue_{{.settings = {.lease_ms = 100}}, Offset(0)};
+  std::int64_t now_ms_ = 0;
+};
+
+TEST_F(ShareLeases, SpanOffsetsWithoutARecordAndKeepTheirBounds) {
+  for (const char* batch : {"x.x", "..", "xxx", "x", "x"}) add_batch(batch);
+  EXPECT_EQ(acquire(1, 3), (Ranges{{Offset(0), Offset(0), 1}, {Offset(2), Offset(2), 1}, {Offset(5), Offset(5), 1}}));
+  EXPECT_EQ(acquire(2, 1, true), (Ranges{{Offset(6), Offset(7), 1}}));
+  EXPECT_EQ(acquire(2, 9, true, 1), (Ranges{{Offset(8), Offset(8), 1}}));
+}
+
+TEST_F(ShareLeases, AreAcknowledgedAllOrNotAtAllAndReleasedBySession) {
+  add_batch("xxx");
+  acquire(1, 2);
+  acquire(2, 1);
+  EXPECT_FALSE(acknowledge(1, Offset(0), Offset(2), kAccept));
+  EXPECT_FALSE(acknowledge(1, Offset(0), Offset(INT64_MAX), kRelease));
+  EXPECT_FALSE(queue_.release({.member = 1, .session = 2}, 0));
+  EXPECT_EQ(queue_.on_lease(), 3U);
+  EXPECT_TRUE(acknowledge(1, Offset(0), Offset(0), kReject));
+  hand_over();
+  EXPECT_EQ(queue_.dead().size(), 1U);
+  EXPECT_TRUE(queue_.release({.member = 1, .session = 1}, 0));
+  EXPECT_EQ(acquire(2, 9), (Ranges{{Offset(1), Offset(1), 2}}));
+}
+
+TEST_F(ShareLeases, HaveOneHolderAndExactCountsAcrossHandovers) {
+  struct Record {
+    std::uint64_t member = 0;
+    std::int64_t until_ms = 0;
+    std::uint32_t deliveries = 0;
+  };
+  std::mt19937_64 random(test_seed());
+  std::map<Offset, Record> open;
+  for (int batch = 0; batch < 20; ++batch) {
+    std::string offsets(1 + random() % 6, '.');
+    for (std::size_t i = 0; i < offsets.size(); ++i) {
+      if (random() % 4 == 0) continue;
+      offsets[i] = 'x';
+      open[end_ + i] = {};
+    }
+    add_batch(offsets);
+  }
+  for (int step = 0; !open.empty(); ++step) {
+    ASSERT_LT(step, 20'000);
+    ASSERT_LE(queue_.offset(), open.begin()->first);
+    if (random() % 8 == 0) hand_over();
+    queue_.expire(now_ms_ += static_cast<std::int64_t>(random() % 5));
+    const std::uint64_t member = 1 + random() % 2;
+    for (const AcquiredRange& range : acquire(member, 1 + random() % 3, random() % 2 == 0)) {
+      for (Offset offset = range.first; offset <= range.last; offset += 1) {
+        ASSERT_TRUE(open.contains(offset) && open[offset].until_ms <= now_ms_);
+        open[offset] = {member, now_ms_ + 100, open[offset].deliveries + 1};
+        ASSERT_EQ(range.attempts, open[offset].deliveries);
+      }
+    }
+    const auto chosen = std::next(open.begin(), static_cast<long>(random() % open.size()));
+    auto& [offset, record] = *chosen;
+    const auto type = std::array{kAccept, kRelease, kRenew}[random() % 3];
+    const bool holds = record.member == member && record.until_ms > now_ms_;
+    ASSERT_EQ(acknowledge(member, offset, offset, type), holds);
+    if (holds) record.until_ms = type == kRenew ? now_ms_ + 100 : 0;
+    if (holds && type == kAccept) open.erase(chosen);
+  }
+  EXPECT_TRUE(acquire(1, 1).empty());
+  EXPECT_EQ(queue_.offset(), end_);
+}
+
+}  // namespace
+}  // namespace walrus::cursors
