@@ -28,7 +28,8 @@ class Transactions(ApiCase):
         producer = self.writer.begin("open")
         api.write("t", ["after"])
         (row,) = api("GET /transactions", topic="t")["transactions"]
-        self.assertEqual((row["transactional_id"], row["state"], row["partitions"]), ("pay ments", "open", [{"topic": "t", "partition": 0}]))
+        self.assertEqual((row["transactional_id"], row["state"]), ("pay ments", "open"))
+        self.assertEqual(row["partitions"], [{"topic": "t", "partition": 0}])
         self.assertEqual(api("GET /transactions", topic="u")["total"], 0)
         self.assertRegex(self.command("transaction", "list"), r"pay ments +open +[\d.]+ s +900.0 s +t")
         self.assertRegex(self.command("topic", "describe", "t"), r"HELD BACK BY\nt +1 +pay ments")
