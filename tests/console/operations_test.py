@@ -2,6 +2,8 @@
 
 import socket
 
+import recording
+from connection import Connection
 from console_case import ConsoleCase, call
 from node_case import ROOT_PASSWORD
 from nodes import until
@@ -9,6 +11,26 @@ from transactional import Transactional
 
 
 class Operations(ConsoleCase):
+    def test_the_groups_of_kafka_4_are_listed_and_moved(self):
+        node, page = self.start(), self.page
+        self.topic(node, "jobs", [b"job"] * 3)
+        kafka = Connection(recording.load()["schemas"], node.kafka_port, 120)
+        self.addCleanup(kafka.socket.close)
+        member = {"MemberId": "the-member", "SubscribedTopicNames": ["jobs"]}
+        offsets = {"GroupId": "mail", "Topics": [{"TopicName": "jobs", "Partitions": [{"StartOffset": 1}]}]}
+        until(lambda: kafka.ask("AlterShareGroupOffsets", 0, offsets)["ErrorCode"] == 0, "a share group")
+        kafka.ask("ShareGroupHeartbeat", 1, member | {"GroupId": "mail"})
+        kafka.ask("OffsetCommit", 9, {"GroupId": "audit", "Topics": [{"Name": "jobs", "Partitions": [{"CommittedOffset": 1}]}]})
+        kafka.ask("ConsumerGroupHeartbeat", 1, member | {"GroupId": "audit", "RebalanceTimeoutMs": 1000, "TopicPartitions": []})
+        page.open(node, "groups?sort=name")
+        page.see_column("Groups", "Kind", ["KIP-848 group", "share group"])
+        page.click("mail")
+        page.see_column("Members", "Member id", ["the-member"])
+        page.click("Seek")
+        page.see("1 record will come again", "dialog")
+        page.submit("Move")
+        page.see_column("Partitions", "Lag", ["3"])
+
     def test_a_group_is_moved_and_dead_letters_are_sent_back(self):
         nodes, page = self.start_cluster(3), self.page
         self.topic(nodes[0], "jobs", [f"job {number}".encode() for number in range(30)])

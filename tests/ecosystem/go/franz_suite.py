@@ -9,15 +9,10 @@ import time
 
 RECORDS = 5000  # for each chain of groups in TestGroupETL and TestTxnEtl; franz-go's default is 500,000
 
-# The subtests with KIP-848 are not named here: they skip themselves where it is not offered.
 LEFT_OUT = {
     "TestConsumeRegex": "the internal topic __consumer_offsets",
-    "Test848RegexBrokerResolves": "the group protocol of KIP-848",
-    "TestConsumeRegexShareSkipsInternal": "share groups",
-    "TestShareGroup": "share groups",
-    "TestShareGroupAckOnClose": "share groups",
-    "TestShareGroupETL": "share groups",
-    "TestShareGroupOffsetsAdmin": "share groups",
+    "Test848RegexBrokerResolves": "the internal topic __consumer_offsets",
+    "TestConsumeRegexShareSkipsInternal": "the internal topic __consumer_offsets",
 }
 
 
@@ -84,7 +79,7 @@ def main():
     if os.environ["CLIENT"] == "franz-go-kills":
         program = build_for_kills()
         for node in (1, 2, 3) if "WALRUS_CLI" in os.environ else (None,):
-            run(["TestTxnEtl"], program, 10 * RECORDS, node)
+            run(["TestTxnEtl", "TestShareGroupETL"], program, 10 * RECORDS, node)
         return
     found = integration_tests()
     assert set(LEFT_OUT) <= set(found), f"franz-go no longer has {set(LEFT_OUT) - set(found)}"

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.utils.internals.Exit;
 import org.apache.kafka.tools.consumer.ConsoleConsumer;
+import org.apache.kafka.tools.consumer.ConsoleShareConsumer;
 
 /** Runs Kafka's tools one after the other in one JVM, for kafka_tools.py: a line of JSON in, a line of JSON out. */
 public class RunTools {
@@ -35,9 +36,11 @@ public class RunTools {
       throw new Exited();
     });
     Exit.setShutdownHookAdder((name, hook) -> hooks.add(hook));
-    var consumed = ConsoleConsumer.class.getDeclaredField("messageCount");  // static, and compared with --max-messages
-    consumed.setAccessible(true);
-    consumed.setInt(null, 0);
+    for (var consumer : List.of(ConsoleConsumer.class, ConsoleShareConsumer.class)) {
+      var consumed = consumer.getDeclaredField("messageCount");  // static, and compared with --max-messages
+      consumed.setAccessible(true);
+      consumed.setInt(null, 0);
+    }
     try {
       Class.forName(call.main()).getMethod("main", String[].class).invoke(null, (Object) call.arguments());
     } catch (InvocationTargetException thrown) {

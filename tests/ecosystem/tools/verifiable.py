@@ -1,50 +1,20 @@
 """Kafka's VerifiableProducer and two VerifiableConsumers against $BOOTSTRAP, while nodes are killed (../README.md)."""
-import json
+import os
 import pathlib
 import re
-import subprocess
 import sys
 
 import history
-from kafka_tools import BOOTSTRAP, ON_WALRUS, ask_runner, eventually, java, tool
+from kafka_tools import ON_WALRUS, ask_runner, eventually, tool
+from programs import PATIENCE, Program, start_producer
 
-NAME = "verifiable"  # of the topic and of the group
+PROTOCOL = os.environ["VARIANT"]
+NAME = f"verifiable-{PROTOCOL}"  # of the topic and of the group
 PARTITIONS = 3
-PATIENCE = 120
-
-
-class Program:
-    """Its events go to NAME.jsonl, its warnings to NAME.log."""
-
-    def __init__(self, name, main, *arguments):
-        self.name = name
-        with open(f"{name}.jsonl", "w") as output, open(f"{name}.log", "w") as log:
-            self.process = subprocess.Popen(java(f"org.apache.kafka.tools.{main}", "--bootstrap-server", BOOTSTRAP, "--topic", NAME,
-                                                 *arguments), stdin=subprocess.DEVNULL, stdout=output, stderr=log)
-
-    def events(self):
-        whole_lines = pathlib.Path(f"{self.name}.jsonl").read_text().split("\n")[:-1]
-        return [json.loads(line) | {"client": self.name} for line in whole_lines if line.startswith("{")]
-
-    def partitions(self):
-        changes = [event for event in self.events() if event["name"] in ("partitions_assigned", "partitions_revoked")]
-        return changes[-1]["partitions"] if changes and changes[-1]["name"] == "partitions_assigned" else []
-
-    def stop(self):
-        assert self.process.poll() is None, f"{self.name} has ended by itself: {pathlib.Path(f'{self.name}.log').resolve()}"
-        self.process.terminate()
-        self.process.wait(PATIENCE)
-
-
-def start_producer():
-    # The tool's own default is not to send again. With few keys, all partitions get records all the time.
-    pathlib.Path("producer.properties").write_text("enable.idempotence=true\nretries=2147483647\n")
-    return Program("producer", "VerifiableProducer", "--throughput", 100, "--acks", -1, "--repeating-keys", 20,
-                   "--command-config", "producer.properties")
 
 
 def start_consumer(number):
-    return Program(f"consumer-{number}", "VerifiableConsumer", "--group-id", NAME, "--group-protocol", "classic", "--verbose")
+    return Program(f"consumer-{number}", "VerifiableConsumer", NAME, "--group-id", NAME, "--group-protocol", PROTOCOL, "--verbose")
 
 
 def committed(consumers):
@@ -89,9 +59,12 @@ def make_history():
         goes_on()
 
     tool(f"kafka-topics --create --topic {NAME} --partitions {PARTITIONS}")
-    producer, consumers = start_producer(), [start_consumer(0), start_consumer(1)]
+    producer, consumers = start_producer(NAME), [start_consumer(0), start_consumer(1)]
     goes_on()
+    revocations = [history.named(consumer.events(), "partitions_revoked") for consumer in consumers]
     kill(coordinator())
+    if ON_WALRUS:  # Kafka's one node may take longer than a session to return
+        assert revocations == [history.named(consumer.events(), "partitions_revoked") for consumer in consumers], "a member was stopped"
     for partition in range(PARTITIONS if ON_WALRUS else 0):  # Kafka's one node is all of them
         kill(leader(partition))
     kill(coordinator(), replace_consumer=True)
