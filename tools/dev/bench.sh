@@ -3,7 +3,7 @@
 # build (a disk, not a tmpfs) and is removed afterwards. `engine` and `restart` measure the storage engine without a node.
 #
 # Other measurements: `budget` compares the cost of a request with tests/budget/budget.txt. `cluster` prints a table of three
-# nodes. `kafka` prints walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
+# nodes. `kafka` and `groups` print walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
 # cost) and `flame` (processor time of a node) write plots into build/plots/. So does `partitions` (restarts with many of them).
 
 answers() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
@@ -77,7 +77,7 @@ bench_script() {
 
 dev_bench() {
   case ${1:-} in
-    compare | curves | flame | kafka | partitions)
+    compare | curves | flame | groups | kafka | partitions)
       bench_script "$@"
       return
       ;;

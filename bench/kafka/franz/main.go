@@ -1,4 +1,4 @@
-// franz-load measures transactions or cleaning on one node for `./dev bench kafka`, and prints a line of JSON.
+// franz-load measures transactions, cleaning or groups on one node for `./dev bench kafka` and `groups`, and prints a line of JSON.
 // It uses franz-go, since librdkafka lacks protocol v2 of transactions and DescribeLogDirs.
 package main
 
@@ -22,6 +22,8 @@ var (
 	producers = flag.Int("producers", 1, "of transactions")
 	v1        = flag.Bool("v1", false, "the protocol of transactions before KIP-890")
 	records   = flag.Int("clean", 0, "measure the cleaning of so many records, and not transactions")
+	shared    = flag.Int("share", 0, "measure a share group with so many records")
+	balanced  = flag.Bool("balance", false, "measure the start of a consumer group")
 	ctx       = context.Background()
 )
 
@@ -74,6 +76,10 @@ func main() {
 	measure := transactions
 	if *records > 0 {
 		measure = cleaning
+	} else if *shared > 0 {
+		measure = share
+	} else if *balanced {
+		measure = balance
 	}
 	check(json.NewEncoder(os.Stdout).Encode(measure(kadm.NewClient(connect("")))))
 }
