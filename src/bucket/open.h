@@ -1,0 +1,27 @@
+// From the settings of walrusd or walrus-cli to a backend. Nothing here contacts a server.
+//
+// Failure: kInvalidArgument names the flag that is wrong.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "bucket/bucket.h"
+
+namespace walrus::bucket {
+
+struct Settings {
+  std::string location;  ///< from canonical_location(); empty: no bucket
+  std::string endpoint;
+  std::string credentials;
+  std::string region;  ///< empty: us-east-1, which servers without regions expect
+  std::string ca_file;
+  std::string encryption;
+};
+
+/// "s3://name[/prefix]" or an absolute path, without a slash at its end.
+Result<std::string> canonical_location(std::string text);
+
+Result<std::unique_ptr<Backend>> open_backend(const Settings& settings);
+
+}  // namespace walrus::bucket

@@ -1,0 +1,39 @@
+// A bucket on a server with S3's protocol. It uses only what all such servers have: PUT with Content-MD5, GET with a
+// range, DELETE of one object, and ListObjectsV2. A request is tried four times, with growing random pauses.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "bucket/bucket.h"
+#include "bucket/credentials.h"
+
+namespace walrus::bucket {
+
+/// A page of a listing, without `prefix` in its keys. Safe with any bytes. kUnavailable unless the page is complete.
+Result<Response> parse_listing(std::string_view text, const std::string& prefix);
+
+class S3Backend : public Backend {
+ public:
+  struct Parts {
+    std::unique_ptr<HttpClient> server;
+    std::unique_ptr<Credentials> credentials;
+    std::string path;    ///< of the bucket on the server; empty if the host names it
+    std::string prefix;  ///< empty, or with a slash at its end
+    std::string region;
+    Fields put_headers;
+  };
+
+  explicit S3Backend(Parts parts) : parts_(std::move(parts)) {}
+  Result<Response> execute(const Request& request) override;
+  void interrupt() override;
+
+ private:
+  HttpRequest translate(const Request& request) const;
+  Result<Response> attempt(const Request& request, HttpRequest http);
+  Error error_of(const HttpResponse& response) const;
+
+  const Parts parts_;
+};
+
+}  // namespace walrus::bucket

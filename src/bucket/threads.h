@@ -1,0 +1,60 @@
+// Runs the blocking calls of a backend for the loops of a node. Reads and writes have separate threads, so a backlog of
+// uploads delays no reader. Threads start when they are needed. The callers bound their requests in flight.
+//
+// Any thread. Destroy it after the loops have stopped, and before they are destroyed.
+#pragma once
+
+#include <array>
+#include <condition_variable>
+#include <deque>
+#include <list>
+#include <memory>
+#include <mutex>
+#include <thread>
+#include <vector>
+
+#include "bucket/bucket.h"
+
+namespace walrus::bucket {
+
+class BucketThreads {
+ public:
+  explicit BucketThreads(std::unique_ptr<Backend> backend) : backend_(std::move(backend)) {}
+  ~BucketThreads();
+
+  /// Its callbacks run on `loop`, never within the call. It lives as long as this object.
+  Bucket& bucket_for(io::Loop& loop);
+
+ private:
+  struct Job {
+    Request request;
+    Bucket::Done done;
+    io::Loop* loop;
+  };
+  struct Lane {
+    std::deque<Job> jobs;
+    std::condition_variable wake;
+    std::vector<std::thread> threads;
+    std::size_t idle = 0;
+  };
+  class OnLoop : public Bucket {
+   public:
+    OnLoop(BucketThreads& threads, io::Loop& loop) : threads_(threads), loop_(loop) {}
+    void submit(Request request, Done done) override { threads_.add({std::move(request), std::move(done), &loop_}); }
+
+   private:
+    BucketThreads& threads_;
+    io::Loop& loop_;
+  };
+
+  void add(Job job);
+  void work(Lane& lane, bool writes);
+
+  const std::unique_ptr<Backend> backend_;
+  std::mutex mutex_;
+  std::list<OnLoop> buckets_;
+  std::array<Lane, 2> lanes_;
+  bool stopping_ = false;
+};
+
+}  // namespace walrus::bucket
