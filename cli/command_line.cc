@@ -210,9 +210,32 @@ void add_offline_commands(CLI::App& app, CommandLine& line) {
   exporting->add_option("--topic", line.exporting.topic, "only this topic")->check(reject_empty);
 }
 
+void add_backup_commands(CLI::App& app, CommandLine& line) {
+  auto* importing = app.add_subcommand("import", "append the lines of export from stdin, with keys, headers and times");
+  importing->callback([&line] { line.command = Command::kImport; });
+  importing->add_option("--topic", line.topic, "all records go to this topic")->check(reject_empty);
+
+  auto* bucket = app.add_subcommand("bucket", "read a bucket without a cluster: list, check");
+  bucket->require_subcommand(1)->ignore_case();
+  auto* list = bucket->add_subcommand("list", "print the timelines and their checkpoints");
+  auto* check = bucket->add_subcommand("check", "prove that every checkpoint can be restored; exit with 1 if not");
+  bucket->callback([&line] { line.command = Command::kBucket; });
+  check->callback([&line] { line.bucket.check = true; });
+  check->add_flag("--newest", line.bucket.newest_only, "only the newest checkpoint of each timeline");
+  check->add_flag("--quick", line.bucket.quick, "read no records: their objects only have to exist");
+  bucket::Settings& settings = line.bucket.bucket;
+  for (CLI::App* sub : {list, check}) {
+    sub->add_option("location", settings.location, "s3://NAME/PREFIX or a directory")->required();
+    sub->add_option("--bucket-endpoint", settings.endpoint, "the URL of the S3 server");
+    sub->add_option("--bucket-credentials", settings.credentials, "the source of the keys, as for walrusd");
+    sub->add_option("--bucket-region", settings.region, "the region that requests are signed for");
+    sub->add_option("--bucket-ca", settings.ca_file, "the CA that signs the server's certificate");
+  }
+}
+
 void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  auto* topic =
-      app.add_subcommand("topic", "the topics of the cluster: list, describe, create, alter, trim, delete, recover");
+  auto* topic = app.add_subcommand(
+      "topic", "the topics of the cluster: list, describe, create, alter, trim, delete, restore, recover");
   topic->require_subcommand(1);
   topic->ignore_case();
   using Action = TopicCommandOptions::Action;
@@ -245,6 +268,10 @@ void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
       ->check(reject_empty);
   add(Action::kDelete, "delete", "delete a topic with all its records, permanently")
       ->add_flag("--yes", line.topics.yes, "do not ask for confirmation");
+  auto* restore = add(Action::kRestore, "restore", "undo a deletion or a trim, from a checkpoint in the bucket");
+  restore->add_option("--at", line.topics.at, "a time before the mistake, such as 2026-12-20T10:00:00Z; or latest")
+      ->required();
+  restore->add_option("--as", line.topics.new_name, "create a copy with this name")->check(reject_empty);
   add(Action::kRecover, "recover",
       "reopen a topic whose disks are permanently lost: gives up the records that only they held, and reports them")
       ->add_flag("--lose-data", line.topics.lose_data, "required, since records are given up")
@@ -352,7 +379,7 @@ Progress::Style style_of(const Arguments& arguments) {
 
 /// Refuses names that the server would read as other words of a request, and parses the position.
 client::Result<void> apply_names(const Arguments& arguments, CommandLine& line) {
-  for (const std::string* topic : {&line.topic, &line.topics.topic, &line.groups.topic}) {
+  for (const std::string* topic : {&line.topic, &line.topics.topic, &line.topics.new_name, &line.groups.topic}) {
     if (topic->empty()) continue;
     if (auto valid = client::check_topic(*topic); !valid) return valid;
   }
@@ -369,7 +396,7 @@ client::Result<void> apply_names(const Arguments& arguments, CommandLine& line) 
 }
 
 client::Result<void> apply(Arguments& arguments, const CLI::App& app, CommandLine& line) {
-  if (line.command != Command::kInspect && line.command != Command::kExport) {
+  if (line.command != Command::kInspect && line.command != Command::kExport && line.command != Command::kBucket) {
     if (auto applied = apply_connection_flags(app, arguments.connection, line.connection); !applied) return applied;
   }
   if (auto applied = apply_names(arguments, line); !applied) return applied;
@@ -408,6 +435,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   add_one_off_commands(app, line, arguments);
   add_stream_commands(app, line, arguments);
   add_offline_commands(app, line);
+  add_backup_commands(app, line);
   add_topics(app, line, arguments);
   add_groups(app, line, arguments);
   add_tail(app, line, arguments);

@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "cli/bucket_command.h"
 #include "cli/consume.h"
 #include "cli/export.h"
 #include "cli/group_command.h"
@@ -37,6 +38,8 @@ enum class Command : std::uint8_t {
   kConsume,
   kInspect,
   kExport,
+  kImport,
+  kBucket,
   kTopic,
   kNode,
   kTransaction,
@@ -56,6 +59,7 @@ struct CommandLine {
   ConsumeOptions consume{};
   InspectOptions inspect{};
   ExportOptions exporting{};
+  BucketCommandOptions bucket{};
   TopicCommandOptions topics{};
   NodeOptions node{};
   TransactionOptions transactions{};

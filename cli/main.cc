@@ -2,6 +2,7 @@
 #include "base/standard_streams.h"
 #include "cli/command_line.h"
 #include "cli/console.h"
+#include "cli/import.h"
 #include "cli/one_off.h"
 #include "cli/shell.h"
 #include "cli/status.h"
@@ -13,6 +14,7 @@ using namespace walrus;
 cli::ExitStatus run(const cli::CommandLine& line) {
   if (line.command == cli::Command::kInspect) return cli::run_inspect(line.inspect);  // needs no server
   if (line.command == cli::Command::kExport) return cli::run_export(line.exporting);
+  if (line.command == cli::Command::kBucket) return cli::run_bucket(line.bucket);
   client::Connection connection(line.connection);
   switch (line.command) {
     case cli::Command::kShell:
@@ -38,12 +40,15 @@ cli::ExitStatus run(const cli::CommandLine& line) {
     case cli::Command::kConsume:
       if (!line.reading.group.empty()) return cli::run_group_consume(connection, line.reading);
       return cli::run_consume(connection, line.consume);
+    case cli::Command::kImport:
+      return cli::run_import(line.connection, line.topic);
     case cli::Command::kTail:
       return cli::run_tail(connection, line.reading);
     case cli::Command::kGroup:
       return cli::run_group(connection, line.groups);
     case cli::Command::kInspect:
     case cli::Command::kExport:
+    case cli::Command::kBucket:
       break;
     case cli::Command::kTopic:
       return cli::run_topic(connection, line.topics);

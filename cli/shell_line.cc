@@ -12,12 +12,12 @@ namespace walrus::cli {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\r\n";
-constexpr std::array<std::string_view, 41> kVerbs = {
+constexpr std::array<std::string_view, 42> kVerbs = {
     "REGISTER", "PUT",    "GET",      "STATE",        "METRICS", "APPEND", "EXPECT",  "FETCH",   "READ",
     "COMMIT",   "SEEK",   "CURSORS",  "FORGET",       "QUEUE",   "LEASE",  "ACK",     "NACK",    "EXTEND",
     "TOPICS",   "NODES",  "DESCRIBE", "ALTER",        "TRIM",    "DELETE", "DRAIN",   "MPUT",    "FENCE",
     "PRODUCER", "HELLO",  "RECOVER",  "REMOVE",       "AUTH",    "USERS",  "SETUSER", "DELUSER", "RIGHTS",
-    "GRANT",    "REVOKE", "STATS",    "TRANSACTIONS", "ABORT"};
+    "GRANT",    "REVOKE", "STATS",    "TRANSACTIONS", "ABORT",   "RESTORE"};
 /// Their lines have passwords.
 constexpr std::array<std::string_view, 2> kSecretVerbs = {"AUTH", "SETUSER"};
 constexpr std::array<std::string_view, 9> kGroupVerbs = {"READ",  "COMMIT", "SEEK", "FORGET", "QUEUE",

@@ -11,6 +11,7 @@
 #include <thread>
 #include <utility>
 
+#include "backup/layout.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
 
@@ -112,6 +113,17 @@ std::string size_text(std::uint64_t bytes) {
   return gigabytes < 1 ? fmt::format("{:.0f} MB", gigabytes * 1'000) : fmt::format("{:.1f} GB", gigabytes);
 }
 
+std::string backup_line(const OrderedJson& figures) {
+  const std::string location = figures.value("bucket", std::string());
+  if (figures.value("drill", false)) return fmt::format("This is a drill: {} is only read.\n", location);
+  const OrderedJson point = figures.value("recovery_point_ms", OrderedJson());
+  return fmt::format("Backup{}: {}; backlog {}; {} only in the bucket\n", location.empty() ? "" : " to " + location,
+                     point.is_number() ? "recovery point " + backup::time_text(point.get<std::int64_t>())
+                                       : "no complete checkpoint yet",
+                     size_text(figures.value("backlog_bytes", std::uint64_t{0})),
+                     size_text(figures.value("remote_bytes", std::uint64_t{0})));
+}
+
 }  // namespace
 
 OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
@@ -155,6 +167,11 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
     if (const std::string warning = rack_warning(cluster->value("nodes", OrderedJson::array())); !warning.empty()) {
       status["rack_warning"] = warning;
     }
+    if (const OrderedJson backup = cluster->value("backup", OrderedJson()); backup.is_object()) {
+      status["backup"] = backup;
+      const OrderedJson error = backup.value("error", OrderedJson());
+      if (error.is_string()) problems.push_back("the backup is held up: " + error.get<std::string>());
+    }
     add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
     add_count(problems, *cluster, "partitions_short_of_copies", "partitions with fewer copies than they want");
     add_count(problems, *cluster, "lost_segments", "lost segments, which no node has any more");
@@ -185,6 +202,7 @@ std::string status_text(const OrderedJson& status) {
     text += fmt::format("\n{} topics; {} groups have not come to the newest segment\n", status.at("topics").dump(),
                         status.at("groups_behind").dump());
   }
+  if (status.contains("backup")) text += backup_line(status.at("backup"));
   if (status.at("versions").size() > 1) text += "The nodes run different versions.\n";
   if (status.contains("rack_warning")) text += status.at("rack_warning").get<std::string>() + "\n";
   if (status.at("well").get<bool>()) return text + "All is well.\n";

@@ -16,6 +16,7 @@
 #include "cli/one_off.h"
 #include "cli/table.h"
 #include "client/answer.h"
+#include "protocol/typed_position.h"
 
 namespace walrus::cli {
 namespace {
@@ -104,6 +105,19 @@ void note_other_partitions(client::Connection& connection, const std::string& na
                            cell(topic["partitions"]), name);
 }
 
+ExitStatus restore(client::Connection& connection, const TopicCommandOptions& options) {
+  constexpr auto kBucketTime = std::chrono::minutes(2);
+  const auto at_ms = protocol::parse_typed_time(options.at);
+  if (!at_ms) {
+    print_error("--at: " + at_ms.error().detail);
+    return ExitStatus::kUsage;
+  }
+  const std::string as = options.new_name.empty() ? "" : " as=" + options.new_name;
+  const auto reply = ask(connection, fmt::format("RESTORE {} at={}{}", options.topic, *at_ms, as), kBucketTime);
+  return reply ? print_text("restored as of " + *reply + "\n")
+               : report(reply.error(), RequestKind::kOther, options.topic);
+}
+
 ExitStatus trim(client::Connection& connection, const TopicCommandOptions& options) {
   if (is_in_the_future(options.before)) {
     print_error("nothing was trimmed: that time lies in the future; say latest when every sealed segment is to go");
@@ -181,6 +195,8 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
       return change(connection, "ALTER " + words, options.topic);
     case Action::kTrim:
       return trim(connection, options);
+    case Action::kRestore:
+      return restore(connection, options);
     case Action::kRecover:
       return change(connection, fmt::format("RECOVER {} lose-data", options.topic), options.topic);
     case Action::kDelete:

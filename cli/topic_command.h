@@ -13,11 +13,13 @@
 namespace walrus::cli {
 
 struct TopicCommandOptions {
-  enum class Action : std::uint8_t { kList, kDescribe, kCreate, kAlter, kTrim, kDelete, kRecover };
+  enum class Action : std::uint8_t { kList, kDescribe, kCreate, kAlter, kTrim, kDelete, kRestore, kRecover };
   Action action = Action::kList;
   std::string topic{};
   std::vector<std::string> options{};  ///< create, alter: name=value
   std::string before{};                ///< trim: the position of the first record to keep
+  std::string at{};                    ///< restore: the time, as typed
+  std::string new_name{};              ///< restore
   bool yes = false;                    ///< delete: do not ask
   bool lose_data = false;              ///< recover: confirms the loss
   bool json = false;                   ///< list, describe: as the server sent it

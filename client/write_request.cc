@@ -43,6 +43,7 @@ Result<std::string> encode_record(std::string_view topic, const ProducerRecord& 
                         .headers = {},
                         .value = record.null_value ? std::string_view() : record.value,
                         .null_value = record.null_value};
+  if (record.timestamp_ms) form.position = {.offset = protocol::kNoOffset, .timestamp_ms = *record.timestamp_ms};
   for (const auto& [name, value] : record.headers) form.headers.push_back({.name = name, .value = value});
   if (record.headers.size() > limits::kMaxRecordHeaders) {
     return invalid_request(fmt::format("a record has at most {} headers", limits::kMaxRecordHeaders));

@@ -1,6 +1,6 @@
 import type { Cluster } from "../api/types";
 import type { Resource } from "../api/use_resource";
-import { counted } from "../ui/format";
+import { bytes, counted, dateTime, plain } from "../ui/format";
 import { href } from "../ui/route";
 import { Failure, State } from "../ui/text";
 import { GroupTable } from "./groups";
@@ -12,6 +12,17 @@ import { NoTopics, TopicTable } from "./topics";
 export function Verdict({ cluster: { findings } }: { cluster: Cluster }) {
   if (findings.length === 0) return <State tone="good">All is well</State>;
   return <State tone={findings.some(({ severity }) => severity === "critical") ? "bad" : "warning"}>{counted(findings.length, "problem")}</State>;
+}
+
+function BackupNote({ backup }: { backup: NonNullable<Cluster["backup"]> }) {
+  if (backup.drill) return <p className="muted">This is a drill: {backup.bucket} is only read.</p>;
+  const point = backup.recovery_point_ms === null ? "no complete checkpoint yet" : `recovery point ${dateTime(backup.recovery_point_ms)}`;
+  return (
+    <p className="muted">
+      Backup{backup.bucket && ` to ${backup.bucket}`}: {point} · backlog {plain(bytes(backup.backlog_bytes))} ·{" "}
+      {plain(bytes(backup.remote_bytes))} only in the bucket
+    </p>
+  );
 }
 
 export function OverviewPage({ cluster: { data: cluster, error } }: { cluster: Resource<Cluster> }) {
@@ -35,6 +46,7 @@ export function OverviewPage({ cluster: { data: cluster, error } }: { cluster: R
           ))}
         </ul>
       )}
+      {cluster.backup && <BackupNote backup={cluster.backup} />}
       {cluster.topics === 0 && <div className="empty"><NoTopics /></div>}
       <HistoryCharts title="Traffic" />
       <h2>Nodes</h2>

@@ -72,7 +72,8 @@ Status check_min_insync(std::uint64_t min_insync, std::uint32_t replicas) {
                                                min_insync, quorum, replicas));
 }
 
-Result<TopicConfigs> checked_configs(TopicConfigs configs, std::uint32_t replicas, const TopicConfigs& already) {
+Result<TopicConfigs> checked_configs(TopicConfigs configs, std::uint32_t replicas, const TopicConfigs& already,
+                                     bool has_bucket) {
   bool lag_changes = false;
   for (auto& [name, value] : configs) {
     if (const auto kept = already.find(name); kept != already.end() && kept->second == value) continue;
@@ -82,7 +83,8 @@ Result<TopicConfigs> checked_configs(TopicConfigs configs, std::uint32_t replica
   if (lag_changes && number_of(configs, "min.compaction.lag.ms") > number_of(configs, "max.compaction.lag.ms")) {
     return fail(ErrorCode::kInvalidArgument, "min.compaction.lag.ms is greater than max.compaction.lag.ms");
   }
-  if (value_of(configs, "remote.storage.enable") == "true") {
+  if (!has_bucket && value_of(configs, "remote.storage.enable") == "true" &&
+      value_of(already, "remote.storage.enable") != "true") {
     return fail(ErrorCode::kInvalidArgument, "remote.storage.enable=true: all records are kept on the nodes");
   }
   WALRUS_TRY(check_min_insync(static_cast<std::uint64_t>(number_of(configs, "min.insync.replicas")), replicas));

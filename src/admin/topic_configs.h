@@ -21,7 +21,7 @@ Status check_min_insync(std::uint64_t min_insync, std::uint32_t replicas);
 /// The configs in canonical form. kInvalidArgument or kRefused with the name of a config and the reason, but not for
 /// one that the topic has `already`.
 Result<metadata::TopicConfigs> checked_configs(metadata::TopicConfigs configs, std::uint32_t replicas,
-                                               const metadata::TopicConfigs& already = {});
+                                               const metadata::TopicConfigs& already = {}, bool has_bucket = false);
 
 /// The options that `configs` select; those without a config get the node's defaults.
 metadata::TopicSettings settings_from(const metadata::TopicConfigs& configs, const TopicDefaults& defaults);

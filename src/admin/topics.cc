@@ -8,6 +8,7 @@
 
 #include "admin/topic_configs.h"
 #include "base/limits.h"
+#include "metadata/state/archive.h"
 #include "metadata/state/sealing.h"
 #include "metadata/state/topic_settings.h"
 
@@ -56,14 +57,14 @@ Status check_new_name(std::string_view name) {
 }
 
 Result<metadata::TopicConfigs> changed_configs(const metadata::TopicInfo& topic, const ConfigChange& change,
-                                               const TopicDefaults& defaults) {
+                                               const TopicDefaults& defaults, bool has_bucket) {
   const metadata::TopicConfigs before = configs_of(topic, defaults);
   metadata::TopicConfigs configs = change.replace_all ? metadata::TopicConfigs() : before;
   for (const auto& [name, value] : change.set) configs.insert_or_assign(name, value);
   for (const std::string& name : change.unset) configs.erase(name);
   for (const auto& [name, items] : change.append) WALRUS_TRY(change_list(configs, name, items, true));
   for (const auto& [name, items] : change.subtract) WALRUS_TRY(change_list(configs, name, items, false));
-  return checked_configs(std::move(configs), topic.replicas_wanted, before);
+  return checked_configs(std::move(configs), topic.replicas_wanted, before, has_bucket);
 }
 
 Result<metadata::PartitionPtr> partition_named(const View& view, std::string_view name) {
@@ -126,7 +127,8 @@ Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic&
   describe(create);
   create.set_count(partitions);
   if (!topic.configs.empty()) {
-    WALRUS_ASSIGN(const metadata::TopicConfigs configs, checked_configs(topic.configs, replicas));
+    WALRUS_ASSIGN(const metadata::TopicConfigs configs,
+                  checked_configs(topic.configs, replicas, {}, metadata::has_bucket(view)));
     create.mutable_settings()->MergeFrom(settings_from(configs, defaults));
     metadata::write_configs(configs, *create.mutable_configs());
   }
@@ -185,14 +187,14 @@ void create_topic(const Call& call, NewTopic topic, const TopicDefaults& default
   seems_new ? create(call.authorize(action, name)) : current_view(call, action, name, std::move(create));
 }
 
-Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change,
-                             const TopicDefaults& defaults) {
+Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change, const TopicDefaults& defaults,
+                             bool has_bucket) {
   Command command;
   metadata::SetTopicOptions& set = *command.mutable_set_topic_options();
   set.set_topic_id(topic.id.value());
   set.set_expected_version(topic.options_version);
   if (change.configs) {
-    WALRUS_ASSIGN(const metadata::TopicConfigs configs, changed_configs(topic, *change.configs, defaults));
+    WALRUS_ASSIGN(const metadata::TopicConfigs configs, changed_configs(topic, *change.configs, defaults, has_bucket));
     *set.mutable_settings() = settings_from(configs, defaults);
     metadata::write_configs(configs, *set.mutable_configs());
     return command;
@@ -212,7 +214,7 @@ void alter_topic(const Call& call, std::string name, TopicChange change, const T
   const bool has_options = change.replicas || change.segment_entries || change.settings.ByteSizeLong() > 0;
   Plan options = [name, change = std::move(change), defaults](const View& view) -> Result<Command> {
     WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
-    return plan_options(*topic, change, defaults);
+    return plan_options(*topic, change, defaults, metadata::has_bucket(view));
   };
   if (!partitions) {
     return change_cluster(call, action, name, std::move(options), std::move(done), OnConflict::kPlanAgain);

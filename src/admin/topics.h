@@ -61,7 +61,7 @@ struct TopicChange {
 };
 /// The command that would change the options or configs now.
 Result<metadata::Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change,
-                                       const TopicDefaults& defaults);
+                                       const TopicDefaults& defaults, bool has_bucket = false);
 /// Partitions are added first, and stay if the rest is refused.
 void alter_topic(const Call& call, std::string name, TopicChange change, const TopicDefaults& defaults, io::Done done);
 

@@ -82,11 +82,15 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   }
 
   void find_epoch_end(const metadata::PartitionPtr& partition) {
-    if (query_.epoch > partition->last().id) return catch_up({ErrorCode::kOffsetOutOfRange, "no such epoch"});
-    if (query_.epoch == partition->last().id) return find({.kind = protocol::Position::Kind::kLatest}, partition);
+    if (query_.epoch.value() < partition->epoch_shift) {
+      return end(Found{.offset = partition->restored_end, .epoch = query_.epoch});
+    }
+    const SegmentId number(query_.epoch.value() - partition->epoch_shift);
+    if (number > partition->last().id) return catch_up({ErrorCode::kOffsetOutOfRange, "no such epoch"});
+    if (number == partition->last().id) return find({.kind = protocol::Position::Kind::kLatest}, partition);
     // An epoch that was merged into a cleaned segment ends with that one. A lower end would rewind the client.
-    const metadata::SegmentInfo& segment = *partition->segments.from_number(query_.epoch);
-    const bool trimmed = !segment.cleaned() && segment.id != query_.epoch;
+    const metadata::SegmentInfo& segment = *partition->segments.from_number(number);
+    const bool trimmed = !segment.cleaned() && segment.id != number;
     end(Found{.offset = trimmed ? partition->start() : segment.end, .epoch = query_.epoch});
   }
 
@@ -111,7 +115,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
                      for (const SharedBytes& batch : read->batches) {
                        record = self->first_record(batch, at);
                        if (record && record->timestamp_ms < 0) continue;
-                       if (record) record->epoch = partition->holding(record->offset)->number();
+                       if (record) record->epoch = partition->leader_epoch(*partition->holding(record->offset));
                        return self->end(std::move(record));
                      }
                      self->context_.loop.post(
@@ -135,7 +139,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   }
 
   void found(Offset offset, const metadata::PartitionInfo& partition) {
-    end(Found{.offset = offset, .epoch = partition.holding(offset)->number()});
+    end(Found{.offset = offset, .epoch = partition.leader_epoch(*partition.holding(offset))});
   }
 
   void end(Result<Found> result) {

@@ -90,13 +90,13 @@ void PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bo
   read->done = std::move(done);
   partitions_in_flight_ += requests.size();
   reads_.insert(read);
-  begin(read, std::move(requests), std::min(bounds.max_bytes, kMaxBytes), bounds.isolation);
+  begin(read, std::move(requests), bounds);
   arm(read);
   if (!drop_abandoned_.armed()) drop_abandoned_ = loop_.after(kAbandonedCheck, [this] { drop_abandoned(); });
 }
 
-void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, std::size_t max_bytes,
-                            Isolation isolation) {
+void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, const Bounds& bounds) {
+  const std::size_t max_bytes = std::min(bounds.max_bytes, kMaxBytes);
   std::vector<std::vector<ShardRead::PartitionState>> by_shard(directory_.shards.size());
   for (std::uint32_t i = 0; i < requests.size(); ++i) {
     PartitionRead& request = requests[i];
@@ -117,7 +117,8 @@ void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requ
   const ShardRead::Limits read_limits{.min_bytes = read->min_bytes,
                                       .max_bytes = share,
                                       .may_wait = read->wait_until > loop_.now(),
-                                      .isolation = isolation};
+                                      .isolation = bounds.isolation,
+                                      .skips_cold = bounds.skips_cold};
   const std::weak_ptr<Read> weak = read;
   for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
     if (by_shard[shard].empty()) continue;

@@ -45,6 +45,8 @@ class PartitionReader {
     std::size_t max_bytes = 0;  ///< in total, at most 16 MiB; the last batch of each shard may exceed it
     io::Duration max_wait{0};   ///< for min_bytes
     Isolation isolation = Isolation::kReadUncommitted;
+    /// A partition whose records are being downloaded has none in the result, and does not delay the others.
+    bool skips_cold = false;
   };
   struct Part {
     storage::Batches batches;       ///< the first one may begin before `from`
@@ -100,7 +102,7 @@ class PartitionReader {
   struct Read;
   using ReadPtr = std::shared_ptr<Read>;
 
-  void begin(const ReadPtr& read, std::vector<PartitionRead> requests, std::size_t max_bytes, Isolation isolation);
+  void begin(const ReadPtr& read, std::vector<PartitionRead> requests, const Bounds& bounds);
   void complete_if_ready(const ReadPtr& read);
   void complete(const ReadPtr& read);
   void arm(const ReadPtr& read);

@@ -99,7 +99,21 @@ void ShardRead::poll(std::uint32_t index) {
     return;
   }
   if (!entry.end && !reads_open) request_high_watermark(index, *partition, false);
-  if (reads) read(index, partition);
+  if (reads && (reads_open || !skip_cold(index, *partition))) read(index, partition);
+}
+
+bool ShardRead::skip_cold(std::uint32_t index, const metadata::PartitionInfo& partition) {
+  sealed::ColdSource* const cold = tails_.context().reader.cold_source();
+  if (cold == nullptr || (!limits_.skips_cold && bytes_read_ == 0)) return false;
+  PartitionState& entry = partitions_[index];
+  const metadata::SegmentInfo& segment = *partition.holding(entry.next);
+  entry.downloading = segment.remote() && cold->must_wait(segment, entry.next, [weak = weak_from_this(), index] {
+    const auto self = weak.lock();
+    if (!self || !self->limits_.may_wait) return;
+    self->partitions_[index].downloading = false;
+    self->on_tail_moved(index);
+  });
+  return entry.downloading;
 }
 
 storage::Segment* ShardRead::own_replica(const PartitionState& entry, const metadata::PartitionInfo& partition) const {
@@ -151,7 +165,7 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
   auto done = [self = shared_from_this(), index, partition, from = entry.next, bytes](Result<leader::TailRead> read) {
     self->bytes_reserved_ -= bytes;
     --self->in_flight_;
-    self->on_read(index, *partition->holding(from), std::move(read));
+    self->on_read(index, *partition, *partition->holding(from), std::move(read));
     self->run();
   };
   const Offset end = entry.end ? entry.end->readable_end(limits_.isolation) : Offset(0);
@@ -169,7 +183,8 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
   replica->read(entry.next, std::min(end, replica->end()), bytes, std::move(on_batches));
 }
 
-void ShardRead::on_read(std::uint32_t index, const metadata::SegmentInfo& segment, Result<leader::TailRead> read) {
+void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& partition,
+                        const metadata::SegmentInfo& segment, Result<leader::TailRead> read) {
   if (!read && is_retriable(read.error().code)) return fail_retriably(index, read.error());
   if (!read) return fail_permanently(index, read.error());
   PartitionState& entry = partitions_[index];
@@ -201,7 +216,7 @@ void ShardRead::on_read(std::uint32_t index, const metadata::SegmentInfo& segmen
     bytes_read_ += batch.size();
     entry.bytes -= std::min(entry.bytes, batch.size());
     part->batches.push_back(std::move(batch));
-    part->epochs.push_back(segment.number());
+    part->epochs.push_back(partition.leader_epoch(segment));
   }
   if (segment.sealed() && entry.next >= segment.end) to_poll_.push_front(index);  // continue in the next segment
 }
@@ -263,7 +278,7 @@ void ShardRead::end_pass() {
     if (at_end && (assumed || at_end->high != entry.next || at_end->last_stable != entry.next)) at_end.reset();
     entry.result_index = kNone;
     entry.end_requested = false;
-    if (!may_wait || entry.failed || entry.bytes == 0) continue;
+    if (!may_wait || entry.failed || entry.bytes == 0 || entry.downloading) continue;
     // After one failure, wait for the next leader to report its high watermark. After more, retry on a timer.
     if (entry.failures > 1 || entry.id == PartitionId()) {
       tails_.retry({.read = weak_from_this(), .index = index});

@@ -39,6 +39,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
     std::size_t result_index = kNone;    ///< in results_, during a pass
     std::uint32_t failures = 0;          ///< retriable errors in a row
     bool failed = false;                 ///< permanently: it is not polled again
+    bool downloading = false;            ///< the end of the download polls it again
 
     void learn(const Watermarks& marks) { end ? end->raise_to(marks) : void(end = marks); }
   };
@@ -47,6 +48,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
     std::size_t max_bytes = 0;
     bool may_wait = false;
     Isolation isolation = Isolation::kReadUncommitted;
+    bool skips_cold = false;
   };
   struct PartitionResult {
     std::uint32_t request_index = 0;
@@ -72,8 +74,11 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   storage::Segment* own_replica(const PartitionState& entry, const metadata::PartitionInfo& partition) const;
   /// False if no request was sent: the leader is down, or was already asked in this pass.
   bool request_high_watermark(std::uint32_t index, const metadata::PartitionInfo& partition, bool poll_again);
+  /// True if the next record has to be downloaded first, and this pass does not wait for that.
+  bool skip_cold(std::uint32_t index, const metadata::PartitionInfo& partition);
   void read(std::uint32_t index, const metadata::PartitionPtr& partition);
-  void on_read(std::uint32_t index, const metadata::SegmentInfo& segment, Result<leader::TailRead> read);
+  void on_read(std::uint32_t index, const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
+               Result<leader::TailRead> read);
   void fail_permanently(std::uint32_t index, const Error& error);
   void fail_retriably(std::uint32_t index, const Error& error);
   /// The partition's result in this pass, created on first use.

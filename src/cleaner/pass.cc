@@ -9,6 +9,7 @@
 #include "cleaner/batch_rewriter.h"
 #include "cleaner/segment_input.h"
 #include "cleaner/segment_output.h"
+#include "metadata/state/archive.h"
 #include "metadata/state/compaction.h"
 #include "metadata/state/placement.h"
 
@@ -128,6 +129,7 @@ io::Flow<Result<std::size_t>> Pass::clean_from(std::size_t position) {
   staged.set_latest_ms(output.latest_ms());
   WALRUS_CO_TRY(co_await propose(std::move(stage)));
   co_await await_copies(output.bytes());
+  co_await await_uploads(last.end);
   metadata::Command swap;
   address(*swap.mutable_swap_cleaned());
   WALRUS_CO_TRY(co_await propose(std::move(swap)));
@@ -180,6 +182,18 @@ io::Flow<> Pass::await_copies(std::uint64_t bytes) {
       if (std::ssize(staged->replicas) >= std::min<std::ptrdiff_t>(wanted, nodes)) co_return;
       deadline = std::min(deadline, now + (now - started) + kLastCopyWait);
     }
+    co_await io::delay(context_.loop, kCopyPollInterval);
+  }
+}
+
+/// For the checkpoint in flight only, which ends in time also when the bucket fails.
+io::Flow<> Pass::await_uploads(Offset end) {
+  const metadata::Version checkpoint = context_.metadata.view()->archive().state.in_flight();
+  for (;;) {
+    const metadata::ViewPtr view = context_.metadata.view();
+    const metadata::PartitionPtr partition = view->find_partition(partition_->id);
+    const bool same = view->archive().state.in_flight() == checkpoint && metadata::bucket_is_usable(*view);
+    if (!same || !partition || !metadata::checkpoint_awaits(*view, *partition, end)) co_return;
     co_await io::delay(context_.loop, kCopyPollInterval);
   }
 }

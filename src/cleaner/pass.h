@@ -37,6 +37,7 @@ class Pass {
   bool merges(Offset base, std::uint64_t bytes, const metadata::SegmentInfo& next) const;
   io::Flow<Result<bool>> has_obsolete_records(const metadata::SegmentInfo& segment);
   io::Flow<> await_copies(std::uint64_t bytes);
+  io::Flow<> await_uploads(Offset end);
   io::Flow<Status> propose(metadata::Command command);
   bool is_trimmed(const metadata::SegmentInfo& segment) const;
   /// Names the partition and the next cleaned segment in a command.

@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "controller/cleaning_plan.h"
+#include "controller/deletion/eviction.h"
 #include "controller/deletion/expired_groups.h"
 #include "controller/deletion/expired_transactions.h"
 #include "controller/deletion/retention.h"
@@ -18,6 +19,7 @@
 #include "controller/repair/held_bytes.h"
 #include "controller/repair/repair_plan.h"
 #include "io/message.h"
+#include "metadata/state/archive.h"
 #include "peer.pb.h"
 
 namespace walrus::controller {
@@ -109,6 +111,7 @@ void Controller::tick() {
   liveness_.heard(self_, now, degradation);
   send_heartbeats(*view, leader, degradation);
   if (leads) plan();
+  if (excess_bytes_) evict(*view);
   follow_own_degradation(*view);
 }
 
@@ -211,6 +214,17 @@ void Controller::retain(const metadata::View& view) {
     for (metadata::Command& command : plan_cleaning(view, time_.passed())) propose(std::move(command));
   }
   log_future_records(view);
+}
+
+void Controller::evict(const metadata::View& view) {
+  if (loop_.now() < next_eviction_ || proposals_in_flight_ > 0 || !metadata::bucket_is_usable(view)) return;
+  next_eviction_ = loop_.now() + kRetentionInterval;
+  if (const std::uint64_t excess = excess_bytes_(); excess > 0) {
+    for (metadata::Command& command : plan_evictions_from(self_, excess, view, time_.passed()))
+      propose(std::move(command));
+  }
+  if (!leading_) return;
+  for (metadata::Command& command : plan_evictions(view, time_.passed())) propose(std::move(command));
 }
 
 void Controller::log_future_records(const metadata::View& view) {

@@ -47,6 +47,8 @@ class Controller {
     health_check_.watch(std::move(disk));
     step_down_ = std::move(step_down);
   }
+  /// Before start(), on a node with a bucket: how many bytes should leave its disk (eviction.h).
+  void watch_excess(std::function<std::uint64_t()> excess_bytes) { excess_bytes_ = std::move(excess_bytes); }
   void start();
   /// While paused it begins no pass of compaction (cleaning_plan.h).
   void pause_cleaning(bool paused) { cleaning_paused_ = paused; }
@@ -64,6 +66,7 @@ class Controller {
   void plan();
   void plan_drops(const metadata::View& view);
   void retain(const metadata::View& view);
+  void evict(const metadata::View& view);
   void log_losses(const metadata::View& view);
   void log_future_records(const metadata::View& view);
   void propose(metadata::Command command);
@@ -89,6 +92,8 @@ class Controller {
   io::TimePoint heard_at_{};  // the last heartbeat of any other node
   metadata::Degradation logged_degradation_{};
   io::TimePoint next_retention_{};
+  std::function<std::uint64_t()> excess_bytes_;
+  io::TimePoint next_eviction_{};
   io::TimePoint next_future_log_{};
   metadata::ViewPtr needs_no_seal_ = metadata::View::empty();  // the last view in which no segment was stuck
   std::size_t proposals_in_flight_ = 0;

@@ -72,11 +72,13 @@ FoundPartition FoundTopic::partition(const metadata::View& view, std::int32_t in
 }
 
 std::int32_t leader_epoch(const metadata::PartitionInfo& partition) {
-  return static_cast<std::int32_t>(partition.last().id.value());
+  return static_cast<std::int32_t>(partition.leader_epoch(partition.last()).value());
 }
 
 KafkaError epoch_error(const metadata::PartitionInfo& partition, std::int32_t known) {
   if (known > leader_epoch(partition)) return KafkaError::kUnknownLeaderEpoch;
+  // A consumer from before a restore has to check its offset, which may have been given again.
+  if (known >= 0 && std::cmp_less(known, partition.epoch_shift)) return KafkaError::kFencedLeaderEpoch;
   return known < -1 ? KafkaError::kFencedLeaderEpoch : KafkaError::kNone;
 }
 

@@ -51,6 +51,12 @@ class MetadataClient {
   using Subscription = std::shared_ptr<void>;
   [[nodiscard]] virtual Subscription subscribe(
       std::function<void(const ViewPtr& before, const ViewPtr& now)> changed) = 0;
+  /// The same, but `coming` runs before anything else on the loop can see the new view. One at a time. The default, for
+  /// fakes, runs it afterwards.
+  [[nodiscard]] virtual Subscription subscribe_ahead(
+      std::function<void(const ViewPtr& current, const ViewPtr& next)> coming) {
+    return subscribe(std::move(coming));
+  }
 };
 
 }  // namespace walrus::metadata

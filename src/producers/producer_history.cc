@@ -33,7 +33,8 @@ const metadata::SegmentInfo& producer_window(const metadata::PartitionInfo& part
   std::size_t first = segments.size() - 1;
   std::uint64_t records = 0;
   while (first > 0 && records < limits::kProducerWindowRecords &&
-         segments.size() - first <= limits::kProducerWindowSegments && !segments[first - 1].lost()) {
+         segments.size() - first <= limits::kProducerWindowSegments && !segments[first - 1].lost() &&
+         !segments[first - 1].evicted) {
     --first;
     records += segments[first].end - segments[first].base;
   }

@@ -8,7 +8,7 @@
 //   the value: the remaining bytes; none of a null value
 //
 // Integers are little-endian. Requests and replies use the same form. Records from a node have a position (offset and
-// timestamp), records from a client have none. Pure; any thread.
+// timestamp), records from a client have none, or one with kNoOffset. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -32,6 +32,9 @@ struct RecordHeader {
 /// Longer names, and more headers, do not fit the form.
 inline constexpr std::size_t kMaxHeaderNameBytes = 65'535;
 inline constexpr std::size_t kMaxHeaders = 65'535;
+
+/// In the position of a record to which a client gives its own timestamp.
+inline constexpr Offset kNoOffset{UINT64_MAX};
 
 /// The offset and timestamp of a stored record.
 struct RecordPosition {

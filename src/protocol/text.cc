@@ -142,6 +142,7 @@ constexpr VerbRule kVerbs[] = {
     {"TRIM", Verb::kTrim, parse_trim},
     {"DELETE", Verb::kDelete, parse_topic},
     {"RECOVER", Verb::kRecover, parse_recover},
+    {"RESTORE", Verb::kRestore, parse_restore},
     {"NODES", Verb::kNodes, parse_nothing},
     {"DRAIN", Verb::kDrain, parse_node},
     {"REMOVE", Verb::kRemove, parse_node},

@@ -52,6 +52,7 @@ enum class Verb : std::uint8_t {
   kTrim,
   kDelete,
   kRecover,
+  kRestore,
   kNodes,
   kDrain,
   kRemove,
@@ -94,6 +95,13 @@ struct TrimOptions {
   friend bool operator==(const TrimOptions&, const TrimOptions&) = default;
 };
 
+/// Argument of RESTORE, whose new topic is in Request::name.
+struct RestoreTime {
+  std::int64_t ms = 0;
+
+  friend bool operator==(const RestoreTime&, const RestoreTime&) = default;
+};
+
 /// Argument of FENCE.
 struct Token {
   std::uint64_t value = 0;
@@ -109,7 +117,7 @@ struct Hello {
 
 /// What a verb carries besides names and a payload. Without views, since requests go from one thread to another.
 using Arguments = std::variant<std::monostate, TopicOptions, WriteOptions, ProducerStamp, Token, Hello, FetchArguments,
-                               GroupArguments, QueueArguments, TopicPage, TrimOptions, NodeOptions>;
+                               GroupArguments, QueueArguments, TopicPage, TrimOptions, RestoreTime, NodeOptions>;
 
 /// Views into the frame.
 struct Request {

@@ -1,4 +1,4 @@
-// The requests about topics as a whole: REGISTER, ALTER, TRIM, RECOVER, TOPICS.
+// The requests about topics as a whole: REGISTER, ALTER, TRIM, RECOVER, RESTORE, TOPICS.
 #include <fmt/core.h>
 
 #include "base/limits.h"
@@ -41,6 +41,25 @@ Result<Request> parse_recover(Verb verb, std::string_view rest) {
     return fail(ErrorCode::kIncomplete, "RECOVER may lose data: confirm that with the word lose-data after the topic");
   }
   return request;
+}
+
+Result<Request> parse_restore(Verb verb, std::string_view rest) {
+  WALRUS_ASSIGN(Request request, parse_topic(verb, take_word(rest)));
+  while (true) {
+    WALRUS_ASSIGN(const auto option, take_option(rest));
+    if (!option) break;
+    if (option->name == "as") {
+      if (!valid_topic_name(option->value) || option->value.contains('#')) return fail(ErrorCode::kInvalidTopicName);
+      request.name = option->value;
+    } else if (option->name == "at") {
+      WALRUS_ASSIGN(const std::uint64_t ms, number_of(*option, 1, INT64_MAX));
+      request.arguments = RestoreTime{static_cast<std::int64_t>(ms)};
+    } else {
+      return unknown_word(option->name);
+    }
+  }
+  if (request.get<RestoreTime>().ms != 0) return request;
+  return fail(ErrorCode::kIncomplete, "RESTORE requires at=<milliseconds since 1970>");
 }
 
 Result<Request> parse_topics(Verb verb, std::string_view rest) {

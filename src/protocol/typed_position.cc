@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <optional>
 
+#include "protocol/words.h"
+
 namespace walrus::protocol {
 namespace {
 
@@ -145,6 +147,14 @@ Result<std::string> normalize_position(std::string_view text) {
               fmt::format("'{}' is no place in a topic: write an offset, earliest, latest, a date (@2026-12-20, "
                           "@2026-12-20T10:00:00+01:00) or seconds or milliseconds since 1970 (@1797760800)",
                           text));
+}
+
+Result<std::int64_t> parse_typed_time(std::string_view text) {
+  if (text == "latest") return INT64_MAX;
+  WALRUS_ASSIGN(const std::string position, normalize_position((text.starts_with('@') ? "" : "@") + std::string(text)));
+  const auto ms = parse_number(std::string_view(position).substr(1));
+  if (!ms || *ms > INT64_MAX) return fail(ErrorCode::kInvalidArgument, "this is not a time");
+  return static_cast<std::int64_t>(*ms);
 }
 
 }  // namespace walrus::protocol

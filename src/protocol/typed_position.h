@@ -16,4 +16,7 @@ namespace walrus::protocol {
 /// kInvalidArgument when the text is not a position.
 Result<std::string> normalize_position(std::string_view text);
 
+/// The same for a time, whose @ may be left out: milliseconds since 1970. "latest" is after all times.
+Result<std::int64_t> parse_typed_time(std::string_view text);
+
 }  // namespace walrus::protocol

@@ -30,7 +30,9 @@ Result<ProducerStamp> parse_producer(std::string_view text) {
 }
 
 Status check_record(const Record& record) {
-  if (record.position) return fail(ErrorCode::kInvalidArgument, "a record that is written has no offset yet");
+  if (record.position && record.position->offset != kNoOffset) {
+    return fail(ErrorCode::kInvalidArgument, "a record that is written has no offset yet");
+  }
   if (record.headers.size() > limits::kMaxRecordHeaders) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("a record has at most {} headers", limits::kMaxRecordHeaders));
   }

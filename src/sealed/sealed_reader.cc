@@ -15,9 +15,30 @@
 #include "storage/transaction_batch.h"
 
 namespace walrus::sealed {
+namespace {
+
+std::unexpected<Error> no_bucket() {
+  return fail(ErrorCode::kUnavailable, "the records are in the bucket, and this node has no --bucket");
+}
+
+}  // namespace
 
 void SealedReader::read_sealed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                                Offset from, std::size_t max_bytes, storage::BatchesDone done) {
+  if (segment.remote()) {
+    return cold_ != nullptr ? cold_->read(partition.id, segment, from, max_bytes, std::move(done)) : done(no_bucket());
+  }
+  if (cold_ == nullptr || !segment.archived()) return read_held(partition, segment, from, max_bytes, std::move(done));
+  read_held(partition, segment, from, max_bytes,
+            [this, id = partition.id, segment, from, max_bytes,
+             done = std::move(done)](Result<storage::Batches> batches) mutable {
+              batches || cold_ == nullptr ? done(std::move(batches))
+                                          : cold_->read(id, segment, from, max_bytes, std::move(done));
+            });
+}
+
+void SealedReader::read_held(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
+                             Offset from, std::size_t max_bytes, storage::BatchesDone done) {
   if (segment.lost()) {
     return done(fail(ErrorCode::kCorrupt, fmt::format("topic {} segment {} is lost: the disks of all that held it are "
                                                       "gone",
@@ -39,7 +60,7 @@ Result<storage::Segment*> SealedReader::open_local(const metadata::PartitionInfo
   const storage::SegmentKey key{partition.id, segment.id};
   // The caller may have an earlier view. Files that were deleted since then are not damaged.
   const metadata::PartitionPtr now = metadata_.view()->find_partition(partition.id);
-  if (now && now->has_dropped(segment.id))
+  if (now && now->has_left_nodes(segment.id))
     return fail(ErrorCode::kUnavailable, "the segment was cleaned or trimmed meanwhile");
   WALRUS_ASSIGN(storage::Segment * opened, store_.open_segment(key, segment.base));
   if (opened->end() >= segment.end) return opened;
@@ -112,6 +133,9 @@ std::uint64_t SealedReader::bytes_here(const metadata::PartitionInfo& partition)
 
 void SealedReader::find_time(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                              std::int64_t timestamp_ms, storage::OffsetDone done) {
+  if (segment.remote()) {
+    return cold_ != nullptr ? cold_->find_time(segment, timestamp_ms, std::move(done)) : done(no_bucket());
+  }
   std::vector<NodeId> others = segment.replicas;
   if (std::erase(others, self_) == 0) return locate(partition.id, segment.id, others, timestamp_ms, std::move(done));
   auto or_elsewhere = [this, id = partition.id, segment = segment.id, others = std::move(others), timestamp_ms,

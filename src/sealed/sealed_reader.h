@@ -1,5 +1,5 @@
-// Reads a partition's sealed segments: from this node's store, or with FETCH from another holder. The open segment is
-// read through its SegmentLeader.
+// Reads a partition's sealed segments: from this node's store, with FETCH from another holder, or from the bucket. The
+// open segment is read through its SegmentLeader.
 //
 // Failure: kUnavailable when no holder responds, kCorrupt, kOffsetOutOfRange. Loop thread only.
 #pragma once
@@ -11,6 +11,7 @@
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
 #include "sealed/abort_index.h"
+#include "sealed/cold_source.h"
 #include "storage/plain_batch.h"
 #include "storage/shard_store.h"
 
@@ -24,6 +25,9 @@ class SealedReader {
   /// Called with each segment whose replica on this node turned out to be damaged when it was read.
   using OnDamage = std::function<void(storage::SegmentKey)>;
   void on_damage(OnDamage damaged) { damaged_ = std::move(damaged); }
+  /// Null: this node has no bucket.
+  void set_cold_source(ColdSource* cold) { cold_ = cold; }
+  ColdSource* cold_source() const { return cold_; }
 
   /// Batches of a sealed segment with records from `from` on, up to about `max_bytes` but at least one. `done` may run
   /// before the call returns. REQUIRES: `from` is in [base, end).
@@ -60,6 +64,8 @@ class SealedReader {
   storage::DecompressionBudget& decompressed() { return decompressed_; }
 
  private:
+  void read_held(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
+                 std::size_t max_bytes, storage::BatchesDone done);
   /// One batch of any segment. REQUIRES: the offset is not trimmed, and below the high watermark.
   void read_batch(const metadata::PartitionInfo& partition, Offset offset, storage::BatchesDone done);
   /// This node's replica of a sealed segment. It is complete, or it is the only one and has the record at `from`.
@@ -77,6 +83,7 @@ class SealedReader {
   metadata::MetadataClient& metadata_;
   io::Transport& transport_;
   const NodeId self_;
+  ColdSource* cold_ = nullptr;
   storage::DecompressionBudget decompressed_;
   AbortIndex aborts_{metadata_, std::bind_front(&SealedReader::read_batch, this)};
   OnDamage damaged_ = [](storage::SegmentKey) {};

@@ -11,9 +11,11 @@
 #include <sstream>
 #include <utility>
 
+#include "backup/layout.h"
 #include "base/text_encoding.h"
 #include "base/text_file.h"
 #include "net/tcp_acceptor.h"
+#include "protocol/typed_position.h"
 #include "server/kafka_listeners.h"
 #include "server/setting.h"
 #include "server/setting_names.h"
@@ -38,6 +40,10 @@ struct CommandLine {
   std::optional<Information> information;
   bool force_new_cluster = false;
   bool check_only = false;
+  std::optional<std::string> restore_from;
+  std::string restore_at = "latest";
+  std::string timeline;
+  bool drill = false;
 };
 
 /// Parses the arguments into strings only: values are validated later, in the same way for all sources.
@@ -72,6 +78,18 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
                "print each setting with its source, check the files that they name, and exit");
   app.add_flag("--force-new-cluster", line.force_new_cluster,
                "when the disks of a majority are lost: permanently remove all other nodes, report data loss, and exit");
+  const auto restore_from = [&line](const std::string& text) { line.restore_from = text; };
+  CLI::Option* restore =
+      app.add_option_function<std::string>("--restore-from", restore_from,
+                                           "fill the empty data directory from this bucket, and serve")
+          ->type_name("BUCKET");
+  app.add_option("--at", line.restore_at, "restore the newest checkpoint at or before this time")
+      ->type_name("TIME")
+      ->needs(restore);
+  app.add_option("--timeline", line.timeline, "whose checkpoint, if several clusters share the bucket")
+      ->type_name("ID")
+      ->needs(restore);
+  app.add_flag("--drill", line.drill, "rehearse the restore: this cluster never writes to the bucket")->needs(restore);
   try {
     std::ranges::reverse(arguments);  // as CLI11 wants a vector
     app.parse(std::move(arguments));
@@ -197,6 +215,24 @@ Status check_kafka(const Config& config) {
                           config.node_id, std::numeric_limits<std::int32_t>::max()));
 }
 
+Status read_restore_flags(const CommandLine& line, Config& config) {
+  const auto wrong = [](std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); };
+  const auto location = bucket::canonical_location(*line.restore_from);
+  if (!location) return wrong("--restore-from: " + location.error().detail);
+  if (!config.bucket.location.empty() && config.bucket.location != *location) {
+    return wrong("--restore-from and --bucket differ: a restored cluster reads its records from its bucket");
+  }
+  if (line.force_new_cluster || line.flags.contains("join"))
+    return wrong("--restore-from begins a new cluster, which the other nodes join without it");
+  const auto at_ms = protocol::parse_typed_time(line.restore_at);
+  if (!at_ms) return wrong("--at: " + at_ms.error().detail);
+  const auto timeline = backup::parse_timeline(line.timeline);
+  if (!timeline && !line.timeline.empty()) return wrong("--timeline: walrus-cli bucket list shows the ids");
+  config.bucket.location = *location;
+  config.restore = RestoreFlags{.at_ms = *at_ms, .timeline = timeline.value_or(0), .drill = line.drill};
+  return {};
+}
+
 /// Rejects settings that have no effect without another one: they would leave a node unprotected by mistake.
 Status check_security(const Config& config) {
   const auto needs = [](const char* setting, const char* other) {
@@ -289,6 +325,8 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   }
   WALRUS_TRY(check_kafka(config));
   WALRUS_TRY(check_security(config));
+  if (line.restore_from) WALRUS_TRY(read_restore_flags(line, config));
+  WALRUS_TRY(bucket::open_backend(config.bucket));  // only checks the settings
   return config;
 }
 

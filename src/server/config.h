@@ -19,6 +19,7 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "base/sync_policy.h"
+#include "bucket/open.h"
 #include "http/api_mode.h"
 
 namespace walrus::server {
@@ -41,6 +42,13 @@ struct Origin {
 
 /// Values by the name of a listener, in the order in which they were given.
 using ByListener = std::vector<std::pair<std::string, std::string>>;
+
+/// Of --restore-from. They are only flags, so that no file or variable restores a wiped node by mistake.
+struct RestoreFlags {
+  std::int64_t at_ms = INT64_MAX;
+  std::uint64_t timeline = 0;
+  bool drill = false;
+};
 
 struct Config {
   NodeId node_id{1};
@@ -99,6 +107,13 @@ struct Config {
   bool reset_admin = false;
   bool require_login = false;
   std::string audit_file;
+  bucket::Settings bucket;
+  std::chrono::seconds backup_interval{300};
+  std::chrono::seconds bucket_keep = std::chrono::hours(72);
+  std::uint64_t bucket_bytes_per_second = 128 * limits::kMiB;
+  std::size_t bucket_cache_bytes = 64 * limits::kMiB;
+  std::uint64_t evict_above_percent = 85;
+  std::optional<RestoreFlags> restore;
   bool force_new_cluster = false;  ///< only a flag, so that no file or variable repeats it at each start
   bool check_only = false;
   std::vector<Origin> origins;        ///< of every setting, in the order of their table

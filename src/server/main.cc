@@ -17,6 +17,7 @@
 #include "server/force_new_cluster.h"
 #include "server/listen_host.h"
 #include "server/node.h"
+#include "server/restore_node.h"
 #include "server/setting_names.h"
 
 namespace {
@@ -86,6 +87,9 @@ int main(int argc, char** argv) {
   });
   for (const std::string& warning : config.warnings) log::warn("{}", warning);
   raise_descriptor_limit();
+  if (const Status restored = config.restore ? server::restore_node(config) : Status(); !restored) {
+    return refuse(ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
+  }
   auto node = server::Node::open(config);
   if (!node) {
     if (!config.log_file.empty()) log::error("{}", node.error().reason);

@@ -263,7 +263,8 @@ stats::NodeMetrics Node::metrics() {
           .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
           .started_ms = started_ms_,
           .disk_size_bytes = space.size_bytes,
-          .draining = self != nullptr && self->draining};
+          .draining = self != nullptr && self->draining,
+          .backup = with_counters(stats::backup_figures(*view, partition_health(view)), bucket_.get())};
 }
 
 void Node::collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done) {

@@ -64,6 +64,7 @@ class Node {
   Status bind_ports();
   Status recover_wal();
   Status open_metadata();
+  Status open_bucket(const metadata::View* stored);
   Status open_shards();
   void open_ports();
   void open_admin_loop();
@@ -135,7 +136,9 @@ class Node {
   std::map<std::string, std::string> foreign_join_;  ///< address → reason of the refusal, for check_foreign_join()
   std::set<std::string> reported_founders_;          ///< addresses that check_foreign_join() has logged
   io::LogRateLimiter repeated_warnings_;
-  bool may_have_lost_ = false;  ///< a power cut before this start may have lost records
+  bool may_have_lost_ = false;          ///< a power cut before this start may have lost records
+  std::unique_ptr<NodeBucket> bucket_;  // null without --bucket
+  io::RunningFlow no_bucket_;
   std::unique_ptr<ShardContext> shard_context_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<AdminLoop> admin_;

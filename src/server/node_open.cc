@@ -161,6 +161,20 @@ Status Node::open_metadata() {
       .quorum = [this](io::Loop& caller, auto done) { collect_quorum(caller, std::move(done)); },
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
   shard_context_->self.cluster_id = identity_.cluster_id;
+  return open_bucket(stored.get());
+}
+
+Status Node::open_bucket(const metadata::View* stored) {
+  if (config_.bucket.location.empty()) {
+    if (stored != nullptr && stored->archive().state.nodes_size() > 0) {
+      no_bucket_.start(archive::report_no_bucket(loop_, metadata_->client(), config_.node_id));
+    }
+    return {};
+  }
+  WALRUS_ASSIGN(auto backend, bucket::open_backend(config_.bucket));
+  bucket_ = std::make_unique<NodeBucket>(config_, std::move(backend), admin_loop_, *metadata_);
+  shard_context_->bucket = bucket_.get();
+  controller_->watch_excess([this] { return excess_bytes(config_); });
   return {};
 }
 

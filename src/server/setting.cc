@@ -246,6 +246,49 @@ std::vector<Setting> cleaner_settings() {
   };
 }
 
+Assign bucket_text(std::string bucket::Settings::* member) {
+  return [=](Config& config, const std::string& value) -> Status {
+    config.bucket.*member = value;
+    return {};
+  };
+}
+
+Status assign_bucket(Config& config, const std::string& value) {
+  if (value.empty()) return {};
+  WALRUS_ASSIGN(config.bucket.location, bucket::canonical_location(value));
+  return {};
+}
+
+std::vector<Setting> bucket_settings() {
+  using bucket::Settings;
+  using std::to_string;
+  const Config defaults;
+  return {
+      {"bucket", "", "BUCKET", "", "s3://NAME/PREFIX or a directory, for backup and tiering; the same on all nodes",
+       assign_bucket},
+      {"bucket-endpoint", "", "URL", "", "the S3 server", bucket_text(&Settings::endpoint)},
+      {"bucket-credentials", "", "SOURCE", "", "env, file:PATH, web-identity:URL, container:URL, instance:URL or none",
+       bucket_text(&Settings::credentials)},
+      {"bucket-region", "", "NAME", "us-east-1", "the region that requests are signed for",
+       bucket_text(&Settings::region)},
+      {"bucket-ca", "", "FILE", "the system's", "the CA that signs the S3 server's certificate",
+       bucket_text(&Settings::ca_file)},
+      {"bucket-encryption", "", "KIND", "the bucket's", "encryption by the server: s3, kms or kms:KEY-ID",
+       bucket_text(&Settings::encryption)},
+      {"backup-interval-s", "", "S", to_string(defaults.backup_interval.count()), "how often a checkpoint is taken",
+       number(&Config::backup_interval, 1, 86'400)},
+      {"bucket-keep-s", "", "S", to_string(defaults.bucket_keep.count()), "how far back a restore can go",
+       seconds(&Config::bucket_keep)},
+      {"bucket-bytes-per-second", "", "BYTES", to_string(defaults.bucket_bytes_per_second),
+       "throttles this node's uploads; 0: no limit", bound(&Config::bucket_bytes_per_second)},
+      {"bucket-cache-bytes", "", "BYTES", to_string(defaults.bucket_cache_bytes),
+       "memory of each shard for reads from the bucket", number(&Config::bucket_cache_bytes, 4 * limits::kMiB)},
+      {"evict-above-percent", "", "N", to_string(defaults.evict_above_percent),
+       "on a fuller disk, old segments that the bucket has are deleted; 100: never",
+       number(&Config::evict_above_percent, 0, 100)},
+  };
+}
+
 std::vector<Setting> make_settings() {
   using std::to_string;
   std::vector<Setting> all = {
@@ -312,6 +355,7 @@ std::vector<Setting> make_settings() {
        "how many topics get series of their own in /metrics", number(&Config::metrics_topics, 0, 100'000)},
   };
   std::ranges::move(cleaner_settings(), std::back_inserter(all));
+  std::ranges::move(bucket_settings(), std::back_inserter(all));
   std::ranges::move(kafka_settings(), std::back_inserter(all));
   std::ranges::move(security_settings(), std::back_inserter(all));
   for (Setting& setting : all) {

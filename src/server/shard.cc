@@ -96,6 +96,11 @@ void Shard::open_client_side(ShardContext& context) {
         context.metrics(loop_, std::move(done));
       },
       [&context, this](access::Caller client, auto done) { context.stats(loop_, std::move(client), std::move(done)); });
+  if (context.bucket != nullptr) {
+    router_->set_restorer([&context, this](std::string topic, std::string name, std::int64_t at_ms, auto done) {
+      context.bucket->restore({std::move(topic), std::move(name), at_ms}, io::on_loop(loop_, std::move(done)));
+    });
+  }
   bare_json_ = config.bare_json;
   kafka_ = std::make_unique<KafkaFront>(loop_, *metadata_, *transport_, *broker_, context.directory,
                                         context.coordinators, number_, config, context.kafka_listeners);
@@ -182,6 +187,10 @@ void Shard::open_repair(ShardContext& context, const std::function<bool(std::str
                               .owns = owns,
                               .map_bytes = config.cleaner_map_bytes,
                               .free_bytes = [volume = context.volume] { return volume->available(); }});
+  if (context.bucket != nullptr) {
+    archive_ = context.bucket->open_shard(number_, loop_, *metadata_,
+                                          {broker_->sealed_reader(), broker_->tails().context().leader, owns});
+  }
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
   broker_->replicas().on_behind([behind = context.replica_behind] { *behind = true; });
   failover_->on_incomplete([this](storage::SegmentKey key) { scrubber_->suspect(key); });
@@ -239,6 +248,7 @@ io::Flow<> Shard::drain_peers_and_close_store(std::move_only_function<void()> do
   scrubber_->stop();
   file_deletion_->stop();
   cleaner_->stop();
+  if (archive_) archive_->stop();
   // The last responses to other nodes may hold records that those nodes have consumed on behalf of their clients.
   transport_->mark_replies();
   const io::TimePoint deadline = loop_.now() + limits::kDrainTimeout;

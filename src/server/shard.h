@@ -27,6 +27,7 @@
 #include "net/peer/peer_transport.h"
 #include "server/config.h"
 #include "server/kafka_front.h"
+#include "server/node_bucket.h"
 #include "server/node_security.h"
 #include "storage/shard_store.h"
 #include "storage/volume.h"
@@ -63,6 +64,7 @@ struct ShardContext {
   std::function<void(io::Loop& caller, kafka::QuorumDone done)> quorum;
   /// Any shard's thread.
   std::function<void(const net::PeerRefusal&)> on_refused;
+  NodeBucket* bucket = nullptr;  ///< null without --bucket
 };
 
 class Shard {
@@ -116,6 +118,7 @@ class Shard {
   std::unique_ptr<controller::Scrubber> scrubber_;
   std::unique_ptr<controller::FileDeletion> file_deletion_;
   std::unique_ptr<cleaner::Cleaner> cleaner_;
+  std::unique_ptr<archive::ShardArchive> archive_;  // null without --bucket
   std::unique_ptr<access::AuthContext> access_;
   std::unique_ptr<text::Router> router_;
   bool bare_json_ = false;

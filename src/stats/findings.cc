@@ -78,6 +78,10 @@ std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics
                         .advice = "Too few of the replicas are up. Start the missing nodes.",
                         .subject = "topics"});
   }
+  if (own.backup && !own.backup->error.empty()) {
+    findings.push_back({.text = "The backup is held up: " + own.backup->error + ".",
+                        .advice = "Writes go on, and it continues by itself once the cause is gone."});
+  }
   if (own.lost_segments > 0) {
     findings.push_back({.critical = true,
                         .text = counted(own.lost_segments, "segment is", "segments are") + " lost.",

@@ -13,6 +13,7 @@
 #include "metadata/state/health.h"
 #include "metadata/state/view.h"
 #include "raft/status.h"
+#include "stats/backup.h"
 
 namespace walrus::stats {
 
@@ -73,6 +74,7 @@ struct NodeMetrics {
     std::optional<std::chrono::nanoseconds> round_trip = {};
   };
   std::map<NodeId, Peer> peers = {};
+  std::optional<BackupFigures> backup = {};  ///< also in METRICS
 };
 
 std::vector<NodeMetrics::Member> members_of(const metadata::View& view);

@@ -167,17 +167,19 @@ Json overview_json(const metadata::View& view, const NodeMetrics& own, const Clu
     if (groups.size() == kOverviewRows || group.lag_records() == 0) break;
     if (viewer.sees(group)) groups.push_back(group_row(view, group));
   }
-  return {{"node_id", own.raft.node_id.value()},
-          {"cluster_id", view.cluster_id().hex()},
-          {"findings", std::move(findings)},
-          {"coverage", coverage_json(view, figures)},
-          {"topics", view.topic_count()},
-          {"partitions", view.partition_count()},
-          {"repair_pending_bytes", own.health.missing_bytes},
-          {"rates", rates_json(figures.rates)},
-          {"nodes", node_rows(view, own, figures)},
-          {"busiest_topics", busiest_topics(view, figures, viewer)},
-          {"lagging_groups", std::move(groups)}};
+  Json json{{"node_id", own.raft.node_id.value()},
+            {"cluster_id", view.cluster_id().hex()},
+            {"findings", std::move(findings)},
+            {"coverage", coverage_json(view, figures)},
+            {"topics", view.topic_count()},
+            {"partitions", view.partition_count()},
+            {"repair_pending_bytes", own.health.missing_bytes},
+            {"rates", rates_json(figures.rates)},
+            {"nodes", node_rows(view, own, figures)},
+            {"busiest_topics", busiest_topics(view, figures, viewer)},
+            {"lagging_groups", std::move(groups)}};
+  if (own.backup) json["backup"] = backup_json(*own.backup);
+  return json;
 }
 
 }  // namespace walrus::stats

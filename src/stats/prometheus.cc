@@ -83,6 +83,19 @@ class Exposition {
   std::string name_;
 };
 
+void add_backup_series(Exposition& out, const BackupFigures& backup) {
+  out.gauge("backup_recovery_point_timestamp_seconds", "when the last complete checkpoint began; 0: none",
+            backup.recovery_point_ms / 1'000);
+  out.gauge("backup_backlog_bytes", "bytes of sealed segments that the bucket lacks", backup.backlog_bytes);
+  out.gauge("backup_failing", "1 while some node reports an error of the bucket", backup.error.empty() ? 0 : 1);
+  out.gauge("bucket_only_bytes", "bytes of segments that only the bucket has", backup.remote_bytes);
+  out.gauge("bucket_cache_bytes", "memory for reads from the bucket", backup.cache_bytes);
+  out.counter("bucket_uploaded_bytes_total", "bytes of segments that this node has uploaded", backup.uploaded_bytes);
+  out.counter("bucket_downloaded_bytes_total", "bytes of segments that it has downloaded", backup.downloaded_bytes);
+  out.counter("bucket_deleted_objects_total", "objects that it has deleted", backup.deleted_objects);
+  out.counter("bucket_failures_total", "uploads, downloads and probes that have failed", backup.failures);
+}
+
 void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   // The names without _total remain for compatibility.
   const auto counter = [&out](const std::string& name, const char* help, std::uint64_t value) {
@@ -118,6 +131,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   counter("scrubbed_bytes", "bytes read and checked", repair.scrubbed_bytes);
   counter("damage_found", "copies that were not what they should be", repair.damage_found);
   counter("damage_healed", "damaged copies replaced by a good one here", repair.healed);
+  if (metrics.backup) add_backup_series(out, *metrics.backup);
   const NodeMetrics::Cleaner& cleaner = metrics.cleaner;
   out.gauge("cleaner_paused", "1 while this node cleans no compacted topic", cleaner.paused ? 1 : 0);
   out.counter("cleaner_passes_total", "passes of compaction completed here", cleaner.passes);

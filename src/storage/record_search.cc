@@ -6,9 +6,7 @@
 #include "storage/record_batch.h"
 
 namespace walrus::storage {
-namespace {
 
-/// The first record of the batch at or after the time; `first` if there is none, which a wrong header can bring about.
 Result<Offset> find_in_batch(const SharedBytes& batch, std::int64_t timestamp_ms, Offset first,
                              DecompressionBudget& budget) {
   WALRUS_ASSIGN(const SharedBytes readable, plain(batch, budget));
@@ -19,8 +17,6 @@ Result<Offset> find_in_batch(const SharedBytes& batch, std::int64_t timestamp_ms
     if (record->timestamp_ms >= timestamp_ms) return std::max(first, record->offset);
   }
 }
-
-}  // namespace
 
 void find_record(Segment& segment, std::int64_t timestamp_ms, Offset limit, DecompressionBudget& budget,
                  OffsetDone done) {

@@ -13,4 +13,8 @@ namespace walrus::storage {
 void find_record(Segment& segment, std::int64_t timestamp_ms, Offset limit, DecompressionBudget& budget,
                  OffsetDone done);
 
+/// The first record of the batch at or after the time; `first` if there is none, which a wrong header can bring about.
+Result<Offset> find_in_batch(const SharedBytes& batch, std::int64_t timestamp_ms, Offset first,
+                             DecompressionBudget& budget);
+
 }  // namespace walrus::storage

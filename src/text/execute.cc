@@ -43,8 +43,15 @@ struct ReplyTo {
   }
 };
 
+bool has_log_append_time(broker::Broker& broker, std::string_view name) {
+  const metadata::PartitionPtr partition = broker.metadata().view()->find_partition(name);
+  return partition && partition->topic->options.log_append_time;
+}
+
 /// The records of an MPUT, which its parser has checked.
-void add_records(storage::BatchBuilder& to, std::string_view body, std::int64_t now_ms) {
+void add_records(storage::BatchBuilder& to, broker::Broker& broker, const protocol::Request& request,
+                 std::int64_t now_ms) {
+  std::string_view body = request.payload;
   std::vector<storage::RecordHeader> headers;
   while (!body.empty()) {
     const auto record = protocol::take_record(body);
@@ -52,15 +59,17 @@ void add_records(storage::BatchBuilder& to, std::string_view body, std::int64_t 
     headers.clear();
     for (const protocol::RecordHeader& header : record->headers) headers.push_back({header.name, header.value});
     const auto value = record->null_value ? std::nullopt : std::optional(record->value);
-    to.add(record->key, value, headers, now_ms);
+    const bool own_time = record->position && !has_log_append_time(broker, request.topic);
+    to.add(record->key, value, headers, own_time ? record->position->timestamp_ms : now_ms);
   }
 }
 
 /// Of EXPECT and MPUT.
-broker::FinishedBatch batch_of(const protocol::Request& request, std::int64_t now_ms, broker::Waiter waiter) {
+broker::FinishedBatch batch_of(broker::Broker& broker, const protocol::Request& request, broker::Waiter waiter) {
+  const std::int64_t now_ms = broker.loop().wall_ms();
   const auto options = request.get<protocol::WriteOptions>();
   storage::BatchBuilder builder;
-  request.verb == Verb::kMput ? add_records(builder, request.payload, now_ms)
+  request.verb == Verb::kMput ? add_records(builder, broker, request, now_ms)
                               : void(builder.add(request.payload, now_ms));
   WALRUS_ASSERT(builder.records() == options.records, "the parser has counted them");
   if (options.producer) builder.set_producer(*options.producer);
@@ -202,7 +211,7 @@ void execute(broker::Broker& broker, const protocol::Request& request, const std
   if (request.verb == Verb::kPut || request.verb == Verb::kAppend) {
     return broker.append(request.topic, request.payload, std::move(waiter));
   }
-  broker.write(request.topic, batch_of(request, broker.loop().wall_ms(), std::move(waiter)));
+  broker.write(request.topic, batch_of(broker, request, std::move(waiter)));
 }
 
 }  // namespace walrus::text

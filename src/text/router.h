@@ -19,12 +19,17 @@ using MetricsSource = std::function<void(std::move_only_function<void(Result<std
 /// Serves STATS likewise, with what the client may see.
 using StatsSource = std::function<void(access::Caller client, std::move_only_function<void(Result<std::string>)> done)>;
 
+/// Serves RESTORE likewise.
+using TopicRestorer = std::function<void(std::string topic, std::string new_name, std::int64_t at_ms,
+                                         std::move_only_function<void(Result<std::string>)> done)>;
+
 class Router : public RequestSink {
  public:
   Router(std::uint32_t shard, const broker::ShardDirectory& directory, MetricsSource metrics, StatsSource stats = {});
 
   void submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) override;
   void flush() override;
+  void set_restorer(TopicRestorer restorer) { restorer_ = std::move(restorer); }
 
  private:
   /// Requests on their way to another shard. `bytes` has the texts of their views, one after the other.
@@ -51,6 +56,7 @@ class Router : public RequestSink {
   const broker::ShardDirectory& directory_;
   MetricsSource metrics_;
   StatsSource stats_;                // empty: STATS is refused
+  TopicRestorer restorer_;           // empty: the node has no bucket
   std::vector<Crossing> crossings_;  // by shard
 };
 

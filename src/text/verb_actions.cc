@@ -87,6 +87,7 @@ Action action_of(Verb verb) {
     case Verb::kRights:
       return Action::kDescribeCluster;
     case Verb::kRecover:
+    case Verb::kRestore:
     case Verb::kDrain:
     case Verb::kRemove:
     case Verb::kAbort:

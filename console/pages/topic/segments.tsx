@@ -98,7 +98,7 @@ function SegmentTable({ topic, list }: { topic: string; list: SegmentList }) {
   return (
     <Table label="Segments" rows={[...list.segments].reverse()} id={(row) => String(row.segment_id)} open={(row) => go(link(row))} columns={[
       { title: "Segment", cell: (row) => row.segment_id },
-      { title: "State", cell: (row) => (row.lost ? <State tone="bad">lost</State> : row.cleaned_id ? "cleaned" : row.state) },
+      { title: "State", cell: (row) => (row.lost ? <State tone="bad">lost</State> : row.bucket === "only" ? "in the bucket" : row.cleaned_id ? "cleaned" : row.state) },
       { title: "Leader", only: "wide", cell: (row) => `Node ${row.leader_node}` },
       { title: "Replicas", only: "wide", cell: (row) => row.replicas.join(", ") },
       { title: "First offset", number: true, cell: (row) => <a href={link(row)}>{row.base_offset}</a> },

@@ -15,7 +15,8 @@ constexpr std::size_t kMaxConfirmed = 1000;  // at a time: their numbers fit int
 bool may_have_dropped_segments(const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& now) {
   const SegmentId first = earlier != nullptr ? earlier->segments.front().id : SegmentId(0);
   const SegmentId next_cleaned = earlier != nullptr ? earlier->cleaning->next_id : metadata::kFirstCleanedId;
-  return now.segments.front().id != first || now.cleaning->next_id != next_cleaned;
+  return now.segments.front().id != first || now.cleaning->next_id != next_cleaned ||
+         now.last_eviction != (earlier != nullptr ? earlier->last_eviction : 0);
 }
 }  // namespace
 
@@ -24,6 +25,14 @@ void FileDeletion::start() {
       [this](const metadata::ViewPtr& before, const metadata::ViewPtr& now) { follow(before.get(), *now); });
   follow(nullptr, *shard_.metadata.view());
   surplus_.start();
+}
+
+void FileDeletion::check(PartitionId partition) {
+  surplus_.check(partition);
+  const metadata::PartitionPtr listed = shard_.metadata.view()->find_partition(partition);
+  if (!subscription_ || !listed || listed->last_eviction == 0) return;
+  partitions_.insert(partition);
+  run_soon(DeletionContext::kRetryDelay);
 }
 
 void FileDeletion::stop() {
@@ -96,7 +105,7 @@ bool FileDeletion::delete_dropped(PartitionId partition, const metadata::Partiti
     return false;
   }
   for (const storage::SegmentKey& key : *keys) {
-    if (listed != nullptr && !listed->has_dropped(key.segment)) continue;
+    if (listed != nullptr && !listed->has_left_nodes(key.segment)) continue;
     if (steps_left_ == 0) return false;
     --steps_left_;
     shard_.before_delete(key);

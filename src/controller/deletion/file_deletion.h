@@ -1,6 +1,6 @@
 // Deletes the files of this shard's partitions that are no longer needed according to the metadata: segments before a
-// partition's start, those that compaction has replaced or given up, partitions that were deleted, and surplus replicas
-// (surplus_replicas.h). Files that the metadata does not mention stay.
+// partition's start, those that compaction has replaced or given up, evicted ones, partitions that were deleted, and
+// surplus replicas (surplus_replicas.h). Files that the metadata does not mention stay.
 //
 // Happy path: a view shows that a partition starts later than before, or lists it as deleted. A moment later, when
 // leaders and readers have closed them, the files are deleted, a few segments at a time. This node then confirms that
@@ -28,7 +28,7 @@ class FileDeletion {
   void start();
   void stop();
   /// The disk may have a replica of this partition that the metadata does not list.
-  void check(PartitionId partition) { surplus_.check(partition); }
+  void check(PartitionId partition);
 
  private:
   void follow(const metadata::View* before, const metadata::View& now);

@@ -84,7 +84,7 @@ bool SurplusReplicas::delete_surplus(const metadata::View& view, PartitionId id)
   }
   bool done = true;
   for (const metadata::SegmentInfo& segment : partition->segments) {
-    if (!segment.sealed() || segment.has_replica(self_)) continue;
+    if (!segment.sealed() || segment.has_replica(self_) || segment.evicted) continue;
     const storage::SegmentKey key{id, segment.id};
     const bool here = std::ranges::binary_search(*keys, key);
     const bool decided = segment.discard_of(self_) != nullptr;

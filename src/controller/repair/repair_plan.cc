@@ -50,6 +50,7 @@ void plan_another_rack(const metadata::View& view, const metadata::SegmentInfo& 
 RepairPlan plan_repair(const metadata::View& view, const metadata::PartitionInfo& partition,
                        const metadata::SegmentInfo& segment, const DepartedNodes& departed) {
   RepairPlan plan;
+  if (segment.evicted) return plan;
   std::size_t counted = 0;  // holders that have not departed
   std::size_t up = 0;       // of which up
   std::optional<NodeId> gone;

@@ -88,7 +88,8 @@ Status check_same(const Exchange& exchange, const metadata::TopicInfo& topic, co
               wanted.segment_entries.value_or(topic.segment_entries) == topic.segment_entries;
   if (wanted.configs) {
     const admin::TopicDefaults& defaults = exchange.context.topic_defaults;
-    WALRUS_ASSIGN(const auto configs, admin::checked_configs(wanted.configs->set, topic.replicas_wanted));
+    WALRUS_ASSIGN(const auto configs,
+                  admin::checked_configs(wanted.configs->set, topic.replicas_wanted, topic.configs));
     for (const auto& config : admin::all_configs(*exchange.context.metadata.view(), admin::configs_of(topic, defaults),
                                                  topic.replicas_wanted, defaults)) {
       same = same && (!configs.contains(config.name) || configs.at(config.name) == config.value);

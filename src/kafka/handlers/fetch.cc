@@ -108,6 +108,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
 
   void read(PartitionReader::Bounds bounds) {
     bounds.isolation = isolation_;
+    bounds.skips_cold = true;
     context_.reader.read(
         reads_, bounds, connection_,
         [self = shared_from_this()](const std::vector<Result<PartitionReader::Part>>& parts) { self->on_read(parts); });

@@ -221,7 +221,8 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     const metadata::SegmentInfo* const segment = partition.holding(result->first);  // one read stays in one segment
     part.records.batches = broker::sent_batches(
         {.batches = result->batches,
-         .epochs = std::vector(result->batches.size(), segment != nullptr ? segment->number() : SegmentId())});
+         .epochs =
+             std::vector(result->batches.size(), segment != nullptr ? partition.leader_epoch(*segment) : SegmentId())});
     std::uint64_t bytes = 0;
     for (const SharedBytes& batch : result->batches) bytes += batch.size();
     context_.counters->add_traffic(FrontEnd::kKafka, Direction::kOut, partition.name, records, bytes);

@@ -16,6 +16,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
+#include "metadata/state/archive.h"
 #include "metadata/state/health.h"
 
 namespace walrus::kafka {
@@ -45,7 +46,8 @@ std::optional<admin::NewTopic> new_topic(const metadata::View& view, const Creat
   } else if (const auto null = std::ranges::find_if(topic_request.configs, lacks_value);
              null != topic_request.configs.end()) {
     refuse(topic_response, KafkaError::kInvalidConfig, std::string(null->name) + " has no value");
-  } else if (const auto configs = admin::checked_configs(topic.configs, limits::kMaxReplicas);
+  } else if (const auto configs =
+                 admin::checked_configs(topic.configs, limits::kMaxReplicas, {}, metadata::has_bucket(view));
              !configs && configs.error().code == ErrorCode::kInvalidArgument) {
     refuse(topic_response, KafkaError::kInvalidConfig, configs.error().detail);
   } else if (!topic_request.assignments.empty()) {

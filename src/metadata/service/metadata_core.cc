@@ -8,15 +8,10 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "metadata/service/membership.h"
+#include "metadata/service/new_cluster.h"
 
 namespace walrus::metadata {
 namespace {
-
-/// Raft ids are never reused: a new disk is a new member.
-RaftId raft_id_of(const Uuid& disk) {
-  const std::uint64_t mixed = disk.low() ^ (disk.high() * 0x9e3779b97f4a7c15u);
-  return RaftId(mixed == 0 ? 1 : mixed);
-}
 
 ExitCode exit_code_of_failure(const Error& error) {
   switch (error.code) {

@@ -12,9 +12,7 @@
 namespace walrus::metadata {
 namespace {
 
-/// The lost nodes may have been ahead. Their indexes live on as epochs and as ids of producers, and must not be given
-/// again; their terms must not win if one of them comes back.
-constexpr std::uint64_t kSkippedIndexes = 100'000'000;
+/// The terms of the lost nodes must not win if one of them comes back.
 constexpr std::uint64_t kSkippedTerms = 1'000'000;
 
 Command state_change(const NodeInfo& node, NodeState state) {
@@ -35,6 +33,11 @@ Status keep_only(ClusterState& state, const NodeInfo& self) {
   stay.mutable_set_draining()->set_disk_id(uuid_bytes(self.disk_id));
   WALRUS_TRY(apply(stay));
   const ViewPtr all = state.view();
+  if (all->archive().state.timeline() != 0 && !all->archive().state.drill()) {
+    Command leave;  // the others may still write to the timeline
+    leave.mutable_change_archive()->mutable_begin_timeline()->set_previous(all->archive().state.timeline());
+    WALRUS_TRY(apply(leave));
+  }
   for (const auto& [id, node] : all->nodes()) {
     if (id != self.id) WALRUS_TRY(apply(state_change(node, NodeState::kRemoved)));
   }
@@ -72,6 +75,20 @@ Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, 
                                   .members = members,
                                   .data = state.snapshot()}));
   return before;
+}
+
+Status found_cluster(io::Disk& disk, const std::string& directory, const Snapshot& state) {
+  const Snapshot::Node& node = state.nodes(0);
+  const raft::Members members{
+      {.raft_id = RaftId(node.raft_id()), .node_id = NodeId(node.node_id()), .address = node.peer_address()}};
+  WALRUS_TRY(disk.make_durable_directories(directory));
+  WALRUS_TRY(raft::save_vote(disk, directory, {.term = 1, .voted_for = RaftId(node.raft_id())}));
+  return raft::save_snapshot(disk, directory,
+                             {.index = state.version(),
+                              .term = 1,
+                              .members_index = state.version(),
+                              .members = members,
+                              .data = state.SerializeAsString()});
 }
 
 }  // namespace walrus::metadata

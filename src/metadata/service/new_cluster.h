@@ -9,11 +9,25 @@
 #include <string>
 
 #include "io/file.h"
+#include "metadata.pb.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
 
+/// The lost nodes may have been ahead. Their indexes live on as epochs and as ids of producers, and must not be given
+/// again.
+inline constexpr std::uint64_t kSkippedIndexes = 100'000'000;
+
+/// Raft ids are never reused: a new disk is a new member.
+inline RaftId raft_id_of(const Uuid& disk) {
+  const std::uint64_t mixed = disk.low() ^ (disk.high() * 0x9e3779b97f4a7c15u);
+  return RaftId(mixed == 0 ? 1 : mixed);
+}
+
 /// `directory`: the node's raft/. Returns the metadata as it was before. kRefused when the node is no member.
 Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, NodeId self);
+
+/// Writes the raft/ of the only node of a restored `state`.
+Status found_cluster(io::Disk& disk, const std::string& directory, const Snapshot& state);
 
 }  // namespace walrus::metadata

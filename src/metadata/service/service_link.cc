@@ -19,6 +19,9 @@ class OwnClient final : public MetadataClient {
   Subscription subscribe(std::function<void(const ViewPtr&, const ViewPtr&)> changed) override {
     return feed_.subscribe(std::move(changed));
   }
+  Subscription subscribe_ahead(std::function<void(const ViewPtr&, const ViewPtr&)> coming) override {
+    return feed_.subscribe_ahead(std::move(coming));
+  }
 
  private:
   ProposalTarget& target_;
@@ -68,6 +71,9 @@ class RemoteClient final : public MetadataClient {
   }
   Subscription subscribe(std::function<void(const ViewPtr&, const ViewPtr&)> changed) override {
     return remote_->feed.subscribe(std::move(changed));
+  }
+  Subscription subscribe_ahead(std::function<void(const ViewPtr&, const ViewPtr&)> coming) override {
+    return remote_->feed.subscribe_ahead(std::move(coming));
   }
 
  private:

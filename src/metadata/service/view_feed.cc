@@ -9,6 +9,7 @@ namespace walrus::metadata {
 
 void ViewFeed::accept(ViewPtr now) {
   if (closed_ || now == view_) return;
+  if (const std::shared_ptr<Changed> coming = ahead_.lock()) (*coming)(view_, now);
   const ViewPtr before = std::exchange(view_, std::move(now));
   std::vector<io::Done> due;
   while (!waiters_.empty() && waiters_.begin()->first <= view_->version()) {
@@ -43,6 +44,12 @@ void ViewFeed::wait_for(Version version, io::Duration timeout, io::Done done) {
 MetadataClient::Subscription ViewFeed::subscribe(Changed changed) {
   auto kept = std::make_shared<Changed>(std::move(changed));
   watchers_.push_back(kept);
+  return kept;
+}
+
+MetadataClient::Subscription ViewFeed::subscribe_ahead(Changed coming) {
+  auto kept = std::make_shared<Changed>(std::move(coming));
+  ahead_ = kept;
   return kept;
 }
 

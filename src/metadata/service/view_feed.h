@@ -28,6 +28,7 @@ class ViewFeed {
   /// See MetadataClient.
   void wait_for(Version version, io::Duration timeout, io::Done done);
   MetadataClient::Subscription subscribe(std::function<void(const ViewPtr& before, const ViewPtr& now)> changed);
+  MetadataClient::Subscription subscribe_ahead(std::function<void(const ViewPtr&, const ViewPtr&)> coming);
 
   void fail_waiting(ErrorCode code);
   /// No callback runs afterwards.
@@ -45,6 +46,7 @@ class ViewFeed {
   ViewPtr view_;
   std::multimap<Version, Waiter> waiters_;
   std::list<std::weak_ptr<Changed>> watchers_;
+  std::weak_ptr<Changed> ahead_;
   bool in_contact_ = true;
   bool closed_ = false;
 };

@@ -7,6 +7,7 @@
 
 #include "base/assert.h"
 #include "metadata/state/access_changes.h"
+#include "metadata/state/archive_table.h"
 #include "metadata/state/cleaning_table.h"
 #include "metadata/state/consumer_group_table.h"
 #include "metadata/state/cursor_table.h"
@@ -14,6 +15,7 @@
 #include "metadata/state/holder_table.h"
 #include "metadata/state/node_table.h"
 #include "metadata/state/producer_table.h"
+#include "metadata/state/restored_topic.h"
 #include "metadata/state/segment_table.h"
 #include "metadata/state/topic_table.h"
 #include "metadata/state/transaction_index.h"
@@ -117,6 +119,8 @@ Status ClusterState::apply(Version index, const Command& command) {
     case Command::kChangeRights:
       WALRUS_TRY(check_resources(draft_, command.change_rights()));
       return put_access(draft_, change_acls(draft_.access(), command.change_rights()));
+    case Command::kChangeArchive:
+      return apply_to_archive(index, command.change_archive());
     case Command::kBeginCleaning:
       return begin_cleaning(draft_, index, command.begin_cleaning());
     case Command::kClaimCleaning:
@@ -131,6 +135,29 @@ Status ClusterState::apply(Version index, const Command& command) {
       break;
   }
   return fail(ErrorCode::kUnsupported, "unknown command: " + newer_program_needed(draft_.level(), draft_.known_level));
+}
+
+Status ClusterState::apply_to_archive(Version index, const ChangeArchive& command) {
+  const auto copy = [this] {
+    draft_.publish();  // afterwards neither state writes to a part that they share
+    return std::make_shared<ClusterState>(*this);
+  };
+  if (!command.has_restore()) {
+    WALRUS_TRY(change_archive(draft_, index, command));
+    published_.reset();  // or each frozen state would keep the one before it
+    if (!command.has_begin_checkpoint()) return {};
+    auto frozen = copy();
+    draft_.archive_for_writing().frozen = std::move(frozen);
+    return {};
+  }
+  WALRUS_TRY(stage_restored_piece(draft_, command.restore()));
+  if (!command.restore().last()) return {};
+  const std::string topic = std::exchange(*draft_.archive_for_writing().state.mutable_staged(), {});
+  const auto trial = copy();
+  WALRUS_TRY(restore_topic(trial->draft_, index, topic));
+  if (const std::string broken = trial->broken_invariant(); !broken.empty()) return fail(ErrorCode::kConflict, broken);
+  *this = std::move(*trial);
+  return {};
 }
 
 void ClusterState::advance(Version index) {
@@ -155,6 +182,7 @@ std::string ClusterState::snapshot() const {
   to.set_level(draft_.level());
   if (!draft_.cluster_id().is_nil()) to.set_cluster_id(uuid_bytes(draft_.cluster_id()));
   write_nodes(draft_, to);
+  if (draft_.archive().state.ByteSizeLong() > 0) *to.mutable_archive() = draft_.archive().state;
   write_topics(draft_, to);
   write_producers(draft_, to);
   write_consumer_groups(draft_, to);
@@ -180,6 +208,7 @@ Status ClusterState::restore(std::string_view bytes) {
   fresh.draft_.set_version(from.version());
   fresh.draft_.set_cluster_id(uuid_from_bytes(from.cluster_id()));
   WALRUS_TRY(restore_nodes(fresh.draft_, from));
+  if (from.has_archive()) fresh.draft_.archive_for_writing().state = from.archive();
   WALRUS_TRY(restore_topics(fresh.draft_, from));
   WALRUS_TRY(restore_producers(fresh.draft_, from));
   WALRUS_TRY(restore_consumer_groups(fresh.draft_, from));
@@ -196,7 +225,7 @@ Status ClusterState::restore(std::string_view bytes) {
 std::string ClusterState::broken_invariant() const {
   for (const View::Bucket& bucket : draft_.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      for (const auto check : {broken_segments, broken_cleaning, broken_cursors, broken_topic}) {
+      for (const auto check : {broken_segments, broken_cleaning, broken_archive, broken_cursors, broken_topic}) {
         if (std::string broken = check(draft_, *partition); !broken.empty()) return broken;
       }
     }

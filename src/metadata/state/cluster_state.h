@@ -59,6 +59,8 @@ class ClusterState {
   std::string broken_invariant() const;
 
  private:
+  Status apply_to_archive(Version index, const ChangeArchive& command);
+
   Draft draft_;
   ViewPtr published_;
   ChangeResults results_;

@@ -4,6 +4,8 @@
 #include <limits>
 #include <ranges>
 
+#include "metadata.pb.h"
+
 namespace walrus::metadata {
 namespace {
 
@@ -35,7 +37,9 @@ bool out_of_reach(const View& view, NodeId from, NodeId to) {
 
 std::uint32_t replicas_up(const View& view, const PartitionInfo& partition) {
   std::size_t fewest = std::numeric_limits<std::uint32_t>::max();
-  for (const SegmentInfo& segment : partition.segments) fewest = std::min(fewest, count_replicas_up(view, segment));
+  for (const SegmentInfo& segment : partition.segments) {
+    if (!segment.remote()) fewest = std::min(fewest, count_replicas_up(view, segment));
+  }
   return static_cast<std::uint32_t>(fewest);
 }
 
@@ -74,6 +78,12 @@ PartitionHealth judge_topics(const View& view, const std::set<NodeId>& unreachab
       const std::size_t expected = expected_replicas(view, *partition->topic);
       bool lacks_replicas = false;
       for (const SegmentInfo& segment : partition->segments) {
+        if (segment.remote()) {
+          health.remote_bytes += segment.bytes;
+          continue;
+        }
+        if (!segment.lost())
+          health.backlog_bytes += segment.bytes - std::min(segment.bytes, segment.upload ? segment.upload->bytes() : 0);
         const std::size_t missing = expected - std::min(expected, count_replicas_up(view, segment, unreachable));
         lacks_replicas = lacks_replicas || missing > 0;
         if (!segment.lost()) health.missing_bytes += missing * segment.bytes;

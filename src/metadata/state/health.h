@@ -25,6 +25,8 @@ struct PartitionHealth {
   std::uint64_t under_replicated = 0;  ///< with fewer replicas of a segment on nodes that are up than the topic wants
   std::uint64_t groups_behind = 0;     ///< groups that have not reached the newest segment
   std::uint64_t missing_bytes = 0;     ///< that repair has to copy until every sealed segment has its replicas
+  std::uint64_t backlog_bytes = 0;     ///< of sealed segments, which no bucket has yet
+  std::uint64_t remote_bytes = 0;      ///< that only the bucket has
 };
 
 /// Scans every segment of the cluster. `unreachable` is for a node that knows no Raft leader: nobody can mark these

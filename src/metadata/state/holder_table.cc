@@ -26,6 +26,7 @@ Result<Holding> find_holding(const Draft& draft, const Command& command) {
   const SegmentInfo* segment = partition ? partition->find(SegmentId(command.segment_id())) : nullptr;
   if (segment == nullptr) return fail(ErrorCode::kNotFound, "no such segment");
   if (!segment->sealed()) return fail(ErrorCode::kConflict, "the segment is not sealed");
+  if (segment->evicted) return fail(ErrorCode::kConflict, "the segment was evicted");
   const NodeInfo* node = draft.find_node(NodeId(command.node_id()));
   if (node == nullptr || node->state == NodeState::kRemoved) return fail(ErrorCode::kNotFound, "no such node");
   if (node->incarnation != command.incarnation()) return fail(ErrorCode::kConflict, "another disk by now");

@@ -312,6 +312,8 @@ void write_segment(const SegmentInfo& segment, Snapshot::Segment& written) {
   written.set_hash(segment.hash);
   written.set_bytes(segment.bytes);
   written.set_latest_ms(segment.latest_ms);
+  if (segment.upload) *written.mutable_upload() = *segment.upload;
+  written.set_evicted(segment.evicted);
   for (const Discard& discard : segment.discards) {
     Snapshot::Discard& to_discard = *written.add_discards();
     to_discard.set_node_id(discard.node.value());
@@ -346,6 +348,8 @@ Result<SegmentInfo> read_segment(const Snapshot::Segment& from) {
   segment.first_epoch = Epoch(from.first_epoch());
   segment.transferred_end = Offset(from.transferred_end());
   for (const std::uint64_t replica : from.replicas()) segment.replicas.emplace_back(replica);
+  if (from.has_upload()) segment.upload = std::make_shared<const Upload>(from.upload());
+  segment.evicted = from.evicted();
   return segment;
 }
 

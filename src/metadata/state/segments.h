@@ -31,6 +31,8 @@ using Version = std::uint64_t;
 /// exactly.
 inline constexpr SegmentId kFirstCleanedId{1'000'000'000'000'000};
 
+class Upload;  // metadata.proto
+
 enum class SegmentState { kOpen, kSealing, kSealed };
 
 /// The decision that a node deletes its surplus replica of a sealed segment.
@@ -60,6 +62,8 @@ struct SegmentInfo {
   SegmentId last_input = {};           ///< cleaned: see number()
   Epoch first_epoch = {};              ///< transferred: see opened()
   Offset transferred_end = {};         ///< transferred: where all replicas ended when `leader` got it
+  std::shared_ptr<const Upload> upload = {};  ///< null: the bucket has nothing of it
+  bool evicted = false;                       ///< the nodes delete their files, and it never has a holder again
 
   /// It has got another leader and epoch while it was open (docs/internals/adr/0032).
   bool transferred() const { return first_epoch != Epoch(); }
@@ -73,8 +77,14 @@ struct SegmentInfo {
   /// The discard of this node's replica; null when there is none.
   const Discard* discard_of(NodeId node) const;
   bool sealed() const { return state == SegmentState::kSealed; }
-  /// No node has its records any more.
-  bool lost() const { return sealed() && replicas.empty() && end > base; }
+  Offset uploaded_end() const;
+  /// Sealed, and the bucket has all of it.
+  bool archived() const;
+  bool evictable() const { return archived() || (sealed() && end == base); }
+  /// It is read from the bucket: it was evicted, or the disks of its holders are gone.
+  bool remote() const { return replicas.empty() && (evicted || archived()); }
+  /// Neither a node nor the bucket has its records any more.
+  bool lost() const { return sealed() && replicas.empty() && end > base && !archived(); }
 };
 
 /// Ordered by offset: first the cleaned segments, then the others, whose ids have no gaps.

@@ -112,6 +112,9 @@ void write_partition(const Draft& draft, const PartitionInfo& from, Snapshot::To
   to.set_name(from.name);
   to.set_token(from.token);
   to.set_first_kept(from.first_kept.value());
+  to.set_last_eviction(from.last_eviction);
+  to.set_epoch_shift(from.epoch_shift);
+  to.set_restored_end(from.restored_end.value());
   write_segments(from, to);
   write_cleaning(from, to);
   write_cursors(draft, from, to);
@@ -155,7 +158,10 @@ Status restore_partition(Draft& draft, const Snapshot::Topic& from) {
   PartitionInfo partition{.id = PartitionId(from.id()),
                           .name = from.name(),
                           .token = from.token(),
-                          .first_kept = Offset(from.first_kept())};
+                          .first_kept = Offset(from.first_kept()),
+                          .last_eviction = from.last_eviction(),
+                          .epoch_shift = from.epoch_shift(),
+                          .restored_end = Offset(from.restored_end())};
   WALRUS_ASSIGN(partition.topic, topic_of(draft, from));
   if (from.head() != 0) partition.index = split_partition_name(from.name())->index;
   WALRUS_ASSIGN(partition.segments, restore_segments(draft, from));

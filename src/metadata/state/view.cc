@@ -42,6 +42,11 @@ bool PartitionInfo::has_dropped(SegmentId segment) const {
   return segment < cleaning->next_id && segments.find(segment) == nullptr;
 }
 
+bool PartitionInfo::has_left_nodes(SegmentId segment) const {
+  const SegmentInfo* const listed = segments.find(segment);
+  return listed != nullptr ? listed->evicted : has_dropped(segment);
+}
+
 Offset PartitionInfo::readable_start() const {
   const auto first =
       std::find_if(segments.begin(), segments.end(), [](const SegmentInfo& info) { return !info.lost(); });

@@ -107,18 +107,25 @@ struct PartitionInfo {
   SegmentList segments = {};  ///< from the first one kept; the last one is the open (or sealing) one
   Offset first_kept = {};     ///< records before it were deleted by offset; their segment may be there still
   std::shared_ptr<const Cleaning> cleaning = never_cleaned();  ///< never null
+  Version last_eviction = 0;
+  std::uint64_t epoch_shift = 0;  ///< of Kafka's leader epochs; it grows at a restore
+  Offset restored_end = {};       ///< where all epochs from before that restore end
 
   /// The first offset that is kept; records before it were trimmed.
   Offset start() const { return std::max(segments.front().base, first_kept); }
   /// The same without segments that are lost as a whole. New readers begin here.
   Offset readable_start() const;
   const SegmentInfo& last() const { return segments.back(); }
+  /// As Kafka's clients see it.
+  SegmentId leader_epoch(const SegmentInfo& segment) const { return SegmentId(segment.number().value() + epoch_shift); }
   /// Also finds the cleaned segment that is staged.
   const SegmentInfo* find(SegmentId segment) const {
     return segment == cleaning->next_id ? cleaning->staged() : segments.find(segment);
   }
-  /// The segment was trimmed, replaced or given up, and no later view has it.
+  /// The segment was trimmed, replaced or given up, and no later view has it on a node.
   bool has_dropped(SegmentId segment) const;
+  /// Dropped or evicted: its files are deleted.
+  bool has_left_nodes(SegmentId segment) const;
   /// The segment that follows a sealed one of this partition.
   const SegmentInfo& after(const SegmentInfo& sealed) const;
   /// The segment that holds `offset`; the last one for every offset from its base on; null when it was trimmed.
@@ -141,6 +148,7 @@ using ProducerPtr = std::shared_ptr<const ProducerInfo>;
 using GroupConfigs = std::map<std::string, std::string, std::less<>>;
 using ConfiguredGroups = std::map<std::string, std::shared_ptr<const GroupConfigs>, std::less<>>;
 
+struct Archive;        // metadata/state/archive.h
 struct ConsumerGroup;  // metadata/state/consumer_groups.h
 struct Transactions;   // metadata/state/transactions.h
 class Access;          // metadata/state/access.h
@@ -196,6 +204,7 @@ class View {
   std::optional<SegmentId> transaction_floor(const PartitionInfo& partition) const;
   /// The base of that segment, or else of the open one: this view knows the outcome of all records below it.
   Offset stable_base(const PartitionInfo& partition) const;
+  const Archive& archive() const;
   /// Sealed segments whose records no node has any more.
   std::uint64_t lost_segments() const { return lost_segments_; }
   const Bucket& bucket(std::size_t i) const { return *buckets_[i]; }
@@ -229,6 +238,7 @@ class View {
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const ConfiguredGroups> configured_groups_;
+  std::shared_ptr<const Archive> archive_;  // null until a node has a bucket
   std::shared_ptr<const Access> access_;
   std::shared_ptr<const Transactions> transactions_;             // null before the first one
   std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by name, of a partition or a producer

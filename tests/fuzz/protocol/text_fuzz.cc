@@ -136,6 +136,9 @@ std::string write_out(const protocol::Request& request) {
       return "TRIM " + topic + " " + std::to_string(request.get<protocol::TrimOptions>().before.value());
     case protocol::Verb::kRecover:
       return std::string(request.topic) + " lose-data";
+    case protocol::Verb::kRestore:
+      return "RESTORE " + topic + " at=" + std::to_string(request.get<protocol::RestoreTime>().ms) +
+             (request.name.empty() ? "" : " as=" + std::string(request.name));
     case protocol::Verb::kDelete:
       return "DELETE " + topic;
     case protocol::Verb::kNodes:

@@ -48,6 +48,7 @@ const std::map<Verb, std::string>& requests() {
                                                   {Verb::kTrim, "TRIM logs 0"},
                                                   {Verb::kDelete, "DELETE logs"},
                                                   {Verb::kRecover, "RECOVER logs lose-data"},
+                                                  {Verb::kRestore, "RESTORE logs at=1"},
                                                   {Verb::kNodes, "NODES"},
                                                   {Verb::kDrain, "DRAIN 1"},
                                                   {Verb::kTransactions, "TRANSACTIONS"},

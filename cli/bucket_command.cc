@@ -1,0 +1,62 @@
+#include "cli/bucket_command.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "backup/check.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+#include "cli/table.h"
+
+namespace walrus::cli {
+namespace {
+
+io::Flow<Result<ExitStatus>> print_checkpoints(bucket::Bucket& bucket) {
+  WALRUS_CO_ASSIGN(const backup::Catalog catalog, co_await backup::read_catalog(bucket));
+  std::vector<TableRow> rows{{"TIMELINE", "CHECKPOINT", "STATE"}};
+  std::string notes;
+  for (const auto& [timeline, listing] : catalog) {
+    const std::string name = backup::timeline_name(timeline);
+    for (const auto& each : listing.checkpoints)
+      rows.push_back({name, backup::time_text(each.time_ms), each.complete ? "complete" : "partial"});
+    for (const backup::Timeline ancestor : listing.ancestors) {
+      if (catalog.contains(ancestor)) notes += fmt::format("{} continues {}.\n", name, backup::timeline_name(ancestor));
+    }
+    WALRUS_CO_ASSIGN(const auto holds, co_await bucket.list(backup::holds_of(timeline)));
+    for (const std::string& hold : holds)
+      notes += fmt::format("{} is still needed by {}.\n", name, hold.substr(hold.rfind('/') + 1));
+  }
+  co_return print_text(table_text(rows) + printable(notes));
+}
+
+io::Flow<Result<ExitStatus>> print_check(bucket::Bucket& bucket, backup::CheckOptions options) {
+  WALRUS_CO_ASSIGN(const backup::CheckReport report, co_await backup::check_bucket(bucket, options));
+  std::string text = fmt::format("{} checkpoints need {} objects; {} bytes of records were read.\n", report.checkpoints,
+                                 report.objects, report.bytes_read);
+  if (report.unneeded > 0) text += fmt::format("{} more objects are newer, or older.\n", report.unneeded);
+  for (const std::string& key : report.unknown) text += "Not written by Walrus: " + key + "\n";
+  for (const std::string& fault : report.faults) text += "! " + fault + "\n";
+  if (report.faults.empty())
+    text += options.quick ? "No object is missing.\n" : "Each of these checkpoints can be restored.\n";
+  const ExitStatus printed = print_text(printable(text));
+  co_return report.faults.empty() ? printed : ExitStatus::kRefused;
+}
+
+}  // namespace
+
+ExitStatus run_bucket(BucketCommandOptions options) {
+  const auto location = bucket::canonical_location(options.bucket.location);
+  options.bucket.location = location.value_or("");
+  const auto backend = location ? bucket::open_backend(options.bucket) : fail(location.error());
+  if (!backend) {
+    print_error(backend.error().detail);
+    return ExitStatus::kUsage;
+  }
+  bucket::BlockingBucket bucket(**backend);
+  const auto status = bucket::BlockingBucket::run(
+      options.check ? print_check(bucket, {options.newest_only, options.quick}) : print_checkpoints(bucket));
+  if (!status) print_error("the bucket cannot be read: " + status.error().detail);
+  return status.value_or(ExitStatus::kUnreachable);
+}
+
+}  // namespace walrus::cli

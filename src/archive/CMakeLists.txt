@@ -1,0 +1,1 @@
+walrus_module(archive COLD PUBLIC walrus_backup walrus_leader)

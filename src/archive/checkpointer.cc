@@ -1,0 +1,60 @@
+#include "archive/checkpointer.h"
+
+#include <fmt/core.h>
+
+#include "archive/checkpoint_plan.h"
+#include "backup/catalog.h"
+#include "metadata/state/cluster_state.h"
+
+namespace walrus::archive {
+namespace {
+
+constexpr auto kProgressPoll = std::chrono::milliseconds(100);
+constexpr auto kCutTimeout = std::chrono::seconds(5);
+constexpr auto kMinUploadTimeout = std::chrono::seconds(60);
+constexpr int kPollPauseFactor = 10;
+
+io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
+  const io::TimePoint began = context.loop.now();
+  const io::Duration timeout = std::max<io::Duration>(context.options.interval, kMinUploadTimeout);
+  metadata::StoredCheckpoint checkpoint;
+  checkpoint.set_began_ms(began_ms);
+  CheckpointProgress progress;
+  for (;;) {
+    const io::TimePoint now = context.loop.now();
+    const metadata::ViewPtr view = context.metadata.view();
+    if (view->archive().state.in_flight() != version || !view->archive().frozen) co_return fail(ErrorCode::kConflict);
+    if (!checkpoint.has_state()) checkpoint.mutable_state()->ParseFromString(view->archive().frozen->snapshot());
+    progress = update_checkpoint(checkpoint, *view);
+    if (progress.behind == 0 || now - began >= (progress.hopeful > 0 ? timeout : kCutTimeout)) break;
+    co_await io::delay(context.loop, kProgressPoll + kPollPauseFactor * (context.loop.now() - now));
+  }
+  metadata::ArchiveState& state = *checkpoint.mutable_state()->mutable_archive();
+  state.clear_staged();
+  const backup::CheckpointName name{.timeline = state.timeline(),
+                                    .version = version,
+                                    .time_ms = context.loop.wall_ms(),
+                                    .passed_ms = state.passed_ms(),
+                                    .complete = progress.behind == 0};
+  if (!progress.torn) WALRUS_CO_TRY(co_await context.bucket.put(name.key(), backup::encode_checkpoint(checkpoint)));
+  if (name.complete) co_return Status();
+  co_return fail(ErrorCode::kUnavailable, fmt::format("{} partitions are not uploaded yet, such as the one with id {}",
+                                                      progress.behind, progress.example));
+}
+
+}  // namespace
+
+io::Flow<Status> take_checkpoint(const Context& context, metadata::Version previous, io::Duration passed) {
+  const std::int64_t began_ms = context.loop.wall_ms();
+  metadata::ChangeArchive change;
+  change.mutable_begin_checkpoint()->set_previous(previous);
+  change.mutable_begin_checkpoint()->set_passed_ms(static_cast<std::uint64_t>(passed / std::chrono::milliseconds(1)));
+  WALRUS_CO_ASSIGN(const metadata::Version version, co_await context.propose(change));
+  const Status completed = co_await complete_checkpoint(context, version, began_ms);
+  change.mutable_end_checkpoint()->set_checkpoint(version);
+  change.mutable_end_checkpoint()->set_recovery_point_ms(completed ? began_ms : 0);
+  WALRUS_CO_TRY(co_await context.propose(change));
+  co_return completed;
+}
+
+}  // namespace walrus::archive

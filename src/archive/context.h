@@ -1,0 +1,63 @@
+// What the parts of this module have on one loop (docs/internals/paths/backup.md).
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <string>
+
+#include "bucket/bucket.h"
+#include "metadata/metadata_client.h"
+#include "metadata/state/archive.h"
+
+namespace walrus::archive {
+
+struct Options {
+  NodeId self;
+  std::string location;
+  io::Duration interval;
+  io::Duration keep;
+  std::uint64_t bytes_per_second = 0;  ///< of one shard's uploads; 0: no limit
+  std::size_t cache_bytes = 0;         ///< of one shard
+};
+
+/// Of a node. Any thread.
+struct BucketCounters {
+  std::atomic<std::uint64_t> uploaded_bytes = 0;
+  std::atomic<std::uint64_t> downloaded_bytes = 0;
+  std::atomic<std::uint64_t> deleted_objects = 0;
+  std::atomic<std::uint64_t> failures = 0;
+  std::atomic<std::uint64_t> cache_bytes = 0;
+};
+
+/// What it refers to outlives its users.
+struct Context {
+  io::Loop& loop;
+  metadata::MetadataClient& metadata;
+  bucket::Bucket& bucket;
+  BucketCounters& counters;
+  Options options;
+
+  /// Gives the command's Raft index.
+  io::Flow<Result<metadata::Version>> propose(metadata::ChangeArchive change) const {
+    metadata::Command command;
+    *command.mutable_change_archive() = std::move(change);
+    const auto applied = co_await io::completion<Result<metadata::Applied>>(
+        [&](auto done) { metadata.propose(std::move(command), std::move(done)); });
+    WALRUS_CO_TRY(metadata::outcome_of(applied));
+    co_return applied->version;
+  }
+};
+
+/// Gets the outcome of each attempt at one kind of work, for `status`.
+using ReportOutcome = std::function<void(const Status&)>;
+
+inline std::vector<metadata::PartitionPtr> all_partitions(const metadata::View& view) {
+  std::vector<metadata::PartitionPtr> partitions;
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, partition] : bucket.partitions) partitions.push_back(partition);
+  }
+  return partitions;
+}
+
+}  // namespace walrus::archive

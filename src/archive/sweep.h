@@ -1,0 +1,16 @@
+// Expires checkpoints, and deletes the objects that the oldest kept one proves dead: it does not need them, and their
+// upload can never be recorded after it. Dead objects stay dead, so a late or repeated deletion does no harm. Keys that
+// Walrus does not write are left alone, and so is all data while another timeline has a hold.
+//
+// It also notices missing objects: their segments are uploaded again if a node has them.
+//
+// Failure: the next sweep begins anew. Loop thread only.
+#pragma once
+
+#include "archive/context.h"
+
+namespace walrus::archive {
+
+io::Flow<Status> sweep(const Context& context);
+
+}  // namespace walrus::archive

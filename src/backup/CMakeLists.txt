@@ -1,0 +1,1 @@
+walrus_module(backup COLD PUBLIC walrus_bucket walrus_metadata walrus_storage)

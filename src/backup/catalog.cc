@@ -1,0 +1,123 @@
+#include "backup/catalog.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ranges>
+
+#include "base/crc32c.h"
+#include "metadata/state/feature_level.h"
+
+namespace walrus::backup {
+namespace {
+
+constexpr std::string_view kCheckpointMagic = "WALRUSC1";
+constexpr std::size_t kCheckpointHeadBytes = 12;
+
+}  // namespace
+
+std::string encode_checkpoint(const metadata::StoredCheckpoint& checkpoint) {
+  const std::string body = checkpoint.SerializeAsString();
+  std::string bytes(kCheckpointMagic);
+  append_little(bytes, crc32c(body));
+  return bytes + body;
+}
+
+Result<metadata::StoredCheckpoint> decode_checkpoint(std::string_view bytes) {
+  if (bytes.size() < kCheckpointHeadBytes || !bytes.starts_with(kCheckpointMagic))
+    return fail(ErrorCode::kCorrupt, "not a checkpoint");
+  const std::string_view body = bytes.substr(kCheckpointHeadBytes);
+  metadata::StoredCheckpoint checkpoint;
+  if (crc32c(body) != load_little<std::uint32_t>(bytes.data() + kCheckpointMagic.size()) ||
+      !checkpoint.ParseFromArray(body.data(), static_cast<int>(body.size()))) {
+    return fail(ErrorCode::kCorrupt, "the checkpoint is damaged");
+  }
+  const std::uint32_t level = checkpoint.state().level();
+  if (level > metadata::kKnownLevel)
+    return fail(ErrorCode::kUnsupported, metadata::newer_program_needed(level, metadata::kKnownLevel));
+  return checkpoint;
+}
+
+io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(bucket::Bucket& bucket, CheckpointName name) {
+  WALRUS_CO_ASSIGN(const SharedBytes bytes, co_await bucket.get(name.key()));
+  auto checkpoint = decode_checkpoint(bytes.view());
+  if (!checkpoint) co_return fail(checkpoint.error().code, name.key() + ": " + checkpoint.error().detail);
+  if (checkpoint->state().version() == name.version && checkpoint->state().archive().timeline() == name.timeline)
+    co_return checkpoint;
+  co_return fail(ErrorCode::kCorrupt, name.key() + " was written under another name");
+}
+
+std::vector<const metadata::Upload*> uploads_in(const metadata::Snapshot& snapshot) {
+  std::vector<const metadata::Upload*> uploads;
+  for (const auto& partition : snapshot.topics()) {
+    for (const auto& segment : partition.segments()) {
+      if (segment.upload().objects() > 0) uploads.push_back(&segment.upload());
+    }
+  }
+  return uploads;
+}
+
+io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(bucket::Bucket& bucket, Timeline timeline) {
+  WALRUS_CO_ASSIGN(const auto keys, co_await bucket.list(checkpoints_of(timeline)));
+  std::vector<CheckpointName> names;
+  for (const std::string& key : keys) {
+    if (const auto name = CheckpointName::parse(key)) names.push_back(*name);
+  }
+  co_return names;
+}
+
+io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket) {
+  Catalog catalog;
+  WALRUS_CO_ASSIGN(const auto markers, co_await bucket.list(kMarkers));
+  for (const std::string& key : markers) {
+    const auto timeline = parse_timeline(key.substr(key.find('/') + 1));
+    if (!timeline) continue;
+    WALRUS_CO_ASSIGN(const SharedBytes text, co_await bucket.get(key));
+    for (const auto line : std::views::split(text.view(), '\n')) {
+      if (const auto ancestor = parse_timeline(std::string_view(line))) catalog[*timeline].ancestors.insert(*ancestor);
+    }
+    WALRUS_CO_ASSIGN(catalog[*timeline].checkpoints, co_await list_checkpoints(bucket, *timeline));
+  }
+  co_return catalog;
+}
+
+Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice) {
+  std::map<Timeline, CheckpointName> newest;
+  std::set<Timeline> superseded;
+  std::int64_t oldest_ms = INT64_MAX;
+  for (const auto& [timeline, listing] : catalog) {
+    if (choice.timeline != 0 && timeline != choice.timeline) continue;
+    for (const CheckpointName& name : listing.checkpoints) {
+      oldest_ms = std::min(oldest_ms, name.time_ms);
+      if (name.time_ms <= choice.at_ms) newest[timeline] = name;
+    }
+    if (newest.contains(timeline)) superseded.insert(listing.ancestors.begin(), listing.ancestors.end());
+  }
+  if (oldest_ms == INT64_MAX)
+    return fail(ErrorCode::kNotFound,
+                choice.timeline != 0 ? "the timeline has no checkpoint" : "the bucket has no checkpoint");
+  // An ancestor that has outlived its descendants is no less likely to be meant.
+  std::int64_t latest_ms = 0;
+  for (const auto& [timeline, name] : newest) latest_ms = std::max(latest_ms, name.time_ms);
+  std::erase_if(newest,
+                [&](const auto& each) { return superseded.contains(each.first) && each.second.time_ms < latest_ms; });
+  if (newest.empty())
+    return fail(ErrorCode::kNotFound, "no checkpoint is that old; the oldest is of " + time_text(oldest_ms));
+  if (newest.size() == 1) return newest.begin()->second;
+  std::string list;
+  for (const auto& [timeline, name] : newest)
+    list += fmt::format("; {} until {}", timeline_name(timeline), time_text(name.time_ms));
+  return fail(ErrorCode::kInvalidArgument,
+              "several clusters have written to the bucket: choose with --timeline" + list);
+}
+
+io::Flow<Status> create_timeline(bucket::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
+                                 std::set<Timeline> needed) {
+  for (const Timeline held : needed) WALRUS_CO_TRY(co_await bucket.put(hold_key(held, timeline), "walrus hold 1\n"));
+  std::string text = "walrus timeline 1\n";
+  if (before.timeline() != 0) before.add_ancestors(before.timeline());
+  for (const Timeline ancestor : before.ancestors()) text += timeline_name(ancestor) + "\n";
+  co_return co_await bucket.put(marker_key(timeline), text);
+}
+
+}  // namespace walrus::backup

@@ -1,0 +1,187 @@
+#include "metadata/state/archive_table.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <memory>
+
+#include "base/limits.h"
+
+namespace walrus::metadata {
+namespace {
+
+constexpr int kMaxAncestors = 256;
+
+void drop_checkpoint(Archive& archive) {
+  archive.state.clear_in_flight();
+  archive.state.clear_cuts();
+  archive.frozen.reset();
+  archive.replaced.clear();
+}
+
+Status report_node_bucket(Draft& draft, const NodeBucket& report) {
+  const NodeInfo* const node = draft.find_node(NodeId(report.node_id()));
+  if (node == nullptr || node->incarnation != report.incarnation())
+    return fail(ErrorCode::kConflict, "another disk by now");
+  Archive& archive = draft.archive_for_writing();
+  auto& nodes = *archive.state.mutable_nodes();
+  const auto found = std::find_if(nodes.begin(), nodes.end(),
+                                  [&](const NodeBucket& each) { return each.node_id() == report.node_id(); });
+  (found != nodes.end() ? *found : *nodes.Add()) = report;
+  if (!bucket_is_usable(draft)) drop_checkpoint(archive);
+  return {};
+}
+
+/// What a node holds is uploaded again. The rest stays in its timeline until it has been copied.
+void forget_held_uploads(Draft& draft) {
+  std::vector<PartitionPtr> partitions;
+  for (const View::Bucket& bucket : draft.buckets()) {
+    for (const auto& [name, partition] : bucket.partitions) partitions.push_back(partition);
+  }
+  for (const PartitionPtr& before : partitions) {
+    auto partition = std::make_shared<PartitionInfo>(*before);
+    std::vector<SegmentInfo> segments(before->segments.begin(), before->segments.end());
+    for (SegmentInfo& segment : segments) {
+      if (!segment.remote()) segment.upload.reset();
+    }
+    partition->segments = SegmentList(std::move(segments));
+    draft.put_partition(std::move(partition));
+  }
+}
+
+Status begin_timeline(Draft& draft, const ChangeArchive::BeginTimeline& command) {
+  const ArchiveState before = draft.archive().state;
+  const bool agreed = command.location().empty() || all_nodes_name(draft, command.location());
+  if (before.timeline() != command.previous() || !agreed) return fail(ErrorCode::kConflict, "the bucket has changed");
+  Archive& archive = draft.archive_for_writing();
+  drop_checkpoint(archive);
+  archive.state.set_location(command.location());
+  if (command.location().empty()) return {};
+  archive.state.set_timeline(command.timeline());
+  archive.state.clear_recovery_point_ms();
+  archive.state.clear_kept_from();
+  archive.state.clear_pins();
+  if (before.timeline() == 0) return {};
+  auto& ancestors = *archive.state.mutable_ancestors();
+  if (ancestors.size() >= kMaxAncestors) ancestors.erase(ancestors.begin());
+  ancestors.Add(before.timeline());
+  forget_held_uploads(draft);
+  return {};
+}
+
+Status record_upload(Draft& draft, Version index, const Upload& upload) {
+  const PartitionPtr before = draft.find_partition(PartitionId(upload.partition()));
+  const auto position = before ? before->segments.position_of(SegmentId(upload.segment())) : std::nullopt;
+  if (!position) return fail(ErrorCode::kConflict, "the segment is gone");
+  const SegmentInfo& old = before->segments[*position];
+  if (upload.timeline() != draft.archive().state.timeline() ||
+      (old.upload && old.upload->recorded() > upload.version())) {
+    return fail(ErrorCode::kConflict, "another upload was recorded since this one began");
+  }
+  auto recorded = std::make_shared<Upload>(upload);
+  recorded->set_recorded(index);
+  auto partition = std::make_shared<PartitionInfo>(*before);
+  SegmentInfo& segment = partition->segments.change(*position);
+  segment.upload = std::move(recorded);
+  if (old.remote() && !segment.archived()) return fail(ErrorCode::kConflict, "the bucket has the only copy");
+  if (old.lost() && !segment.lost()) --draft.lost_segments_for_writing();
+  draft.put_partition(std::move(partition));
+  return {};
+}
+
+Status evict_segments(Draft& draft, Version index, const ChangeArchive::Evict& command) {
+  const PartitionPtr before = draft.find_partition(PartitionId(command.partition()));
+  if (before == nullptr) return fail(ErrorCode::kTopicNotFound);
+  if (!bucket_is_usable(draft)) return fail(ErrorCode::kUnavailable, "not all nodes reach the bucket");
+  auto partition = std::make_shared<PartitionInfo>(*before);
+  for (const std::uint64_t id : command.segments()) {
+    const auto position = partition->segments.position_of(SegmentId(id));
+    if (!position || !partition->segments[*position].evictable())
+      return fail(ErrorCode::kConflict, "a segment is not in the bucket");
+    SegmentInfo& segment = partition->segments.change(*position);
+    segment.evicted = true;
+    segment.replicas.clear();
+    segment.discards.clear();
+  }
+  partition->last_eviction = index;
+  draft.put_partition(std::move(partition));
+  return {};
+}
+
+Status begin_checkpoint(Draft& draft, Version index, const ChangeArchive::BeginCheckpoint& command) {
+  if (!bucket_is_usable(draft) || draft.archive().state.last_begun() != command.previous()) {
+    return fail(ErrorCode::kConflict, "another checkpoint has begun, or not all nodes reach the bucket");
+  }
+  Archive& archive = draft.archive_for_writing();
+  drop_checkpoint(archive);
+  archive.state.set_in_flight(index);
+  archive.state.set_last_begun(index);
+  archive.state.set_passed_ms(archive.state.passed_ms() + command.passed_ms());
+  return {};
+}
+
+Status report_cuts(Draft& draft, const ChangeArchive::ReportCuts& command) {
+  const ArchiveState& state = draft.archive().state;
+  if (state.in_flight() == 0 || state.in_flight() != command.checkpoint())
+    return fail(ErrorCode::kConflict, "the checkpoint has ended");
+  if (std::cmp_greater(state.cuts_size(), 4 * draft.partition_count()))
+    return fail(ErrorCode::kConflict, "too many cuts");
+  draft.archive_for_writing().state.mutable_cuts()->MergeFrom(command.cuts());
+  return {};
+}
+
+Status end_checkpoint(Draft& draft, const ChangeArchive::EndCheckpoint& command) {
+  if (draft.archive().state.in_flight() != command.checkpoint())
+    return fail(ErrorCode::kConflict, "the checkpoint has ended");
+  Archive& archive = draft.archive_for_writing();
+  drop_checkpoint(archive);
+  if (command.recovery_point_ms() != 0) archive.state.set_recovery_point_ms(command.recovery_point_ms());
+  return {};
+}
+
+Status expire_checkpoints(Draft& draft, Version before) {
+  ArchiveState& state = draft.archive_for_writing().state;
+  state.set_kept_from(std::max(state.kept_from(), before));
+  auto& pins = *state.mutable_pins();
+  pins.erase(
+      std::remove_if(pins.begin(), pins.end(), [&](const ArchiveState::Pin& pin) { return pin.until() < before; }),
+      pins.end());
+  return {};
+}
+
+}  // namespace
+
+Status change_archive(Draft& draft, Version index, const ChangeArchive& command) {
+  switch (command.kind_case()) {
+    case ChangeArchive::kNode:
+      return report_node_bucket(draft, command.node());
+    case ChangeArchive::kBeginTimeline:
+      return begin_timeline(draft, command.begin_timeline());
+    case ChangeArchive::kUpload:
+      return record_upload(draft, index, command.upload());
+    case ChangeArchive::kEvict:
+      return evict_segments(draft, index, command.evict());
+    case ChangeArchive::kBeginCheckpoint:
+      return begin_checkpoint(draft, index, command.begin_checkpoint());
+    case ChangeArchive::kCuts:
+      return report_cuts(draft, command.cuts());
+    case ChangeArchive::kEndCheckpoint:
+      return end_checkpoint(draft, command.end_checkpoint());
+    case ChangeArchive::kExpireBefore:
+      return expire_checkpoints(draft, command.expire_before());
+    case ChangeArchive::kRestore:
+    case ChangeArchive::KIND_NOT_SET:
+      break;
+  }
+  return fail(ErrorCode::kInvalidArgument, "an empty change");
+}
+
+std::string broken_archive(const Draft&, const PartitionInfo& partition) {
+  for (const SegmentInfo& segment : partition.segments) {
+    if (!segment.evicted || (segment.evictable() && segment.replicas.empty())) continue;
+    return fmt::format("S1: {} segment {} is evicted, but not in the bucket alone", partition.name, segment.id);
+  }
+  return {};
+}
+
+}  // namespace walrus::metadata

@@ -1,0 +1,19 @@
+// Brings one topic back from a checkpoint, with all its segments in the bucket. Its description may be larger than a
+// command, so it comes in pieces; the last one changes the topic, completely or not at all.
+#pragma once
+
+#include <cstddef>
+
+#include "metadata/state/draft.h"
+
+namespace walrus::metadata {
+
+inline constexpr std::size_t kMaxRestoredTopicBytes = std::size_t{32} << 20;
+
+/// kConflict unless the piece is the first, or continues the staged ones.
+Status stage_restored_piece(Draft& draft, const ChangeArchive::RestorePiece& piece);
+
+/// `bytes`: a RestoredTopic. After an error, or if an invariant is broken, the caller has to discard the draft.
+Status restore_topic(Draft& draft, Version index, const std::string& bytes);
+
+}  // namespace walrus::metadata

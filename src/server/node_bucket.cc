@@ -1,0 +1,51 @@
+#include "server/node_bucket.h"
+
+#include "io/posix_disk.h"
+
+namespace walrus::server {
+
+NodeBucket::NodeBucket(const Config& config, std::unique_ptr<bucket::Backend> backend, io::Loop& loop,
+                       metadata::MetadataService& metadata)
+    : options_{.self = config.node_id,
+               .location = config.bucket.location,
+               .interval = config.backup_interval,
+               .keep = config.bucket_keep,
+               .bytes_per_second = (config.bucket_bytes_per_second + config.shards - 1) / config.shards,
+               .cache_bytes = config.bucket_cache_bytes},
+      loop_(loop),
+      threads_(std::move(backend)),
+      metadata_(metadata.client_for(loop)),
+      archive_({loop, *metadata_, threads_.bucket_for(loop), counters_, options_}) {}
+
+std::unique_ptr<archive::ShardArchive> NodeBucket::open_shard(std::uint32_t number, io::Loop& loop,
+                                                              metadata::MetadataClient& metadata,
+                                                              archive::ShardParts parts) {
+  return std::make_unique<archive::ShardArchive>(
+      archive::Context{loop, metadata, threads_.bucket_for(loop), counters_, options_}, std::move(parts),
+      archive_.reporter_for(number));
+}
+
+void NodeBucket::restore(archive::TopicRestore request, archive::NodeArchive::RestoreDone done) {
+  loop_.post([this, request = std::move(request), done = std::move(done)]() mutable {
+    archive_.restore(std::move(request), std::move(done));
+  });
+}
+
+std::uint64_t excess_bytes(const Config& config) {
+  const auto space = io::file_system_space(config.node_directory()).value_or(io::FileSystemSpace());
+  const std::uint64_t wanted_free = space.size_bytes / 100 * (100 - config.evict_above_percent);
+  return wanted_free - std::min(wanted_free, space.free_bytes);
+}
+
+std::optional<stats::BackupFigures> with_counters(std::optional<stats::BackupFigures> figures,
+                                                  const NodeBucket* bucket) {
+  if (!figures || bucket == nullptr) return figures;
+  figures->uploaded_bytes = bucket->counters().uploaded_bytes;
+  figures->downloaded_bytes = bucket->counters().downloaded_bytes;
+  figures->deleted_objects = bucket->counters().deleted_objects;
+  figures->failures = bucket->counters().failures;
+  figures->cache_bytes = bucket->counters().cache_bytes;
+  return figures;
+}
+
+}  // namespace walrus::server

@@ -1,0 +1,43 @@
+// The bucket of a node that has one: its threads, and the work on the admin loop. Built before the loops run, and
+// destroyed after they have stopped.
+#pragma once
+
+#include <memory>
+
+#include "archive/node_archive.h"
+#include "archive/shard_archive.h"
+#include "bucket/threads.h"
+#include "metadata/service/metadata_service.h"
+#include "server/config.h"
+#include "stats/backup.h"
+
+namespace walrus::server {
+
+class NodeBucket {
+ public:
+  NodeBucket(const Config& config, std::unique_ptr<bucket::Backend> backend, io::Loop& loop,
+             metadata::MetadataService& metadata);
+
+  std::unique_ptr<archive::ShardArchive> open_shard(std::uint32_t number, io::Loop& loop,
+                                                    metadata::MetadataClient& metadata, archive::ShardParts parts);
+  /// Any thread; `done` runs on the admin loop.
+  void restore(archive::TopicRestore request, archive::NodeArchive::RestoreDone done);
+  const archive::BucketCounters& counters() const { return counters_; }
+
+ private:
+  const archive::Options options_;
+  io::Loop& loop_;
+  archive::BucketCounters counters_;
+  bucket::BucketThreads threads_;
+  const std::unique_ptr<metadata::MetadataClient> metadata_;
+  archive::NodeArchive archive_;
+};
+
+/// By how much the node's disk is fuller than --evict-above-percent.
+std::uint64_t excess_bytes(const Config& config);
+
+/// Adds those of the node; `bucket` may be null.
+std::optional<stats::BackupFigures> with_counters(std::optional<stats::BackupFigures> figures,
+                                                  const NodeBucket* bucket);
+
+}  // namespace walrus::server

@@ -1,0 +1,65 @@
+#include "server/restore_node.h"
+
+#include <filesystem>
+
+#include "backup/restore.h"
+#include "base/log.h"
+#include "io/asio_loop.h"
+#include "io/posix_disk.h"
+#include "metadata/service/new_cluster.h"
+#include "metadata/state/uuid_bytes.h"
+#include "net/tcp_acceptor.h"
+#include "server/identity.h"
+
+namespace walrus::server {
+namespace {
+
+Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
+  io::AsioLoop source("restore");  // of time and random numbers
+  const backup::RestoreOptions options{.choice = {.at_ms = config.restore->at_ms, .timeline = config.restore->timeline},
+                                       .location = config.bucket.location,
+                                       .drill = config.restore->drill,
+                                       .node = config.node_id,
+                                       .disk_id = Uuid(source.random(), source.random()),
+                                       .peer_address = net::join_address(config.advertised_host(), config.raft_port),
+                                       .random = source.random() | 1,
+                                       .now_ms = source.wall_ms()};
+  WALRUS_ASSIGN(const auto backend, bucket::open_backend(config.bucket));
+  bucket::BlockingBucket bucket(*backend);
+  WALRUS_ASSIGN(const backup::Restored restored, bucket::BlockingBucket::run(backup::restore_cluster(bucket, options)));
+  WALRUS_TRY(metadata::found_cluster(disk, directory + "/raft", restored.state));
+  log::info("restored {} partitions as of {}, from timeline {}", restored.state.topics_size(),
+            backup::time_text(restored.recovery_point_ms), backup::timeline_name(restored.name.timeline));
+  for (const std::string& name : restored.behind)
+    log::warn("topic {} ends earlier: the bucket did not have all of it", name);
+  return store_identity(disk, directory,
+                        {config.node_id, options.disk_id, metadata::uuid_from_bytes(restored.state.cluster_id())});
+}
+
+}  // namespace
+
+Status restore_node(const Config& config) {
+  io::PosixDisk disk({.use_io_uring = false});
+  const std::string directory = config.node_directory();
+  const std::string flags = fmt::format("from {} at {} timeline {:x} drill {}\n", config.bucket.location,
+                                        config.restore->at_ms, config.restore->timeline, config.restore->drill);
+  if (disk.read_file(directory + "/restored") == flags) {
+    log::info("{} was restored before: the node continues with it", directory);
+    return {};
+  }
+  if (const auto names = disk.list(directory); names && !names->empty()) {
+    return fail(ErrorCode::kRefused, directory + " is not empty: a restore needs a new --data-dir");
+  }
+  const std::string unfinished = fmt::format("{}/restoring_{}", config.data_dir, config.node_id);
+  WALRUS_TRY(disk.make_durable_directories(unfinished));
+  WALRUS_ASSIGN(const auto lock, disk.lock(unfinished + "/lock"));
+  std::error_code error;
+  std::filesystem::remove_all(unfinished + "/raft", error);
+  if (error) return fail(ErrorCode::kIo, unfinished + ": " + error.message());
+  WALRUS_TRY(fill_directory(disk, unfinished, config));
+  WALRUS_TRY(disk.replace_file(unfinished + "/restored", flags));
+  WALRUS_TRY(disk.rename(unfinished, directory));
+  return disk.sync_directory(config.data_dir);
+}
+
+}  // namespace walrus::server

@@ -1,0 +1,35 @@
+// The state of the backup, for METRICS, /metrics and the console. Pure.
+#pragma once
+
+#include <nlohmann/json.hpp>
+
+#include <optional>
+#include <string>
+
+#include "metadata/state/health.h"
+
+namespace walrus::stats {
+
+struct BackupFigures {
+  // Of the cluster.
+  std::string location;
+  std::uint64_t timeline = 0;
+  bool drill = false;
+  std::int64_t recovery_point_ms = 0;  ///< since 1970; 0: no complete checkpoint yet
+  std::uint64_t backlog_bytes = 0;
+  std::uint64_t remote_bytes = 0;
+  std::string error;
+  // Of this node.
+  std::uint64_t uploaded_bytes = 0;
+  std::uint64_t downloaded_bytes = 0;
+  std::uint64_t deleted_objects = 0;
+  std::uint64_t failures = 0;
+  std::uint64_t cache_bytes = 0;
+};
+
+/// Those of the cluster; nothing if it neither has a bucket nor needs one.
+std::optional<BackupFigures> backup_figures(const metadata::View& view, const metadata::PartitionHealth& health);
+
+nlohmann::ordered_json backup_json(const BackupFigures& figures);
+
+}  // namespace walrus::stats
