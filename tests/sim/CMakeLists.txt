@@ -3,7 +3,7 @@ add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.
   newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc workload.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_text walrus_controller walrus_consumer_groups walrus_metadata walrus_storage
-  walrus_cleaner walrus_kafka walrus_sim_transactions PkgConfig::CODECS)
+  walrus_cleaner walrus_archive walrus_kafka walrus_sim_transactions PkgConfig::CODECS)
 walrus_compile_as(walrus_sim data_path)
 
 # Part of walrus_sim, but cheaper to compile without optimization: the time of a run goes to the nodes.
@@ -42,3 +42,4 @@ walrus_compile_as(walrus-sim-planted data_path)
 walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc useless_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
 walrus_test(sim_transactions_test SOURCES transactions/stories_test.cc LIBS walrus_sim TIMEOUT 300)
+walrus_test(sim_bucket_test SOURCES bucket_site.cc bucket_test.cc LIBS walrus_sim TIMEOUT 300)

@@ -48,6 +48,11 @@ class FaultyMetadata final : public metadata::MetadataClient {
       if (*waiting) wait_for(version, std::max(until - loop_.now(), io::Duration(0)), std::move(*waiting));
     });
   }
+  /// Is never held back, so a cluster with a bucket must not freeze its views.
+  Subscription subscribe_ahead(
+      std::function<void(const metadata::ViewPtr&, const metadata::ViewPtr&)> coming) override {
+    return real_->subscribe_ahead(std::move(coming));
+  }
   Subscription subscribe(std::function<void(const metadata::ViewPtr&, const metadata::ViewPtr&)> changed) override {
     const auto subscriber = std::make_shared<Subscriber>(std::move(changed));
     return real_->subscribe([this, subscriber](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {

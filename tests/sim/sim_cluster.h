@@ -17,6 +17,8 @@ struct SimClusterOptions {
   std::uint32_t replication_factor = 3;
   std::uint64_t segment_entries = 50;
   SyncPolicy fsync = {};
+  bucket::SimBucket* bucket = nullptr;
+  io::Duration bucket_keep{0};
 };
 
 class SimCluster {

@@ -8,6 +8,8 @@
 #include <utility>
 #include <vector>
 
+#include "archive/node_archive.h"
+#include "archive/shard_archive.h"
 #include "broker/broker.h"
 #include "broker/partition_reader.h"
 #include "cleaner/cleaner.h"
@@ -22,6 +24,7 @@
 #include "io/sim/sim_network.h"
 #include "metadata/service/metadata_service.h"
 #include "storage/shard_store.h"
+#include "tests/fakes/sim_bucket.h"
 #include "tests/sim/faulty_metadata.h"
 #include "tests/sim/system_clock.h"
 #include "text/router.h"
@@ -29,6 +32,8 @@
 namespace walrus::sim {
 
 struct KafkaPort;
+
+inline constexpr std::size_t kSimCacheBytes = 64 * limits::kKiB;  ///< for reads from the bucket
 
 struct SimNodeOptions {
   NodeId id;
@@ -42,6 +47,8 @@ struct SimNodeOptions {
   bool may_be_damaged = false;
   bool newer_version = false;
   io::Duration clock_ahead{0};  ///< of the system clock
+  bucket::SimBucket* bucket = nullptr;
+  io::Duration bucket_keep{0};
 };
 
 std::string address_of(NodeId node);
@@ -98,6 +105,8 @@ class SimNode {
   bool ready() const { return metadata_->ready(); }
   const controller::RepairCounters& repair_counters() const { return repair_counters_; }
   cleaner::SharedState& cleaners() { return cleaners_; }
+  archive::NodeArchive& archive() { return *archive_; }
+  const archive::BucketCounters& bucket_counters() const { return bucket_counters_; }
   const broker::ShardDirectory& directory() const { return directory_; }
   bool leads_raft() const { return metadata_->status().leader_id == options_.id; }
   /// This node's copy of a segment; null when it has none.
@@ -136,6 +145,7 @@ class SimNode {
   Status open_metadata(io::SimDisk& disk);
   Status open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint32_t number);
   void open_repair(Shard& shard, std::uint32_t number);
+  void open_archive(bucket::Bucket& bucket);
 
   io::SimLoop& loop_;
   const SimNodeOptions options_;
@@ -148,6 +158,9 @@ class SimNode {
   broker::ShardDirectory directory_;
   controller::RepairCounters repair_counters_;
   cleaner::SharedState cleaners_;
+  archive::BucketCounters bucket_counters_;
+  std::unique_ptr<archive::NodeArchive> archive_;
+  std::deque<archive::ShardArchive> shard_archives_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<text::Router> router_;
   std::unique_ptr<broker::PartitionReader> reader_;

@@ -1,0 +1,93 @@
+#!/usr/bin/python3 -B
+"""benchmark.py WALRUSD [SCALE]: one node with one shard, kcat, and records of 1,000 bytes. Each part has a time limit.
+
+The last part needs the right to mount a tmpfs, which it does in a private mount namespace.
+"""
+
+import contextlib
+import itertools
+import pathlib
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "harness"))
+from nodes import Client, Node, until  # noqa: E402
+from servers import MemoryS3, Server  # noqa: E402
+
+WALRUSD, SCALE = pathlib.Path(sys.argv[1]).resolve(), float(sys.argv[2]) if len(sys.argv) > 2 else 1
+MB, DISK_MB = int(400 * SCALE), 300
+
+
+@contextlib.contextmanager
+def node_with(*flags, small_disk=False):
+    with tempfile.TemporaryDirectory() as folder:
+        node, program = Node(1, f"{folder}/data"), pathlib.Path(folder, "walrusd")
+        program.write_text(f'#!/usr/bin/env -S unshare --mount sh\nmount --mkdir -t tmpfs -o size={DISK_MB}000000 none {node.folder} '
+                           f'&& exec "{WALRUSD}" "$@"\n')
+        program.chmod(0o700)
+        node.start(program if small_disk else WALRUSD, node,
+                   ["--shards", "1", "--log-level", "off", "--kafka-port", str(node.kafka_port), *flags])
+        try:
+            until(lambda: node.metrics().get("metadata_level", 0) >= 5 or node.process.poll() is not None, "the node is ready")
+            assert node.process.poll() is None, "the node has not started"
+            yield node
+        finally:
+            node.process.kill()
+            node.process.wait()
+
+
+def timed(command, limit):
+    began = time.monotonic()
+    output = subprocess.check_output(["timeout", str(limit), "sh", "-c", command], text=True)
+    return time.monotonic() - began, output
+
+
+def write(node, megabytes, limit=10):
+    return megabytes / timed(f"yes {'x' * 1000} | head -n {megabytes * 1000} | kcat -P -q -b 127.0.0.1:{node.kafka_port} -t t "
+                             "-X enable.idempotence=true", limit)[0]
+
+
+def read(node, megabytes, limit=12):
+    seconds, sizes = timed(f"kcat -C -q -b 127.0.0.1:{node.kafka_port} -t t -c {megabytes * 1000} -f '%S\\n' "
+                           "-X queued.min.messages=10000000 -X queued.max.messages.kbytes=2000000 | uniq -c", limit)
+    assert sizes.split() == [str(megabytes * 1000), "1000"], sizes
+    return megabytes / seconds
+
+
+def writers_and_cold_reader(server):
+    s3 = ["--bucket-endpoint", server.url, "--bucket-credentials", "none"]
+    rates = {False: [], True: []}
+    for turn, uploads in itertools.product(range(3), rates):
+        server.respond = MemoryS3(checks_sums=False)
+        with node_with(*(["--bucket", "s3://backup", "--backup-interval-s", "1", *s3] if uploads else [])) as node:
+            Client([node]).ask("REGISTER t segment.bytes=33554432")
+            until(lambda: not uploads or node.metrics().get("backup", {}).get("recovery_point_ms"), "the bucket is in use")
+            rates[uploads].append(round(write(node, MB)))
+            since = time.time() * 1000
+            until(lambda: (turn, uploads) != (2, True) or node.metrics()["backup"]["recovery_point_ms"] > since, "a checkpoint")
+    loss = 1 - statistics.median(rates[True]) / statistics.median(rates[False])
+    print(f"a writer of {MB} MB, in MB/s: {rates[False]} without a bucket, {rates[True]} with uploads; "
+          f"the median loses {loss:.1%}", flush=True)
+    server.delay, began = 0.05, time.monotonic()
+    with node_with("--restore-from", "s3://backup", "--drill", *s3) as node:
+        Client([node]).ask("FETCH t 0 max=1")
+        print(f"from the start of a restore to the first record, at 50 ms a request: {time.monotonic() - began:.1f} s")
+        print(f"a cold read of {MB} MB, at 50 ms a request: {read(node, MB):.0f} MB/s", flush=True)
+
+
+def ten_times_the_disk(bucket):
+    with node_with("--bucket", bucket, "--bucket-bytes-per-second", "0", small_disk=True) as node:
+        Client([node]).ask("REGISTER t segment.bytes=8388608 local.retention.bytes=0")
+        total = int(10 * DISK_MB * SCALE)
+        print(f"{total} MB through a disk of {DISK_MB} MB: written at {write(node, total, 45):.0f} MB/s, "
+              f"read back whole at {read(node, total):.0f} MB/s")
+
+
+if __name__ == "__main__":
+    with Server(None) as s3_server:
+        writers_and_cold_reader(s3_server)
+    with tempfile.TemporaryDirectory() as directory:
+        ten_times_the_disk(directory)

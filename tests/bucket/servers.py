@@ -1,0 +1,140 @@
+"""S3 servers on loopback: a small one in memory, a proxy with faults, and SeaweedFS."""
+
+import base64
+import contextlib
+import hashlib
+import http.client
+import http.server
+import json
+import random
+import subprocess
+import threading
+import time
+import urllib.parse
+
+from nodes import hold_port, until
+
+KEY_ID, SECRET = "made-up-id", "made-up-secret"
+
+
+def error(status, code):
+    return status, f"<Error><Code>{code}</Code><Message>{SECRET}</Message></Error>".encode()
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    protocol_version, disable_nagle_algorithm, cut = "HTTP/1.1", True, False
+
+    def do_GET(self):
+        self.body = self.rfile.read(int(self.headers.get("content-length", 0)))
+        time.sleep(self.server.delay)
+        status, body = self.server.respond(self)
+        self.send_response(status)
+        self.send_header("Content-Length", str(len(body)))
+        if body or not self.cut:
+            self.end_headers()
+            self.wfile.write(body[:len(body) // 2] if self.cut else body)
+        self.close_connection = self.cut
+
+    do_PUT = do_POST = do_DELETE = do_GET
+
+    def log_message(self, *_):
+        pass
+
+
+class Server(http.server.ThreadingHTTPServer):
+    """`respond(request)` gives status and body."""
+    request_queue_size, delay = 256, 0
+
+    def __init__(self, respond, tls=None):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.respond, self.url = respond, f"http{'s' if tls else ''}://127.0.0.1:{self.server_port}"
+        if tls:
+            self.socket = tls.wrap_socket(self.socket, server_side=True)
+        threading.Thread(target=self.serve_forever, args=[0.1], daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+    def handle_error(self, *_):
+        """Nodes are killed in mid-request."""
+
+
+class MemoryS3:
+    """Like older servers it rejects the newer checksum headers. It does not check signatures."""
+
+    def __init__(self, checks_sums=True):
+        self.objects, self.checks_sums = {}, checks_sums
+
+    def __call__(self, request):
+        path, _, query = request.path.partition("?")
+        key = urllib.parse.unquote(path).removeprefix("/backup/")
+        if any("checksum" in name for name in request.headers):
+            return error(501, "NotImplemented")
+        if query:
+            return 200, self.page(dict(urllib.parse.parse_qsl(query))).encode()
+        if request.command == "PUT":
+            if self.checks_sums and base64.b64decode(request.headers["content-md5"]) != hashlib.md5(request.body).digest():
+                return error(400, "BadDigest")
+            self.objects[key] = request.body
+            return 200, b""
+        if request.command == "DELETE":
+            self.objects.pop(key, None)
+            return 204, b""
+        if (body := self.objects.get(key)) is None:
+            return error(404, "NoSuchKey")
+        if "range" not in request.headers:
+            return 200, body
+        first, last = map(int, request.headers["range"].removeprefix("bytes=").split("-"))
+        return 206, memoryview(body)[first:last + 1]
+
+    def page(self, query):
+        keys = [key for key in sorted(self.objects)
+                if key.startswith(query.get("prefix", "")) and key > query.get("continuation-token", "")]
+        more = f"true</IsTruncated><NextContinuationToken>{keys[6]}</NextContinuationToken>" if len(keys) > 7 else "false</IsTruncated>"
+        listed = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys[:7])
+        return f"<ListBucketResult><IsTruncated>{more}{listed}</ListBucketResult>"
+
+
+class Faults:
+    """Delays, throttles or cuts a share of the requests to `respond`, or gives 200 with an error."""
+
+    def __init__(self, respond, share):
+        self.respond, self.share, self.random, self.count = respond, share, random.Random(1), 0
+
+    def __call__(self, request):
+        fault = self.random.random() < self.share and self.random.choice(["delay", "throttle", "cut", "error"])
+        self.count += bool(fault)
+        request.cut = fault == "cut"
+        time.sleep(0.3 if fault == "delay" else 0)
+        if fault == "throttle":
+            return error(503, "SlowDown")
+        return error(200, "InternalError") if fault == "error" else self.respond(request)
+
+
+@contextlib.contextmanager
+def seaweed(folder):
+    """Gives a function that passes a request on to it. The first PUT creates the bucket."""
+    folder.mkdir()
+    identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
+    (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
+
+    def forward(request):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", ports["s3.port"], timeout=60)) as connection:
+            connection.request(request.command, request.path, request.body or None, dict(request.headers))
+            response = connection.getresponse()
+            return response.status, response.read()
+
+    with contextlib.ExitStack() as stack:
+        ports = {f"{part}.port{kind}": stack.enter_context(hold_port()).getsockname()[1]
+                 for part in ("master", "volume", "filer", "s3") for kind in ("", ".grpc")}
+        log = stack.enter_context(open(folder / "log", "w"))
+        process = stack.enter_context(subprocess.Popen(
+            ["setpriv", "--pdeathsig", "KILL", "weed", "server", "-s3", "-dir=.",
+             "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false",
+             "-master.peers=none", "-master.volumeSizeLimitMB=256", "-volume.max=32", "-s3.port.iceberg=0", "-s3.config=s3.json",
+             *(f"-{name}={port}" for name, port in ports.items())], cwd=folder, stdout=log, stderr=log))
+        stack.callback(process.kill)
+        until(lambda: "Start Seaweed S3" in (folder / "log").read_text() or process.poll() is not None, "SeaweedFS starts")
+        assert process.poll() is None, (folder / "log").read_text()
+        yield forward
