@@ -13,6 +13,12 @@ constexpr std::uint32_t kMinLevel = 2;  // the metadata level that has the comma
 constexpr auto kSweepInterval = 60s;
 constexpr auto kIdleTime = 10min;
 
+bool expels_member(GroupError error) {
+  using enum GroupError;
+  return error == kUnknownMemberId || error == kFencedMemberEpoch || error == kFencedInstanceId ||
+         error == kUnreleasedInstanceId || error == kGroupIdNotFound;
+}
+
 struct HeldResponse {
   std::uint64_t revision;  // of the members that must be recorded first
   Membership::PendingResponse send;
@@ -270,12 +276,22 @@ void Coordinator::heartbeat(const std::string& group, MemberHeartbeat request, H
   if (request.bytes() > 0 && bytes_ + request.bytes() > kMaxShardGroupBytes * (joins ? 1 : 2)) {
     return done({.error = GroupError::kGroupMaxSizeReached});
   }
-  Work work = [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
-    if (open == nullptr) return done({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
-    open->members.heartbeat(std::move(request), metadata_.view(), loop_.now(), std::move(done));
-    flush_responses(*open);
+  const auto execute = [this, group, joins,
+                        request = std::make_shared<MemberHeartbeat>(std::move(request))](HeartbeatDone respond) {
+    Work work = [this, request, respond = std::move(respond)](Group* open, GroupError error) mutable {
+      if (open == nullptr) return respond({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
+      open->members.heartbeat(*request, metadata_.view(), loop_.now(), std::move(respond));
+      flush_responses(*open);
+    };
+    joins ? open_and_run(group, std::move(work)) : with_active_group(group, std::move(work));
   };
-  joins ? open_and_run(group, std::move(work)) : with_active_group(group, std::move(work));
+  execute([this, execute, done = std::move(done)](HeartbeatResult result) mutable {
+    if (!expels_member(result.error)) return done(std::move(result));
+    // This node may have been replaced without knowing it, so it catches up and judges again.
+    metadata_.barrier(guard_.wrap([execute, done = std::move(done)](const Status& caught_up) mutable {
+      caught_up ? execute(std::move(done)) : done({.error = GroupError::kCoordinatorNotAvailable});
+    }));
+  });
 }
 
 void Coordinator::ensure_empty_share_group(const std::string& group, Done done) {

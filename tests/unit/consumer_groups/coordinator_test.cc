@@ -245,6 +245,23 @@ TEST_F(CoordinatorTest, ACleanStopCostsNoRebalance) {
   EXPECT_EQ(metadata::find_consumer_group(*state_.view(), kGroup)->members, 1U);
 }
 
+TEST_F(CoordinatorTest, AReplacedCoordinatorExpelsNoMemberOfItsSuccessor) {
+  const auto beat = [&](Coordinator& at, const std::string& id, std::int32_t epoch) {
+    return await<HeartbeatResult>([&](auto done) {
+      at.heartbeat(kGroup, {.member = {id}, .epoch = epoch, .session_timeout = 1h, .topics = TopicNames{"logs"}},
+                   std::move(done));
+    });
+  };
+  ASSERT_EQ(beat(coordinator(), "first", kJoinEpoch).error, GroupError::kNone);
+  Node& replaced = *nodes_.at(where());
+  replaced.metadata.hold_back(true);
+  set_state(replaced.id, metadata::NodeState::kDown);
+  const HeartbeatResult joined = beat(coordinator(), "second", kJoinEpoch);
+  ASSERT_EQ(joined.error, GroupError::kNone);
+  EXPECT_EQ(beat(*replaced.coordinator, "second", joined.epoch).error, GroupError::kNotCoordinator);
+  EXPECT_EQ(beat(coordinator(), "stranger", joined.epoch).error, GroupError::kUnknownMemberId);
+}
+
 TEST_F(CoordinatorTest, AGroupIsDeletedWhenItIsEmpty) {
   const auto remove = [&] {
     const auto forget = [](const Membership&, ChangeWriter::Change& change) {
