@@ -1,4 +1,5 @@
-// The result of one change in a command that has many, as its proposer gets it (ChangeResults in metadata.proto).
+// The result of one change in a command that has many, as its proposer gets it (ChangeResults in
+// client_commands.proto).
 #pragma once
 
 #include "base/result.h"

@@ -77,7 +77,7 @@ class ConsumerPositions {
   std::size_t weight_ = 0;
 };
 
-/// The pieces of a group's encoded members that have arrived so far (MembersPiece in metadata.proto).
+/// The pieces of a group's encoded members that have arrived so far (MembersPiece in client_commands.proto).
 struct StoredMembers {
   std::size_t total_bytes = 0;
   std::uint32_t checksum = 0;

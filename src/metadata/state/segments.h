@@ -31,7 +31,7 @@ using Version = std::uint64_t;
 /// exactly.
 inline constexpr SegmentId kFirstCleanedId{1'000'000'000'000'000};
 
-class Upload;  // metadata.proto
+class Upload;  // partition_commands.proto
 
 enum class SegmentState { kOpen, kSealing, kSealed };
 

@@ -10,7 +10,11 @@ namespace {
 
 TEST(MetadataFields, KeepTheirBytes) {
   const auto golden = test::golden_field_lines("metadata/metadata");
-  const auto now = test::field_lines(*metadata::Command::descriptor()->file());
+  const google::protobuf::FileDescriptor& file = *metadata::Command::descriptor()->file();
+  auto now = test::field_lines(file);
+  for (int i = 0; i < file.dependency_count(); ++i) {
+    std::ranges::copy(test::field_lines(*file.dependency(i)), std::back_inserter(now));
+  }
   EXPECT_THAT(test::lines_without(golden, now), ::testing::IsEmpty()) << "bytes that others rely on have changed";
   EXPECT_THAT(test::lines_without(now, golden), ::testing::IsEmpty()) << "new fields: add them to the golden file";
 }
