@@ -210,7 +210,8 @@ void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& part
   for (const AbortedRange& range : read->aborted) {
     part->aborted.push_back(range);
     // A client drops the producer's batches until it sees the marker, which may be compacted away before the next read.
-    if (range.marker >= entry.next) entry.bytes = 0;
+    // A range whose marker was lost ends at the last offset of its segment.
+    if (range.marker >= entry.next || (segment.sealed() && range.marker + 1 == segment.end)) entry.bytes = 0;
   }
   for (SharedBytes& batch : read->batches) {
     bytes_read_ += batch.size();

@@ -73,7 +73,12 @@ void ProducerHistory::read_on() {
 }
 
 void ProducerHistory::read_next() {
-  if (next_ >= open_end_) return std::exchange(done_, {})(std::move(table_));
+  if (next_ >= open_end_) {
+    const metadata::ViewPtr view = metadata_.view();
+    table_.transactions().forget_unlisted(view->transactions().partitions.find(partition_->id).get(),
+                                          view->stable_base(*partition_));
+    return std::exchange(done_, {})(std::move(table_));
+  }
   auto on_read = [self = shared_from_this()](Result<storage::Batches> batches) {
     self->on_batches(std::move(batches));
   };

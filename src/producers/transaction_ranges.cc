@@ -29,6 +29,12 @@ void TransactionRanges::forget_finished(const metadata::PartitionTransactions* l
   });
 }
 
+void TransactionRanges::forget_unlisted(const metadata::PartitionTransactions* listed, Offset floor) {
+  std::erase_if(open_, [&](const auto& range) {
+    return listed == nullptr || listed->of(range.first).empty() || range.second < floor;
+  });
+}
+
 void TransactionRanges::write(peer::ProducersReply& to) const {
   for (const auto& [producer, first] : open_) {
     peer::TransactionRange& range = *to.add_transactions();

@@ -32,6 +32,9 @@ class TransactionRanges {
   /// Forgets the closed ranges of finished transactions. `listed` may be null.
   void forget_finished(const metadata::PartitionTransactions* listed);
 
+  /// Forgets the open ranges that began before `floor`, or whose producer is not listed: their markers were lost.
+  void forget_unlisted(const metadata::PartitionTransactions* listed, Offset floor);
+
   void write(peer::ProducersReply& to) const;
   static TransactionRanges read(const peer::ProducersReply& from);
 

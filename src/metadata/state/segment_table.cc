@@ -245,6 +245,7 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
   --draft.open_segments_led[last.leader];
   ++draft.open_segments_led[partition->last().leader];
   if (may_lose) rewind_groups_to(draft, *partition, end);
+  if (last.lose_data) cut_aborts(draft, partition->id, end);
   draft.put_partition(std::move(partition));
   return {};
 }

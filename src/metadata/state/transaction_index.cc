@@ -176,6 +176,14 @@ void forget_old_aborts(Draft& draft, const PartitionInfo& partition) {
   std::erase_if(draft.for_writing(partition_transactions_for_writing(draft, partition.id).aborts), is_old);
 }
 
+void cut_aborts(Draft& draft, PartitionId partition, Offset end) {
+  if (!draft.transactions().partitions.find(partition)) return;
+  AbortEntries& aborts = draft.for_writing(partition_transactions_for_writing(draft, partition).aborts);
+  std::erase_if(aborts,
+                [end](const AbortEntry& entry) { return (entry.depth == 0 ? entry.first : entry.marker) >= end; });
+  for (AbortEntry& entry : aborts) entry.marker = std::min(entry.marker, Offset(end.value() - 1));
+}
+
 void write_transactions(const Draft& draft, Snapshot& to) {
   draft.transactions().ids.each([&](const TransactionalId& id) { write_id(draft, id, *to.add_transactional_ids()); });
   draft.transactions().partitions.each([&](const PartitionTransactions& from) {

@@ -26,6 +26,8 @@ void unlist(Draft& draft, PartitionId partition, ListedTransaction transaction);
 void forget_partition_transactions(Draft& draft, PartitionId partition);
 /// Segments were trimmed or cleaned: drops the aborted ranges that lay in them.
 void forget_old_aborts(Draft& draft, const PartitionInfo& partition);
+/// The records from `end` on are lost, and new ones get their offsets: no aborted range may cover those.
+void cut_aborts(Draft& draft, PartitionId partition, Offset end);
 
 void write_transactions(const Draft& draft, Snapshot& to);
 /// REQUIRES: the topics are restored.

@@ -7,6 +7,7 @@
 #include "io/sim/sim_loop.h"
 #include "metadata/state/change_results.h"
 #include "metadata/state/consumer_groups.h"
+#include "metadata/state/sealing.h"
 #include "sealed/abort_index.h"
 #include "storage/transaction_batch.h"
 #include "tests/fakes/fake_metadata.h"
@@ -121,6 +122,25 @@ TEST_F(TransactionState, AFencedProducerCannotResume) {
     ASSERT_FALSE(refused);
     EXPECT_EQ(refused.error().code, ErrorCode::kProducerFenced);
   }
+}
+
+TEST_F(TransactionState, NoAbortedRangeCoversOffsetsThatAreGivenAgainAfterALoss) {
+  ASSERT_TRUE(init(by("x")));
+  const ProducerId producer = id("x")->producer.id;
+  for (std::uint64_t serial = 1; serial <= 3; ++serial) {
+    ASSERT_TRUE(add(by("x"), a_) && end(by("x"), false));
+    ASSERT_TRUE(mark(a_, serial, {producer, Offset(10 * serial), Offset(10 * serial + 5)}));
+  }
+  const Applied begun = cluster_.apply(begin_seal_losing_data(*cluster_.view(), *cluster_.view()->find_partition(a_)));
+  Command command;
+  CompleteSealAndOpen& seal = *command.mutable_complete_seal_and_open();
+  seal.set_topic_id(a_.value());
+  seal.set_seal_epoch(begun.version);
+  seal.set_end(23);
+  seal.add_holders(1);
+  ASSERT_TRUE(cluster_.apply(command).status);
+  EXPECT_EQ(*in(a_)->aborts,
+            (AbortEntries{{{producer, Offset(10), Offset(15)}}, {{producer, Offset(20), Offset(22)}}}));
 }
 
 TEST_F(TransactionState, TransactionsThatWaitForMarkersAreBounded) {
