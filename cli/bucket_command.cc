@@ -17,14 +17,16 @@ io::Flow<Result<ExitStatus>> print_checkpoints(bucket::Bucket& bucket) {
   std::string notes;
   for (const auto& [timeline, listing] : catalog) {
     const std::string name = backup::timeline_name(timeline);
-    for (const auto& each : listing.checkpoints)
+    for (const auto& each : listing.checkpoints) {
       rows.push_back({name, backup::time_text(each.time_ms), each.complete ? "complete" : "partial"});
+    }
     for (const backup::Timeline ancestor : listing.ancestors) {
       if (catalog.contains(ancestor)) notes += fmt::format("{} continues {}.\n", name, backup::timeline_name(ancestor));
     }
     WALRUS_CO_ASSIGN(const auto holds, co_await bucket.list(backup::holds_of(timeline)));
-    for (const std::string& hold : holds)
+    for (const std::string& hold : holds) {
       notes += fmt::format("{} is still needed by {}.\n", name, hold.substr(hold.rfind('/') + 1));
+    }
   }
   co_return print_text(table_text(rows) + printable(notes));
 }
@@ -36,8 +38,9 @@ io::Flow<Result<ExitStatus>> print_check(bucket::Bucket& bucket, backup::CheckOp
   if (report.unneeded > 0) text += fmt::format("{} more objects are newer, or older.\n", report.unneeded);
   for (const std::string& key : report.unknown) text += "Not written by Walrus: " + key + "\n";
   for (const std::string& fault : report.faults) text += "! " + fault + "\n";
-  if (report.faults.empty())
+  if (report.faults.empty()) {
     text += options.quick ? "No object is missing.\n" : "Each of these checkpoints can be restored.\n";
+  }
   const ExitStatus printed = print_text(printable(text));
   co_return report.faults.empty() ? printed : ExitStatus::kRefused;
 }

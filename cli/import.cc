@@ -104,8 +104,9 @@ class Importer {
       topic.partitions = *count;
     }
     if (partition < topic.partitions) return {};
-    if (!topic.created)
+    if (!topic.created) {
       return client::invalid_request(fmt::format("{} has no partition {}: add it with topic alter", name, partition));
+    }
     topic.partitions = partition + 1;
     const auto altered = ask(connection_, fmt::format("ALTER {} partitions={}", name, topic.partitions));
     return altered ? client::Result<void>() : std::unexpected(altered.error());
@@ -129,8 +130,9 @@ class Importer {
 
 Result<ImportedRecord> parse_exported_line(std::string_view line) {
   auto json = nlohmann::json::parse(line, nullptr, false);
-  if (!json.contains("value") && !json.contains("value_base64"))
+  if (!json.contains("value") && !json.contains("value_base64")) {
     return wrong_line("the line is not a JSON object with a value");
+  }
   WALRUS_ASSIGN(const auto topic, bytes_field(json, "topic"));
   ImportedRecord record{.topic = topic.value_or("")};
   WALRUS_ASSIGN(record.key, bytes_field(json, "key"));

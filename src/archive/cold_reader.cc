@@ -120,8 +120,9 @@ Result<Offset> ColdReader::find_in(const Loaded& block, std::int64_t timestamp_m
   WALRUS_ASSIGN(const auto batches, backup::batches_in(block.bytes, block.base, block.end, SIZE_MAX));
   for (const SharedBytes& batch : batches) {
     WALRUS_ASSIGN(const auto header, storage::parse_batch_header(batch.view()));
-    if (header.max_timestamp_ms >= timestamp_ms)
+    if (header.max_timestamp_ms >= timestamp_ms) {
       return storage::find_in_batch(batch, timestamp_ms, header.base_offset, budget_);
+    }
   }
   return block.end;
 }

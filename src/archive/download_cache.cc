@@ -46,8 +46,9 @@ void DownloadCache::get(const backup::Extent& extent, Done done) {
 bool DownloadCache::prefetch(const backup::Extent& extent) {
   if (find(extent)) return true;
   if (!queued_.empty() || loading_.size() >= kMaxDownloads * 3 / 4 ||
-      !make_space(cost_of(extent), max_bytes_ / 4 * 3, false))
+      !make_space(cost_of(extent), max_bytes_ / 4 * 3, false)) {
     return false;
+  }
   add(extent);
   start_queued();
   return true;

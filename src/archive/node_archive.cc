@@ -130,9 +130,10 @@ io::Flow<Status> NodeArchive::begin_timeline(metadata::ViewPtr view) {
       if (!segment.remote() || !segment.upload) continue;
       needed.insert(segment.upload->timeline());
       const auto index = co_await backup::download_index(context_.bucket, *segment.upload);
-      if (!index)
+      if (!index) {
         co_return fail(index.error().code, "copy the former bucket here, since no node has some of its records: " +
                                                index.error().message());
+      }
     }
   }
   const metadata::ArchiveState& state = view->archive().state;

@@ -59,8 +59,9 @@ io::Flow<Result<storage::Batches>> SegmentUpload::read(Offset from, std::size_t 
 
 /// Takes over those blocks of the recorded upload that are worth keeping.
 io::Flow<Status> SegmentUpload::resume() {
-  if (segment_.remote() || segment_.uploaded_end() <= segment_.base || segment_.uploaded_end() >= end_)
+  if (segment_.remote() || segment_.uploaded_end() <= segment_.base || segment_.uploaded_end() >= end_) {
     co_return Status();
+  }
   const auto index = co_await backup::download_index(context_.bucket, *segment_.upload);
   if (!index) {
     const bool damaged = index.error().code == ErrorCode::kNotFound || index.error().code == ErrorCode::kCorrupt;
@@ -98,11 +99,13 @@ io::Flow<Status> SegmentUpload::copy() {
 
 Status SegmentUpload::add(std::string_view batch) {
   WALRUS_ASSIGN(const storage::BatchHeader header, storage::check_batch(batch));
-  if (header.base_offset != next() || header.end_offset() > end_)
+  if (header.base_offset != next() || header.end_offset() > end_) {
     return fail(ErrorCode::kCorrupt, "a batch does not follow the previous one");
+  }
   if (object_.empty() || blocks_.back().size >= backup::kBlockBytes) {
-    if (!blocks_.empty() && blocks_.back().size >= backup::kBlockBytes)
+    if (!blocks_.empty() && blocks_.back().size >= backup::kBlockBytes) {
       object_.reserve(kObjectBytes + backup::kBlockBytes);
+    }
     blocks_.push_back({.hash = blocks_.empty() ? 0 : blocks_.back().hash,
                        .version = upload_.version(),
                        .nonce = upload_.nonce(),

@@ -60,11 +60,13 @@ class Sweep {
 
   void note_needs() {
     for (const auto& pin : view_->archive().state.pins()) pinned_.insert(pin.partition());
-    for (const metadata::Upload* upload : backup::uploads_in(oldest_.state()))
+    for (const metadata::Upload* upload : backup::uploads_in(oldest_.state())) {
       needed_[DataName::index_of(*upload).folder()].push_back(upload);
+    }
     for (const auto& partition : oldest_.state().topics()) {
-      for (const auto& segment : partition.segments())
+      for (const auto& segment : partition.segments()) {
         recorded_[{partition.id(), segment.id()}] = segment.upload().recorded();
+      }
     }
     for (const metadata::PartitionPtr& partition : all_partitions(*view_)) {
       for (const metadata::SegmentInfo& segment : partition->segments) {
@@ -85,8 +87,9 @@ class Sweep {
       for (const std::string& key : page.keys) {
         const auto name = DataName::parse(key);
         if (!name || name->timeline != timeline_) continue;
-        if (name->folder() != folder)
+        if (name->folder() != folder) {
           co_await sweep_folder(std::exchange(folder, name->folder()), std::exchange(keys, {}));
+        }
         keys.push_back(key);
       }
       WALRUS_CO_TRY(co_await remove(std::exchange(dead_, {})));
@@ -122,8 +125,9 @@ class Sweep {
     const auto& ancestors = view_->archive().state.ancestors();
     std::set<backup::Timeline> unneeded(ancestors.begin(), ancestors.end());
     for (const metadata::Upload* upload : backup::uploads_in(oldest_.state())) unneeded.erase(upload->timeline());
-    for (const backup::Timeline each : unneeded)
+    for (const backup::Timeline each : unneeded) {
       WALRUS_CO_TRY(co_await context_.bucket.remove({backup::hold_key(each, timeline_)}));
+    }
     co_return Status();
   }
 
@@ -142,8 +146,9 @@ class Sweep {
       nothing.set_segment(segment->id.value());
       nothing.set_version(view_->version());
       nothing.set_end(segment->base.value());
-      if (co_await context_.propose(change))
+      if (co_await context_.propose(change)) {
         log::warn("bucket: objects are missing in {}; the segment is uploaded again", folder);
+      }
     }
     co_return outcome;
   }

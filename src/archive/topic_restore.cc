@@ -72,16 +72,18 @@ Status keep_trimmed(Snapshot& content, const metadata::View& view) {
   for (Snapshot::Topic& then : *content.mutable_topics()) {
     const metadata::PartitionPtr now = view.find_partition(PartitionId(then.id()));
     if (!now) return needs_new_name("another topic has its name now");
-    if (now->cleaning != metadata::never_cleaned())
+    if (now->cleaning != metadata::never_cleaned()) {
       return needs_new_name("it is compacted, and deleted keys could come back");
+    }
     const metadata::SegmentInfo& front = now->segments.front();
     any = any || Offset(then.first_kept()) < now->start();
     if (Offset(then.restored_end()) < front.base) {
       return needs_new_name(fmt::format("the checkpoint has {} up to offset {}, and it begins at {} now", then.name(),
                                         then.restored_end(), front.base));
     }
-    if (has_unfinished_before(content, then.id(), front.id))
+    if (has_unfinished_before(content, then.id(), front.id)) {
       return needs_new_name("a transaction was unfinished at the checkpoint");
+    }
     keep_if(*then.mutable_segments(), [&](const auto& segment) { return SegmentId(segment.id()) < front.id; });
   }
   return any ? Status() : needs_new_name("nothing was trimmed since the checkpoint");
@@ -107,8 +109,9 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context.metadata.barrier(std::move(done)); }));
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::ArchiveState& state = view->archive().state;
-  if (state.location() != context.options.location)
+  if (state.location() != context.options.location) {
     co_return fail(ErrorCode::kRefused, "the cluster does not use this node's bucket");
+  }
   backup::Catalog catalog;
   WALRUS_CO_ASSIGN(catalog[state.timeline()].checkpoints,
                    co_await backup::list_checkpoints(context.bucket, state.timeline()));

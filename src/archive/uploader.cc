@@ -63,8 +63,9 @@ void Uploader::find_work(const metadata::View& view) {
       if (!due_end(view, *partition, segment)) continue;
       const storage::SegmentKey key{partition->id, segment.id};
       const auto failure = failures_.insert(failed.extract(key));
-      if (running_.contains(key) || (failure.inserted && context_.loop.now() < failure.position->second.retry_at))
+      if (running_.contains(key) || (failure.inserted && context_.loop.now() < failure.position->second.retry_at)) {
         continue;
+      }
       segment.remote() ? inherited_.push_back(key)
                        : void(due.emplace(std::pair(!partition->topic->options.compacted, segment.epoch), key));
     }
@@ -117,9 +118,10 @@ io::Flow<Status> Uploader::upload(storage::SegmentKey key) {
   if (!end) co_return Status();
   SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key));
   Status uploaded = co_await upload.run();
-  if (!uploaded)
+  if (!uploaded) {
     uploaded.error().detail =
         fmt::format("partition {} segment {}: {}", key.partition, key.segment, uploaded.error().detail);
+  }
   co_return uploaded;
 }
 

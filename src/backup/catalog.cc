@@ -24,8 +24,9 @@ std::string encode_checkpoint(const metadata::StoredCheckpoint& checkpoint) {
 }
 
 Result<metadata::StoredCheckpoint> decode_checkpoint(std::string_view bytes) {
-  if (bytes.size() < kCheckpointHeadBytes || !bytes.starts_with(kCheckpointMagic))
+  if (bytes.size() < kCheckpointHeadBytes || !bytes.starts_with(kCheckpointMagic)) {
     return fail(ErrorCode::kCorrupt, "not a checkpoint");
+  }
   const std::string_view body = bytes.substr(kCheckpointHeadBytes);
   metadata::StoredCheckpoint checkpoint;
   if (crc32c(body) != load_little<std::uint32_t>(bytes.data() + kCheckpointMagic.size()) ||
@@ -33,8 +34,9 @@ Result<metadata::StoredCheckpoint> decode_checkpoint(std::string_view bytes) {
     return fail(ErrorCode::kCorrupt, "the checkpoint is damaged");
   }
   const std::uint32_t level = checkpoint.state().level();
-  if (level > metadata::kKnownLevel)
+  if (level > metadata::kKnownLevel) {
     return fail(ErrorCode::kUnsupported, metadata::newer_program_needed(level, metadata::kKnownLevel));
+  }
   return checkpoint;
 }
 
@@ -42,8 +44,9 @@ io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(bucket::Bucket& buc
   WALRUS_CO_ASSIGN(const SharedBytes bytes, co_await bucket.get(name.key()));
   auto checkpoint = decode_checkpoint(bytes.view());
   if (!checkpoint) co_return fail(checkpoint.error().code, name.key() + ": " + checkpoint.error().detail);
-  if (checkpoint->state().version() == name.version && checkpoint->state().archive().timeline() == name.timeline)
+  if (checkpoint->state().version() == name.version && checkpoint->state().archive().timeline() == name.timeline) {
     co_return checkpoint;
+  }
   co_return fail(ErrorCode::kCorrupt, name.key() + " was written under another name");
 }
 
@@ -93,20 +96,23 @@ Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& c
     }
     if (newest.contains(timeline)) superseded.insert(listing.ancestors.begin(), listing.ancestors.end());
   }
-  if (oldest_ms == INT64_MAX)
+  if (oldest_ms == INT64_MAX) {
     return fail(ErrorCode::kNotFound,
                 choice.timeline != 0 ? "the timeline has no checkpoint" : "the bucket has no checkpoint");
+  }
   // An ancestor that has outlived its descendants is no less likely to be meant.
   std::int64_t latest_ms = 0;
   for (const auto& [timeline, name] : newest) latest_ms = std::max(latest_ms, name.time_ms);
   std::erase_if(newest,
                 [&](const auto& each) { return superseded.contains(each.first) && each.second.time_ms < latest_ms; });
-  if (newest.empty())
+  if (newest.empty()) {
     return fail(ErrorCode::kNotFound, "no checkpoint is that old; the oldest is of " + time_text(oldest_ms));
+  }
   if (newest.size() == 1) return newest.begin()->second;
   std::string list;
-  for (const auto& [timeline, name] : newest)
+  for (const auto& [timeline, name] : newest) {
     list += fmt::format("; {} until {}", timeline_name(timeline), time_text(name.time_ms));
+  }
   return fail(ErrorCode::kInvalidArgument,
               "several clusters have written to the bucket: choose with --timeline" + list);
 }

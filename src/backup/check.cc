@@ -83,20 +83,23 @@ class BucketCheck {
         if (!segment.has_upload() || !checked_.emplace(DataName::index_of(segment.upload()).key(), 0).second) continue;
         const Status sound = co_await check(segment);
         if (!sound && !is_damage(sound.error())) co_return sound;
-        if (!sound)
+        if (!sound) {
           faults.push_back(
               fmt::format("topic {} segment {}: {}", partition.name(), segment.id(), sound.error().message()));
+        }
       }
     }
     if (!faults.empty()) {
       const auto still_there = co_await bucket_.get(name.key(), 0, 1);
-      if (!still_there && still_there.error().code == ErrorCode::kNotFound)
+      if (!still_there && still_there.error().code == ErrorCode::kNotFound) {
         co_return Status();  // it has expired meanwhile
+      }
     }
     ++report_.checkpoints;
     for (const std::string& fault : faults) {
-      if (report_.faults.size() < kMaxListed)
+      if (report_.faults.size() < kMaxListed) {
         report_.faults.push_back(fmt::format("checkpoint of {}: {}", time_text(name.time_ms), fault));
+      }
     }
     co_return Status();
   }

@@ -16,8 +16,9 @@ using PartitionsById = std::map<std::uint64_t, const Snapshot::Topic*>;
 Result<Snapshot> settled(const metadata::StoredCheckpoint& checkpoint) {
   metadata::ClusterState state;
   WALRUS_TRY(state.restore(checkpoint.state().SerializeAsString()));
-  if (state.version() >> (kCreationIndexBits - 1) != 0)
+  if (state.version() >> (kCreationIndexBits - 1) != 0) {
     return fail(ErrorCode::kCorrupt, "the checkpoint's version is too high");
+  }
   for (const KeptRange& range : checkpoint.ranges()) {
     if (!range.deleted() || !state.view()->find_topic(PartitionId(range.partition()))) continue;
     metadata::Command command;
@@ -48,8 +49,9 @@ Result<metadata::SegmentInfo> in_bucket(const Snapshot::Segment& from, Offset en
                                 .last_input = old.last_input};
   segment.evicted = !old.lost();
   if (end == old.base || old.lost()) return segment;
-  if (end < old.base || old.uploaded_end() < end)
+  if (end < old.base || old.uploaded_end() < end) {
     return fail(ErrorCode::kCorrupt, "the checkpoint lacks a segment's upload");
+  }
   auto upload = std::make_shared<metadata::Upload>(*old.upload);
   upload->set_end(end.value());
   segment.hash = upload->hash();
@@ -140,8 +142,9 @@ Result<Snapshot> restored_state(const metadata::StoredCheckpoint& checkpoint, st
   for (const KeptRange& range : checkpoint.ranges()) ranges[range.partition()] = &range;
   PartitionsById partitions;
   for (Snapshot::Topic& partition : *snapshot.mutable_topics()) {
-    if (!ranges.contains(partition.id()))
+    if (!ranges.contains(partition.id())) {
       return fail(ErrorCode::kCorrupt, "the checkpoint has no end for " + partition.name());
+    }
     WALRUS_TRY(cut_partition(partition, *ranges[partition.id()], now_ms));
     partitions[partition.id()] = &partition;
   }

@@ -39,8 +39,9 @@ std::string UploadIndex::encode(const std::vector<Block>& blocks) {
          {block.end.value(), static_cast<std::uint64_t>(block.latest_ms), block.hash, block.version, block.nonce}) {
       append_little(bytes, field);
     }
-    for (const std::uint32_t field : {block.number, block.position, block.size, block.crc, block.last_batch_crc})
+    for (const std::uint32_t field : {block.number, block.position, block.size, block.crc, block.last_batch_crc}) {
       append_little(bytes, field);
+    }
   }
   return bytes;
 }
@@ -85,8 +86,9 @@ Result<storage::Batches> batches_in(const SharedBytes& block, Offset from, Offse
   std::size_t taken = 0;
   for (std::size_t at = 0; at < block.size() && from < limit && (taken == 0 || taken < max_bytes);) {
     WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(block.view().substr(at)));
-    if (header.size > block.size() - at || header.base_offset > from)
+    if (header.size > block.size() - at || header.base_offset > from) {
       return fail(ErrorCode::kCorrupt, "a block has a gap");
+    }
     if (header.end_offset() > from) {
       if (taken > 0 && taken + header.size > max_bytes) break;
       batches.push_back(block.slice(at, header.size));

@@ -170,8 +170,9 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
   };
   const Offset end = entry.end ? entry.end->readable_end(limits_.isolation) : Offset(0);
   storage::Segment* const replica = entry.next < end ? own_replica(entry, *partition) : nullptr;
-  if (replica == nullptr)
+  if (replica == nullptr) {
     return read_partition(tails_.context(), *partition, entry.next, bytes, limits_.isolation, std::move(done));
+  }
   auto on_batches = [self = shared_from_this(), partition, from = entry.next, marks = *entry.end, bytes,
                      done = leader::TailReadDone(std::move(done))](Result<storage::Batches> batches) mutable {
     const QueueContext& context = self->tails_.context();
@@ -193,8 +194,9 @@ void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& part
     if (entry.next > read->end) {
       return fail_permanently(index, {ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", read->end)});
     }
-    if (entry.next < read->watermarks().readable_end(limits_.isolation))
+    if (entry.next < read->watermarks().readable_end(limits_.isolation)) {
       fail_retriably(index, {ErrorCode::kUnavailable, "records are missing in an answer"});
+    }
     return;
   }
   const auto last = storage::parse_batch_header(read->batches.back().view());

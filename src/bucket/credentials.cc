@@ -77,8 +77,9 @@ Result<std::unique_ptr<Credentials>> Credentials::open(const std::string& source
   self->argument_ = source.substr(std::min(source.size(), self->kind_.size() + 1));
   if (self->kind_ == "web-identity" || self->kind_ == "container" || self->kind_ == "instance") {
     auto url = Url::parse(self->argument_);
-    if (!url)
+    if (!url) {
       return fail(ErrorCode::kInvalidArgument, self->kind_ + ": needs the URL of its server; " + url.error().detail);
+    }
     WALRUS_ASSIGN(self->server_, HttpClient::open(*std::move(url), ca_file));
   } else {
     WALRUS_TRY(self->load());
@@ -125,8 +126,9 @@ Result<Keys> Credentials::load() {
 Result<Keys> Credentials::load_web_identity() {
   const std::string role = variable("AWS_ROLE_ARN");
   const std::string file = variable("AWS_WEB_IDENTITY_TOKEN_FILE");
-  if (role.empty() || file.empty())
+  if (role.empty() || file.empty()) {
     return fail(ErrorCode::kInvalidArgument, "AWS_ROLE_ARN or AWS_WEB_IDENTITY_TOKEN_FILE is not set");
+  }
   WALRUS_ASSIGN(const std::string token, read_text_file(file));
   const std::string form = query_text({{"Action", "AssumeRoleWithWebIdentity"},
                                        {"Version", "2011-06-15"},

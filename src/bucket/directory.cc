@@ -69,8 +69,9 @@ Status DirectoryBackend::list(const std::string& prefix, const std::string& afte
     std::string key = prefix + at->path().filename().string() + (folder ? "/" : "");
     if (key > after || (folder && after.starts_with(key))) keys.push_back(std::move(key));
   }
-  if (error && error != std::errc::no_such_file_or_directory)
+  if (error && error != std::errc::no_such_file_or_directory) {
     return fail(ErrorCode::kIo, root_ + prefix + ": " + error.message());
+  }
   std::ranges::sort(keys);
   for (const std::string& key : keys) {
     if (page.keys.size() == kKeysPerPage) {

@@ -53,8 +53,9 @@ Result<Url> Url::parse(std::string_view text) {
   Url url{.tls = lower_case(text).starts_with("https://")};
   if (!url.tls && !lower_case(text).starts_with("http://")) return wrong;
   text.remove_prefix(text.find("//") + 2);
-  if (!std::ranges::all_of(text, [](char c) { return is_unreserved(c) || std::string_view("/:[]").contains(c); }))
+  if (!std::ranges::all_of(text, [](char c) { return is_unreserved(c) || std::string_view("/:[]").contains(c); })) {
     return wrong;
+  }
   while (text.ends_with('/')) text.remove_suffix(1);
   url.authority = lower_case(text.substr(0, text.find('/')));
   url.path = text.substr(url.authority.size());
@@ -81,8 +82,9 @@ std::string url_encoded(std::string_view text, bool keep_slashes) {
 
 std::string query_text(const Fields& query) {
   std::string text;
-  for (const auto& [name, value] : query)
+  for (const auto& [name, value] : query) {
     text += (text.empty() ? "" : "&") + url_encoded(name) + "=" + url_encoded(value);
+  }
   return text;
 }
 
@@ -120,8 +122,9 @@ class HttpClient::Connection {
       return fail(ErrorCode::kUnavailable, ::gai_strerror(error));
     }
     Status connected = connect_to(*found);
-    for (const addrinfo* at = found->ai_next; at != nullptr && !connected; at = at->ai_next)
+    for (const addrinfo* at = found->ai_next; at != nullptr && !connected; at = at->ai_next) {
       connected = connect_to(*at);
+    }
     ::freeaddrinfo(found);
     if (!connected || !client_.tls_) return connected;
     tls_.emplace(*client_.tls_, socket_, client_.url_.host);
@@ -138,8 +141,9 @@ class HttpClient::Connection {
     if (socket_ < 0) return socket_failure(errno);
     const int on = 1;
     ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    if (::connect(socket_, address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS)
+    if (::connect(socket_, address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS) {
       return socket_failure(errno);
+    }
     deadline_ = HttpClock::now() + kConnectTimeout;
     WALRUS_TRY(await(POLLOUT));
     int error = 0;
@@ -160,8 +164,9 @@ class HttpClient::Connection {
     deadline_ =
         std::min(deadline_ + static_cast<std::int64_t>(moved.bytes) * kTimePerByte, HttpClock::now() + kSilenceTimeout);
     if (moved.end == Moved::End::kMore) return {};
-    if (moved.end == Moved::End::kNotNow)
+    if (moved.end == Moved::End::kNotNow) {
       return events == POLLIN && tls_ && tls_->holds_input() ? Status() : await(events);
+    }
     return fail(ErrorCode::kUnavailable, tls_ && !tls_->why().empty() ? tls_->why() : "the connection broke");
   }
 
@@ -186,15 +191,19 @@ class HttpClient::Connection {
       const Moved moved = tls_ ? tls_->read(space) : moved_by(::recv(socket_, space.data(), space.size(), 0));
       std::string_view rest(input.data(), filled + moved.bytes);
       boost::system::error_code error;
-      while (!rest.empty() && !error && !parser.is_done())
+      while (!rest.empty() && !error && !parser.is_done()) {
         rest.remove_prefix(parser.put(boost::asio::buffer(rest), error));
-      if (moved.end == Moved::End::kFinished && !error && !parser.is_done() && parser.is_header_done())
+      }
+      if (moved.end == Moved::End::kFinished && !error && !parser.is_done() && parser.is_header_done()) {
         parser.put_eof(error);
-      if (error && error != http::error::need_more)
+      }
+      if (error && error != http::error::need_more) {
         return fail(ErrorCode::kUnavailable, "bad response: " + error.message());
+      }
       if (parser.is_done()) {
-        if (parser.keep_alive() && rest.empty() && parser.get().result_int() >= 200)
+        if (parser.keep_alive() && rest.empty() && parser.get().result_int() >= 200) {
           reusable_until_ = HttpClock::now() + kMaxIdleTime;
+        }
         return HttpResponse{.status = parser.get().result_int(), .body = std::move(parser.get().body())};
       }
       std::memmove(input.data(), rest.data(), rest.size());
@@ -234,13 +243,15 @@ std::unique_ptr<HttpClient::Connection> HttpClient::take_idle() {
 
 Result<HttpResponse> HttpClient::send(HttpRequest request) {
   request.headers["host"] = url_.authority;
-  if (request.method == "PUT" || request.method == "POST")
+  if (request.method == "PUT" || request.method == "POST") {
     request.headers["content-length"] = std::to_string(request.body.size());
+  }
   std::string head = fmt::format("{} {}{}{} HTTP/1.1\r\n", request.method, request.path.empty() ? "/" : request.path,
                                  request.query.empty() ? "" : "?", query_text(request.query));
   for (const auto& [name, value] : request.headers) {
-    if (value.find_first_of("\r\n") != std::string::npos)
+    if (value.find_first_of("\r\n") != std::string::npos) {
       return fail(ErrorCode::kInvalidArgument, name + " has a line break");
+    }
     head += fmt::format("{}: {}\r\n", name, value);
   }
   std::unique_ptr<Connection> connection = take_idle();

@@ -23,8 +23,9 @@ Result<Fields> encryption_headers(const std::string& text) {
   if (word.empty()) return Fields();
   if (word == "s3") return Fields{{header, "AES256"}};
   if (word == "kms") return Fields{{header, "aws:kms"}};
-  if (word.starts_with("kms:"))
+  if (word.starts_with("kms:")) {
     return Fields{{header, "aws:kms"}, {header + "-aws-kms-key-id", text.substr(text.find(':') + 1)}};
+  }
   return fail(ErrorCode::kInvalidArgument, "--bucket-encryption is s3, kms or kms:KEY-ID");
 }
 

@@ -62,14 +62,16 @@ HttpRequest S3Backend::translate(const Request& request) const {
   switch (request.kind) {
     case Request::Kind::kGet:
       http.max_response_bytes = request.size != 0 ? std::max(request.size, http.max_response_bytes) : kMaxObjectBytes;
-      if (request.size != 0)
+      if (request.size != 0) {
         http.headers["range"] = fmt::format("bytes={}-{}", request.position, request.position + request.size - 1);
+      }
       break;
     case Request::Kind::kPut:
       http.method = "PUT";
       http.headers.insert(parts_.put_headers.begin(), parts_.put_headers.end());
-      if (const std::string sum = security::md5(http.body); !sum.empty())
+      if (const std::string sum = security::md5(http.body); !sum.empty()) {
         http.headers["content-md5"] = security::to_base64(sum);
+      }
       break;
     case Request::Kind::kRemove:
       http.method = "DELETE";
@@ -94,8 +96,9 @@ Result<Response> S3Backend::attempt(const Request& request, HttpRequest http) {
   if (response.status / 100 != 2) return fail(error_of(response));
   if (request.kind == Request::Kind::kList) {
     WALRUS_ASSIGN(Response page, parse_listing(response.body, parts_.prefix));
-    if (!page.next.empty() && page.next == request.after)
+    if (!page.next.empty() && page.next == request.after) {
       return fail(ErrorCode::kUnavailable, "the listing does not advance");
+    }
     return page;
   }
   if (request.kind != Request::Kind::kGet && !response.body.empty()) return fail(error_of(response));

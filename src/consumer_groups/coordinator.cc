@@ -169,8 +169,9 @@ void Coordinator::unload(const std::string& name) {
 
 void Coordinator::flush_responses(Group& group) {
   bytes_ += group.members.bytes() - std::exchange(group.counted_bytes, group.members.bytes());
-  for (auto& send : group.members.take_responses())
+  for (auto& send : group.members.take_responses()) {
     group.responses.push_back({group.members.revision(), std::move(send)});
+  }
   set_timer(group);
   // Later changes hold back no response: a large group may never be without one.
   const auto held =

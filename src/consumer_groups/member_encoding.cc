@@ -97,8 +97,9 @@ GroupMembers::Handover decode_classic(const peer::GroupHandover& message) {
                                   .protocol = message.protocol(),
                                   .leader = message.leader(),
                                   .rebalancing = message.rebalancing()};
-  for (const MemberMessage& from : message.members())
+  for (const MemberMessage& from : message.members()) {
     read_member(from, handover.members).assignment = from.assignment();
+  }
   return handover;
 }
 

@@ -44,8 +44,9 @@ const Protocol* common_protocol(const AssignedGroup& group, const std::vector<Pr
 PartitionsByTopic by_topic_name(const TopicPartitions& partitions, const metadata::View& view) {
   PartitionsByTopic named;
   for (const TopicPartition& partition : partitions) {
-    if (const metadata::TopicPtr topic = view.find_topic(partition.topic))
+    if (const metadata::TopicPtr topic = view.find_topic(partition.topic)) {
       named[topic->name].push_back(partition.index);
+    }
   }
   return named;
 }

@@ -205,8 +205,9 @@ void Controller::retain(const metadata::View& view) {
   }
   if (auto command = plan_expired_transactions(view, time_.passed())) {
     for (const auto& change : command->change_transactions().changes()) {
-      if (change.has_abort())
+      if (change.has_abort()) {
         log::info("transactional id {}: its transaction has timed out", change.producer().transactional_id());
+      }
     }
     propose(*std::move(command));
   }
@@ -220,8 +221,9 @@ void Controller::evict(const metadata::View& view) {
   if (loop_.now() < next_eviction_ || proposals_in_flight_ > 0 || !metadata::bucket_is_usable(view)) return;
   next_eviction_ = loop_.now() + kRetentionInterval;
   if (const std::uint64_t excess = excess_bytes_(); excess > 0) {
-    for (metadata::Command& command : plan_evictions_from(self_, excess, view, time_.passed()))
+    for (metadata::Command& command : plan_evictions_from(self_, excess, view, time_.passed())) {
       propose(std::move(command));
+    }
   }
   if (!leading_) return;
   for (metadata::Command& command : plan_evictions(view, time_.passed())) propose(std::move(command));

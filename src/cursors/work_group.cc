@@ -249,8 +249,9 @@ void WorkGroup::release(metadata::LeaseHolder holder, GroupDone done) {
 void WorkGroup::on_leases_ended(GroupDone done) {
   group_.record().mark_changed();
   group_.respond_when_written(std::move(done));
-  if (const auto delay = queue_.settings().retry_delay_ms; delay > 0)
+  if (const auto delay = queue_.settings().retry_delay_ms; delay > 0) {
     group_.context().call_at(time_of(now_ms() + delay));
+  }
   dead_letters_.move_all();
   group_.wake();
 }

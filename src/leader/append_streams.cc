@@ -52,8 +52,9 @@ void AppendStreams::append(NodeId from, const io::Message& message, io::Reply re
   conditions.transaction = {.serial = request->transaction_serial(),
                             .version = request->transaction_version(),
                             .starts_at_zero = request->starts_at_zero()};
-  if (conditions.transaction && !conditions.producer)
+  if (conditions.transaction && !conditions.producer) {
     return reply(fail(ErrorCode::kCorrupt, "a transaction without a producer"));
+  }
   if (request->has_token()) conditions.token = request->token();
   const auto tracked = request->outcome_wait_ms() > 0 ? std::make_shared<Appended>(request->sequence()) : nullptr;
   replication::SegmentLeader::AppendDone done = [tracked, reply = std::move(reply)](Result<Offset> first) mutable {

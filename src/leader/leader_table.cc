@@ -27,8 +27,9 @@ Result<PartitionLeader*> LeaderTable::find(const metadata::PartitionInfo& partit
   // A request that waited for this view runs before its subscribers. The old leader must hand over its producers first.
   if (leaders_.contains(partition.id) && !following_) {
     follow();
-    if (const auto it = leaders_.find(partition.id); it != leaders_.end() && it->second->epoch() == last.epoch)
+    if (const auto it = leaders_.find(partition.id); it != leaders_.end() && it->second->epoch() == last.epoch) {
       return it->second.get();
+    }
   }
   if (last.transferred() && leaders_.contains(partition.id)) {
     return fail(ErrorCode::kNotLeader);  // an earlier leader may still watch the same segment

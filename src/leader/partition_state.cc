@@ -96,8 +96,9 @@ std::string state_of(const metadata::PartitionInfo& partition, const OpenSegment
 void SegmentTexts::follow(const metadata::PartitionPtr& partition) {
   if (partition == partition_) return;
   const metadata::SegmentList& now = partition->segments;
-  if (partition_ && now.first_uncleaned().id < partition_->segments.first_uncleaned().id)
+  if (partition_ && now.first_uncleaned().id < partition_->segments.first_uncleaned().id) {
     *this = {};  // a trim was undone
+  }
   const metadata::SegmentList* const before = partition_ ? &partition_->segments : nullptr;
   const std::uint64_t first = now.first_uncleaned().id.value() / kChunk;
   if (before == nullptr) first_ = first;

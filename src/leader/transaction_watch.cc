@@ -19,8 +19,9 @@ void TransactionWatch::on_view(const metadata::View& before, const metadata::Vie
   }
   if (now.same_partitions(before)) return;
   partitions.each([&](const metadata::PartitionTransactions& one) {
-    if (!one.listed.empty() && now.find_partition(one.partition) != before.find_partition(one.partition))
+    if (!one.listed.empty() && now.find_partition(one.partition) != before.find_partition(one.partition)) {
       visit(one.partition);
+    }
   });
 }
 

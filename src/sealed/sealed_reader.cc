@@ -60,8 +60,9 @@ Result<storage::Segment*> SealedReader::open_local(const metadata::PartitionInfo
   const storage::SegmentKey key{partition.id, segment.id};
   // The caller may have an earlier view. Files that were deleted since then are not damaged.
   const metadata::PartitionPtr now = metadata_.view()->find_partition(partition.id);
-  if (now && now->has_left_nodes(segment.id))
+  if (now && now->has_left_nodes(segment.id)) {
     return fail(ErrorCode::kUnavailable, "the segment was cleaned or trimmed meanwhile");
+  }
   WALRUS_ASSIGN(storage::Segment * opened, store_.open_segment(key, segment.base));
   if (opened->end() >= segment.end) return opened;
   damaged_(key);
@@ -106,8 +107,9 @@ void SealedReader::read_batch(const metadata::PartitionInfo& partition, Offset o
   if (segment.sealed()) return read_sealed(partition, segment, offset, 1, std::move(done));
   if (segment.leader != self_) return fetch(partition.id, segment.id, {segment.leader}, offset, 1, std::move(done));
   const auto opened = store_.open_segment({partition.id, segment.id}, segment.base);
-  if (!opened || (*opened)->end() <= offset)
+  if (!opened || (*opened)->end() <= offset) {
     return done(fail(ErrorCode::kUnavailable, "the open segment is being recovered"));
+  }
   (*opened)->read(offset, (*opened)->end(), 1, std::move(done));
 }
 

@@ -222,8 +222,9 @@ Status read_restore_flags(const CommandLine& line, Config& config) {
   if (!config.bucket.location.empty() && config.bucket.location != *location) {
     return wrong("--restore-from and --bucket differ: a restored cluster reads its records from its bucket");
   }
-  if (line.force_new_cluster || line.flags.contains("join"))
+  if (line.force_new_cluster || line.flags.contains("join")) {
     return wrong("--restore-from begins a new cluster, which the other nodes join without it");
+  }
   const auto at_ms = protocol::parse_typed_time(line.restore_at);
   if (!at_ms) return wrong("--at: " + at_ms.error().detail);
   const auto timeline = backup::parse_timeline(line.timeline);

@@ -30,8 +30,9 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
   WALRUS_TRY(metadata::found_cluster(disk, directory + "/raft", restored.state));
   log::info("restored {} partitions as of {}, from timeline {}", restored.state.topics_size(),
             backup::time_text(restored.recovery_point_ms), backup::timeline_name(restored.name.timeline));
-  for (const std::string& name : restored.behind)
+  for (const std::string& name : restored.behind) {
     log::warn("topic {} ends earlier: the bucket did not have all of it", name);
+  }
   return store_identity(disk, directory,
                         {config.node_id, options.disk_id, metadata::uuid_from_bytes(restored.state.cluster_id())});
 }

@@ -54,8 +54,9 @@ void Participant::follow_once() {
   ranges.forget_finished(listed_.get());
   if (storing_ && listed_->find(storing_->first.first, storing_->first.second) == nullptr) storing_.reset();
   for (const ListedTransaction& transaction : listed_->listed) {
-    if (const auto first = unstable_from(transaction))
+    if (const auto first = unstable_from(transaction)) {
       first_unstable_ = std::min(first_unstable_.value_or(*first), *first);
+    }
   }
   for (const ListedTransaction& transaction : listed_->listed) {
     if (transaction.open() || reported_.contains(transaction.key())) continue;

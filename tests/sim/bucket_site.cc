@@ -267,8 +267,10 @@ std::vector<backup::CheckpointName> BucketSite::kept_checkpoints() const {
   const metadata::ViewPtr now = view();
   for (const auto& [key, bytes] : bucket.objects) {
     const auto name = key.contains("/checkpoints/") ? backup::CheckpointName::parse(key) : std::nullopt;
-    if (name && name->timeline == now->archive().state.timeline() && name->version >= now->archive().state.kept_from())
+    if (name && name->timeline == now->archive().state.timeline() &&
+        name->version >= now->archive().state.kept_from()) {
       kept.push_back(*name);
+    }
   }
   return kept;
 }
@@ -284,8 +286,9 @@ backup::CheckReport BucketSite::expect_sound_bucket() {
       EXPECT_TRUE(!segment.evicted || segment.evictable()) << "S1";
       if (segment.uploaded_end() == segment.base) continue;
       const auto index = bucket::BlockingBucket::run(backup::download_index(blocking, *segment.upload));
-      for (const std::string& key : index.value_or(backup::UploadIndex({})).keys(*segment.upload))
+      for (const std::string& key : index.value_or(backup::UploadIndex({})).keys(*segment.upload)) {
         EXPECT_TRUE(kept.objects.contains(key)) << "S1: " << key;
+      }
     }
   }
   const auto report = bucket::BlockingBucket::run(backup::check_bucket(blocking, {})).value();
@@ -314,8 +317,9 @@ void BucketSite::expect_cut(BucketSite& restored, std::int64_t since_ms, const s
   const auto numbers = numbers_in(restored.scan("debit" + suffix));
   EXPECT_EQ(numbers, numbers_in(restored.scan("credit" + suffix))) << "B1: a transaction is torn";
   for (const std::string& number : numbers) EXPECT_TRUE(committed_.contains(number)) << "B1: aborted " << number;
-  for (const auto& [number, ms] : committed_)
+  for (const auto& [number, ms] : committed_) {
     EXPECT_TRUE(ms >= since_ms || numbers.count(number) == 1) << "B1: lost " << number;
+  }
 }
 
 }  // namespace walrus::sim

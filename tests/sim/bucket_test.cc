@@ -68,8 +68,9 @@ TEST(SimulatedBucket, TopicsComeBackOnlineWithTheirUnfinishedTransactions) {
   const std::int64_t since_ms = site.now_ms();
   const std::int64_t at_ms = site.await_checkpoint();
   site.stop_clients();
-  for (const std::string topic : {"log", "table", "debit", "credit"})
+  for (const std::string topic : {"log", "table", "debit", "credit"}) {
     ASSERT_EQ(site.restore_topic(topic, at_ms, topic + "2"), "OK");
+  }
   EXPECT_GT(site.view()->transactions().ids.size, 2U) << "no transaction was unfinished";
   site.expect_cut(site, since_ms, "2");
   EXPECT_THAT(site.restore_topic("table", at_ms), ::testing::HasSubstr("compacted"));
@@ -120,8 +121,9 @@ TEST(SimulatedBucket, ARestoredClusterLeavesTheOldTimelineAloneAndThenNeedsItNoM
   ASSERT_EQ(count_objects(restored, "/holds/"), 1U);
   restored.until([&] { return count_objects(restored, "/holds/") == 0; }, "the hold ends");
   EXPECT_EQ(count_objects(restored, timeline), old.bucket.objects.size()) << "S3";
-  for (const auto& [key, bytes] : old.bucket.objects)
+  for (const auto& [key, bytes] : old.bucket.objects) {
     EXPECT_EQ(restored.bucket.objects[key].view(), bytes.view()) << "S3";
+  }
   std::erase_if(restored.bucket.objects, [&](const auto& object) { return object.first.contains(timeline); });
   restored.expect_numbered("t", 0, 25);
   restored.fill("t", 40);
@@ -203,8 +205,9 @@ TEST(SimulatedBucket, FiftyColdPartitionsAdvanceInASmallCacheAndDoNotDelayAHotOn
     site.fill("hot", fetches);
     node.reader().read(reads, {.max_bytes = limits::kMiB, .max_wait = 100ms, .skips_cold = true}, alive,
                        [&](const auto& parts) {
-                         for (std::size_t i = 0; i < parts.size(); ++i)
+                         for (std::size_t i = 0; i < parts.size(); ++i) {
                            reads[i].from += parts[i].value().batches.size();
+                         }
                        });
     site.cluster.world().run_for(50ms);
     ASSERT_EQ(reads.back().from, Offset(fetches)) << "S5";

@@ -39,8 +39,9 @@ class GroupChaos {
     workload_.stop();
     drained_ = false;
     const auto is_over = [this] { return !wrong_.empty() || (drained_ && owners_.size() == kTopics); };
-    if (!cluster_.world().run_until(is_over, 120s))
+    if (!cluster_.world().run_until(is_over, 120s)) {
       found(drained_ ? "a partition has no owner" : "Q2: records are not done");
+    }
     return {.wrong = wrong_,
             .acknowledged = workload_.acknowledged(),
             .unknown = workload_.unknown(),

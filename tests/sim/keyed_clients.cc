@@ -180,8 +180,9 @@ std::string KeyedClients::check_scan(const Scan& scan) const {
   }
   if (scan.time > kDeleteRetention) return {};
   for (const auto& [offset, record] : table_of(scan.records, scan.end)) {
-    if (!expected.contains(offset))
+    if (!expected.contains(offset)) {
       return fmt::format("K3: a reader has {} from {}, which is deleted", *record.key, offset);
+    }
   }
   return {};
 }

@@ -25,8 +25,9 @@ void follow_nodes(io::Transport& transport, const metadata::View& before, const 
   for (const auto& [id, node] : now.nodes()) {
     if (id == self) continue;
     transport.set_address(id, node.peer_address);
-    if (metadata::out_of_reach(now, self, id) && !metadata::out_of_reach(before, self, id))
+    if (metadata::out_of_reach(now, self, id) && !metadata::out_of_reach(before, self, id)) {
       transport.hang_up(id, "out of reach");
+    }
   }
 }
 

@@ -28,8 +28,9 @@ class Transfer : public testing::TestWithParam<std::uint64_t> {
   }
   void expect_in_all(const std::vector<std::string>& values) {
     for (std::uint32_t i = 0; i < kPartitions; ++i) {
-      for (const std::string& value : values)
+      for (const std::string& value : values) {
         EXPECT_EQ(ask(cluster_, cluster_.up().front(), "GET " + name(i)), "OK" + value);
+      }
     }
   }
   void hand_over(NodeId node) {

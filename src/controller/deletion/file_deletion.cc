@@ -50,8 +50,9 @@ void FileDeletion::follow(const metadata::View* before, const metadata::View& no
 void FileDeletion::note_trims(const metadata::View* before, const metadata::View& now) {
   metadata::each_changed_partition(
       before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
-        if (may_have_dropped_segments(earlier, partition) && shard_.owns(partition.name))
+        if (may_have_dropped_segments(earlier, partition) && shard_.owns(partition.name)) {
           partitions_.insert(partition.id);
+        }
       });
 }
 

@@ -34,8 +34,9 @@ void SurplusReplicas::follow(const metadata::View* before, const metadata::View&
   bool more = false;
   metadata::each_changed_partition(
       before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
-        if (shard_.owns(partition.name) && may_have_surplus(earlier, partition))
+        if (shard_.owns(partition.name) && may_have_surplus(earlier, partition)) {
           more |= partitions_.insert(partition.id);
+        }
       });
   if (more) run_within(DeletionContext::kCloseDelay);
 }

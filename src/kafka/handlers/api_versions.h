@@ -18,8 +18,9 @@ inline void handle_api_versions(const Context& context, const Caller&, const Api
   response.finalized = {{{.name = kLevel, .max = level, .min = level}}};
   constexpr const char* kTransactions = "transaction.version";
   response.features->push_back({.name = kTransactions, .min = 1, .max = 2});
-  if (std::cmp_greater_equal(level, metadata::kTransactionsLevel))
+  if (std::cmp_greater_equal(level, metadata::kTransactionsLevel)) {
     response.finalized->push_back({.name = kTransactions, .max = 2, .min = 2});
+  }
   for (const char* const groups : {"group.version", "share.version"}) {
     response.features->push_back({.name = groups, .min = 1, .max = 1});
     if (std::cmp_less(level, metadata::kAssignedGroupsLevel)) continue;

@@ -43,8 +43,9 @@ const char* flaw_of(const ConsumerGroupHeartbeatRequest& request, GroupType type
     return "the member epoch is invalid";
   }
   if (!joins) return nullptr;
-  if (type == GroupType::kShare)
+  if (type == GroupType::kShare) {
     return request.topics && !request.topics->empty() ? nullptr : "a new member needs topics";
+  }
   if (request.rebalance_timeout_ms < 0) return "a new member needs a rebalance timeout";
   if (!request.owned || !request.owned->empty()) return "a new member has an empty list of partitions";
   return request.topics || request.pattern ? nullptr : "a new member needs topics or a pattern";

@@ -297,8 +297,9 @@ void handle_list_offsets(const Context& context, const Caller& caller, Owned<Lis
     if (partition_request.timestamp == ListOffsetsRequest::kMaxTimestamp) {
       return context.reader.find_max_time(partition->name, std::move(found), isolation);
     }
-    if (by_time)
+    if (by_time) {
       return context.reader.find_time(partition->name, partition_request.timestamp, std::move(found), isolation);
+    }
     if (partition_request.timestamp == ListOffsetsRequest::kLatest) {
       return context.reader.find_end(partition->name, std::move(found), isolation);
     }

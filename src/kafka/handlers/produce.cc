@@ -294,8 +294,9 @@ KafkaError request_error(const Context& context, const Caller& caller, const Pro
   if (version < kOldestProduce) return KafkaError::kUnsupportedVersion;
   if (request.transactional_id) {
     const KafkaError error = transactional_id_error(context, caller, *request.transactional_id);
-    if (error != KafkaError::kNone)
+    if (error != KafkaError::kNone) {
       return error == KafkaError::kCoordinatorNotAvailable ? KafkaError::kNotEnoughReplicas : error;
+    }
   }
   return request.acks >= -1 && request.acks <= 1 ? KafkaError::kNone : KafkaError::kInvalidRequiredAcks;
 }

@@ -97,8 +97,9 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     request.group = session_->group();
     ++in_flight;
     auto on_result = [self = shared_from_this(), &in_flight, done = std::move(done)](const QueueResult& result) {
-      if (result && result->lease_ms > 0)
+      if (result && result->lease_ms > 0) {
         self->lease_ms_ = std::min(self->lease_ms_.value_or(UINT32_MAX), result->lease_ms);
+      }
       done(result);
       --in_flight;
       self->advance();
@@ -245,8 +246,9 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
       part.index = key.second;
       constexpr KafkaError kMoved = KafkaError::kNotLeaderOrFollower;
       if (part.fetched.error == kMoved || part.acknowledged.error == kMoved) part.leader = {.id = -1, .epoch = -1};
-      if (response.topics.empty() || response.topics.back().id != key.first)
+      if (response.topics.empty() || response.topics.back().id != key.first) {
         response.topics.push_back({.id = key.first});
+      }
       response.topics.back().partitions.push_back(convert(part));
     }
     responder_.send(response);

@@ -57,8 +57,9 @@ void forget_queues(const Context& context, const Caller& caller, const std::stri
   const auto forget = [&context, group, partitions, error](std::size_t i, Steps& steps) {
     call_queue(context, partitions[i]->name, {.verb = QueueVerb::kForget, .group = group},
                [error, end = steps.call()](const auto& result) {
-                 if (!result && result.error().code != ErrorCode::kTopicNotFound)
+                 if (!result && result.error().code != ErrorCode::kTopicNotFound) {
                    *error = KafkaError::kCoordinatorNotAvailable;
+                 }
                  end();
                });
   };
@@ -73,8 +74,9 @@ void outline_offsets(const Caller& caller, const metadata::View& view,
     for (const metadata::PartitionPtr& partition : share_partitions(view, request.name)) {
       const metadata::TopicInfo& topic = *partition->topic;
       if (!caller.may(Operation::kDescribe, metadata::Resource::kTopic, topic.name)) continue;
-      if (to.topics.empty() || to.topics.back().name != topic.name)
+      if (to.topics.empty() || to.topics.back().name != topic.name) {
         to.topics.push_back({topic.name, topic_uuid(view, topic)});
+      }
       to.topics.back().partitions.push_back({.index = static_cast<std::int32_t>(partition->index)});
     }
     return;
@@ -83,8 +85,9 @@ void outline_offsets(const Caller& caller, const metadata::View& view,
     const FoundTopic found = find_topic(caller, Operation::kDescribe, view, topic.name);
     to.topics.push_back({std::string(topic.name), found.topic ? topic_uuid(view, *found.topic) : Uuid()});
     const KafkaError error = found.error == KafkaError::kTopicAuthorizationFailed ? found.error : KafkaError::kNone;
-    for (const std::int32_t index : topic.partitions)
+    for (const std::int32_t index : topic.partitions) {
       to.topics.back().partitions.push_back({.index = index, .error = error});
+    }
   }
 }
 
@@ -94,8 +97,9 @@ void fill_offsets(const Context& context, const Caller& caller, const metadata::
   for (auto& topic : group.topics) {
     for (auto& part : topic.partitions) {
       const auto partition = part.error == KafkaError::kNone ? find_partition(*view, topic.name, part.index) : nullptr;
-      if (partition && metadata::find_queue(*view, *partition, group.name) != nullptr)
+      if (partition && metadata::find_queue(*view, *partition, group.name) != nullptr) {
         queues.emplace_back(partition, &part);
+      }
     }
   }
   const auto fill = [&context, &group, view, queues](std::size_t i, Steps& steps) {
@@ -105,8 +109,9 @@ void fill_offsets(const Context& context, const Caller& caller, const metadata::
     part->leader_epoch = leader_epoch(*partition);
     context.reader.find_end(partition->name,
                             [&state, part, start = partition->start(), end = steps.call()](const auto& found) {
-                              if (found)
+                              if (found) {
                                 part->lag = static_cast<std::int64_t>(metadata::lag_of(state, start, found->offset));
+                              }
                               end();
                             });
   };
@@ -206,8 +211,9 @@ void handle_alter_share_offsets(const Context& context, const Caller& caller,
   if (refused != KafkaError::kNone) return responder.send(AlterShareGroupOffsetsResponse{.error = refused});
   auto done = io::on_loop(context.loop,
                           [&context, caller, request, responder = std::move(responder)](GroupError error) mutable {
-                            if (error != GroupError::kNone)
+                            if (error != GroupError::kNone) {
                               return responder.send(AlterShareGroupOffsetsResponse{.error = code_of(error)});
+                            }
                             move_queues(context, caller, *request, std::move(responder));
                           });
   context.coordinators.post_to_owner(request->group, [group = std::string(request->group), done = std::move(done)](

@@ -35,8 +35,9 @@ void abort_in_partition(const Context& context, const Caller& caller, const Writ
   const ProducerId producer(static_cast<std::uint64_t>(marker.producer_id));
   if (!there || there->of(producer).empty() || !there->of(producer).back().open()) return;  // nothing to abort
   const metadata::ListedTransaction& open = there->of(producer).back();
-  if (std::cmp_not_equal(open.producer.epoch, marker.producer_epoch))
+  if (std::cmp_not_equal(open.producer.epoch, marker.producer_epoch)) {
     return refuse(result, KafkaError::kInvalidProducerEpoch, {});
+  }
   const admin::Call call = admin_call(context, caller, "abort the transaction of " + *open.transactional_id);
   context.transactions.abort(open, admin::audited(call, [&result, end = steps.call()](const Status& aborted) {
                                if (!aborted) refuse(result, aborted.error());
@@ -67,9 +68,10 @@ void describe_transaction(const Caller& caller, const metadata::View& view,
     return refuse(to, KafkaError::kTransactionalIdAuthorizationFailed, {});
   }
   const auto id = view.transactions().ids.find(to.transactional_id);
-  if (!id)
+  if (!id) {
     return refuse(to, to.transactional_id.empty() ? KafkaError::kInvalidRequest : KafkaError::kTransactionalIdNotFound,
                   {});
+  }
   to.state = id->state_name();
   to.timeout_ms = static_cast<std::int32_t>(id->timeout_ms);
   to.start_ms = id->begun_ms;

@@ -89,8 +89,9 @@ KafkaError transactional_id_error(const Context& context, const Caller& caller, 
   if (!caller.check(metadata::Operation::kWrite, metadata::Resource::kTransactionalId, transactional_id)) {
     return KafkaError::kTransactionalIdAuthorizationFailed;
   }
-  if (transactional_id.empty() || transactional_id.size() > limits::kMaxTransactionalIdBytes)
+  if (transactional_id.empty() || transactional_id.size() > limits::kMaxTransactionalIdBytes) {
     return KafkaError::kInvalidRequest;
+  }
   return context.metadata.view()->level() < metadata::kTransactionsLevel ? KafkaError::kCoordinatorNotAvailable
                                                                          : KafkaError::kNone;
 }
@@ -124,8 +125,9 @@ void handle_add_partitions_to_txn(const Context& context, const Caller& caller,
     result.error = partition.error;
     error = KafkaError::kOperationNotAttempted;
   };
-  if (error == KafkaError::kNone)
+  if (error == KafkaError::kNone) {
     each_partition(caller, metadata::Operation::kWrite, *view, false, request, response, add);
+  }
   if (error != KafkaError::kNone) {
     set_partition_errors(response, error);
     return responder.send(response);
@@ -138,8 +140,9 @@ void handle_add_offsets_to_txn(const Context& context, const Caller& caller, con
                                Responder responder) {
   KafkaError error = transactional_id_error(context, caller, request.transactional_id);
   if (error == KafkaError::kNone) error = group_error(caller, metadata::Operation::kRead, request.group);
-  if (error == KafkaError::kNone && request.group.size() > metadata::kMaxConsumerGroupBytes)
+  if (error == KafkaError::kNone && request.group.size() > metadata::kMaxConsumerGroupBytes) {
     error = KafkaError::kInvalidGroupId;
+  }
   if (error != KafkaError::kNone) return responder.send(AddOffsetsToTxnResponse{.error = error});
   context.transactions.add_group(producer_in(request.transactional_id, request), std::string(request.group),
                                  *caller.origin, responding(AddOffsetsToTxnResponse(), std::move(responder)));

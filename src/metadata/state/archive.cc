@@ -65,8 +65,9 @@ std::string bucket_error(const View& view) {
 
 Cuts cuts_of(const View& view) {
   Cuts cuts;
-  for (const Cut& cut : view.archive().state.cuts())
+  for (const Cut& cut : view.archive().state.cuts()) {
     cuts[{PartitionId(cut.partition()), Epoch(cut.epoch())}] = Offset(cut.end());
+  }
   return cuts;
 }
 

@@ -21,8 +21,9 @@ void drop_checkpoint(Archive& archive) {
 
 Status report_node_bucket(Draft& draft, const NodeBucket& report) {
   const NodeInfo* const node = draft.find_node(NodeId(report.node_id()));
-  if (node == nullptr || node->incarnation != report.incarnation())
+  if (node == nullptr || node->incarnation != report.incarnation()) {
     return fail(ErrorCode::kConflict, "another disk by now");
+  }
   Archive& archive = draft.archive_for_writing();
   auto& nodes = *archive.state.mutable_nodes();
   const auto found = std::find_if(nodes.begin(), nodes.end(),
@@ -96,8 +97,9 @@ Status evict_segments(Draft& draft, Version index, const ChangeArchive::Evict& c
   auto partition = std::make_shared<PartitionInfo>(*before);
   for (const std::uint64_t id : command.segments()) {
     const auto position = partition->segments.position_of(SegmentId(id));
-    if (!position || !partition->segments[*position].evictable())
+    if (!position || !partition->segments[*position].evictable()) {
       return fail(ErrorCode::kConflict, "a segment is not in the bucket");
+    }
     SegmentInfo& segment = partition->segments.change(*position);
     segment.evicted = true;
     segment.replicas.clear();
@@ -122,17 +124,20 @@ Status begin_checkpoint(Draft& draft, Version index, const ChangeArchive::BeginC
 
 Status report_cuts(Draft& draft, const ChangeArchive::ReportCuts& command) {
   const ArchiveState& state = draft.archive().state;
-  if (state.in_flight() == 0 || state.in_flight() != command.checkpoint())
+  if (state.in_flight() == 0 || state.in_flight() != command.checkpoint()) {
     return fail(ErrorCode::kConflict, "the checkpoint has ended");
-  if (std::cmp_greater(state.cuts_size(), 4 * draft.partition_count()))
+  }
+  if (std::cmp_greater(state.cuts_size(), 4 * draft.partition_count())) {
     return fail(ErrorCode::kConflict, "too many cuts");
+  }
   draft.archive_for_writing().state.mutable_cuts()->MergeFrom(command.cuts());
   return {};
 }
 
 Status end_checkpoint(Draft& draft, const ChangeArchive::EndCheckpoint& command) {
-  if (draft.archive().state.in_flight() != command.checkpoint())
+  if (draft.archive().state.in_flight() != command.checkpoint()) {
     return fail(ErrorCode::kConflict, "the checkpoint has ended");
+  }
   Archive& archive = draft.archive_for_writing();
   drop_checkpoint(archive);
   if (command.recovery_point_ms() != 0) archive.state.set_recovery_point_ms(command.recovery_point_ms());

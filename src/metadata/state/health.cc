@@ -82,8 +82,9 @@ PartitionHealth judge_topics(const View& view, const std::set<NodeId>& unreachab
           health.remote_bytes += segment.bytes;
           continue;
         }
-        if (!segment.lost())
+        if (!segment.lost()) {
           health.backlog_bytes += segment.bytes - std::min(segment.bytes, segment.upload ? segment.upload->bytes() : 0);
+        }
         const std::size_t missing = expected - std::min(expected, count_replicas_up(view, segment, unreachable));
         lacks_replicas = lacks_replicas || missing > 0;
         if (!segment.lost()) health.missing_bytes += missing * segment.bytes;

@@ -39,8 +39,9 @@ void pin_uploads(Draft& draft, Version index, Snapshot& content) {
 Status undo_trim(Draft& draft, Version index, const Snapshot::Topic& from, const Snapshot& content) {
   const PartitionPtr before = draft.find_partition(PartitionId(from.id()));
   if (before == nullptr) return fail(ErrorCode::kTopicNotFound);
-  if (!before->segments.cleaned().empty() || before->cleaning->pass)
+  if (!before->segments.cleaned().empty() || before->cleaning->pass) {
     return fail(ErrorCode::kConflict, "it is being compacted");
+  }
   std::vector<SegmentInfo> segments;
   for (const Snapshot::Segment& segment : from.segments()) {
     WALRUS_ASSIGN(segments.emplace_back(), read_segment(segment));
@@ -130,8 +131,9 @@ Status stage_restored_piece(Draft& draft, const ChangeArchive::RestorePiece& pie
   const ArchiveState& before = draft.archive().state;
   const bool continues = piece.id() == before.staged_id() && piece.position() == before.staged().size();
   if (piece.position() != 0 && !continues) return fail(ErrorCode::kConflict, "another restore has begun meanwhile");
-  if (piece.position() + piece.bytes().size() > kMaxRestoredTopicBytes)
+  if (piece.position() + piece.bytes().size() > kMaxRestoredTopicBytes) {
     return fail(ErrorCode::kRefused, "the topic has too many segments");
+  }
   ArchiveState& state = draft.archive_for_writing().state;
   state.set_staged_id(piece.id());
   state.mutable_staged()->erase(piece.position()).append(piece.bytes());
@@ -151,8 +153,9 @@ Status restore_topic(Draft& draft, Version index, const std::string& bytes) {
     return {};
   }
   WALRUS_ASSIGN(NewIds ids, create_partitions(draft, index, topic.name(), content));
-  for (const Snapshot::ConsumerGroup& group : content.consumer_groups())
+  for (const Snapshot::ConsumerGroup& group : content.consumer_groups()) {
     WALRUS_TRY(adopt_offsets(draft, index, ids, group));
+  }
   return adopt_transactions(draft, index, ids, content);
 }
 

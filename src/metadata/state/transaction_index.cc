@@ -202,8 +202,9 @@ Status restore_transactions(Draft& draft, const Snapshot& from) {
   for (const Snapshot::PartitionAborts& read : from.aborts()) {
     PartitionTransactions& to = partition_transactions_for_writing(draft, PartitionId(read.partition()));
     to.aborts_version = read.version();
-    for (const AbortEntryMessage& entry : read.entries())
+    for (const AbortEntryMessage& entry : read.entries()) {
       draft.for_writing(to.aborts).push_back(AbortEntry::read(entry));
+    }
   }
   return {};
 }
@@ -225,8 +226,9 @@ std::string broken_transactions(const Draft& draft) {
   std::size_t listed = 0;
   draft.transactions().partitions.each([&](const PartitionTransactions& one) {
     listed += one.listed.size();
-    if (!draft.find_partition(one.partition))
+    if (!draft.find_partition(one.partition)) {
       broken = fmt::format("transactions in the unknown partition {}", one.partition);
+    }
   });
   const bool counted = listed == partitions && partitions + groups == draft.transactions().entries;
   return counted ? broken : "the partitions of transactions are counted wrongly";

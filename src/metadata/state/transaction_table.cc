@@ -96,8 +96,9 @@ class TransactionChange {
     if (id.open() == nullptr) begin(id, add.time_ms());
     for (const std::uint64_t number : add.partitions()) {
       const PartitionId partition(number);
-      if (!id.open()->has(partition))
+      if (!id.open()->has(partition)) {
         list_in_partition(draft_, id, partition, draft_.find_partition(partition)->last().id);
+      }
     }
     if (add.has_group() && std::ranges::count(id.open()->groups, add.group()) == 0) {
       draft_.for_writing(id.unfinished.back()).groups.push_back(add.group());
@@ -260,8 +261,9 @@ class TransactionChange {
 }  // namespace
 
 Status change_transactions(Draft& draft, Version index, const ChangeTransactions& command, ChangeResults& results) {
-  if (std::cmp_greater(command.changes_size(), kIdsOfACommand))
+  if (std::cmp_greater(command.changes_size(), kIdsOfACommand)) {
     return fail(ErrorCode::kInvalidArgument, "too many changes");
+  }
   std::uint64_t number = 0;
   for (const ChangeTransactions::Change& change : command.changes()) {
     const Status status = TransactionChange(draft, index, kafka_producer_id(index, number++), change).apply();
@@ -285,8 +287,9 @@ Status join_transaction(Draft& draft, Version index, const CommitOffsets::Change
   const auto id = draft.transactions().ids.find(change.transaction().transactional_id());
   WALRUS_TRY(check_producer(id.get(), change.transaction()));
   if (id->open() != nullptr && std::ranges::count(id->open()->groups, change.group()) > 0) return {};
-  if (!change.adds_group())
+  if (!change.adds_group()) {
     return fail(ErrorCode::kInvalidTransactionState, "the group was not added to the transaction");
+  }
   ChangeTransactions::Change add;
   *add.mutable_producer() = change.transaction();
   add.mutable_add()->set_group(change.group());

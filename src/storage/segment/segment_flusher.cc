@@ -19,8 +19,9 @@ constexpr auto kSealedPause = std::chrono::milliseconds(20);
 /// Little of it is missing in its file, and nothing else is to be done there.
 bool lacks_little(LocalSegment& segment) {
   const FlushState& state = segment.flush_state();
-  if (state.forgotten || state.writing == FlushState::Work::kRunning || state.syncing != FlushState::Work::kIdle)
+  if (state.forgotten || state.writing == FlushState::Work::kRunning || state.syncing != FlushState::Work::kIdle) {
     return false;
+  }
   if (segment.file_failed() || segment.cutting() || segment.cut_unsynced()) return false;
   return segment.synced().position == segment.written().position && segment.unwritten() > 0 &&
          segment.unwritten() <= limits::kIndexIntervalBytes;

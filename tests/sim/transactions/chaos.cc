@@ -38,8 +38,9 @@ class TransactionChaos {
     nemesis_.emplace(bed_.cluster, faults_of(options_), [this](const std::string& fault) {
       if (options_.verbose) fmt::print("{}\n", fault);
     });
-    for (io::Duration left = options_.duration; left > 0s && bed_.violation().empty(); left -= 1s)
+    for (io::Duration left = options_.duration; left > 0s && bed_.violation().empty(); left -= 1s) {
       nemesis_->run_for(1s);
+    }
     nemesis_->heal();
     if (bed_.violation().empty()) finish();
     const io::SimWorld& world = bed_.cluster.world();
@@ -61,10 +62,12 @@ class TransactionChaos {
 
   void start_clients() {
     // Two producers with one id make zombies of each other.
-    for (const char* id : {"alone-v1", "shared-v1", "shared-v1"})
+    for (const char* id : {"alone-v1", "shared-v1", "shared-v1"}) {
       producers_.emplace_back().start(produce(id, Protocol::kV1));
-    for (const char* id : {"alone-v2", "shared-v2", "shared-v2"})
+    }
+    for (const char* id : {"alone-v2", "shared-v2", "shared-v2"}) {
       producers_.emplace_back().start(produce(id, Protocol::kV2));
+    }
     producers_.emplace_back().start(die_in_a_transaction());
     producers_.emplace_back().start(write_plain());
     for (const std::string& topic : bed_.topics) {

@@ -77,8 +77,9 @@ void CommittedReader::on_fetched(const kafka::FetchResponse::Partition& response
     storage::BatchReader reader(batch.view());
     const storage::BatchHeader header = reader.header();
     next = signed_offset(header.end_offset());
-    if (next > response.last_stable_offset)
+    if (next > response.last_stable_offset) {
       ledger_.found(fmt::format("T2: {} is sent past its last stable offset", topic_));
+    }
     std::erase_if(ranges, [&](const auto& range) {
       return range.first_offset < next && aborting.insert(range.producer_id).second;
     });
@@ -89,8 +90,9 @@ void CommittedReader::on_fetched(const kafka::FetchResponse::Partition& response
     const bool aborted = header.transactional() && aborting.contains(header.producer_id);
     while (const auto record = reader.next().value()) {
       if (header.transactional()) on_transactional(header, Ledger::transaction_of(record->value));
-      if (!aborted && signed_offset(record->offset) >= position_)
+      if (!aborted && signed_offset(record->offset) >= position_) {
         records.emplace(signed_offset(record->offset), record->value);
+      }
     }
   }
   if (!ranges.empty()) {
@@ -177,8 +179,9 @@ io::Flow<std::optional<CommittedReader::TextReply>> CommittedReader::ask(std::st
 
 io::Flow<> CommittedReader::fetch_text(std::int32_t max_bytes) {
   std::optional<TextReply> reply;
-  while (!reply)
+  while (!reply) {
     reply = co_await ask(fmt::format("FETCH {} {} max=100 bytes={} wait=200", topic_, position_, max_bytes));
+  }
   advance(reply->next, std::move(reply->records));
 }
 

@@ -71,10 +71,12 @@ io::Flow<> Testbed::check_topic(std::string topic) {
     ledger.found(fmt::format("L4: {} ends at {}, and is stable up to {}", topic, end, stable));
   }
   while (reader.position() < end) co_await reader.fetch();
-  if (reader.awaits_marker() && !ledger.compacted(topic))
+  if (reader.awaits_marker() && !ledger.compacted(topic)) {
     ledger.found(fmt::format("T3: a batch of {} has no marker", topic));
-  if (!ledger.has_all(topic, reader.records()))
+  }
+  if (!ledger.has_all(topic, reader.records())) {
     ledger.found(fmt::format("T1: committed records of {} are lost", topic));
+  }
   reader.seek(0);
   while (reader.position() < end) co_await reader.fetch_text();
 }

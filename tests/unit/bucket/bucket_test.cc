@@ -45,8 +45,9 @@ TEST(Listing, EndsOnlyWhereACompletePageSaysSo) {
       "<?xml version='1.0'?><ListBucketResult xmlns='a/b'><IsTruncated>false</IsTruncated><Marker/>"
       "<Contents><Key>p/a&amp;&#39;b</Key></Contents></ListBucketResult>";
   EXPECT_THAT(parse_listing(page, "p/").value().keys, ElementsAre("a&'b"));
-  for (std::size_t size = 0; size < page.size(); ++size)
+  for (std::size_t size = 0; size < page.size(); ++size) {
     EXPECT_FALSE(parse_listing(page.substr(0, size), "p/")) << size;
+  }
   EXPECT_FALSE(parse_listing(page, "other/"));
   EXPECT_FALSE(parse_listing("<Error><Code>InternalError</Code></Error>", ""));
   EXPECT_FALSE(parse_listing("<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>", ""));

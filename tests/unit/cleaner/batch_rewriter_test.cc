@@ -84,8 +84,9 @@ class Rewriting : public testing::Test {
     for (const SharedBytes& batch : log_) {
       const BatchHeader header = *storage::parse_batch_header(batch.view());
       std::string& shape = list.emplace_back();
-      for (Offset at = header.base_offset; at < header.end_offset(); at += 1)
+      for (Offset at = header.base_offset; at < header.end_offset(); at += 1) {
         shape += all.contains(at) ? all.at(at)[0] : '.';
+      }
       if (header.producer_id >= 0) shape += fmt::format(" {}:{}", header.producer_id, header.base_sequence);
     }
     return list;

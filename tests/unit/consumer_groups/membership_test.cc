@@ -30,8 +30,9 @@ class AssignedTest : public testing::Test {
     metadata::Command command;
     command.mutable_set_partitions()->set_name(name);
     command.mutable_set_partitions()->set_count(count);
-    if (const auto topic = cluster_.view()->find_topic(name))
+    if (const auto topic = cluster_.view()->find_topic(name)) {
       command.mutable_set_partitions()->set_topic_id(topic->id.value());
+    }
     ASSERT_TRUE(cluster_.apply(command).status);
   }
 

@@ -145,8 +145,9 @@ TEST_F(TransactionState, NoAbortedRangeCoversOffsetsThatAreGivenAgainAfterALoss)
 
 TEST_F(TransactionState, TransactionsThatWaitForMarkersAreBounded) {
   ASSERT_TRUE(init(by("x")));
-  for (std::size_t i = 0; i < limits::kMaxUnfinishedTransactions; ++i)
+  for (std::size_t i = 0; i < limits::kMaxUnfinishedTransactions; ++i) {
     ASSERT_TRUE(add(by("x"), a_) && end(by("x"), true));
+  }
   const Status refused = add(by("x"), b_);
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, ErrorCode::kOverloaded);

@@ -19,8 +19,9 @@ class ManySegments : public testing::Test {
     after.disk = store.disk->image_after_power_cut(after.world, model, store.disk->changes());
     ASSERT_TRUE(after.open());
     EXPECT_EQ(after.report.damage, std::vector<std::string>());
-    for (std::uint64_t i = 1; i <= count_; ++i)
+    for (std::uint64_t i = 1; i <= count_; ++i) {
       EXPECT_EQ(after.values(after.segment(key_of(i))), std::vector{std::to_string(i)});
+    }
   }
 
   std::uint64_t count_ = 0;
@@ -60,8 +61,9 @@ TEST_F(ManySegments, SealedAtOnceAreCompletedLaterOrAtTheClose) {
     EXPECT_FALSE(*store.disk->exists(layout::segment_log(kNode, key_of(count_))));
     if (closes) ASSERT_TRUE(store.close());
     store.world.run_for(3s);
-    for (std::uint64_t i = 1; i <= count_; ++i)
+    for (std::uint64_t i = 1; i <= count_; ++i) {
       EXPECT_TRUE(*store.disk->exists(layout::segment_index(kNode, key_of(i))));
+    }
     expect_all_after_power_cut(store, io::CrashModel::kLoseUnsynced);
   }
 }
