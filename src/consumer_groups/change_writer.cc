@@ -55,10 +55,15 @@ GroupError outcome_of_change(const metadata::View& view, const ChangeWriter::Cha
 class Parts : public std::enable_shared_from_this<Parts> {
  public:
   explicit Parts(ChangeWriter::Done done) : done_(std::move(done)) {}
-  ~Parts() { done_(error_); }
+  /// A part whose callback was dropped may not be written, so the whole gets no outcome either.
+  ~Parts() {
+    if (unfinished_ == 0) done_(error_);
+  }
 
   ChangeWriter::Done add_part() {
+    ++unfinished_;
     return [self = shared_from_this()](GroupError error) {
+      --self->unfinished_;
       if (self->error_ == GroupError::kNone) self->error_ = error;
     };
   }
@@ -66,6 +71,7 @@ class Parts : public std::enable_shared_from_this<Parts> {
  private:
   ChangeWriter::Done done_;
   GroupError error_ = GroupError::kNone;
+  std::size_t unfinished_ = 0;
 };
 
 }  // namespace

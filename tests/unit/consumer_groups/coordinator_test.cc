@@ -262,6 +262,13 @@ TEST_F(CoordinatorTest, AReplacedCoordinatorExpelsNoMemberOfItsSuccessor) {
   EXPECT_EQ(beat(coordinator(), "stranger", joined.epoch).error, GroupError::kUnknownMemberId);
 }
 
+TEST_F(CoordinatorTest, AWriteThatEndsWithItsWriterIsNotCalledDone) {
+  Node& node = *nodes_.at(where());
+  bool written = false;
+  ChangeWriter(node.loop, node.metadata).write_with_members({}, "members", [&](GroupError) { written = true; });
+  EXPECT_FALSE(written);
+}
+
 TEST_F(CoordinatorTest, AGroupIsDeletedWhenItIsEmpty) {
   const auto remove = [&] {
     const auto forget = [](const Membership&, ChangeWriter::Change& change) {
