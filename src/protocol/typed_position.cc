@@ -151,10 +151,10 @@ Result<std::string> normalize_position(std::string_view text) {
 
 Result<std::int64_t> parse_typed_time(std::string_view text) {
   if (text == "latest") return INT64_MAX;
-  WALRUS_ASSIGN(const std::string position, normalize_position((text.starts_with('@') ? "" : "@") + std::string(text)));
-  const auto ms = parse_number(std::string_view(position).substr(1));
-  if (!ms || *ms > INT64_MAX) return fail(ErrorCode::kInvalidArgument, "this is not a time");
-  return static_cast<std::int64_t>(*ms);
+  const auto position = normalize_position((text.starts_with('@') ? "" : "@") + std::string(text));
+  const auto ms = position ? parse_number(std::string_view(*position).substr(1)) : std::nullopt;
+  if (ms && *ms <= INT64_MAX) return static_cast<std::int64_t>(*ms);
+  return fail(ErrorCode::kInvalidArgument, "write a time such as 2026-12-20T10:00:00Z, seconds since 1970, or latest");
 }
 
 }  // namespace walrus::protocol
