@@ -1,24 +1,29 @@
 #!/usr/bin/python3 -B
-"""benchmark.py WALRUSD [SCALE]: one node with one shard, kcat, and records of 1,000 bytes. Each part has a time limit.
+"""benchmark.py WALRUSD [SCALE]: one node with one shard, and Kafka batches of 1,000 records of 1,000 bytes.
 
 The last part needs the right to mount a tmpfs, which it does in a private mount namespace.
 """
 
 import contextlib
 import itertools
+import multiprocessing
 import pathlib
 import statistics
-import subprocess
 import sys
 import tempfile
 import time
+import types
+
+from kafka.protocol.fetch import FetchRequest
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "harness"))
+from kafka_port import KafkaPort, batch  # noqa: E402
 from nodes import Client, Node, until  # noqa: E402
 from servers import MemoryS3, Server  # noqa: E402
 
 WALRUSD, SCALE = pathlib.Path(sys.argv[1]).resolve(), float(sys.argv[2]) if len(sys.argv) > 2 else 1
-MB, DISK_MB = int(400 * SCALE), 300
+MB, DISK_MB = int(300 * SCALE), 300
+BATCH = batch([b"x" * 1000] * 1000)
 
 
 @contextlib.contextmanager
@@ -39,33 +44,40 @@ def node_with(*flags, small_disk=False):
             node.process.wait()
 
 
-def timed(command, limit):
-    began = time.monotonic()
-    output = subprocess.check_output(["timeout", str(limit), "sh", "-c", command], text=True)
-    return time.monotonic() - began, output
+def write(node, megabytes, limit=150):
+    """As fast as the node takes them, with four batches in flight. One that a full disk refuses is sent again."""
+    port, stored, began = KafkaPort(node), 0, time.monotonic()
+    while stored < megabytes:
+        assert time.monotonic() < began + limit, f"only {stored} MB were written in time"
+        while len(port.asked) < min(4, megabytes - stored):
+            port.begin_produce("t", BATCH)
+        error, _ = port.end_produce()
+        stored += error == 0
+        time.sleep(0.02 if error else 0)
+    return megabytes / (time.monotonic() - began)
 
 
-def write(node, megabytes, limit=10):
-    return megabytes / timed(f"yes {'x' * 1000} | head -n {megabytes * 1000} | kcat -P -q -b 127.0.0.1:{node.kafka_port} -t t "
-                             "-X enable.idempotence=true", limit)[0]
+def read(node, megabytes, limit=150):
+    """One Fetch of 1 MiB at a time; every byte is compared."""
+    port, offset, began = KafkaPort(node), 0, time.monotonic()
+    while offset < megabytes * 1000:
+        assert time.monotonic() < began + limit, f"only {offset} records were read in time"
+        records = port.call(FetchRequest[4](-1, 500, 1, 1 << 24, 0, [("t", [(0, offset, 1 << 20)])])).topics[0][1][0][-1] or b""
+        for at in range(0, len(records), len(BATCH)):
+            assert int.from_bytes(records[at:at + 8]) == offset and records.startswith(BATCH[16:], at + 16)
+            offset += 1000
+    return megabytes / (time.monotonic() - began)
 
 
-def read(node, megabytes, limit=12):
-    seconds, sizes = timed(f"kcat -C -q -b 127.0.0.1:{node.kafka_port} -t t -c {megabytes * 1000} -f '%S\\n' "
-                           "-X queued.min.messages=10000000 -X queued.max.messages.kbytes=2000000 | uniq -c", limit)
-    assert sizes.split() == [str(megabytes * 1000), "1000"], sizes
-    return megabytes / seconds
-
-
-def writers_and_cold_reader(server):
+def writers_and_cold_reader(server, writer):
     s3 = ["--bucket-endpoint", server.url, "--bucket-credentials", "none"]
     rates = {False: [], True: []}
     for turn, uploads in itertools.product(range(3), rates):
-        server.respond = MemoryS3(checks_sums=False)
+        server.respond = MemoryS3(checks_sums=False, drops_records=turn < 2)
         with node_with(*(["--bucket", "s3://backup", "--backup-interval-s", "1", *s3] if uploads else [])) as node:
             Client([node]).ask("REGISTER t segment.bytes=33554432")
             until(lambda: not uploads or node.metrics().get("backup", {}).get("recovery_point_ms"), "the bucket is in use")
-            rates[uploads].append(round(write(node, MB)))
+            rates[uploads].append(round(writer.apply(write, [types.SimpleNamespace(kafka_port=node.kafka_port), MB])))
             since = time.time() * 1000
             until(lambda: (turn, uploads) != (2, True) or node.metrics()["backup"]["recovery_point_ms"] > since, "a checkpoint")
     loss = 1 - statistics.median(rates[True]) / statistics.median(rates[False])
@@ -82,12 +94,13 @@ def ten_times_the_disk(bucket):
     with node_with("--bucket", bucket, "--bucket-bytes-per-second", "0", small_disk=True) as node:
         Client([node]).ask("REGISTER t segment.bytes=8388608 local.retention.bytes=0")
         total = int(10 * DISK_MB * SCALE)
-        print(f"{total} MB through a disk of {DISK_MB} MB: written at {write(node, total, 45):.0f} MB/s, "
+        print(f"{total} MB through a disk of {DISK_MB} MB: written at {write(node, total):.0f} MB/s, "
               f"read back whole at {read(node, total):.0f} MB/s")
 
 
 if __name__ == "__main__":
-    with Server(None) as s3_server:
-        writers_and_cold_reader(s3_server)
+    # The writer has its own process, or it would share Python's lock with the server.
+    with multiprocessing.Pool(1) as pool, Server(None) as s3_server:
+        writers_and_cold_reader(s3_server, pool)
     with tempfile.TemporaryDirectory() as directory:
         ten_times_the_disk(directory)

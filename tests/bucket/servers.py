@@ -63,8 +63,8 @@ class Server(http.server.ThreadingHTTPServer):
 class MemoryS3:
     """Like older servers it rejects the newer checksum headers. It does not check signatures."""
 
-    def __init__(self, checks_sums=True):
-        self.objects, self.checks_sums = {}, checks_sums
+    def __init__(self, checks_sums=True, drops_records=False):
+        self.objects, self.checks_sums, self.drops_records = {}, checks_sums, drops_records
 
     def __call__(self, request):
         path, _, query = request.path.partition("?")
@@ -76,7 +76,7 @@ class MemoryS3:
         if request.command == "PUT":
             if self.checks_sums and base64.b64decode(request.headers["content-md5"]) != hashlib.md5(request.body).digest():
                 return error(400, "BadDigest")
-            self.objects[key] = request.body
+            self.objects[key] = b"" if self.drops_records and len(request.body) > 500_000 else request.body
             return 200, b""
         if request.command == "DELETE":
             self.objects.pop(key, None)
