@@ -210,3 +210,11 @@ class Operations(ConsoleCase):
         page.open(node, "topics/logs")
         page.see("This port shows no records")
         self.assertIn("--http-api", page.run("return document.querySelector('main button:disabled').title"))
+
+    def test_the_overview_shows_the_error_and_the_recovery_point_of_the_backup(self):
+        node, page = self.start("--bucket", self.folder / "bucket", "--backup-interval-s", "1"), self.page
+        page.open(node)
+        page.see("is not a directory")
+        (self.folder / "bucket").mkdir()
+        page.see("recovery point")
+        page.see_no("The backup is held up")
