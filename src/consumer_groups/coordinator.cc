@@ -378,15 +378,16 @@ std::vector<GroupSummary> Coordinator::list() {
   return groups;
 }
 
-void Coordinator::inspect(const std::string& group, InspectDone done) {
-  read(group, [this, group, done = std::move(done)](GroupError error, const metadata::ViewPtr& view) mutable {
+void Coordinator::inspect(const std::string& group, InspectDone done, bool confirmed) {
+  auto with_members = [this, group, done = std::move(done)](GroupError error, const metadata::ViewPtr& view) mutable {
     const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*view, group);
     if (error != GroupError::kNone || !known) return done(error, nullptr, view);
     const Group* const open = find(group);
     if (open != nullptr && open->epoch != Epoch()) return done(error, &open->members, view);
     const Membership stored(*known, loop_.now());
     done(error, &stored, view);
-  });
+  };
+  read(group, std::move(with_members), confirmed);
 }
 
 void Coordinator::describe(const std::string& group, std::move_only_function<void(GroupError, GroupDescription)> done) {

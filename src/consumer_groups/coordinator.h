@@ -74,7 +74,7 @@ class Coordinator {
   void ensure_empty_share_group(const std::string& group, Done done);
   /// Like read(), but with the members, which are valid during the callback. Null: an error, or no such group.
   using InspectDone = std::move_only_function<void(GroupError, const Membership*, const metadata::ViewPtr&)>;
-  void inspect(const std::string& group, InspectDone done);
+  void inspect(const std::string& group, InspectDone done, bool confirmed = false);
   /// The groups of this shard that this node coordinates.
   std::vector<GroupSummary> list();
   /// Only a classic group exists for this call.

@@ -98,10 +98,11 @@ GroupError plan_deletion(const consumer_groups::Membership& members, consumer_gr
 
 }  // namespace
 
-void inspect_group(const Context& context, const std::string& group, Coordinator::InspectDone done) {
-  context.coordinators.post_to_owner(group, [group, done = std::move(done)](Coordinator& coordinator) mutable {
-    coordinator.inspect(group, std::move(done));
-  });
+void inspect_group(const Context& context, const std::string& group, Coordinator::InspectDone done, bool confirmed) {
+  context.coordinators.post_to_owner(group,
+                                     [group, confirmed, done = std::move(done)](Coordinator& coordinator) mutable {
+                                       coordinator.inspect(group, std::move(done), confirmed);
+                                     });
 }
 
 void handle_find_coordinator(const Context& context, const Caller& caller, const FindCoordinatorRequest& request,

@@ -28,8 +28,9 @@ inline consumer_groups::MemberName member_name(std::string_view id, std::optiona
   return name;
 }
 
-/// `done` runs on the coordinator's loop.
-void inspect_group(const Context& context, const std::string& group, consumer_groups::Coordinator::InspectDone done);
+/// As Coordinator::inspect(); `done` runs on the coordinator's loop.
+void inspect_group(const Context& context, const std::string& group, consumer_groups::Coordinator::InspectDone done,
+                   bool confirmed = false);
 
 void handle_find_coordinator(const Context&, const Caller&, const FindCoordinatorRequest&, Responder);
 void handle_join_group(const Context&, const Caller&, const JoinGroupRequest&, Responder);

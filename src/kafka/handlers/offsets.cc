@@ -272,11 +272,13 @@ void handle_offset_fetch(const Context& context, const Caller& caller, Owned<Off
           if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(*view, group_response);
           end();
         });
-    inspect_group(context, group_response.name,
-                  [&group_request, done = std::move(done)](GroupError error, const consumer_groups::Membership* members,
-                                                           const metadata::ViewPtr& view) mutable {
-                    done(error != GroupError::kNone ? error : check_fetcher(members, group_request), view);
-                  });
+    inspect_group(
+        context, group_response.name,
+        [&group_request, done = std::move(done)](GroupError error, const consumer_groups::Membership* members,
+                                                 const metadata::ViewPtr& view) mutable {
+          done(error != GroupError::kNone ? error : check_fetcher(members, group_request), view);
+        },
+        request->stable);
   };
   OffsetFetchResponse outline;
   outline.groups.resize(request->groups.size());
