@@ -59,7 +59,7 @@ class Reading {
                              has_gaps_ ? " gaps=1" : "");
         },
         [this](const client::Records& got) {
-          has_gaps_ = has_gaps_ || (position().next != 0 && got[0].offset > position().next);
+          has_gaps_ = has_gaps_ || (position().next != 0 && first_of(got) > position().next);
           position().next = got.next_offset();
           position().fetch_from = std::to_string(got.next_offset());
           return true;
