@@ -74,7 +74,7 @@ Cuts cuts_of(const View& view) {
 bool checkpoint_awaits(const View& view, const PartitionInfo& partition, Offset end) {
   const Epoch began(view.archive().state.in_flight());
   return std::ranges::any_of(partition.segments, [&](const SegmentInfo& segment) {
-    return segment.epoch < began && segment.base < end && segment.end > segment.base && !segment.archived();
+    return segment.opened() < began && segment.base < end && segment.end > segment.base && !segment.archived();
   });
 }
 
