@@ -118,7 +118,10 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
   }
   void fail_over(const std::string& topic) {
     // The segment after a failover has two replicas, and would not survive the next one.
-    if (bed_.partition(topic)->last().replicas.size() < cluster_.ids().size()) roll(topic, {});
+    // A leader that has not seen the restart yet only transfers it.
+    for (int i = 0; i < 10 && bed_.partition(topic)->last().replicas.size() < cluster_.ids().size(); ++i) {
+      roll(topic, {});
+    }
     const NodeId lost = leader(topic);
     cluster_.cut_power(lost, io::CrashModel::kLoseUnsynced);
     if (!has_one_node()) bed_.until([&] { return leader(topic) != lost; }, "a failover");

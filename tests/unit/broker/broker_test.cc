@@ -389,7 +389,8 @@ TEST_F(BrokerTest, LooksAtItsTopicsWhenOneHasChangedAndNotWhenAGroupHasMoved) {
   run();
   ASSERT_TRUE(metadata.view()->groups(*led)->contains("g"));
   EXPECT_EQ(store.told(), told);
-  create("g");
+  limit_bytes_per_second(led->name, 1000);
+  run();
   EXPECT_GT(store.told(), told) << "the counter works";
 }
 
