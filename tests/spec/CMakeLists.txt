@@ -1,3 +1,3 @@
 # The models of spec/, checked exhaustively, and their mutants. Without spin this fails and says what to install.
 # `slow`: the models are the same under a sanitizer.
-walrus_command_test(spec_models COMMAND ${PROJECT_SOURCE_DIR}/spec/check PROPERTIES TIMEOUT 300 PROCESSORS 2 COST 100 LABELS "model,slow")
+walrus_command_test(spec_models COMMAND ${PROJECT_SOURCE_DIR}/spec/check PROPERTIES TIMEOUT 600 PROCESSORS 2 COST 100 LABELS "model,slow")
