@@ -99,7 +99,11 @@ void ShardRead::poll(std::uint32_t index) {
     return;
   }
   if (!entry.end && !reads_open) request_high_watermark(index, *partition, false);
-  if (reads && (reads_open || !skip_cold(index, *partition))) read(index, partition);
+  if (!reads || (!reads_open && skip_cold(index, *partition))) return;
+  const bool cold =
+      !reads_open && limits_.skips_cold && tails_.context().reader.is_cold(*partition->holding(entry.next));
+  // From the stable base on, each read asks the leader, so none completes at once.
+  cold&& entry.next < view->stable_base(*partition) ? read_cold(index, partition) : read(index, partition);
 }
 
 bool ShardRead::skip_cold(std::uint32_t index, const metadata::PartitionInfo& partition) {
@@ -107,13 +111,37 @@ bool ShardRead::skip_cold(std::uint32_t index, const metadata::PartitionInfo& pa
   if (cold == nullptr || (!limits_.skips_cold && bytes_read_ == 0)) return false;
   PartitionState& entry = partitions_[index];
   const metadata::SegmentInfo& segment = *partition.holding(entry.next);
-  entry.downloading = segment.remote() && cold->must_wait(segment, entry.next, [weak = weak_from_this(), index] {
-    const auto self = weak.lock();
-    if (!self || !self->limits_.may_wait) return;
-    self->partitions_[index].downloading = false;
-    self->on_tail_moved(index);
+  if (!tails_.context().reader.is_cold(segment)) return false;
+  entry.downloading = cold->must_wait(segment, entry.next, [weak = weak_from_this(), index] {
+    if (const auto self = weak.lock()) self->on_downloaded(index);
   });
   return entry.downloading;
+}
+
+void ShardRead::read_cold(std::uint32_t index, const metadata::PartitionPtr& partition) {
+  PartitionState& entry = partitions_[index];
+  const auto other_is_done = std::make_shared<bool>(false);
+  auto done = [weak = weak_from_this(), index, partition, from = entry.next,
+               other_is_done](Result<leader::TailRead> read) {
+    const auto self = weak.lock();
+    if (!self || self->broker_.expired()) return;
+    if (!std::exchange(*other_is_done, true)) {
+      return self->on_read(index, *partition, *partition->holding(from), std::move(read));
+    }
+    if (read) return self->on_downloaded(index);  // the next read finds all in the caches
+    self->partitions_[index].downloading = false;
+    self->fail_retriably(index, read.error());
+    self->run();
+  };
+  read_partition(tails_.context(), *partition, entry.next, std::min(entry.bytes, bytes_left()), limits_.isolation,
+                 std::move(done));
+  entry.downloading = !std::exchange(*other_is_done, true);
+}
+
+void ShardRead::on_downloaded(std::uint32_t index) {
+  if (!limits_.may_wait) return;
+  partitions_[index].downloading = false;
+  on_tail_moved(index);
 }
 
 storage::Segment* ShardRead::own_replica(const PartitionState& entry, const metadata::PartitionInfo& partition) const {

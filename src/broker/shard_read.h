@@ -76,6 +76,9 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   bool request_high_watermark(std::uint32_t index, const metadata::PartitionInfo& partition, bool poll_again);
   /// True if the next record has to be downloaded first, and this pass does not wait for that.
   bool skip_cold(std::uint32_t index, const metadata::PartitionInfo& partition);
+  /// Reads downloaded records. If their aborted ranges have to be downloaded, too, this pass does not wait for that.
+  void read_cold(std::uint32_t index, const metadata::PartitionPtr& partition);
+  void on_downloaded(std::uint32_t index);
   void read(std::uint32_t index, const metadata::PartitionPtr& partition);
   void on_read(std::uint32_t index, const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                Result<leader::TailRead> read);

@@ -23,9 +23,15 @@ std::unexpected<Error> no_bucket() {
 
 }  // namespace
 
+bool SealedReader::is_cold(const metadata::SegmentInfo& segment) const {
+  if (cold_ == nullptr || !segment.archived()) return segment.remote();
+  const metadata::ViewPtr view = metadata_.view();
+  return std::ranges::none_of(segment.replicas, [&](NodeId node) { return node == self_ || view->is_up(node); });
+}
+
 void SealedReader::read_sealed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                                Offset from, std::size_t max_bytes, storage::BatchesDone done) {
-  if (segment.remote()) {
+  if (is_cold(segment)) {
     return cold_ != nullptr ? cold_->read(partition.id, segment, from, max_bytes, std::move(done)) : done(no_bucket());
   }
   if (cold_ == nullptr || !segment.archived()) return read_held(partition, segment, from, max_bytes, std::move(done));

@@ -28,6 +28,8 @@ class SealedReader {
   /// Null: this node has no bucket.
   void set_cold_source(ColdSource* cold) { cold_ = cold; }
   ColdSource* cold_source() const { return cold_; }
+  /// The segment is read from the bucket: it is evicted, or all its holders are down.
+  bool is_cold(const metadata::SegmentInfo& segment) const;
 
   /// Batches of a sealed segment with records from `from` on, up to about `max_bytes` but at least one. `done` may run
   /// before the call returns. REQUIRES: `from` is in [base, end).

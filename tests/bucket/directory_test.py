@@ -158,6 +158,20 @@ class DirectoryTest(BucketCase):
         self.again(node, *self.flags)
         self.expect_filled(node)
 
+    def test_aborted_records_stay_hidden_when_their_index_is_in_the_bucket(self):
+        node = self.start(*self.flags)
+        Client([node]).ask("REGISTER t segment_entries=20")
+        producer = confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{node.kafka_port}", "transactional.id": "x", "linger.ms": 0})
+        producer.list_topics("t", 60)
+        producer.init_transactions(60)
+        for number in range(100):
+            producer.begin_transaction()
+            producer.produce("t", str(number))
+            producer.flush(60)
+            producer.abort_transaction(60) if number % 10 else producer.commit_transaction(60)
+        self.cli(node, "topic", "restore", "t", "--at", self.await_checkpoint(node), "--as", "cold")
+        self.assertEqual(kcat(node, "cold"), [str(number) for number in range(0, 100, 10)])
+
     def test_old_segments_leave_the_node_and_survive_a_change_of_the_bucket(self):
         node = self.start()
         self.assertNotIn("backup", node.metrics())
