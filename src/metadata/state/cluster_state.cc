@@ -54,6 +54,7 @@ Status put_access(Draft& draft, Result<AccessPtr> after) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(readability-function-size): a table, with one row for each command
 Status ClusterState::apply(Version index, const Command& command) {
   advance(index);
   results_.Clear();
