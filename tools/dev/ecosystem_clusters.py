@@ -91,10 +91,15 @@ class WalrusCluster:
             raise Trouble(f"walrus-cli {' '.join(command)}: {done.stderr}")
 
     def wait_until_complete(self) -> None:
+        """Until the cluster can lose a node: a segment that began while one was away needs both of the others."""
+        def is_complete(server: Walrus) -> bool:
+            metrics = json.loads(ask(server.port, "METRICS")[3:])
+            return bool(metrics["voters"] == 3 and metrics["partitions_short_of_copies"] == 0)
+
         deadline = time.monotonic() + 60
-        while not all(json.loads(ask(server.port, "METRICS")[3:])["voters"] == 3 for server in self.servers):
+        while not all(map(is_complete, self.servers)):
             if time.monotonic() > deadline:
-                raise Trouble("the three nodes have not formed a cluster within a minute")
+                raise Trouble("the three nodes have not formed a cluster with all replicas within a minute")
             time.sleep(0.1)
 
     def kill_leader(self, topic: str) -> None:
