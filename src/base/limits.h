@@ -118,7 +118,10 @@ inline constexpr std::size_t kSegmentWorthSyncBytes = 512 * kKiB;
 inline constexpr std::size_t kWalMaxKeptFiles = 8;          ///< full WAL files kept while segments gather that much
 inline constexpr std::size_t kSegmentReadBytes = 1 * kMiB;  ///< max size of one read of a file
 inline constexpr std::size_t kSegmentReadAheadBytes = 1 * kMiB;  ///< read ahead for a sequential reader
-inline constexpr std::size_t kSegmentFlushesInFlight = 16;       ///< segments written and synced at a time, per shard
+inline constexpr std::size_t kReadCacheBytes = 32 * kMiB;        ///< per shard
+inline constexpr auto kReadCacheLife = 5s;                       ///< of a chunk in it
+inline constexpr auto kReadAheadReservation = 250ms;        ///< a chunk that was read ahead is not evicted for so long
+inline constexpr std::size_t kSegmentFlushesInFlight = 16;  ///< segments written and synced at a time, per shard
 /// Directories that the loop syncs in a row before a WAL file is released. Each is a flush of the disk, so a
 /// pause follows.
 inline constexpr std::size_t kDirectorySyncsAtOnce = 16;

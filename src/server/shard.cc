@@ -34,6 +34,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
                                 .on_refused = context.on_refused,
                                 .tls = context.security.certificates().calls_nodes()});
   const storage::EngineOptions engine{.sync = config.fsync,
+                                      .read_cache_bytes = limits::kReadCacheBytes,
                                       .max_segment_files = storage::share_of_open_files(context.disk, config.shards),
                                       .volume = context.volume,
                                       .wal_write_times = &self->counters_->wal_syncs};

@@ -38,6 +38,7 @@ struct EngineOptions {
   std::size_t segment_worth_sync_bytes = limits::kSegmentWorthSyncBytes;
   std::size_t max_unwritten_bytes = limits::kMaxUnwrittenBytes;
   std::size_t max_unwritten_stalled_bytes = limits::kMaxUnwrittenStalledBytes;
+  std::size_t read_cache_bytes = 0;  ///< 0: all reads go through the page cache, as in an embedded store
   std::size_t index_interval_bytes = limits::kIndexIntervalBytes;
   std::size_t min_synced_together =
       256;  ///< with so many small files or directories, close() uses Disk::sync_together()

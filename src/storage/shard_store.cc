@@ -36,6 +36,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
   ~LocalShardStore() override {
     context_->gone = true;
+    context_->read_cache.clear();
     for (auto& [key, segment] : segments_) segment->close({ErrorCode::kShuttingDown, {}});
   }
 

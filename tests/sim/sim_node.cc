@@ -145,6 +145,8 @@ Status SimNode::open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint
   shard->metadata = std::make_unique<FaultyMetadata>(loop_, metadata_->client_for(loop_));
   storage::ShardStoreOptions store{.directory = kDirectory, .shard = number};
   store.engine.wal_file_bytes = 1 << 20;
+  store.engine.index_interval_bytes = 256;  // so that small segments have several chunks for the read cache
+  store.engine.read_cache_bytes = 64 << 10;
   store.engine.sync = options_.fsync;
   store.engine.test_only_ack_before_sync = planted(PlantedBug::kAckBeforeSync);
   WALRUS_ASSIGN(shard->store, storage::open_shard_store(disk, loop_, store));

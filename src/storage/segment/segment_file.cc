@@ -7,7 +7,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "storage/layout.h"
-#include "storage/segment/segment_read.h"
+#include "storage/segment/cached_read.h"
 
 namespace walrus::storage {
 
@@ -267,9 +267,10 @@ void SegmentFile::write_index(std::size_t to, const std::string& footer, io::Don
 }
 
 void SegmentFile::read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
-  auto read = std::make_shared<SegmentRead>(shared_from_this(), from, limit, max_bytes, std::move(done));
-  if (index_loaded_) return read->start();
-  load_index([read] { read->start(); });
+  if (index_loaded_) return CachedRead::start(shared_from_this(), from, limit, max_bytes, std::move(done));
+  load_index([self = shared_from_this(), from, limit, max_bytes, done = std::move(done)]() mutable {
+    CachedRead::start(self, from, limit, max_bytes, std::move(done));
+  });
 }
 
 void SegmentFile::find_time(std::int64_t timestamp_ms, std::move_only_function<void(Offset)> done) {

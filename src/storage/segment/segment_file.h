@@ -24,6 +24,7 @@
 #include "storage/promises/shard_promises.h"
 #include "storage/segment.h"
 #include "storage/segment/file_cache.h"
+#include "storage/segment/read_cache.h"
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/segment/segment_write.h"
@@ -39,6 +40,7 @@ struct SegmentContext {
   FileCache files;
   ShardPromises promises;
   std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
+  ReadCache read_cache{loop, options.read_cache_bytes};
   bool gone = false;
 };
 
@@ -108,6 +110,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   const SegmentIndex& index() const { return index_; }
 
  private:
+  friend class CachedRead;
   friend class SegmentRead;
 
   Result<Found> examine(io::File& data_file, std::uint64_t size);
@@ -134,6 +137,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   const std::string data_path_;
   const std::string index_path_;
 
+  std::uint64_t content_id_ = context_->read_cache.new_content_id();
   OffsetPosition written_;
   OffsetPosition synced_;
   FileCache::FilePtr dirty_;          // the open file while it holds writes that are not synced

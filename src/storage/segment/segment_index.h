@@ -26,6 +26,12 @@ struct IndexEntry {
   friend bool operator==(const IndexEntry&, const IndexEntry&) = default;
 };
 
+/// The whole batches between two entries.
+struct ChunkRange {
+  IndexEntry begin;
+  IndexEntry end;
+};
+
 /// What a sealed segment's index ends with.
 struct IndexFooter {
   Offset end;
@@ -49,6 +55,10 @@ class SegmentIndex {
   IndexEntry last_before(std::uint64_t position) const;
   /// Position of the first entry after `offset`; UINT64_MAX when there is none.
   std::uint64_t position_after(Offset offset) const;
+  /// The unit of the read cache. A chunk begins at the first entry from each multiple of this size on.
+  std::size_t chunk_bytes() const { return 4 * interval_bytes_; }
+  /// Nothing for the last chunk, which may still grow.
+  std::optional<ChunkRange> chunk_with(Offset offset) const;
   /// Drops the entries from this position on.
   void cut(std::uint64_t position);
 
