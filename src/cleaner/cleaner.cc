@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "cleaner/pass.h"
+#include "metadata/state/changed_partitions.h"
 
 namespace walrus::cleaner {
 namespace {
@@ -51,14 +52,11 @@ void Cleaner::follow(const metadata::View* before, const metadata::View& now) {
     return !partition || !partition->cleaning->pass || partition->cleaning->pass->began != each.first;
   };
   bool changed = std::erase_if(assigned_, has_ended) > 0;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    if (before != nullptr && &before->bucket(i) == &now.bucket(i)) continue;
-    for (const auto& [name, partition] : now.bucket(i).partitions) {
-      const std::optional<metadata::CleaningPass>& pass = partition->cleaning->pass;
-      if (!pass || pass->cleaner != context_.self || !context_.owns(name)) continue;
-      changed |= assigned_.try_emplace(pass->began, partition->id, nullptr).second;
-    }
-  }
+  metadata::each_changed_partition(before, now, [&](const auto*, const metadata::PartitionInfo& partition) {
+    const std::optional<metadata::CleaningPass>& pass = partition.cleaning->pass;
+    if (!pass || pass->cleaner != context_.self || !context_.owns(partition.name)) return;
+    changed |= assigned_.try_emplace(pass->began, partition.id, nullptr).second;
+  });
   if (changed) timer_ = context_.loop.after(io::Duration(0), [this] { start_passes(); });
 }
 

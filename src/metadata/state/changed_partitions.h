@@ -15,14 +15,10 @@ void each_changed_partition(const View* before, const View& now, Visit&& visit) 
   if (now.same_partitions(old)) return;
   for (std::size_t i = 0; i < View::kBuckets; ++i) {
     if (&old.bucket(i) == &now.bucket(i)) continue;
-    auto next = old.bucket(i).partitions.begin();
-    const auto end = old.bucket(i).partitions.end();
-    for (const auto& [name, partition] : now.bucket(i).partitions) {
-      while (next != end && next->second != partition && next->first < name) ++next;
-      const bool known = next != end && (next->second == partition || next->second->id == partition->id);
-      const PartitionInfo* const earlier = known ? (next++)->second.get() : nullptr;
-      if (earlier != partition.get()) visit(earlier, *partition);
-    }
+    now.bucket(i).partitions.each_changed(
+        old.bucket(i).partitions, [&](const PartitionPtr* earlier, const PartitionPtr& partition) {
+          visit(earlier != nullptr && (*earlier)->id == partition->id ? earlier->get() : nullptr, *partition);
+        });
   }
 }
 

@@ -15,7 +15,7 @@ ViewPtr Draft::publish() {
 }
 
 void Draft::put_partition(PartitionPtr partition) {
-  const bool is_new = ids_for_writing(partition->id).partitions.insert_or_assign(partition->id, partition).second;
+  const bool is_new = !std::exchange(ids_for_writing(partition->id).partitions[partition->id], partition);
   if (is_new && partition->index == 0) ++topic_count_;
   bucket_for_writing(partition->name).partitions[partition->name] = std::move(partition);
 }

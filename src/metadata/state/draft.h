@@ -37,6 +37,7 @@ class Draft : public View {
   std::map<NodeId, NodeInfo>& nodes_for_writing();
   std::map<PartitionId, DeletedPartition>& deleted_for_writing();
   ConfiguredGroups& configured_groups_for_writing() { return for_writing(configured_groups_); }
+  SegmentsLed& segments_led_for_writing() { return for_writing(segments_led_); }
   Archive& archive_for_writing() { return for_writing(archive_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
   /// Replaces `part` by a copy, unless no view shares it; a null one is created. Its owner must be writable.
@@ -53,7 +54,6 @@ class Draft : public View {
   // What views and snapshots do not have.
   std::uint32_t known_level;  ///< the highest metadata level that this program can apply
   raft::Members members;      ///< of the Raft group
-  std::map<NodeId, std::uint64_t> open_segments_led;
   std::map<Version, ProducerPtr> producers_by_age;
   std::size_t consumer_weight = 0;       ///< of all consumer groups
   std::size_t stored_members_bytes = 0;  ///< likewise

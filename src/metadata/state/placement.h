@@ -25,9 +25,6 @@ std::vector<NodeId> placement_order(const Nodes& nodes, NodeId previous, std::sp
 /// The same with `leader` first, if it is among them, and the nodes after it next, spread over racks.
 std::vector<NodeId> placement_led_by(const Nodes& nodes, NodeId leader, std::span<const NodeId> avoid = {});
 
-/// How many open segments each node leads; none for a node that is not there.
-using SegmentsLed = std::map<NodeId, std::uint64_t>;
-
 /// The node that leads the fewest of those that are up and not draining, the lowest id among equals. Nodes in `avoid`
 /// are left out, and degraded ones while there is another one. 0 when there is none.
 NodeId least_loaded(const Nodes& nodes, const SegmentsLed& led, std::span<const NodeId> avoid = {});

@@ -64,10 +64,10 @@ std::vector<NodeId> next_nodes(const Draft& draft, const PartitionInfo& partitio
     return placement_order(draft.nodes(), leader, avoid);
   }
   if (partition.topic->rotates_leader) {
-    const NodeId next = next_rotating_leader(draft.nodes(), draft.open_segments_led, leader, avoid);
+    const NodeId next = next_rotating_leader(draft.nodes(), draft.segments_led(), leader, avoid);
     return placement_led_by(draft.nodes(), next, avoid);
   }
-  return placement_led_by(draft.nodes(), leader_to_keep(draft.nodes(), draft.open_segments_led, leader, avoid), avoid);
+  return placement_led_by(draft.nodes(), leader_to_keep(draft.nodes(), draft.segments_led(), leader, avoid), avoid);
 }
 
 /// As seal_last(), with holders that were checked. They are empty when all records of the segment are lost.
@@ -126,7 +126,7 @@ std::shared_ptr<PartitionInfo> transfer_last(const Draft& draft, Version index, 
   for (const auto& [id, node] : draft.nodes()) {
     if (id == last.leader || !last.has_replica(id) || !node.serves()) passed_over.push_back(id);
   }
-  const NodeId leader = least_loaded(draft.nodes(), draft.open_segments_led, passed_over);
+  const NodeId leader = least_loaded(draft.nodes(), draft.segments_led(), passed_over);
   if (leader == NodeId()) return nullptr;
   auto partition = std::make_shared<PartitionInfo>(before);
   SegmentInfo& open = partition->segments.change_back();
@@ -151,8 +151,8 @@ Status seal_as_lost(Draft& draft, Version index, const PartitionInfo& before) {
   WALRUS_ASSIGN(auto partition, open_next(draft, index, before, {.end = end, .hash = 0, .bytes = 0, .latest_ms = 0}));
   ++draft.lost_segments_for_writing();
   move_groups_past_loss(draft, *partition, last.base, end);
-  --draft.open_segments_led[last.leader];
-  ++draft.open_segments_led[partition->last().leader];
+  --draft.segments_led_for_writing()[last.leader];
+  ++draft.segments_led_for_writing()[partition->last().leader];
   draft.put_partition(std::move(partition));
   return {};
 }
@@ -183,8 +183,8 @@ Status seal_and_open(Draft& draft, Version index, const SealAndOpen& command) {
   if (!partition) {
     WALRUS_ASSIGN(partition, seal_last(draft, index, *before, std::move(seal)));
   }
-  --draft.open_segments_led[last.leader];
-  ++draft.open_segments_led[partition->last().leader];
+  --draft.segments_led_for_writing()[last.leader];
+  ++draft.segments_led_for_writing()[partition->last().leader];
   Offset& shared = draft.groups_for_writing(*partition)[std::string(kSharedGroup)].offset;
   shared = std::max(shared, Offset(command.shared_cursor()));
   draft.put_partition(std::move(partition));
@@ -242,8 +242,8 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
                                            .holders = node_ids(command.holders()),
                                            .bytes = command.bytes(),
                                            .latest_ms = command.latest_ms()}));
-  --draft.open_segments_led[last.leader];
-  ++draft.open_segments_led[partition->last().leader];
+  --draft.segments_led_for_writing()[last.leader];
+  ++draft.segments_led_for_writing()[partition->last().leader];
   if (may_lose) rewind_groups_to(draft, *partition, end);
   if (last.lose_data) cut_aborts(draft, partition->id, end);
   draft.put_partition(std::move(partition));
@@ -287,7 +287,7 @@ Status fence_topic(Draft& draft, const FenceTopic& command) {
 }
 
 Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted) {
-  std::vector<NodeId> order = placement_order(draft.nodes(), least_loaded(draft.nodes(), draft.open_segments_led));
+  std::vector<NodeId> order = placement_order(draft.nodes(), least_loaded(draft.nodes(), draft.segments_led()));
   if (!order.empty()) std::ranges::rotate(order, order.end() - 1);  // the least loaded one itself leads
   spread_over_racks(draft.nodes(), order);
   return new_segment(draft, index, SegmentId(0), Offset(0), std::move(order), wanted);
@@ -360,7 +360,7 @@ Result<SegmentList> restore_segments(Draft& draft, const Snapshot::Topic& from) 
     WALRUS_ASSIGN(segments.emplace_back(), read_segment(segment));
     if (segments.back().lost()) ++draft.lost_segments_for_writing();
   }
-  if (!segments.empty() && !segments.back().sealed()) ++draft.open_segments_led[segments.back().leader];
+  if (!segments.empty() && !segments.back().sealed()) ++draft.segments_led_for_writing()[segments.back().leader];
   return SegmentList(std::move(segments));
 }
 

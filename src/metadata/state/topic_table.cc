@@ -73,7 +73,7 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
   // The nodes stay the same meanwhile, so only the first new partition can be refused, before anything has changed.
   for (std::uint32_t number = before; number < count; ++number) {
     WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted));
-    ++draft.open_segments_led[first.leader];
+    ++draft.segments_led_for_writing()[first.leader];
     draft.put_partition(
         std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
                                                             .name = partition_name(topic->name, number),
@@ -98,7 +98,7 @@ void delete_partition(Draft& draft, const PartitionInfo& partition) {
   if (!may_have_files.empty()) {
     draft.deleted_for_writing()[partition.id] = {.name = partition.name, .nodes = std::move(may_have_files)};
   }
-  if (!partition.last().sealed()) --draft.open_segments_led[partition.last().leader];
+  if (!partition.last().sealed()) --draft.segments_led_for_writing()[partition.last().leader];
   draft.lost_segments_for_writing() -=
       static_cast<std::uint64_t>(std::ranges::count_if(partition.segments, &SegmentInfo::lost));
   draft.erase_partition(partition);

@@ -83,15 +83,13 @@ std::uint32_t View::common_level() const {
 }
 
 PartitionPtr View::find_partition(std::string_view name) const {
-  const Bucket& bucket = *buckets_[bucket_of(name)];
-  const auto found = bucket.partitions.find(name);
-  return found == bucket.partitions.end() ? nullptr : found->second;
+  const PartitionPtr* const found = buckets_[bucket_of(name)]->partitions.find(name);
+  return found != nullptr ? *found : nullptr;
 }
 
 PartitionPtr View::find_partition(PartitionId id) const {
-  const auto& partitions = ids_[bucket_of(id)]->partitions;
-  const auto found = partitions.find(id);
-  return found == partitions.end() ? nullptr : found->second;
+  const PartitionPtr* const found = ids_[bucket_of(id)]->partitions.find(id);
+  return found != nullptr ? *found : nullptr;
 }
 
 PartitionPtr View::find_partition(const TopicInfo& topic, std::uint32_t index) const {
@@ -130,8 +128,8 @@ Offset View::shared_cursor(const PartitionInfo& partition) const {
 std::shared_ptr<const Groups> View::groups(const PartitionInfo& partition) const {
   static const auto none = std::make_shared<const Groups>();
   const Bucket& bucket = *buckets_[bucket_of(partition.name)];
-  const auto found = bucket.groups.find(partition.id);
-  return found == bucket.groups.end() ? none : found->second;
+  const auto* const found = bucket.groups.find(partition.id);
+  return found != nullptr ? *found : none;
 }
 
 const NodeInfo* View::find_node(NodeId id) const {
@@ -158,6 +156,18 @@ std::size_t View::partition_count() const {
   std::size_t count = 0;
   for (const auto& bucket : buckets_) count += bucket->partitions.size();
   return count;
+}
+
+std::vector<const PartitionInfo*> View::all_partitions() const {
+  std::vector<std::pair<PartitionId, const PartitionInfo*>> by_id;
+  for (const auto& ids : ids_) {
+    for (const auto& [id, partition] : ids->partitions) by_id.emplace_back(id, partition.get());
+  }
+  std::ranges::sort(by_id);
+  std::vector<const PartitionInfo*> partitions;
+  partitions.reserve(by_id.size());
+  for (const auto& [id, partition] : by_id) partitions.push_back(partition);
+  return partitions;
 }
 
 std::size_t View::bucket_of(std::string_view name) { return name_hash(name) >> 56; }

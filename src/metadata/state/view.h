@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -23,6 +24,7 @@
 #include "metadata/state/degradation.h"
 #include "metadata/state/groups.h"
 #include "metadata/state/segments.h"
+#include "metadata/state/shared_map.h"
 
 namespace walrus::metadata {
 
@@ -148,6 +150,9 @@ using ProducerPtr = std::shared_ptr<const ProducerInfo>;
 using GroupConfigs = std::map<std::string, std::string, std::less<>>;
 using ConfiguredGroups = std::map<std::string, std::shared_ptr<const GroupConfigs>, std::less<>>;
 
+/// How many open segments each node leads.
+using SegmentsLed = std::map<NodeId, std::uint64_t>;
+
 struct Archive;        // metadata/state/archive.h
 struct ConsumerGroup;  // metadata/state/consumer_groups.h
 struct Transactions;   // metadata/state/transactions.h
@@ -160,8 +165,8 @@ class View {
 
   static constexpr std::size_t kBuckets = 256;
   struct Bucket {
-    std::map<std::string, PartitionPtr, std::less<>> partitions;
-    std::unordered_map<PartitionId, std::shared_ptr<const Groups>> groups;
+    SharedMap<std::string, PartitionPtr> partitions;
+    SharedMap<PartitionId, std::shared_ptr<const Groups>> groups;
     std::map<std::string, ProducerPtr, std::less<>> producers;
     std::map<std::string, std::shared_ptr<const ConsumerGroup>, std::less<>> consumer_groups;  ///< of Kafka clients
   };
@@ -212,6 +217,11 @@ class View {
     return buckets_ | std::views::transform([](const auto& bucket) -> const Bucket& { return *bucket; });
   }
   std::size_t partition_count() const;
+  /// By id.
+  std::vector<const PartitionInfo*> all_partitions() const;
+  const SegmentsLed& segments_led() const { return *segments_led_; }
+  /// The shortest interval for a periodic scan of all partitions, so that scans take a constant share of a loop's time.
+  std::chrono::nanoseconds scan_interval() const { return std::chrono::microseconds(50 * partition_count()); }
   std::size_t topic_count() const { return topic_count_; }
   /// True when no partition and no producer differs between the two views. Positions of groups do not count.
   bool same_partitions(const View& other) const { return ids_ == other.ids_; }
@@ -221,7 +231,7 @@ class View {
  private:
   friend class Draft;  // copies on write: an unchanged bucket is shared with the view before
   struct Ids {
-    std::unordered_map<PartitionId, PartitionPtr> partitions;
+    SharedMap<PartitionId, PartitionPtr> partitions;
     std::unordered_map<ProducerId, ProducerPtr> producers;
   };
   View();
@@ -237,6 +247,7 @@ class View {
   std::size_t topic_count_ = 0;
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
+  std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();
   std::shared_ptr<const ConfiguredGroups> configured_groups_;
   std::shared_ptr<const Archive> archive_;  // null until a node has a bucket
   std::shared_ptr<const Access> access_;
