@@ -244,6 +244,7 @@ Status Consensus::install(const Message& from) {
                           .data = std::string(from.data.view())};
   log::info("raft: a snapshot up to entry {} replaces the state here, which is at entry {}", snapshot.index,
             applied_.index());
+  pending_snapshot_.reset();
   WALRUS_TRY(stored_.save_snapshot(snapshot));
   snapshots_.snapshot_saved();
   WALRUS_TRY(applied_.restore(snapshot));
@@ -278,11 +279,33 @@ void Consensus::commit_own_term() {
   queue(std::move(update));
 }
 
+/// Begins or continues a snapshot, and returns it once it is complete. In one piece, a large state would hold up the
+/// heartbeats for as long as an election timeout.
+std::optional<Snapshot> Consensus::step_snapshot() {
+  if (next_snapshot_step_.armed() || !applied_.can_snapshot() || reported_index_ < applied_.index()) {
+    return std::nullopt;
+  }
+  if (pending_snapshot_ && pending_snapshot_->snapshot.members_index != applied_.members_index()) {
+    pending_snapshot_.reset();
+  }
+  if (!pending_snapshot_) {
+    if (!snapshots_.is_due(applied_.index(), stored_.snapshot().index, stored_.snapshot_bytes())) return std::nullopt;
+    pending_snapshot_ = applied_.begin_snapshot(stored_.term_of(applied_.index()));
+  }
+  if (auto data = pending_snapshot_->next_step()) {
+    pending_snapshot_->snapshot.data = *std::move(data);
+    return std::exchange(pending_snapshot_, std::nullopt)->snapshot;
+  }
+  next_snapshot_step_ = loop_.after(std::chrono::milliseconds(5), [this] {
+    if (core_) process(Update());
+  });
+  return std::nullopt;
+}
+
 Status Consensus::save_snapshot_if_due() {
-  if (!snapshots_.is_due(applied_.index(), stored_.snapshot().index, stored_.snapshot_bytes())) return {};
-  if (!applied_.can_snapshot() || reported_index_ < applied_.index()) return {};
-  const Snapshot snapshot = applied_.snapshot(stored_.term_of(applied_.index()));
-  if (auto status = stored_.save_snapshot(snapshot); !status) {
+  const std::optional<Snapshot> snapshot = step_snapshot();
+  if (!snapshot) return {};
+  if (auto status = stored_.save_snapshot(*snapshot); !status) {
     if (!is_retriable(status.error())) return status;
     log::warn("raft: no snapshot can be written now: {}", status.error().message());
     snapshots_.postpone(applied_.index());

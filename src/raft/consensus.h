@@ -139,6 +139,7 @@ class Consensus {
   Status apply_committed();
   void commit_own_term();
   Status save_snapshot_if_due();
+  std::optional<Snapshot> step_snapshot();
   void announce_commit();
   void update_ready();
 
@@ -163,6 +164,8 @@ class Consensus {
   DiskState stored_;
   AppliedState applied_;
   SnapshotSchedule snapshots_;
+  std::optional<PendingSnapshot> pending_snapshot_;
+  io::Timer next_snapshot_step_;
   Contacts contacts_;
   CommitAnnouncer announcer_;
 

@@ -2,6 +2,7 @@
 // small, earlier when they are large. One thread.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
@@ -27,11 +28,13 @@ class SnapshotSchedule {
     const std::uint64_t entries = applied - snapshot_index;
     if (entries < threshold_entries_ || applied < not_before_index_) return false;
     // A large state is not written out for a few small entries.
-    return bytes_since_snapshot_ >= snapshot_bytes || entries >= kLargeStateFactor * threshold_entries_;
+    return bytes_since_snapshot_ >= snapshot_bytes ||
+           entries >= std::max(kLargeStateFactor * threshold_entries_, snapshot_bytes / kStateBytesPerEntry);
   }
 
  private:
   static constexpr std::uint64_t kLargeStateFactor = 8;
+  static constexpr std::uint64_t kStateBytesPerEntry = 128;  // so the cost of snapshots for each entry is bounded
 
   const std::uint64_t threshold_entries_;
   std::uint64_t bytes_since_snapshot_ = 0;

@@ -29,9 +29,9 @@ Status AppliedState::restore(const Snapshot& snapshot) {
   return {};
 }
 
-Snapshot AppliedState::snapshot(std::uint64_t term) const {
-  return {
-      .index = index_, .term = term, .members_index = members_index_, .members = members_, .data = machine_.snapshot()};
+PendingSnapshot AppliedState::begin_snapshot(std::uint64_t term) const {
+  return {{.index = index_, .term = term, .members_index = members_index_, .members = members_},
+          machine_.begin_snapshot()};
 }
 
 }  // namespace walrus::raft

@@ -3,6 +3,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -13,6 +15,15 @@
 
 namespace walrus::raft {
 
+/// Each call serializes a part of a state, and the last one returns all of it. Entries may be applied between the
+/// calls.
+using SnapshotSteps = std::move_only_function<std::optional<std::string>()>;
+
+struct PendingSnapshot {
+  Snapshot snapshot;  ///< without its data
+  SnapshotSteps next_step;
+};
+
 class StateMachine {
  public:
   virtual ~StateMachine() = default;
@@ -22,7 +33,7 @@ class StateMachine {
   virtual void skip(std::uint64_t index) = 0;
   virtual void apply_members(std::uint64_t index, const Members& members) = 0;
   /// The state after the last applied entry.
-  virtual std::string snapshot() = 0;
+  virtual SnapshotSteps begin_snapshot() = 0;
   /// Replaces the state by that of a snapshot at `index`.
   virtual Status restore(std::uint64_t index, std::string_view data, const Members& members) = 0;
 };
@@ -41,7 +52,8 @@ class AppliedState {
   /// False until a membership entry is applied: a snapshot must name the members.
   bool can_snapshot() const { return members_index_ > 0; }
   /// `term`: of the entry at index().
-  Snapshot snapshot(std::uint64_t term) const;
+  PendingSnapshot begin_snapshot(std::uint64_t term) const;
+  std::uint64_t members_index() const { return members_index_; }
 
  private:
   StateMachine& machine_;

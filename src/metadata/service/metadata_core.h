@@ -52,7 +52,7 @@ class MetadataCore final : public raft::StateMachine, public raft::Host, public 
   Status apply(std::uint64_t index, std::uint64_t term, std::string_view command) override;
   void skip(std::uint64_t index) override;
   void apply_members(std::uint64_t index, const raft::Members& members) override;
-  std::string snapshot() override { return state_.snapshot(); }
+  raft::SnapshotSteps begin_snapshot() override { return state_.begin_snapshot(); }
   Status restore(std::uint64_t index, std::string_view data, const raft::Members& members) override;
 
   // raft::Host.

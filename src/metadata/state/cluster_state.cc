@@ -176,7 +176,25 @@ ViewPtr ClusterState::view() {
   return published_;
 }
 
-std::string ClusterState::snapshot() const {
+std::string ClusterState::snapshot() const { return snapshot_with(draft_.all_partitions()); }
+
+/// Serialized messages that follow each other are parsed as one.
+raft::SnapshotSteps ClusterState::begin_snapshot() {
+  constexpr std::size_t kPartitionsPerStep = 1'000;
+  draft_.publish();  // afterwards this state writes to no part that it shares with the copy
+  return [frozen = *this, partitions = draft_.all_partitions(), written = std::size_t{0},
+          bytes = std::string()]() mutable -> std::optional<std::string> {
+    const auto rest = std::span(partitions).subspan(written);
+    if (rest.size() <= kPartitionsPerStep) return std::move(bytes) + frozen.snapshot_with(rest);
+    Snapshot part;
+    write_partitions(frozen.draft_, rest.first(kPartitionsPerStep), part);
+    part.AppendToString(&bytes);
+    written += kPartitionsPerStep;
+    return std::nullopt;
+  };
+}
+
+std::string ClusterState::snapshot_with(std::span<const PartitionInfo* const> partitions) const {
   Snapshot to;
   to.set_format(kSnapshotFormat);
   to.set_version(draft_.version());
@@ -184,7 +202,8 @@ std::string ClusterState::snapshot() const {
   if (!draft_.cluster_id().is_nil()) to.set_cluster_id(uuid_bytes(draft_.cluster_id()));
   write_nodes(draft_, to);
   if (draft_.archive().state.ByteSizeLong() > 0) *to.mutable_archive() = draft_.archive().state;
-  write_topics(draft_, to);
+  write_partitions(draft_, partitions, to);
+  write_deleted_partitions(draft_, to);
   write_producers(draft_, to);
   write_consumer_groups(draft_, to);
   write_group_configs(draft_, to);

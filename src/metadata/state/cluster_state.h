@@ -20,6 +20,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -30,6 +31,7 @@
 #include "metadata/state/feature_level.h"
 #include "metadata/state/view.h"
 #include "raft/entry.h"
+#include "raft/state_machine.h"
 
 namespace walrus::metadata {
 
@@ -53,12 +55,15 @@ class ClusterState {
 
   /// Serialized metadata.Snapshot. The members are not in it: they belong to Raft's own part of a snapshot.
   std::string snapshot() const;
+  /// The same message, for the state as it is now. Its fields may have another order.
+  raft::SnapshotSteps begin_snapshot();
   Status restore(std::string_view snapshot);
 
   /// The first broken invariant, by name, with the partition; empty when all hold. For tests and after a restore.
   std::string broken_invariant() const;
 
  private:
+  std::string snapshot_with(std::span<const PartitionInfo* const> partitions) const;
   Status apply_to_archive(Version index, const ChangeArchive& command);
 
   Draft draft_;

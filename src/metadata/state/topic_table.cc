@@ -252,13 +252,11 @@ void forget_deletions_of(Draft& draft, NodeId node) {
   std::erase_if(deleted, [](const auto& partition) { return partition.second.nodes.empty(); });
 }
 
-void write_topics(const Draft& draft, Snapshot& to) {
-  std::vector<PartitionPtr> partitions;
-  for (const View::Bucket& bucket : draft.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) partitions.push_back(partition);
-  }
-  std::ranges::sort(partitions, {}, [](const PartitionPtr& partition) { return partition->id; });
-  for (const PartitionPtr& partition : partitions) write_partition(draft, *partition, *to.add_topics());
+void write_partitions(const Draft& draft, std::span<const PartitionInfo* const> partitions, Snapshot& to) {
+  for (const PartitionInfo* partition : partitions) write_partition(draft, *partition, *to.add_topics());
+}
+
+void write_deleted_partitions(const Draft& draft, Snapshot& to) {
   for (const auto& [id, partition] : draft.deleted_partitions()) {
     Snapshot::DeletedTopic& deleted = *to.add_deleted_topics();
     deleted.set_id(id.value());

@@ -128,6 +128,7 @@ TEST(RaftFaults, WhatWasAcknowledgedIsAppliedExactlyOnceOnEveryNode) {
     const std::uint64_t seed = first_seed + round;
     SCOPED_TRACE(fmt::format("seed {} (round {})", seed, round));
     RaftGroup group(seed, {.snapshot_threshold = 30, .snapshot_trailing = 20, .log_file_bytes = 8192, .loss = 0.02});
+    group.max_snapshot_steps = 40;
     group.start_voters(round % 2 == 0 ? 3 : 5);
     Faults faults(group, seed);
     faults.run(80);
@@ -192,6 +193,7 @@ TEST(RaftFaults, AllOriginalMembersCanBeReplacedOneByOneUnderLoadAndCrashes) {
     SCOPED_TRACE(fmt::format("seed {} (round {})", seed, round));
     io::Random random(seed);
     RaftGroup group(seed, {.snapshot_threshold = 30, .snapshot_trailing = 20, .log_file_bytes = 8192, .loss = 0.01});
+    group.max_snapshot_steps = 40;
     group.start_voters(3);
     std::set<std::uint64_t> wanted{1, 2, 3};
     for (std::uint64_t next = 4; next <= 9; ++next) {

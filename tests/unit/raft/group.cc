@@ -30,10 +30,12 @@ void ListMachine::apply_members(std::uint64_t index, const Members& members) {
   group->check_applied(index, 0, encode_members(members));
 }
 
-std::string ListMachine::snapshot() {
+SnapshotSteps ListMachine::begin_snapshot() {
   std::string data = fmt::format("{}\n", last);
   for (const auto& [index, entry] : applied) data += fmt::format("{} {} {}\n", index, entry.term, entry.command);
-  return data;
+  return [data, left = last % group->max_snapshot_steps]() mutable {
+    return left-- == 0 ? std::optional(data) : std::nullopt;
+  };
 }
 
 Status ListMachine::restore(std::uint64_t index, std::string_view data, const Members&) {

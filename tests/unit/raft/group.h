@@ -28,7 +28,7 @@ class ListMachine final : public StateMachine {
   Status apply(std::uint64_t index, std::uint64_t term, std::string_view command) override;
   void skip(std::uint64_t index) override;
   void apply_members(std::uint64_t index, const Members& members) override;
-  std::string snapshot() override;
+  SnapshotSteps begin_snapshot() override;
   Status restore(std::uint64_t index, std::string_view data, const Members& members) override;
 
   std::map<std::uint64_t, Applied> applied;  // commands by index
@@ -110,6 +110,7 @@ class RaftGroup {
   void note_state(GroupNode& node);
 
   const Options options;
+  std::uint64_t max_snapshot_steps = 1;
   io::SimWorld world;
   std::map<NodeId, std::unique_ptr<GroupNode>> nodes;
   std::set<std::pair<NodeId, NodeId>> cuts;

@@ -15,12 +15,13 @@ TEST(SnapshotSchedule, WaitsForEnoughEntriesAndLongerWhenTheStateIsLarge) {
     bool due;
   };
   for (const Row& row : {
-           Row{1099, 5000, 0, false},                                  // too few entries
-           Row{1100, 5000, 0, true},                                   // the threshold
-           Row{1100, 5000, 5000, true},                                // as many bytes as the state has
-           Row{1100, 5000, 5001, false},                               // a large state, small entries
-           Row{1799, 5000, 5001, false}, Row{1800, 5000, 5001, true},  // eight times the threshold
-           Row{1001, limits::kSnapshotTrailingBytes, 1u << 30, true}   // few entries, but large ones
+           Row{1099, 5000, 0, false},                                        // too few entries
+           Row{1100, 5000, 0, true},                                         // the threshold
+           Row{1100, 5000, 5000, true},                                      // as many bytes as the state has
+           Row{1100, 5000, 5001, false},                                     // a large state, small entries
+           Row{1799, 5000, 5001, false}, Row{1800, 5000, 5001, true},        // eight times the threshold
+           Row{1999, 5000, 128'000, false}, Row{2000, 5000, 128'000, true},  // in proportion to a still larger state
+           Row{1001, limits::kSnapshotTrailingBytes, 1u << 30, true}         // few entries, but large ones
        }) {
     SnapshotSchedule schedule(kThreshold);
     schedule.entry_applied(row.bytes_applied);
