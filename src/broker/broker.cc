@@ -23,7 +23,6 @@ constexpr std::size_t kWokenAtATime = 256;
 constexpr std::chrono::milliseconds kMaxWakeTime{5};
 constexpr std::chrono::milliseconds kWakePause{200};
 constexpr std::chrono::milliseconds kHandOverPause{20};
-constexpr std::uint64_t kMovedAtATime = 100;
 
 bool in_same_topic(const metadata::View& view, std::string_view one, std::string_view other) {
   const metadata::PartitionPtr first = view.find_partition(one);
@@ -95,14 +94,21 @@ void Broker::start() {
 io::Duration Broker::monitor_interval() const {
   if (!all_checked_) return kHandOverPause;
   if (!settling() && !balance_.in_flight()) return options_.monitor_interval;
-  const metadata::NodeInfo* self = metadata_.view()->find_node(options_.self);
-  const bool is_degraded = self != nullptr && self->degradation != metadata::Degradation::kNone;
-  return std::min<io::Duration>(options_.monitor_interval, is_degraded ? kHandOverPause : kWakePause);
+  return std::min<io::Duration>(options_.monitor_interval, degraded() ? kHandOverPause : kWakePause);
 }
 
+bool Broker::degraded() const {
+  const metadata::NodeInfo* self = metadata_.view()->find_node(options_.self);
+  return self != nullptr && self->degradation != metadata::Degradation::kNone;
+}
+
+/// The shortest time between two rounds over all partitions.
+io::Duration Broker::round_interval() const { return degraded() ? io::Duration(0) : metadata_.view()->scan_interval(); }
+
 void Broker::check_leaders() {
-  const io::Duration regrow_delay = settling() ? limits::kReturnDelay : limits::kRegrowDelay;
-  all_checked_ = leaders_.check(regrow_delay);
+  if (loop_.now() < next_round_) return;
+  all_checked_ = leaders_.check(settling() ? io::Duration(limits::kReturnDelay) : limits::kRegrowDelay);
+  if (all_checked_) next_round_ = loop_.now() + round_interval();
 }
 
 void Broker::arm_monitor() {
@@ -120,8 +126,7 @@ void Broker::wake_leaders() {
   const metadata::ViewPtr view = metadata_.view();
   std::size_t woken = 0;
   const io::TimePoint deadline = loop_.now() + kMaxWakeTime;
-  for (; next_to_wake_ < metadata::View::kBuckets && woken < kWokenAtATime && (woken == 0 || loop_.now() < deadline);
-       ++next_to_wake_) {
+  for (; next_to_wake_ < metadata::View::kBuckets && woken < kWokenAtATime && loop_.now() < deadline; ++next_to_wake_) {
     for (const auto& [name, partition] : view->bucket(next_to_wake_).partitions) {
       if (leads(*partition) && leaders_.wake(*view, *partition)) ++woken;
     }
@@ -129,8 +134,9 @@ void Broker::wake_leaders() {
   const bool whole_round = next_to_wake_ == metadata::View::kBuckets;
   if (whole_round) next_to_wake_ = 0;
   const io::Duration interval = monitor_interval();
-  waking_ = loop_.after(whole_round ? interval : std::min<io::Duration>(interval, kHandOverPause),
-                        [this] { wake_leaders(); });
+  waking_ =
+      loop_.after(whole_round ? std::max(interval, round_interval()) : std::min<io::Duration>(interval, kHandOverPause),
+                  [this] { wake_leaders(); });
 }
 
 bool Broker::leads(const metadata::PartitionInfo& partition) const {
@@ -307,6 +313,9 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
 /// Checks whether partitions should move: now, and again when their segments are old enough.
 void Broker::check_placement() {
   settling_until_ = loop_.now() + limits::kRegrowDelay;
+  next_round_ = {};
+  next_to_wake_ = 0;
+  leaders_.restart_checks();
   check_leaders();
   arm_monitor();
   wake_leaders();
@@ -314,11 +323,8 @@ void Broker::check_placement() {
 
 void Broker::balance_leaders() {
   const LeaderBalance::Moves moves = balance_.moves(*metadata_.view(), loop_.now());
-  std::uint64_t left = std::max(kMovedAtATime, metadata_.view()->partition_count() / 100);  // moves() walks them all
   for (const metadata::PartitionPtr& led : moves.partitions) {
-    if (directory_.shard_of(led->name) != options_.shard) continue;
-    if (const auto leader = leaders_.find(*led)) (*leader)->move_elsewhere(moves.avoid);
-    if (--left == 0) return;
+    if (directory_.shard_of(led->name) == options_.shard) leaders_.move_elsewhere(*led, moves.avoid);
   }
 }
 

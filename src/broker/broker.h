@@ -122,6 +122,8 @@ class Broker {
   /// The nodes have changed recently.
   bool settling() const { return loop_.now() < settling_until_; }
   io::Duration monitor_interval() const;
+  io::Duration round_interval() const;
+  bool degraded() const;
   void check_leaders();
   void arm_monitor();
   void check_placement();
@@ -159,6 +161,7 @@ class Broker {
   io::Timer monitor_;
   io::Timer waking_;
   io::TimePoint settling_until_{};
+  io::TimePoint next_round_{};  // of check_leaders()
   LeaderBalance balance_{options_.self};
   std::size_t next_to_wake_ = 0;  // bucket of the view
   io::Timer idle_poll_;

@@ -15,6 +15,8 @@ constexpr auto kSettleTime = limits::kRegrowDelay + std::chrono::seconds(5);
 /// One event may roll a partition three times: for a new leader, for more replicas, and for balance. A partition that
 /// rolls more often is busy, and changes its leader anyway.
 constexpr std::size_t kMaxRollsPerCause = 3;
+constexpr std::uint64_t kMovedAtATime = 256;
+constexpr std::size_t kMaxCandidates = 16 * kMovedAtATime;
 
 bool can_lead(const metadata::NodeInfo& node) { return node.stays() && node.serves(); }
 
@@ -53,21 +55,15 @@ void LeaderBalance::on_view(const metadata::View& before, const metadata::View& 
 }
 
 LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePoint time) {
-  if (!cause_ || (even_ && time < cause_->settled_at)) return {};
+  if (!cause_ || time < next_choice_ || (even_ && time < cause_->settled_at)) return {};
   Moves moves;
   metadata::SegmentsLed led;
   for (const auto& [id, node] : view.nodes()) {
     if (can_lead(node)) led[id] = 0;
   }
   std::uint64_t total = 0;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      const auto leader = led.find(partition->last().leader);
-      if (leader == led.end()) continue;
-      ++leader->second;
-      ++total;
-      if (leader->first == self_ && may_move(*partition, cause_->version)) moves.partitions.push_back(partition);
-    }
+  for (const auto& [id, count] : view.segments_led()) {
+    if (const auto leader = led.find(id); leader != led.end()) total += leader->second = count;
   }
   std::uint64_t too_many = 0;
   if (const auto own = led.find(self_); own != led.end() && view.level() >= metadata::kBalanceLevel) {
@@ -79,15 +75,31 @@ LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePo
       if (count >= share || count + 1 >= leads) moves.avoid.push_back(id);
     }
   }
-  // Those first that can be transferred to one of their replicas: they need no new segment.
-  std::ranges::partition(moves.partitions, [&](const metadata::PartitionPtr& partition) {
-    return std::ranges::any_of(partition->last().replicas,
-                               [&](NodeId node) { return std::ranges::count(moves.avoid, node) == 0; });
-  });
-  moves.partitions.resize(std::min<std::size_t>(moves.partitions.size(), too_many));
+  if (too_many > 0) choose(view, too_many, moves);
   even_ = moves.partitions.empty();
+  if (even_ && too_many > 0) next_choice_ = time + view.scan_interval();
   if (even_ && time >= cause_->settled_at) cause_.reset();
   return moves;
+}
+
+/// Those first that can be transferred to one of their replicas: they need no new segment. The last few are chosen from
+/// bucket 0 on, so that all shards agree on them.
+void LeaderBalance::choose(const metadata::View& view, std::uint64_t too_many, Moves& moves) {
+  const std::size_t wanted = std::min(too_many, kMovedAtATime);
+  const std::size_t first = too_many > kMovedAtATime ? first_bucket_ : 0;
+  const auto may_lead = [&](NodeId node) { return std::ranges::count(moves.avoid, node) == 0; };
+  std::vector<metadata::PartitionPtr> others;
+  for (std::size_t i = 0;
+       i < metadata::View::kBuckets && moves.partitions.size() < wanted && others.size() < kMaxCandidates; ++i) {
+    const std::size_t bucket = (first + i) % metadata::View::kBuckets;
+    if (moves.partitions.empty() && others.empty()) first_bucket_ = bucket;
+    for (const auto& [name, partition] : view.bucket(bucket).partitions) {
+      if (partition->last().leader != self_ || !may_move(*partition, cause_->version)) continue;
+      (std::ranges::any_of(partition->last().replicas, may_lead) ? moves.partitions : others).push_back(partition);
+    }
+  }
+  moves.partitions.insert(moves.partitions.end(), others.begin(), others.end());
+  moves.partitions.resize(std::min(moves.partitions.size(), wanted));
 }
 
 }  // namespace walrus::broker

@@ -17,7 +17,7 @@ namespace walrus::broker {
 class LeaderBalance {
  public:
   struct Moves {
-    std::vector<metadata::PartitionPtr> partitions;  ///< that this node leads beyond its share
+    std::vector<metadata::PartitionPtr> partitions;  ///< some of those that this node leads beyond its share
     std::vector<NodeId> avoid;                       ///< nodes that have their share, this one among them
   };
 
@@ -35,9 +35,14 @@ class LeaderBalance {
     io::TimePoint settled_at;  // until then other rolls that it has caused may change the load
   };
 
+  /// Fills `moves.partitions`.
+  void choose(const metadata::View& view, std::uint64_t too_many, Moves& moves);
+
   const NodeId self_;
-  bool even_ = false;           // moves() has found none, and nothing has changed since
-  std::optional<Cause> cause_;  // the last one, until the load is even
+  std::size_t first_bucket_ = 0;  // while there are many to move: where the last choice has begun
+  io::TimePoint next_choice_;     // after one that found nothing to move
+  bool even_ = false;             // moves() has found none, and nothing has changed since
+  std::optional<Cause> cause_;    // the last one, until the load is even
 };
 
 }  // namespace walrus::broker

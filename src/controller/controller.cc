@@ -25,7 +25,8 @@
 namespace walrus::controller {
 
 namespace {
-constexpr std::size_t kSealsPerTick = 2'000;
+/// More would keep the recoverers from their clients for so long that those partitions fail over, too.
+constexpr std::size_t kFailoversInFlight = 2'000;
 constexpr std::size_t kDropsPerTick = 100;
 constexpr std::size_t kTrimsAtATime = 500;
 constexpr auto kElectionTime = std::chrono::milliseconds(500);
@@ -158,18 +159,29 @@ void Controller::plan() {
     log::info("{}", describe(*view, command.set_node_state()));
     propose(std::move(command));
   }
-  const bool unchanged = view->same_partitions(*needs_no_seal_) && &view->nodes() == &needs_no_seal_->nodes();
-  auto seals = unchanged ? std::vector<metadata::Command>() : plan_seals(*view, kSealsPerTick);
+  begin_failovers(view);
+  plan_drops(*view);
+  retain(*view);
+  expire(*view);
+  log_losses(*view);
+}
+
+void Controller::begin_failovers(const metadata::ViewPtr& view) {
+  const io::TimePoint now = loop_.now();
+  std::erase_if(failovers_, [&](const auto& failover) {
+    const metadata::PartitionPtr partition = view->find_partition(failover.first);
+    return !partition || partition->last().state != metadata::SegmentState::kSealing || now >= failover.second;
+  });
+  if (failovers_.size() > kFailoversInFlight / 2) return;
+  auto seals = plan_seals(*view, kFailoversInFlight - failovers_.size(), needs_no_seal_.get());
   if (seals.empty()) needs_no_seal_ = view;
   for (metadata::Command& command : seals) {
     log::info("topic {} segment {}: its leader is lost, node {} finds the end",
               view->find_partition(PartitionId(command.begin_seal().topic_id()))->name,
               command.begin_seal().segment_id(), command.begin_seal().recoverer());
+    failovers_[PartitionId(command.begin_seal().topic_id())] = now + limits::kQuorumTimeout;
     propose(std::move(command));
   }
-  plan_drops(*view);
-  retain(*view);
-  log_losses(*view);
 }
 
 void Controller::plan_drops(const metadata::View& view) {
@@ -192,12 +204,22 @@ void Controller::plan_drops(const metadata::View& view) {
 
 void Controller::retain(const metadata::View& view) {
   if (loop_.now() < next_retention_) return;
-  next_retention_ = loop_.now() + kRetentionInterval;
-  for (metadata::Command& command : plan_trims(view, time_.passed(), kTrimsAtATime)) {
+  next_retention_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view.scan_interval());
+  for (metadata::Command& command :
+       plan_trims(view, time_.passed(), std::max(kTrimsAtATime, view.partition_count() / 40))) {
     log::debug("topic {}: trimming the records before {}",
                view.find_partition(PartitionId(command.trim_topic().topic_id()))->name, command.trim_topic().before());
     propose(std::move(command));
   }
+  if (!cleaning_paused_) {
+    for (metadata::Command& command : plan_cleaning(view, time_.passed())) propose(std::move(command));
+  }
+  log_future_records(view);
+}
+
+void Controller::expire(const metadata::View& view) {
+  if (loop_.now() < next_expiry_) return;
+  next_expiry_ = loop_.now() + kRetentionInterval;
   for (metadata::Command& command : plan_expired_groups(view, time_.passed(), kTrimsAtATime)) {
     log::info("consumer group {}: unused for 7 days, its offsets are deleted",
               command.commit_offsets().changes(0).group());
@@ -211,15 +233,11 @@ void Controller::retain(const metadata::View& view) {
     }
     propose(*std::move(command));
   }
-  if (!cleaning_paused_) {
-    for (metadata::Command& command : plan_cleaning(view, time_.passed())) propose(std::move(command));
-  }
-  log_future_records(view);
 }
 
 void Controller::evict(const metadata::View& view) {
   if (loop_.now() < next_eviction_ || proposals_in_flight_ > 0 || !metadata::bucket_is_usable(view)) return;
-  next_eviction_ = loop_.now() + kRetentionInterval;
+  next_eviction_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view.scan_interval());
   if (const std::uint64_t excess = excess_bytes_(); excess > 0) {
     for (metadata::Command& command : plan_evictions_from(self_, excess, view, time_.passed())) {
       propose(std::move(command));

@@ -12,6 +12,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -64,8 +65,10 @@ class Controller {
   void tick();
   void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Degradation degradation);
   void plan();
+  void begin_failovers(const metadata::ViewPtr& view);
   void plan_drops(const metadata::View& view);
   void retain(const metadata::View& view);
+  void expire(const metadata::View& view);
   void evict(const metadata::View& view);
   void log_losses(const metadata::View& view);
   void log_future_records(const metadata::View& view);
@@ -92,10 +95,12 @@ class Controller {
   io::TimePoint heard_at_{};  // the last heartbeat of any other node
   metadata::Degradation logged_degradation_{};
   io::TimePoint next_retention_{};
+  io::TimePoint next_expiry_{};
   std::function<std::uint64_t()> excess_bytes_;
   io::TimePoint next_eviction_{};
   io::TimePoint next_future_log_{};
   metadata::ViewPtr needs_no_seal_ = metadata::View::empty();  // the last view in which no segment was stuck
+  std::map<PartitionId, io::TimePoint> failovers_;             // in flight, and when each stops counting as such
   std::size_t proposals_in_flight_ = 0;
   io::Timer timer_;
   io::CallbackGuard guard_;

@@ -1,5 +1,6 @@
 #include "controller/planner.h"
 
+#include "metadata/state/changed_partitions.h"
 #include "metadata/state/sealing.h"
 #include "metadata/state/uuid_bytes.h"
 
@@ -33,17 +34,18 @@ bool is_stuck(const metadata::View& view, const metadata::SegmentInfo& segment) 
 
 }  // namespace
 
-std::vector<metadata::Command> plan_seals(const metadata::View& view, std::size_t max_commands) {
+std::vector<metadata::Command> plan_seals(const metadata::View& view, std::size_t max_commands,
+                                          const metadata::View* settled) {
   std::vector<metadata::Command> commands;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      if (commands.size() >= max_commands) return commands;
-      if (partition->last().replicas.size() < 2 || !is_stuck(view, partition->last())) continue;
-      if (const auto recoverer = metadata::choose_recoverer(view, partition->last())) {
-        commands.push_back(metadata::begin_seal(*partition, *recoverer));
-      }
+  if (settled != nullptr && &settled->nodes() != &view.nodes()) settled = nullptr;
+  metadata::each_changed_partition(settled, view, [&](const auto*, const metadata::PartitionInfo& partition) {
+    if (commands.size() >= max_commands || partition.last().replicas.size() < 2 || !is_stuck(view, partition.last())) {
+      return;
     }
-  }
+    if (const auto recoverer = metadata::choose_recoverer(view, partition.last())) {
+      commands.push_back(metadata::begin_seal(partition, *recoverer));
+    }
+  });
   return commands;
 }
 

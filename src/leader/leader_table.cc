@@ -8,6 +8,12 @@
 #include "metadata/state/placement.h"
 
 namespace walrus::leader {
+namespace {
+
+constexpr std::size_t kMaxIdleRollsInFlight = 256;
+constexpr std::size_t kIdleChecksAtATime = 1'024;
+
+}  // namespace
 
 /// A leader that ends runs the callbacks that wait in it, and these may call find() again.
 LeaderTable::~LeaderTable() {
@@ -94,6 +100,7 @@ void LeaderTable::follow(PartitionId id, const metadata::PartitionInfo* partitio
       (partition->last().id != leader->segment() || partition->last().epoch == leader->epoch())) {
     ++context_.options.counters->segments_sealed;
   }
+  rolls_.erase(id);
   leader->retire(partition);
   it = leaders_.find(id);  // its callbacks may have opened the next one
   if (it != leaders_.end() && it->second == leader) leaders_.erase(it);
@@ -102,15 +109,31 @@ void LeaderTable::follow(PartitionId id, const metadata::PartitionInfo* partitio
 }
 
 bool LeaderTable::check(io::Duration regrow_delay) {
-  constexpr std::size_t kIdleRollsAtATime = 256;
-  restarting_.observe(*context_.metadata.view(), context_.loop.now());
-  std::size_t left = std::max(kIdleRollsAtATime, leaders_.size() / 32);  // each call walks all leaders
-  for (const auto& [id, leader] : leaders_) {
-    const bool idle = leader->idle();
-    if (idle && left == 0) continue;
-    if (leader->check(regrow_delay, restarting_.nodes()) && idle) --left;
+  const io::TimePoint now = context_.loop.now();
+  restarting_.observe(*context_.metadata.view(), now);
+  std::erase_if(rolls_, [now](const auto& roll) { return now >= roll.second; });
+  if (unchecked_.empty()) {
+    for (const auto& [id, leader] : leaders_) {
+      leader->idle() ? unchecked_.push_back(id) : void(leader->check(regrow_delay, restarting_.nodes()));
+    }
   }
-  return left > 0;
+  for (std::size_t i = 0; i < kIdleChecksAtATime && !unchecked_.empty() && rolls_.size() < kMaxIdleRollsInFlight; ++i) {
+    const PartitionId id = unchecked_.back();
+    unchecked_.pop_back();
+    const auto found = leaders_.find(id);
+    if (found != leaders_.end() && found->second->check(regrow_delay, restarting_.nodes())) {
+      rolls_[id] = now + limits::kQuorumTimeout;
+    }
+  }
+  return unchecked_.empty();
+}
+
+void LeaderTable::move_elsewhere(const metadata::PartitionInfo& partition, const std::vector<NodeId>& avoid) {
+  if (rolls_.size() >= kMaxIdleRollsInFlight) return;
+  const auto leader = find(partition);
+  if (leader && (*leader)->move_elsewhere(avoid)) {
+    rolls_[partition.id] = context_.loop.turn_time() + limits::kQuorumTimeout;
+  }
 }
 
 void LeaderTable::fence(storage::SegmentKey key, Epoch epoch) {

@@ -5,6 +5,7 @@
 #include <functional>
 #include <memory>
 #include <unordered_map>
+#include <vector>
 
 #include "leader/partition_leader.h"
 #include "leader/restarting_nodes.h"
@@ -46,9 +47,13 @@ class LeaderTable {
   /// Retires every leader whose segment is no longer the last one of its partition.
   void follow();
 
-  /// PartitionLeader::check() of all leaders. Few idle ones roll at a time, so that busy ones do not wait behind them.
-  /// False if some were left for the next call.
+  /// Continues a round of PartitionLeader::check() over all leaders, and returns true at its end. Busy leaders come
+  /// first, and few idle ones roll at a time, so that no client waits behind them.
   bool check(io::Duration regrow_delay);
+  /// The next check() begins a new round.
+  void restart_checks() { unchecked_.clear(); }
+  /// PartitionLeader::move_elsewhere(), unless too many rolls are in flight.
+  void move_elsewhere(const metadata::PartitionInfo& partition, const std::vector<NodeId>& avoid);
 
   /// This node's replica of the segment was fenced with `epoch`: a leader with a lower epoch ends.
   void fence(storage::SegmentKey key, Epoch epoch);
@@ -64,6 +69,8 @@ class LeaderTable {
   LeaderContext context_;
   RestartingNodes restarting_{context_.options.restart_grace};
   metadata::ViewPtr followed_ = metadata::View::empty();
+  std::vector<PartitionId> unchecked_;                    // in this round
+  std::unordered_map<PartitionId, io::TimePoint> rolls_;  // in flight, and when each stops counting as such
   bool ended_ = false;
   bool following_ = false;
   metadata::Version begun_at_ = 0;

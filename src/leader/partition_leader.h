@@ -138,7 +138,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// Nothing was appended lately.
   bool idle() const { return context_.loop.turn_time() >= idle_from_; }
   /// This node leads more than its share: the next segment is better led by a node that is not in `avoid`.
-  void move_elsewhere(std::vector<NodeId> avoid);
+  /// True if a roll has begun.
+  bool move_elsewhere(std::vector<NodeId> avoid);
   /// The partition now begins at `start`.
   void on_trim(Offset start) { groups_.on_trim(start); }
   /// The view shows another open segment, or a recoverer for this one. `partition` is from that view; null if it was

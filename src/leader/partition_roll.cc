@@ -35,10 +35,11 @@ bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> r
   return true;
 }
 
-void PartitionLeader::move_elsewhere(std::vector<NodeId> avoid) {
-  if (state_ != State::kLeading || missing_records_ || !leader_.opened() || !may_roll()) return;
+bool PartitionLeader::move_elsewhere(std::vector<NodeId> avoid) {
+  if (state_ != State::kLeading || missing_records_ || !leader_.opened() || !may_roll()) return false;
   avoid_ = std::move(avoid);
   start_roll(!better_placement_exists({}, {}));
+  return true;
 }
 
 bool PartitionLeader::may_roll() const {

@@ -62,11 +62,12 @@ void Repair::tick() {
 }
 
 void Repair::rebalance(const metadata::View& view) {
-  next_rebalance_ = shard_.loop.now() + kRebalanceInterval;
+  next_rebalance_ = shard_.loop.now() + std::max<io::Duration>(kRebalanceInterval, 10 * view.scan_interval());
   const auto down = [](const auto& node) { return node.second.state == metadata::NodeState::kDown; };
   if (view.level() < metadata::kBalanceLevel || std::ranges::any_of(view.nodes(), down)) return;
+  if (!view.find_node(options_.self)->serves()) return;
   const HeldBytes held(view);
-  if (!view.find_node(options_.self)->serves() || !held.lacks_share(options_.self)) return;
+  if (!held.lacks_share(options_.self)) return;
   const std::uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
   // From any bucket on, so that a segment which cannot be copied does not keep all others from moving.
   const std::size_t first = shard_.loop.random() % metadata::View::kBuckets;
