@@ -130,6 +130,7 @@ replication::RecoveryOptions Failover::recovery_options(const metadata::Partitio
   std::ranges::copy_if(last.replicas, std::back_inserter(awaited), [&](NodeId replica) {
     return replica != last.leader && metadata::can_work_on(*view, last, replica) && view->find_node(replica)->serves();
   });
+  const std::vector<NodeId> spares = metadata::spare_holders(*view, last);
   return {.key = {partition.id, last.id},
           .base = last.base,
           .seal_epoch = last.seal_epoch,
@@ -138,7 +139,8 @@ replication::RecoveryOptions Failover::recovery_options(const metadata::Partitio
           .gone = std::move(gone),
           .lose_data = last.lose_data,
           .version = view->version(),
-          .awaited = std::move(awaited)};
+          .awaited = std::move(awaited),
+          .spare = spares.empty() ? std::nullopt : std::optional(spares.front())};
 }
 
 /// The command is a compare-and-set: it may be proposed again when its outcome is unknown.

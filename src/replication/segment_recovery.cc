@@ -46,8 +46,9 @@ void SegmentRecovery::finish(Result<RecoveredEnd> result) {
 }
 
 void SegmentRecovery::give_up() {
-  const auto counted =
-      std::ranges::count_if(responses_, [this](const auto& entry) { return counts(options_, entry.second); });
+  const auto counted = std::ranges::count_if(responses_, [this](const auto& entry) {
+    return entry.first != options_.spare && counts(options_, entry.second);
+  });
   // A node that cannot make its own promise durable has a WAL that hangs: another one is to recover the segment.
   const bool own = responses_.contains(options_.self);
   finish(fail(own ? ErrorCode::kTimedOut : ErrorCode::kPoisoned,
@@ -76,6 +77,10 @@ io::Flow<> SegmentRecovery::recover() {
     end = std::min(end, logged);
   }
 
+  // Only now, so that its response has no part in the decision.
+  if (options_.spare && holders_of(end).size() < needed_holders(options_, responses_)) {
+    fences_.emplace_back().start(fence(*options_.spare));
+  }
   for (;;) {
     const auto own = replicas_.follower(options_.key, options_.base);
     if (!own) co_return finish(fail(own.error()));
@@ -135,7 +140,7 @@ io::Flow<> SegmentRecovery::fence(NodeId node) {
       co_return finish(fail(ErrorCode::kPoisoned,
                             response ? "damage was found in this node's replica" : response.error().message()));
     }
-    if (response) responses_[node] = *response;
+    if (responded || (response && node != options_.spare)) responses_[node] = *response;
     progress_.send();
     if (responded) co_return;
     // A suspect replica may be healed meanwhile, so it is asked again like one that does not respond.

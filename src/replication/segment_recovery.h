@@ -33,11 +33,12 @@ struct RecoveryOptions {
   Offset base;
   Epoch seal_epoch;
   std::vector<NodeId> replicas;
-  NodeId self;                  ///< one of them
-  std::vector<NodeId> gone;     ///< replicas whose disks are lost permanently
-  bool lose_data = false;       ///< an operator has given up damaged records: damaged replicas count, too
-  std::uint64_t version = 0;    ///< of the metadata that named this recoverer
-  std::vector<NodeId> awaited;  ///< healthy followers: their responses are awaited briefly, even if not needed
+  NodeId self;                       ///< one of them
+  std::vector<NodeId> gone;          ///< replicas whose disks are lost permanently
+  bool lose_data = false;            ///< an operator has given up damaged records: damaged replicas count, too
+  std::uint64_t version = 0;         ///< of the metadata that named this recoverer
+  std::vector<NodeId> awaited;       ///< healthy followers: their responses are awaited briefly, even if not needed
+  std::optional<NodeId> spare = {};  ///< no replica, and no evidence of the end; it takes a copy if holders are too few
 };
 
 struct RecoveredEnd {

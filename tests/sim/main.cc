@@ -136,7 +136,7 @@ int main(int argc, char** argv) {
   app.add_option("--time", seconds, "virtual seconds of faults")->capture_default_str();
   app.add_flag("--verbose", options.verbose, "print each fault, and the log of the nodes");
   app.add_option("--scenario", told.scenario,
-                 "instead of random faults the story of this name (F1 to F24), or all of them");
+                 "instead of random faults the story of this name (F1 to F27), or all of them");
   app.add_option("--trace", told.trace, "one seed only; every message and fault goes to this file");
   app.add_flag("--compaction", options.compaction, "the clients of a compacted topic in place of the usual ones")
       ->excludes("--trace", "--scenario");

@@ -347,6 +347,43 @@ void both_holders_are_lost(Story& story) {
   if (story.cluster().newest_view()->lost_segments() == 0) story.fail("F24: nothing is told of the loss");
 }
 
+/// Leaves three nodes with an open segment of two replicas, and returns the node that is down.
+NodeId open_segment_on_two(Story& story) {
+  const NodeId away = story.leader();
+  story.kill(away);
+  story.until([&] { return story.open().replicas.size() == 2; }, "a segment opens on two nodes");
+  story.until_acknowledged(5);
+  return away;
+}
+
+void leader_of_two_dies_as_the_third_returns(Story& story) {
+  story.restart(open_segment_on_two(story));
+  story.cut_power(story.leader());
+  story.until_next_segment();
+  story.until_writable("with the follower and the node that has returned");
+}
+
+void follower_of_two_dies_as_the_third_returns(Story& story) {
+  story.restart(open_segment_on_two(story));
+  story.cut_power(story.followers().front());
+  story.until_next_segment();
+  story.until_writable("with the leader and the node that has returned");
+}
+
+void recoverer_dies_while_it_copies_to_a_spare(Story& story) {
+  const NodeId spare = open_segment_on_two(story);
+  const metadata::SegmentInfo segment = story.open();
+  const NodeId first = segment.replicas[story.random().below(2)];
+  const NodeId second = segment.replicas[first == segment.replicas[0] ? 1 : 0];
+  story.restart(spare);
+  story.cut_power(first);
+  story.until([&] { return story.promise_of(spare, segment.id) != Epoch(); }, "the spare is fenced");
+  story.run_for(story.random().below(4'000) * 1us);
+  story.cut_power(second);
+  story.restart(first);
+  story.until_writable("with the other replica as the recoverer");
+}
+
 constexpr Scenario kScenarios[] = {
     {"F1", "the leader crashes with acks in flight", 3, leader_crashes_with_acks_in_flight},
     {"F2", "the leader pauses for 60 s and wakes after the seal", 3, leader_pauses_and_wakes_after_the_seal},
@@ -373,6 +410,10 @@ constexpr Scenario kScenarios[] = {
     {"F22", "nodes of two versions", 3, two_versions},
     {"F23", "the source of a repair rots during the copy", 5, a_repair_source_rots_during_the_copy},
     {"F24", "both holders are lost: it is told, and nothing is made up", 5, both_holders_are_lost, 2},
+    {"F25", "the leader of two replicas dies as the third node returns", 3, leader_of_two_dies_as_the_third_returns},
+    {"F26", "the follower of two replicas dies as the third node returns", 3,
+     follower_of_two_dies_as_the_third_returns},
+    {"F27", "a recoverer dies while it copies to a spare", 3, recoverer_dies_while_it_copies_to_a_spare},
 };
 
 }  // namespace

@@ -48,7 +48,9 @@ bool SurplusReplicas::may_have_surplus(const metadata::PartitionInfo* before,
   const auto visit = [&](const metadata::SegmentInfo& segment, const metadata::SegmentInfo* earlier) {
     if (!segment.sealed() || segment.has_replica(self_)) return;
     // A segment that was opened and sealed since the view before may have a replica here.
-    found |= earlier == nullptr || earlier->has_replica(self_) ||
+    const bool was_spare =
+        earlier != nullptr && !earlier->sealed() && shard_.store.promised({now.id, segment.id}) != Epoch();
+    found |= was_spare || earlier == nullptr || earlier->has_replica(self_) ||
              (segment.discard_of(self_) != nullptr && earlier->discard_of(self_) == nullptr);
   };
   now.segments.each_changed(before != nullptr ? &before->segments : nullptr, visit);

@@ -23,7 +23,7 @@ class Message;
 namespace walrus::metadata {
 
 /// The highest level that this program supports.
-inline constexpr std::uint32_t kKnownLevel = 5;
+inline constexpr std::uint32_t kKnownLevel = 6;
 
 /// The error text for a node whose program knows only lower levels than the cluster's.
 std::string newer_program_needed(std::uint32_t active, std::uint32_t known);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "metadata/state/placement.h"
+
 namespace walrus::metadata {
 
 bool can_work_on(const View& view, const SegmentInfo& segment, NodeId node) {
@@ -27,6 +29,15 @@ bool only_damage_can_hide_end(const View& view, const SegmentInfo& segment) {
          });
 }
 
+std::vector<NodeId> spare_holders(const View& view, const SegmentInfo& segment) {
+  const auto works = [&](NodeId node) { return can_work_on(view, segment, node); };
+  const auto up = static_cast<std::size_t>(std::ranges::count_if(segment.replicas, works));
+  if (view.level() < kSpareLevel || segment.lose_data || 2 * up != segment.replicas.size()) return {};
+  std::vector<NodeId> spares = placement_order(view.nodes(), segment.leader);
+  std::erase_if(spares, [&](NodeId node) { return segment.has_replica(node) || !works(node); });
+  return spares;
+}
+
 std::optional<NodeId> choose_recoverer(const View& view, const SegmentInfo& segment) {
   // Starts after the last recoverer, so that each replica has its turn: the cause of its failure may stop others, too.
   const auto last = std::ranges::find(segment.replicas, segment.recoverer);
@@ -42,12 +53,13 @@ std::optional<NodeId> choose_recoverer(const View& view, const SegmentInfo& segm
     }
   }
   // The leader is better than no recoverer. An open segment that the leader may still append to is left to it, unless
-  // the other replicas can never again form a quorum with it.
+  // the other replicas can never again form a quorum with it, or a spare can.
   const bool leader_is_new = segment.state == SegmentState::kSealing && segment.leader != segment.recoverer;
   const bool alone = segment.state == SegmentState::kOpen && std::ranges::all_of(segment.replicas, [&](NodeId replica) {
                        return replica == segment.leader || disk_is_gone(view, segment, replica);
                      });
-  if ((leader_is_new || alone) && can_work_on(view, segment, segment.leader)) return segment.leader;
+  const bool has_spare = segment.state == SegmentState::kOpen && !spare_holders(view, segment).empty();
+  if ((leader_is_new || alone || has_spare) && can_work_on(view, segment, segment.leader)) return segment.leader;
   return std::nullopt;
 }
 

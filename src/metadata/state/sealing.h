@@ -3,11 +3,15 @@
 #pragma once
 
 #include <optional>
+#include <vector>
 
 #include "metadata.pb.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
+
+/// From this metadata level on, a node that was no replica of a segment may be a holder at its seal.
+inline constexpr std::uint32_t kSpareLevel = 6;
 
 /// The node is up, with the disk that it had when the segment opened: it may lead the segment, or find its end.
 bool can_work_on(const View& view, const SegmentInfo& segment, NodeId node);
@@ -22,9 +26,13 @@ bool end_can_be_found(const View& view, const SegmentInfo& segment);
 /// are the cause.
 bool only_damage_can_hide_end(const View& view, const SegmentInfo& segment);
 
+/// With an even number of replicas, those that are up may suffice to find the end of the segment, and be one too few
+/// for a quorum. Then these nodes, which are no replicas, can take a copy to complete it. Otherwise empty.
+std::vector<NodeId> spare_holders(const View& view, const SegmentInfo& segment);
+
 /// The node that should find the end of `segment`: the next replica that is up and is neither its leader nor its
 /// current recoverer, if possible one that is not degraded. Without one, the leader, if the segment is being sealed or
-/// the other replicas have lost their disks.
+/// the other replicas have lost their disks, or a spare can stand in for the only other one.
 std::optional<NodeId> choose_recoverer(const View& view, const SegmentInfo& segment);
 
 /// BeginSeal for the partition's last segment, which is open or being sealed.

@@ -101,8 +101,9 @@ Result<std::shared_ptr<PartitionInfo>> seal_last(const Draft& draft, Version ind
                 fmt::format("end {} is before the segment's base {}", seal.end, last.base));
   }
   if (seal.holders.empty()) return fail(ErrorCode::kInvalidArgument, "the seal names no holder");
+  const bool may_have_spare = last.state == SegmentState::kSealing && draft.level() >= kSpareLevel;
   for (const NodeId holder : seal.holders) {
-    if (!last.has_replica(holder)) {
+    if (!last.has_replica(holder) && !may_have_spare) {
       return fail(ErrorCode::kInvalidArgument, fmt::format("node {} is named as a holder, but is no replica", holder));
     }
   }
