@@ -148,9 +148,9 @@ inline constexpr std::size_t kMaxDecompressedRequestBytes = 256 * kMiB;  ///< of
 inline constexpr std::size_t kMaxRequestItems = 20'000;  ///< topics, groups, users or ACLs that a request is about
 /// Max length of a topic name in a request, even an unknown one.
 inline constexpr std::size_t kMaxRequestNameBytes = 1 * kKiB;
-inline constexpr auto kMaxProduceWait = 300s;                 ///< a longer timeout_ms is cut to this
-inline constexpr std::uint32_t kMaxPartitions = 4'096;        ///< of a topic
-inline constexpr std::size_t kMaxClusterPartitions = 20'000;  ///< of a cluster, before a topic gets no more partitions
+inline constexpr auto kMaxProduceWait = 300s;                  ///< a longer timeout_ms is cut to this
+inline constexpr std::uint32_t kMaxPartitions = 4'096;         ///< of a topic
+inline constexpr std::size_t kMaxClusterPartitions = 100'000;  ///< of a cluster, before a topic gets no more partitions
 // The defaults of a topic's configs, as in Kafka.
 inline constexpr std::int64_t kSegmentBytes = std::int64_t{1} << 30;     ///< segment.bytes
 inline constexpr std::int64_t kMinSegmentBytes = std::int64_t{1} << 20;  ///< min of segment.bytes

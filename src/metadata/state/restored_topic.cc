@@ -66,7 +66,7 @@ Status undo_trim(Draft& draft, Version index, const Snapshot::Topic& from, const
 Result<NewIds> create_partitions(Draft& draft, Version index, const std::string& name, const Snapshot& content) {
   const auto count = static_cast<std::size_t>(content.topics_size());
   if (name.empty() || name.size() > limits::kMaxTopicNameBytes) return fail(ErrorCode::kInvalidTopicName);
-  if (count > limits::kMaxPartitions || draft.partition_count() + count > limits::kMaxClusterPartitions) {
+  if (count > limits::kMaxPartitions || draft.partition_count() + count > max_cluster_partitions(draft)) {
     return fail(ErrorCode::kRefused, "the cluster would have too many partitions");
   }
   NewIds ids;

@@ -53,9 +53,9 @@ Status check_count(const Draft& draft, const TopicInfo& topic, std::uint32_t cou
                 fmt::format("{} has {} partitions: a topic never gets fewer", topic.name, topic.partitions));
   }
   const std::size_t total = draft.partition_count() + count - topic.partitions;
-  if (count > topic.partitions && total > limits::kMaxClusterPartitions) {
+  if (count > topic.partitions && total > max_cluster_partitions(draft)) {
     return fail(ErrorCode::kRefused, fmt::format("the cluster would have {} partitions; it can have {}", total,
-                                                 limits::kMaxClusterPartitions));
+                                                 max_cluster_partitions(draft)));
   }
   for (std::uint32_t number = std::max(1U, topic.partitions); number < count; ++number) {
     const std::string name = partition_name(topic.name, number);
@@ -172,6 +172,11 @@ Status restore_partition(Draft& draft, const Snapshot::Topic& from) {
 }
 
 }  // namespace
+
+std::size_t max_cluster_partitions(const View& view) {
+  constexpr std::uint32_t kRaisedAtLevel = 6;
+  return view.level() >= kRaisedAtLevel ? limits::kMaxClusterPartitions : 20'000;
+}
 
 Status create_topic(Draft& draft, Version index, const CreateTopic& command) {
   WALRUS_TRY(check_topic_name(command.name()));

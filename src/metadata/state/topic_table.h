@@ -8,6 +8,9 @@
 
 namespace walrus::metadata {
 
+/// Older programs have a lower limit, and all nodes must refuse the same commands.
+std::size_t max_cluster_partitions(const View& view);
+
 Status create_topic(Draft& draft, Version index, const CreateTopic& command);
 Status set_partitions(Draft& draft, Version index, const SetPartitions& command);
 Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& command);

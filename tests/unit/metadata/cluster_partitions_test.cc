@@ -41,6 +41,7 @@ class ClusterPartitions : public testing::Test {
     command.mutable_upsert_node()->set_node_id(node);
     command.mutable_upsert_node()->set_disk_id(uuid_bytes(Uuid(node, node)));
     command.mutable_upsert_node()->set_raft_id(node);
+    command.mutable_upsert_node()->set_level(kKnownLevel);
     ASSERT_TRUE(apply(command));
   }
   static Command partitions(const std::string& name, std::uint32_t count, PartitionId id = {}) {
@@ -143,13 +144,34 @@ TEST_F(ClusterPartitions, AreAllThereOrNone) {
   EXPECT_EQ(refused(wide).code, ErrorCode::kInvalidArgument);
 }
 
-TEST_F(ClusterPartitions, HaveABoundInTheCluster) {
-  std::size_t logs = 0;
-  for (int i = 0; logs + limits::kMaxPartitions <= limits::kMaxClusterPartitions; ++i, logs += limits::kMaxPartitions) {
-    ASSERT_TRUE(state.apply(++index, partitions(fmt::format("t{}", i), limits::kMaxPartitions)));
+TEST_F(ClusterPartitions, HaveABoundInTheClusterThatRisesWithItsLevel) {
+  for (const auto [level, bound] : {std::pair(5U, 20'000U), std::pair(6U, 100'000U)}) {
+    Command raise;
+    raise.mutable_raise_level()->set_level(level);
+    ASSERT_TRUE(apply(raise));
+    while (state.view()->partition_count() < bound) {
+      const std::string name = fmt::format("t{}", ++index);
+      ASSERT_TRUE(state.apply(index, partitions(name, 4'000)));
+    }
+    EXPECT_EQ(refused(partitions("more", 2)).code, ErrorCode::kRefused);
   }
-  EXPECT_EQ(refused(partitions("more", limits::kMaxPartitions)).code, ErrorCode::kRefused);
-  EXPECT_TRUE(apply(partitions("more", static_cast<std::uint32_t>(limits::kMaxClusterPartitions - logs))));
+}
+
+TEST_F(ClusterPartitions, ASnapshotInStepsHasTheStateOfItsBeginning) {
+  ASSERT_TRUE(apply(partitions("logs", 3'500)));
+  ASSERT_TRUE(apply(partitions("other", 2)));
+  const std::string whole = state.snapshot();
+  raft::SnapshotSteps next_step = state.begin_snapshot();
+  ASSERT_FALSE(next_step());
+  roll("logs#3499");
+  ASSERT_TRUE(trim("logs#3499", 5));
+  ASSERT_TRUE(apply(removal("other")));
+  std::optional<std::string> bytes;
+  while (!bytes) bytes = next_step();
+  ClusterState restored;
+  ASSERT_TRUE(restored.restore(*bytes));
+  EXPECT_TRUE(restored.snapshot() == whole);
+  EXPECT_EQ(restored.view()->partition_count(), 3'502U);
 }
 
 TEST_F(ClusterPartitions, GetTheOptionsOfTheirTopic) {
