@@ -37,8 +37,12 @@ bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> r
 
 bool PartitionLeader::move_elsewhere(std::vector<NodeId> avoid) {
   if (state_ != State::kLeading || missing_records_ || !leader_.opened() || !may_roll()) return false;
+  const bool transfers = !better_placement_exists({}, {});
+  // A follower that has just returned is about to catch up. Until then the segment could only be sealed.
+  const bool catching_up = leader_.holders().size() < leader_.replicas() || !leader_.lagging().empty();
+  if (transfers && idle() && catching_up) return false;
   avoid_ = std::move(avoid);
-  start_roll(!better_placement_exists({}, {}));
+  start_roll(transfers);
   return true;
 }
 
@@ -95,6 +99,10 @@ void PartitionLeader::roll_without_slow_replicas() {
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::PartitionPtr partition = view->find_partition(partition_);
   if (state_ != State::kLeading || !partition || !may_roll()) return;
+  // A node that is away mostly comes back soon. Catching up then costs less than two rolls and their repairs.
+  const auto serves = [&](NodeId node) { return view->is_up(node) && view->find_node(node)->serves(); };
+  const bool in_grace = idle() && context_.loop.now() < idle_from_ + context_.options.restart_grace;
+  if (in_grace && !self_lags && std::ranges::none_of(leader_.lagging(), serves)) return;
   // A slow replica would be as slow in the next segment, but a failed one is replaced by a complete one there.
   const bool heals = leader_.replica_failed() && context_.loop.now() - opened_ >= kSameReplicasDelay;
   if (!heals && !metadata::can_avoid_slow_replicas(*view, *partition, leader_.lagging())) return;

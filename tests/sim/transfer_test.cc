@@ -69,6 +69,24 @@ TEST_P(Transfer, ARollingRestartKeepsSegmentsRecordsAndCursors) {
   EXPECT_EQ(leaders.size(), cluster_.ids().size());
 }
 
+TEST_P(Transfer, AFollowerThatReturnsCatchesUpWithoutARoll) {
+  put_into_all("first");
+  hand_over(NodeId(2));
+  cluster_.kill_process(NodeId(2));
+  put_into_all("second");
+  cluster_.world().run_for(5s);
+  cluster_.restart(NodeId(2));
+  cluster_.world().run_for(3s);
+  for (std::uint32_t i = 0; i < kPartitions && cluster_.ids().size() == 3; ++i) {
+    EXPECT_EQ(open(i).id, SegmentId(0));
+    const auto partition = cluster_.newest_view()->find_partition(name(i));
+    const storage::Segment* replica = cluster_.node(NodeId(2))->replica(*partition, SegmentId(0));
+    ASSERT_NE(replica, nullptr);
+    EXPECT_EQ(replica->durable_end(), Offset(2));
+  }
+  expect_in_all({"first", "second"});
+}
+
 TEST_P(Transfer, ANodeThatStaysAwayIsReplaced) {
   put_into_all("first");
   hand_over(NodeId(2));

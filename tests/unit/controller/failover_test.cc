@@ -151,12 +151,24 @@ TEST_F(FailoverTest, ALeaderThatWasReplacedRefusesNoCommitOfWhatItDoesNotKnow) {
   EXPECT_EQ(replies(), Replies(1, "OK 3"));
 }
 
+TEST_F(FailoverTest, ABusySegmentDoesNotWaitForAFollowerThatIsDown) {
+  network_.cut(NodeId(3));
+  set_state(3, metadata::NodeState::kDown);
+  for (int i = 0; i < 5; ++i) {
+    ASSERT_EQ(puts(1, {"a"}), Replies(1, "OK"));
+    settle_for(500ms);
+  }
+  EXPECT_FALSE(logs()->last().has_replica(NodeId(3)));
+}
+
 TEST_F(FailoverTest, AFollowerThatLagsIsLeftOutOfTheNextSegment) {
   ASSERT_EQ(puts(1, {"a"}), Replies(1, "OK"));
   network_.cut(NodeId(3));
   set_state(3, metadata::NodeState::kDown);
   ASSERT_EQ(puts(1, {"b"}), Replies(1, "OK"));
   settle_for(2 * limits::kFollowerTimeout + 500ms);
+  ASSERT_EQ(logs()->segments.size(), 1u) << "an idle segment waits for the node's return";
+  settle_for(limits::kRepairGrace);
   ASSERT_EQ(logs()->segments.size(), 2u);
   EXPECT_EQ(logs()->segments[0].end, Offset(2));
   EXPECT_EQ(logs()->segments[0].replicas, (std::vector{NodeId(1), NodeId(2)}));
