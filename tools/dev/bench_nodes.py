@@ -1,5 +1,6 @@
 """Clusters of walrusd and of Apache Kafka on 127.0.0.1, for measurements, and what their processes have used."""
 import contextlib
+import http.client
 import json
 import os
 import pathlib
@@ -41,6 +42,12 @@ class WalrusNode(Walrus):
         super().__init__(parent, programs)
         self.port, self.raft_port, self.kafka_port, self.admin_port = ports
         self.flags = ["--node-id", str(number), "--kafka-port", str(self.kafka_port), "--admin-port", str(self.admin_port)]
+
+    def has_caught_up(self) -> bool:
+        """What the readiness probe of Kubernetes asks."""
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.admin_port, timeout=60)) as link:
+            link.request("GET", "/readyz?replicas")
+            return link.getresponse().status == 200
 
     def metrics(self) -> Any:
         return json.loads(ask(self.port, "METRICS")[3:])

@@ -18,7 +18,6 @@ from bench_servers import Programs, Trouble, ask, draw, machine
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 TOPIC_PARTITIONS = 500
-MAX_IN_TOPICS = 19_500  # past the limit of a cluster, only topics with one partition can be created
 PIPELINED = 4000
 STOP, WHOLE, WRITTEN = "first stop, s", "from the start until all replicas are whole, s", "from kill -9 until all are written, s"
 
@@ -59,12 +58,14 @@ def longest_wait(node: WalrusNode, stop: threading.Event) -> float:
 
 def start_until_whole(node: WalrusNode) -> float:
     def whole() -> bool:
+        if not node.has_caught_up():
+            return False
         metrics = node.metrics()
         return not metrics["partitions_short_of_copies"] and all(each["up"] for each in metrics["nodes"])
 
     began = time.monotonic()
     node.start()
-    until(whole, "all replicas are whole")
+    until(whole, "all replicas are whole", 600)
     return time.monotonic() - began
 
 
@@ -87,18 +88,14 @@ def restart(node: WalrusNode, writes_to: WalrusNode) -> tuple[float, float, floa
 
 
 def measure(folder: str, programs: Programs, partitions: int) -> dict[str, float]:
-    topics = [f"idle{number}" for number in range(min(partitions, MAX_IN_TOPICS) // TOPIC_PARTITIONS)]
+    topics = [f"idle{number}" for number in range(partitions // TOPIC_PARTITIONS)]
     names = [f"{topic}#{index}" if index else topic for topic in topics for index in range(TOPIC_PARTITIONS)]
     with walrus_nodes(folder, programs, 3) as nodes:
         first, second, third = nodes
         for node in nodes:
             node.keep = True  # ext4 is slow to create files after many were deleted
-        for topic in ["busy0", "busy1", "busy2", *(f"{topic} partitions={TOPIC_PARTITIONS}" for topic in topics)]:
+        for topic in [*(f"{topic} partitions={TOPIC_PARTITIONS}" for topic in topics), "busy0", "busy1", "busy2"]:
             ask_until_ok(first, [f"REGISTER {topic}"])
-        single = [f"single{number}" for number in range(partitions - len(names))]
-        with ThreadPoolExecutor(64) as pool:
-            list(pool.map(lambda part: ask_until_ok(first, [f"REGISTER {name}" for name in single[part::64]]), range(64)))
-        names += single
         ask_until_ok(first, [f"PUT {name} x" for name in names])
         stops, wholes, waits = zip(restart(third, first), restart(first, second), restart(second, third), restart(third, first))
         states = [json.loads(state) for state in ask_until_ok(first, [f"STATE {name}" for name in names])]
@@ -119,7 +116,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0], prog="./dev bench partitions")
     parser.add_argument("--programs", nargs="+", required=True, help=argparse.SUPPRESS)
     parser.add_argument("--directory", required=True, help=argparse.SUPPRESS)
-    parser.add_argument("--partitions", type=int, nargs="+", default=[2500, 10_000, 19_500], help="multiples of 500")
+    parser.add_argument("--partitions", type=int, nargs="+", default=[10_000, 30_000, 100_000], help="multiples of 500")
     chosen = parser.parse_args()
     if any(count <= 0 or count % TOPIC_PARTITIONS for count in chosen.partitions):
         parser.error("--partitions takes multiples of 500")
@@ -135,10 +132,11 @@ def main() -> None:
             if len(results) == 1:
                 print(f"| partitions | {' | '.join(figures)} |\n{'|---' * (1 + len(figures))}|")
             print(f"| {count:,} | {' | '.join(f'{round(value, 2):g}' for value in figures.values())} |", flush=True)
-    draw(programs, pathlib.Path(chosen.directory) / "plots/partitions.svg", "One of three nodes restarts or crashes",
-         [{"title": "time by the number of partitions", "x": {"label": "partitions"}, "y": {"label": "seconds"},
-           "series": [{"name": label, "points": [(count, figures[name]) for count, figures in results.items()]}
-                      for label, name in (("stop", STOP), ("start until whole", WHOLE), ("kill -9 until written", WRITTEN))]}])
+        draw(programs, pathlib.Path(chosen.directory) / "plots/partitions.svg", "One of three nodes restarts or crashes",
+             [{"title": "time by the number of partitions", "x": {"label": "partitions"}, "y": {"label": "seconds"},
+               "series": [{"name": label, "points": [(count, figures[name]) for count, figures in results.items()]}
+                          for label, name in (("stop", STOP), ("start until whole", WHOLE), ("kill -9 until written", WRITTEN))]}])
+        print("removing the data, which can take longer than the run", file=sys.stderr)
 
 
 if __name__ == "__main__":
