@@ -6,6 +6,7 @@
 #include <iterator>
 #include <utility>
 
+#include "base/limits.h"
 #include "broker/read_partition.h"
 
 namespace walrus::broker {
@@ -243,13 +244,16 @@ void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& part
     // A range whose marker was lost ends at the last offset of its segment.
     if (range.marker >= entry.next || (segment.sealed() && range.marker + 1 == segment.end)) entry.bytes = 0;
   }
+  const std::size_t read_before = bytes_read_;
   for (SharedBytes& batch : read->batches) {
     bytes_read_ += batch.size();
     entry.bytes -= std::min(entry.bytes, batch.size());
     part->batches.push_back(std::move(batch));
     part->epochs.push_back(partition.leader_epoch(segment));
   }
-  if (segment.sealed() && entry.next >= segment.end) to_poll_.push_front(index);  // continue in the next segment
+  // One read stays within a segment, and within kSegmentReadBytes. The client may have asked for more.
+  const bool wants_more = std::min(bytes_read_ - read_before, entry.bytes) >= limits::kSegmentReadBytes / 2;
+  if (wants_more || (segment.sealed() && entry.next >= segment.end)) to_poll_.push_front(index);
 }
 
 Result<PartitionReader::Part>& ShardRead::part_of(std::uint32_t index) {

@@ -4,6 +4,7 @@ import select
 
 from kafka.protocol.admin import ApiVersionRequest, DeleteTopicsRequest, DescribeConfigsRequest, DescribeGroupsRequest
 from kafka.protocol.commit import OffsetCommitRequest, OffsetFetchRequest
+from kafka.protocol.fetch import FetchRequest
 from kafka.protocol.group import JoinGroupRequest
 from kafka.protocol.metadata import MetadataRequest
 from kafka.protocol.offset import OffsetRequest
@@ -43,6 +44,14 @@ class Costs(NodeCase):
                         OffsetRequest[1](-1, [("wide", [(0, LATEST)] * 30_000)])):
             self.assertIsNone(self.kafka(self.one).call(request), request.API_KEY)
         self.assertEqual(self.other.produce("wide", batch([b"x"])), (0, 0))
+
+    def test_one_fetch_brings_as_much_of_a_partition_as_the_client_allows(self):
+        records = batch([bytes(100_000)])
+        for _ in range(40):
+            self.assertEqual(self.asking.produce("wide", records)[0], 0)
+        for batches in (1, 10, 30):
+            response = self.asking.call(FetchRequest[4](-1, 0, 1, 50 << 20, 0, [("wide", [(0, 0, batches * len(records))])]))
+            self.assertEqual(len(response.topics[0][1][0][-1]), batches * len(records))
 
     def test_a_member_has_few_protocols(self):
         protocols = [(str(number), b"") for number in range(30_000)]
