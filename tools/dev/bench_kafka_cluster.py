@@ -16,7 +16,7 @@ NODES = {"three-nodes": 3, "java-consume": 1}  # by the name for --only
 RATES = (2_000, 20_000)
 PERCENTILES = ("p50", "p90", "p99", "p99.9")
 COLUMNS = {"p50": "p50, ms", "p99": "p99, ms", "p99.9": "p99.9, ms", "processor": "processor, s/GB",
-           "written": "bytes written for each stored", "memory": "peak memory, MiB"}
+           "client": "the client's, s/GB", "written": "bytes written for each stored", "memory": "peak memory, MiB"}
 
 Figures = dict[str, float]
 Results = dict[str, dict[str, list[Figures]]]  # by workload and server
@@ -35,6 +35,7 @@ class JavaClient:
         assert self.process.stdin and self.process.stdout
         port = nodes[0].kafka_port if isinstance(nodes[0], WalrusNode) else nodes[0].port
         processor, written = processor_seconds(nodes), proc_sum(nodes, "io", "write_bytes")
+        client = processor_seconds([self.process])
         print(command, f"127.0.0.1:{port}", topic, *numbers, file=self.process.stdin, flush=True)
         line = self.process.stdout.readline()
         if not line:
@@ -42,6 +43,7 @@ class JavaClient:
         figures: Figures = json.loads(line)
         if command in ("produce", "consume"):
             figures["processor"] = (processor_seconds(nodes) - processor) / (numbers[0] * 1024 / 1e9)
+            figures["client"] = (processor_seconds([self.process]) - client) / (numbers[0] * 1024 / 1e9)
         if command == "produce":
             figures["written"] = (proc_sum(nodes, "io", "write_bytes") - written) / (numbers[0] * 1024 * len(nodes))
             os.sync()  # what Kafka has left in the page cache must not slow the next measurement down

@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import pathlib
+import subprocess
 import time
 import uuid
 from collections.abc import Callable, Iterator, Sequence
@@ -79,7 +80,7 @@ def kafka_nodes(parent: str, jars: pathlib.Path, count: int) -> contextlib.Abstr
     return running(nodes)
 
 
-def processor_seconds(nodes: Sequence[Server]) -> float:
+def processor_seconds(nodes: Sequence[Server | subprocess.Popen[str]]) -> float:
     fields = [pathlib.Path(f"/proc/{node.pid}/stat").read_text(encoding="utf-8").rpartition(")")[2].split() for node in nodes]
     return sum(int(each[11]) + int(each[12]) for each in fields) / os.sysconf("SC_CLK_TCK")
 
