@@ -52,6 +52,12 @@ std::vector<std::string> variable_names() {
 
 }  // namespace
 
+/// jemalloc's defaults, which MALLOC_CONF overrides. A batch of Kafka's default size, 16 KiB, is a "large" allocation
+/// to it. These keep enough of them in each thread's cache, and without a page of padding each.
+extern "C" {
+const char* malloc_conf = "cache_oblivious:false,tcache_nslots_large:200";
+}
+
 int main(int argc, char** argv) {
   using namespace walrus;
   open_closed_streams();

@@ -16,6 +16,7 @@ std::size_t count_replicas_up(const View& view, const SegmentInfo& segment, cons
 }
 
 std::uint64_t groups_behind(const View& view, const PartitionInfo& partition) {
+  if (partition.last().base == Offset(0)) return 0;
   const auto is_behind = [&](const auto& group) {
     const bool unused = group.first == kSharedGroup && group.second.offset <= partition.start();  // nobody uses GET
     return !unused && group.second.offset < partition.last().base;

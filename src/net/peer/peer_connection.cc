@@ -143,7 +143,7 @@ Status PeerConnection::take_frame(std::string_view whole, std::shared_ptr<const 
   if (owner) {
     message.body = SharedBytes(std::move(owner), frame.body);
   } else if (!frame.body.empty()) {
-    message.body = SharedBytes(std::string(frame.body));
+    message.body = SharedBytes::copy_of(frame.body);
   }
   const auto events = events_;
   events->on_frame(frame.kind, frame.call_id, std::move(message));

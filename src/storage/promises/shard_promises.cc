@@ -29,7 +29,9 @@ Status ShardPromises::open() {
 }
 
 PromiseTable::Promise ShardPromises::look_up(SegmentKey key) const {
-  if (changed_.entries().contains(key)) return changed_.look_up(key);
+  if (const auto found = changed_.entries().find(key); found != changed_.entries().end()) {
+    return {.epoch = found->second};
+  }
   return node_.look_up(key);
 }
 

@@ -95,6 +95,7 @@ void LocalSegment::promise(Epoch epoch, io::Done done) {
   if (!logged) return done(logged);
   logged_ = true;
   context_->promises.promise(key_, highest);
+  promised_ = highest;
   callbacks_.push_back(std::move(done));
 }
 

@@ -59,7 +59,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   void find_time(std::int64_t timestamp_ms, Offset limit, OffsetDone done) override;
   std::uint64_t hash() const override { return end_.hash; }
   std::optional<std::uint64_t> hash_at(Offset offset) const override;
-  Epoch promised() const override { return context_->promises.look_up(key_).epoch; }
+  Epoch promised() const override { return promised_; }
   void promise(Epoch epoch, io::Done done) override;
   void truncate(Offset end, io::Done done) override;
   void seal() override;
@@ -138,6 +138,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   // in the processor's cache.
   SegmentEnd end_;
   OffsetPosition durable_;
+  Epoch promised_ = context_->promises.look_up(key_).epoch;
   SegmentTail tail_;
   std::shared_ptr<SegmentFile> file_;
   SegmentWatcher watcher_;
