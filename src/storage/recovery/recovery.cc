@@ -162,17 +162,33 @@ Status WalRecovery::limit_memory() {
   return {};
 }
 
-Status WalRecovery::finish_segments(bool lost_groups, bool unsynced) {
+Status WalRecovery::finish_files(bool lost_groups, bool unsynced, std::vector<std::string>* to_sync) {
   for (auto& [key, segment] : segments_) {
     if (segment.orphaned()) {
       log::info("recovery: topic {} segment {} was removed; its write-ahead log entries are dropped",
                 PartitionNames::of(key.partition), key.segment);
       continue;
     }
-    WALRUS_TRY(segment.finish(lost_groups || refused_.contains(key), unsynced, report_));
+    WALRUS_TRY(segment.finish(lost_groups || refused_.contains(key), unsynced, report_, to_sync));
     WALRUS_TRY(note_changed(key.partition));
   }
-  for (const std::string& directory : changed_directories_) WALRUS_TRY(disk_.sync_directory(directory));
+  return {};
+}
+
+Status WalRecovery::finish_segments(bool lost_groups, bool unsynced) {
+  if (segments_.size() < EngineOptions().min_synced_together) {
+    WALRUS_TRY(finish_files(lost_groups, unsynced, nullptr));
+    for (const std::string& directory : changed_directories_) WALRUS_TRY(disk_.sync_directory(directory));
+  } else {
+    Status finished;
+    WALRUS_TRY(disk_.sync_together(directory_, [&] {
+      io::Disk::Changed changed;
+      finished = finish_files(lost_groups, unsynced, &changed.files);
+      changed.directories.assign(changed_directories_.begin(), changed_directories_.end());
+      return changed;
+    }));
+    WALRUS_TRY(finished);
+  }
   if (changed_directories_.empty()) return {};
   WALRUS_TRY(disk_.sync_directory(layout::topics_directory(directory_)));
   return disk_.sync_directory(directory_);

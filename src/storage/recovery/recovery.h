@@ -57,7 +57,8 @@ class SegmentReplay {
   Status remove();
   /// Checks, indexes and syncs the file. `lost_groups`: the WAL has lost groups that may have held more of the segment.
   /// `unsynced`: a torn end after the last batch replayed is no damage, since it was perhaps not synced.
-  Status finish(bool lost_groups, bool unsynced, RecoveryReport& report);
+  /// With `to_sync`, a file whose index needs no change may be added to it instead of being synced.
+  Status finish(bool lost_groups, bool unsynced, RecoveryReport& report, std::vector<std::string>* to_sync);
   /// Cuts the torn end of a file that the WAL has no entries of.
   Status cut_unsynced(RecoveryReport& report);
   /// For a file that the WAL has no entries of: marks it suspect unless it is sealed and whole, since the lost groups
@@ -85,6 +86,7 @@ class SegmentReplay {
   std::uint64_t first_ = 0;  // the lowest position replayed
   std::uint64_t end_ = 0;    // the end of the last batch replayed
   bool truncated_ = false;
+  bool written_ = false;           // by write_gathered()
   std::string gathered_;           // batches to be written, one after the other
   std::uint64_t gathered_at_ = 0;  // their position in the file
 };
@@ -102,6 +104,7 @@ class WalRecovery {
   Status note_changed(PartitionId partition);
   Status limit_memory();
   Status finish_segments(bool lost_groups, bool unsynced);
+  Status finish_files(bool lost_groups, bool unsynced, std::vector<std::string>* to_sync);
   Status cut_unsynced();
   Status mark_others_suspect();
   Status quarantine(const wal::Survey& survey);

@@ -67,6 +67,7 @@ Status SegmentReplay::write_gathered() {
   // Written even if the file seems to have the same bytes. After a failed sync, in the last process or in an earlier
   // recovery, only the page cache has them, and the next sync would succeed without writing them.
   WALRUS_TRY(file->write(gathered_at_, gathered_));
+  written_ = true;
   gathered_ = {};
   return {};
 }
@@ -100,9 +101,12 @@ Status SegmentReplay::remove() {
   return remove_if_there(disk_, layout::segment_suspect(directory_, key_));
 }
 
-Status SegmentReplay::finish(bool lost_groups, bool unsynced, RecoveryReport& report) {
+Status SegmentReplay::finish(bool lost_groups, bool unsynced, RecoveryReport& report,
+                             std::vector<std::string>* to_sync) {
   // Nothing was replayed to a file that is too short for the batches in the WAL.
   if (!replayed_) return lost_groups && size_ > 0 ? suspect_loss(report) : Status();
+  // Disk::sync_together() reports the errors of only those writes that are made within it.
+  const bool may_defer_sync = to_sync != nullptr && !written_ && !truncated_;
   WALRUS_TRY(write_gathered());
   WALRUS_ASSIGN(auto data_file, disk_.open(data_path_, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
   WALRUS_ASSIGN(const std::uint64_t size, data_file->size());
@@ -110,7 +114,8 @@ Status SegmentReplay::finish(bool lost_groups, bool unsynced, RecoveryReport& re
   SegmentIndex index(key_, base_, limits::kIndexIntervalBytes);
   const std::string index_path = layout::segment_index(directory_, key_);
   std::optional<IndexFooter> footer;
-  if (auto bytes = disk_.read_file(index_path)) footer = index.decode(*bytes);
+  const Result<std::string> old_index = disk_.read_file(index_path);
+  if (old_index) footer = index.decode(*old_index);
   const bool complete = footer && footer->bytes == size;
   index.cut(first_ + 1);
   const IndexEntry start = index.last_before(first_);
@@ -132,11 +137,18 @@ Status SegmentReplay::finish(bool lost_groups, bool unsynced, RecoveryReport& re
                                         data_path_, scan.end.offset),
                             report));
   }
-  WALRUS_TRY(data_file->sync());
+  const std::string new_index = index.encode_header() + index.encode_entries(0, index.entries().size());
+  const bool same_index =
+      old_index ? *old_index == new_index : old_index.error().code == ErrorCode::kNotFound && index.entries().empty();
+  if (may_defer_sync && (complete || same_index)) {
+    to_sync->push_back(data_path_);
+    return {};
+  }
+  WALRUS_TRY(data_file->sync());  // an index names only synced batches
   if (complete) return {};
   WALRUS_ASSIGN(auto index_file, disk_.open(index_path, {.mode = io::OpenOptions::Mode::kCreate}, nullptr));
   WALRUS_TRY(index_file->truncate(0));
-  WALRUS_TRY(index_file->write(0, index.encode_header() + index.encode_entries(0, index.entries().size())));
+  WALRUS_TRY(index_file->write(0, new_index));
   return truncated_ ? index_file->sync() : Status();
 }
 

@@ -68,5 +68,26 @@ TEST_F(ManySegments, SealedAtOnceAreCompletedLaterOrAtTheClose) {
   }
 }
 
+TEST_F(ManySegments, SurvivePowerCutsDuringAndAfterARecoveryThatSyncsThemTogether) {
+  constexpr std::uint64_t kSegments = 300;
+  SimStore store(fresh_seed(), {.wal_file_bytes = limits::kMiB});
+  ASSERT_TRUE(store.open());
+  std::vector<std::string> values;
+  for (const io::CrashModel model : io::kAllCrashModels) {
+    values.push_back(std::to_string(values.size()));
+    for (std::uint64_t i = 1; i <= kSegments; ++i) ASSERT_TRUE(append(store.segment(key_of(i)), {values.back()}));
+    ASSERT_TRUE(store.wait_durable(store.segment(key_of(kSegments))));
+    store.crash(model);
+    store.disk->fail_nth(io::SimDisk::Operation::kSync, 1 + store.world.random().below(kSegments), ".log");
+    ASSERT_FALSE(store.open());
+    store.crash(model);
+    ASSERT_TRUE(store.open());
+    store.crash(io::CrashModel::kLoseUnsynced);
+    ASSERT_TRUE(store.open());
+    EXPECT_EQ(store.report.batches_replayed, 0U);
+    for (std::uint64_t i = 1; i <= kSegments; ++i) ASSERT_EQ(store.values(store.segment(key_of(i))), values);
+  }
+}
+
 }  // namespace
 }  // namespace walrus::storage::test
