@@ -114,6 +114,7 @@ void SimDisk::flip_bits(const std::string& path, std::uint64_t position, std::ui
 }
 
 Status SimDisk::begin(Operation operation, const std::string& path, std::uint64_t position, std::uint64_t size) {
+  if (operation == Operation::kRead) bytes_read_ += size;
   if (powered_ && operation != Operation::kRead && operation != Operation::kOpen) {
     ++changes_;
     if (hook_) hook_({operation, path, position, size});

@@ -90,6 +90,8 @@ class SimDisk final : public Disk {
   void set_hook(Hook hook) { hook_ = std::move(hook); }
   /// Changes (all operations but kOpen, which covers all metadata reads, and kRead) since the disk was made.
   std::uint64_t changes() const { return changes_; }
+  /// That reads have asked for. The hook does not see reads.
+  std::uint64_t bytes_read() const { return bytes_read_; }
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenOptions options, Loop* loop) override;
   Status make_directories(const std::string& path) override;
@@ -134,6 +136,7 @@ class SimDisk final : public Disk {
   std::uint64_t capacity_ = UINT64_MAX;
   std::size_t max_open_files_ = SIZE_MAX;
   std::uint64_t changes_ = 0;
+  std::uint64_t bytes_read_ = 0;
   bool powered_ = true;
   Duration latency_low_ = std::chrono::microseconds(50);
   Duration latency_high_ = std::chrono::microseconds(500);

@@ -61,9 +61,9 @@ Work work_of_start(std::uint64_t rounds, std::uint64_t& data) {
   store.kill();
 
   Work work;
+  const std::uint64_t read_before = store.disk->bytes_read();
   store.disk->set_hook([&](const io::SimDisk::Event& event) {
     using Operation = io::SimDisk::Operation;
-    if (event.operation == Operation::kRead) work.bytes_read += event.size;
     if (event.operation == Operation::kWrite) work.bytes_written += event.size;
     if (event.operation == Operation::kSync || event.operation == Operation::kSyncDirectory) ++work.syncs;
   });
@@ -75,6 +75,8 @@ Work work_of_start(std::uint64_t rounds, std::uint64_t& data) {
     EXPECT_EQ(segment.end(), Offset(rounds + 5));
     data += segment.bytes();
   }
+  work.bytes_read = store.disk->bytes_read() - read_before;
+  EXPECT_GT(work.bytes_read, 0U);
   return work;
 }
 
