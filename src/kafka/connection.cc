@@ -139,7 +139,6 @@ bool Connection::take_request(std::string_view request) {
     return true;
   }
   std::uint32_t response_bytes = header->key == kShareFetchKey ? limits::kReadBytes : limits::kMaxReadBytes;
-  if (header->key == kFetchKey) response_bytes = session_.response_reservation().allowed_bytes();
   if (!may_begin(header->key) ||
       (returns_records(header->key) && !session_.response_reservation().reserve(response_bytes))) {
     next_key_ = header->key;
