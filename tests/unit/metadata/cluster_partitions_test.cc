@@ -149,10 +149,12 @@ TEST_F(ClusterPartitions, HaveABoundInTheClusterThatRisesWithItsLevel) {
     Command raise;
     raise.mutable_raise_level()->set_level(level);
     ASSERT_TRUE(apply(raise));
-    while (state.view()->partition_count() < bound) {
+    while (state.view()->partition_count() < bound - 4'000) {
       const std::string name = fmt::format("t{}", ++index);
       ASSERT_TRUE(state.apply(index, partitions(name, 4'000)));
     }
+    EXPECT_EQ(refused(partitions("more", 4'001)).code, ErrorCode::kRefused);
+    EXPECT_TRUE(apply(partitions(fmt::format("last{}", level), 4'000)));
     EXPECT_EQ(refused(partitions("more", 2)).code, ErrorCode::kRefused);
   }
 }
