@@ -293,8 +293,10 @@ std::optional<Snapshot> Consensus::step_snapshot() {
     pending_snapshot_ = applied_.begin_snapshot(stored_.term_of(applied_.index()));
   }
   if (auto data = pending_snapshot_->next_step()) {
-    pending_snapshot_->snapshot.data = *std::move(data);
-    return std::exchange(pending_snapshot_, std::nullopt)->snapshot;
+    Snapshot snapshot = std::move(pending_snapshot_->snapshot);
+    snapshot.data = *std::move(data);
+    pending_snapshot_.reset();
+    return snapshot;
   }
   next_snapshot_step_ = loop_.after(std::chrono::milliseconds(5), [this] {
     if (core_) process(Update());

@@ -138,11 +138,12 @@ Status ClusterState::apply(Version index, const Command& command) {
   return fail(ErrorCode::kUnsupported, "unknown command: " + newer_program_needed(draft_.level(), draft_.known_level));
 }
 
+std::shared_ptr<ClusterState> ClusterState::copy() {
+  draft_.publish();  // afterwards neither state writes to a part that they share
+  return std::make_shared<ClusterState>(*this);
+}
+
 Status ClusterState::apply_to_archive(Version index, const ChangeArchive& command) {
-  const auto copy = [this] {
-    draft_.publish();  // afterwards neither state writes to a part that they share
-    return std::make_shared<ClusterState>(*this);
-  };
   if (!command.has_restore()) {
     WALRUS_TRY(change_archive(draft_, index, command));
     published_.reset();  // or each frozen state would keep the one before it
@@ -181,13 +182,12 @@ std::string ClusterState::snapshot() const { return snapshot_with(draft_.all_par
 /// Serialized messages that follow each other are parsed as one.
 raft::SnapshotSteps ClusterState::begin_snapshot() {
   constexpr std::size_t kPartitionsPerStep = 1'000;
-  draft_.publish();  // afterwards this state writes to no part that it shares with the copy
-  return [frozen = *this, partitions = draft_.all_partitions(), written = std::size_t{0},
+  return [frozen = copy(), partitions = draft_.all_partitions(), written = std::size_t{0},
           bytes = std::string()]() mutable -> std::optional<std::string> {
     const auto rest = std::span(partitions).subspan(written);
-    if (rest.size() <= kPartitionsPerStep) return std::move(bytes) + frozen.snapshot_with(rest);
+    if (rest.size() <= kPartitionsPerStep) return std::move(bytes) + frozen->snapshot_with(rest);
     Snapshot part;
-    write_partitions(frozen.draft_, rest.first(kPartitionsPerStep), part);
+    write_partitions(frozen->draft_, rest.first(kPartitionsPerStep), part);
     part.AppendToString(&bytes);
     written += kPartitionsPerStep;
     return std::nullopt;

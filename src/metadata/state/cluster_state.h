@@ -20,6 +20,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <span>
 #include <string>
 #include <string_view>
@@ -63,6 +64,8 @@ class ClusterState {
   std::string broken_invariant() const;
 
  private:
+  /// Later commands to either state do not change the other.
+  std::shared_ptr<ClusterState> copy();
   std::string snapshot_with(std::span<const PartitionInfo* const> partitions) const;
   Status apply_to_archive(Version index, const ChangeArchive& command);
 
