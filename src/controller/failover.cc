@@ -130,7 +130,6 @@ replication::RecoveryOptions Failover::recovery_options(const metadata::Partitio
   std::ranges::copy_if(last.replicas, std::back_inserter(awaited), [&](NodeId replica) {
     return replica != last.leader && metadata::can_work_on(*view, last, replica) && view->find_node(replica)->serves();
   });
-  const std::vector<NodeId> spares = metadata::spare_holders(*view, last);
   return {.key = {partition.id, last.id},
           .base = last.base,
           .seal_epoch = last.seal_epoch,
@@ -140,7 +139,7 @@ replication::RecoveryOptions Failover::recovery_options(const metadata::Partitio
           .lose_data = last.lose_data,
           .version = view->version(),
           .awaited = std::move(awaited),
-          .spare = spares.empty() ? std::nullopt : std::optional(spares.front())};
+          .spare = metadata::choose_spare(*view, last)};
 }
 
 /// The command is a compare-and-set: it may be proposed again when its outcome is unknown.

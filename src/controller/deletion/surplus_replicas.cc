@@ -47,9 +47,9 @@ bool SurplusReplicas::may_have_surplus(const metadata::PartitionInfo* before,
   bool found = false;
   const auto visit = [&](const metadata::SegmentInfo& segment, const metadata::SegmentInfo* earlier) {
     if (!segment.sealed() || segment.has_replica(self_)) return;
-    // A segment that was opened and sealed since the view before may have a replica here.
     const bool was_spare =
         earlier != nullptr && !earlier->sealed() && shard_.store.promised({now.id, segment.id}) != Epoch();
+    // A segment that was opened and sealed since the view before may have a replica here.
     found |= was_spare || earlier == nullptr || earlier->has_replica(self_) ||
              (segment.discard_of(self_) != nullptr && earlier->discard_of(self_) == nullptr);
   };

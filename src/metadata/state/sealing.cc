@@ -29,13 +29,14 @@ bool only_damage_can_hide_end(const View& view, const SegmentInfo& segment) {
          });
 }
 
-std::vector<NodeId> spare_holders(const View& view, const SegmentInfo& segment) {
+std::optional<NodeId> choose_spare(const View& view, const SegmentInfo& segment) {
   const auto works = [&](NodeId node) { return can_work_on(view, segment, node); };
   const auto up = static_cast<std::size_t>(std::ranges::count_if(segment.replicas, works));
-  if (view.level() < kSpareLevel || segment.lose_data || 2 * up != segment.replicas.size()) return {};
-  std::vector<NodeId> spares = placement_order(view.nodes(), segment.leader);
-  std::erase_if(spares, [&](NodeId node) { return segment.has_replica(node) || !works(node); });
-  return spares;
+  if (view.level() < kSpareLevel || segment.lose_data || 2 * up != segment.replicas.size()) return std::nullopt;
+  for (const NodeId node : placement_order(view.nodes(), segment.leader)) {
+    if (!segment.has_replica(node) && works(node)) return node;
+  }
+  return std::nullopt;
 }
 
 std::optional<NodeId> choose_recoverer(const View& view, const SegmentInfo& segment) {
@@ -58,7 +59,7 @@ std::optional<NodeId> choose_recoverer(const View& view, const SegmentInfo& segm
   const bool alone = segment.state == SegmentState::kOpen && std::ranges::all_of(segment.replicas, [&](NodeId replica) {
                        return replica == segment.leader || disk_is_gone(view, segment, replica);
                      });
-  const bool has_spare = segment.state == SegmentState::kOpen && !spare_holders(view, segment).empty();
+  const bool has_spare = segment.state == SegmentState::kOpen && choose_spare(view, segment).has_value();
   if ((leader_is_new || alone || has_spare) && can_work_on(view, segment, segment.leader)) return segment.leader;
   return std::nullopt;
 }

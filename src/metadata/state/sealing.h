@@ -3,7 +3,6 @@
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include "metadata.pb.h"
 #include "metadata/state/view.h"
@@ -27,8 +26,8 @@ bool end_can_be_found(const View& view, const SegmentInfo& segment);
 bool only_damage_can_hide_end(const View& view, const SegmentInfo& segment);
 
 /// With an even number of replicas, those that are up may suffice to find the end of the segment, and be one too few
-/// for a quorum. Then these nodes, which are no replicas, can take a copy to complete it. Otherwise empty.
-std::vector<NodeId> spare_holders(const View& view, const SegmentInfo& segment);
+/// for a quorum. Then this node, which is no replica, can take a copy to complete it.
+std::optional<NodeId> choose_spare(const View& view, const SegmentInfo& segment);
 
 /// The node that should find the end of `segment`: the next replica that is up and is neither its leader nor its
 /// current recoverer, if possible one that is not degraded. Without one, the leader, if the segment is being sealed or
