@@ -66,11 +66,14 @@ void LockstepClients::send() {
 bool LockstepClients::receive() {
   bool complete = true;
   for (Connection& connection : connections_) {
-    if (connection.answered == depth_) continue;
-    const ssize_t size = ::recv(connection.socket, buffer_.data(), buffer_.size(), MSG_DONTWAIT);
-    WALRUS_ASSERT(size != 0, "the server has closed a connection");
-    if (size > 0) connection.received.append(buffer_.data(), static_cast<std::size_t>(size));
-    take_answers(connection);
+    // All that has come: once the server has written everything, its next turn would wait forever.
+    while (connection.answered < depth_) {
+      const ssize_t size = ::recv(connection.socket, buffer_.data(), buffer_.size(), MSG_DONTWAIT);
+      WALRUS_ASSERT(size != 0, "the server has closed a connection");
+      if (size < 0) break;
+      connection.received.append(buffer_.data(), static_cast<std::size_t>(size));
+      take_answers(connection);
+    }
     complete = complete && connection.answered == depth_;
   }
   return complete;
