@@ -14,6 +14,9 @@ namespace walrus::kafka {
 namespace {
 
 constexpr std::size_t kLengthBytes = 4;
+/// During a write the kernel puts off the client's acknowledgements. A client with a small receive window, as Kafka's
+/// Java client has, would wait until all of a large response is copied.
+constexpr std::size_t kSocketWriteBytes = 64 * limits::kKiB;
 constexpr std::int16_t kProduceKey = 0;
 constexpr std::int16_t kFetchKey = 1;
 constexpr std::int16_t kOffsetCommitKey = 8;
@@ -51,6 +54,7 @@ Connection::Connection(net::ClientSession& session, const RequestHandler& handle
       handle_request_(handle_request),
       user_(access, session),
       self_(session.shared_from_this(), this) {
+  session.set_max_write_bytes(kSocketWriteBytes);
   caller_.authorizer = user_.authorizer();
   caller_.user = user_.caller();
   caller_.login = user_.login();
@@ -139,6 +143,7 @@ bool Connection::take_request(std::string_view request) {
     return true;
   }
   std::uint32_t response_bytes = header->key == kShareFetchKey ? limits::kReadBytes : limits::kMaxReadBytes;
+  if (header->key == kFetchKey) response_bytes = session_.response_reservation().allowed_bytes();
   if (!may_begin(header->key) ||
       (returns_records(header->key) && !session_.response_reservation().reserve(response_bytes))) {
     next_key_ = header->key;

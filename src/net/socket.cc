@@ -122,16 +122,20 @@ std::size_t Socket::read(std::span<char> buffer, Error& error) {
   return tls_ ? take(tls_->read(buffer), error) : socket_.read_some(asio::buffer(buffer.data(), buffer.size()), error);
 }
 
-std::size_t Socket::write(std::span<const std::string_view> pieces, Error& error) {
+std::size_t Socket::write(std::span<const std::string_view> pieces, Error& error, std::size_t max_bytes) {
   std::size_t written = 0;
   if (tls_) {
     written = take(tls_->write(pieces), error);
   } else if (pieces.size() == 1) {
-    written = socket_.write_some(asio::buffer(pieces.front()), error);
+    written = socket_.write_some(asio::buffer(pieces.front(), max_bytes), error);
   } else {
     std::array<asio::const_buffer, kMaxPieces> buffers;
-    std::ranges::transform(pieces, buffers.begin(), [](std::string_view piece) { return asio::buffer(piece); });
-    written = socket_.write_some(std::span<const asio::const_buffer>(buffers).first(pieces.size()), error);
+    std::size_t count = 0;
+    for (; count < pieces.size() && max_bytes > 0; ++count) {
+      buffers[count] = asio::buffer(pieces[count], max_bytes);
+      max_bytes -= buffers[count].size();
+    }
+    written = socket_.write_some(std::span<const asio::const_buffer>(buffers).first(count), error);
   }
   written_bytes_ += written;
   return written;

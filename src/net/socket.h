@@ -67,7 +67,8 @@ class Socket {
   /// If nothing can be read or written now, would_block(error) is true. After a read that does not fill `buffer`,
   /// await_readable() tells when there is more.
   std::size_t read(std::span<char> buffer, Error& error);
-  std::size_t write(std::span<const std::string_view> pieces, Error& error);
+  /// `max_bytes` does not apply to TLS, which has its own limit.
+  std::size_t write(std::span<const std::string_view> pieces, Error& error, std::size_t max_bytes = SIZE_MAX);
   static bool would_block(const Error& error) { return error && error == boost::asio::error::would_block; }
   /// What an error of read() or write() was, for people.
   std::string why(const Error& error) const;

@@ -53,6 +53,14 @@ class Costs(NodeCase):
             response = self.asking.call(FetchRequest[4](-1, 0, 1, 50 << 20, 0, [("wide", [(0, 0, batches * len(records))])]))
             self.assertEqual(len(response.topics[0][1][0][-1]), batches * len(records))
 
+    def test_responses_grow_for_a_consumer_that_reads_them_up_to_a_bound(self):
+        for _ in range(40):
+            self.assertEqual(self.asking.produce("wide", batch([bytes(500_000)]))[0], 0)
+        request = FetchRequest[4](-1, 0, 1, 50 << 20, 0, [("wide", [(0, 0, 50 << 20)])])
+        for mebibytes in (4, 8, 16, 16):
+            self.asking.call(request)
+            self.assertAlmostEqual(self.asking.answer_bytes / (mebibytes << 20), 1, delta=0.15)
+
     def test_a_member_has_few_protocols(self):
         protocols = [(str(number), b"") for number in range(30_000)]
         self.assertEqual(self.asking.call(JoinGroupRequest[2]("group", 9000, 9000, "", "consumer", protocols)).error_code, 23)

@@ -16,6 +16,8 @@ namespace {
 
 /// Reads of one session before others have their turn.
 constexpr int kClientReadsPerTurn = 4;
+/// Written to one session before others have their turn.
+constexpr std::size_t kClientBytesPerTurn = 4 * limits::kMiB;
 /// More memory than this is freed as soon as it is empty.
 constexpr std::size_t kKeptInputBytes = 2 * limits::kClientReadBytes;
 
@@ -227,10 +229,11 @@ void ClientSession::turn() {
 
 void ClientSession::write_output() {
   if (socket_.awaiting_writable()) return;
-  while (!output_.empty()) {
+  for (const std::size_t end = written_bytes() + kClientBytesPerTurn; !output_.empty();) {
     Socket::Error error;
-    const std::size_t size = socket_.write(output_.pieces(), error);
-    if (Socket::would_block(error)) {
+    const bool yields = written_bytes() >= end;
+    const std::size_t size = yields ? 0 : socket_.write(output_.pieces(), error, max_write_bytes_);
+    if (yields || Socket::would_block(error)) {
       restart_reply_clock();
       socket_.await_writable([self = shared_from_this()] {
         if (!self->closed()) self->turn();

@@ -88,6 +88,8 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   /// Tells the group what the session holds now. Each turn ends with that.
   void report_memory();
   OutputQueue& output() { return output_; }
+  /// For each system call; see Socket::write().
+  void set_max_write_bytes(std::size_t bytes) { max_write_bytes_ = bytes; }
   /// Bytes that were read and that the protocol has not consumed: a partial frame, or frames that must wait.
   std::string_view held_input() const { return input_.view(); }
   void reserve_input(std::size_t bytes) { input_.reserve(bytes); }
@@ -171,6 +173,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   InputBuffer input_;
   ResponseQueue responses_;
   OutputQueue output_;  // unsent responses
+  std::size_t max_write_bytes_ = SIZE_MAX;
   LargeFrameReservation large_frame_;
   ResponseReservation response_reservation_;
   ReadThrottle throttle_;

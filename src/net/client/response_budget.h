@@ -28,6 +28,8 @@ inline constexpr std::size_t kMaxInProgressBytes = 3 * limits::kMiB;
 inline constexpr std::size_t kReaderReserveBytes = 16 * limits::kMiB;
 /// A client that was sent this much has read some of it: a socket's buffer holds less.
 inline constexpr std::size_t kKnownReaderBytes = 256 * limits::kKiB;
+/// The largest response, for a client that keeps no other waiting (ResponseReservation::allowed_bytes).
+inline constexpr std::size_t kMaxGrownResponseBytes = 16 * limits::kMiB;
 /// With stalled responses the total may be this many times the budget.
 inline constexpr std::size_t kMaxBudgetMultiple = 4;
 
@@ -42,6 +44,8 @@ class ResponseBudget final : public ByteBudget {
   void release(std::size_t bytes, std::uint64_t round);
   /// Rises whenever the responses in progress are found to be stalled.
   std::uint64_t round() const { return round_; }
+  /// How often a response has not fitted into the budget at once.
+  std::uint64_t conflicts() const { return conflicts_; }
   /// The responses of one connection that its socket has not accepted.
   void change_unsent(std::size_t before, std::size_t now);
   /// To be called from time to time while has_waiters().
@@ -64,6 +68,7 @@ class ResponseBudget final : public ByteBudget {
   std::size_t stalled_ = 0;  // reserved in earlier rounds
   std::size_t unsent_ = 0;
   std::uint64_t round_ = 0;
+  std::uint64_t conflicts_ = 0;
   bool progressed_ = false;  // since the last check
 };
 

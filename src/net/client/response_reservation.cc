@@ -8,6 +8,14 @@
 
 namespace walrus::net {
 
+std::uint32_t ResponseReservation::allowed_bytes() const {
+  const ResponseBudget& budget = group_.response_budget();
+  const std::size_t grown = std::min(2 * last_reply_bytes_.value_or(0), kMaxGrownResponseBytes);
+  const bool grows = grown > limits::kMaxReadBytes && bytes_ == 0 && budget.idle() &&
+                     budget.conflicts() == conflicts_ && !session_.has_unread_responses();
+  return grows ? static_cast<std::uint32_t>(grown) : limits::kMaxReadBytes;
+}
+
 bool ResponseReservation::reserve(std::uint32_t& max_bytes) {
   if (awaits_budget_ || awaits_client_) return false;
   ResponseBudget& budget = group_.response_budget();
@@ -48,6 +56,7 @@ bool ResponseReservation::on_granted(std::size_t bytes) {
 void ResponseReservation::enter(std::size_t bytes) {
   bytes_ = bytes;
   round_ = group_.response_budget().round();
+  conflicts_ = group_.response_budget().conflicts();
 }
 
 void ResponseReservation::on_client_caught_up() {

@@ -17,6 +17,9 @@ class ResponseReservation {
  public:
   ResponseReservation(SessionGroup& group, ClientSession& session) : group_(group), session_(session) {}
 
+  /// For a protocol that does not fix the size of a response: limits::kMaxReadBytes, or twice the last response if the
+  /// client has read that one and no other client had to wait meanwhile. It saves a consumer round trips.
+  std::uint32_t allowed_bytes() const;
   /// Whether a FETCH of up to `max_bytes` may be submitted; `max_bytes` may be lowered. False: other clients come
   /// first, or this one must read its earlier responses; the session gets a turn when it may try again.
   bool reserve(std::uint32_t& max_bytes);
@@ -41,7 +44,8 @@ class ResponseReservation {
   SessionGroup& group_;
   ClientSession& session_;
   std::size_t bytes_ = 0;
-  std::uint64_t round_ = 0;  // ResponseBudget::round() when it was reserved
+  std::uint64_t round_ = 0;      // ResponseBudget::round() when it was reserved
+  std::uint64_t conflicts_ = 0;  // ResponseBudget::conflicts(), likewise
   bool used_ = false;
   bool awaits_budget_ = false;  // on_granted() will be called
   bool awaits_client_ = false;
