@@ -47,8 +47,9 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ShardContext& shards, NodeSide node, st
               .own_counters = *counters_,
               .node =
                   [this](auto done) {
-                    node_.loop.post(
-                        [this, done = io::on_loop(loop_, std::move(done))]() mutable { done(node_.metrics()); });
+                    node_.loop.post([this, done = io::on_loop(loop_, std::move(done))]() mutable {
+                      node_.metrics(std::move(done));
+                    });
                   },
               .max_listed_topics = shards.config.metrics_topics},
              all_sessions_, std::bind_front(&AdminLoop::call, this)),

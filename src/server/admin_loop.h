@@ -23,7 +23,7 @@ class AdminLoop {
   struct NodeSide {
     io::Loop& loop;
     io::Transport& transport;
-    std::function<stats::NodeMetrics()> metrics;
+    std::function<void(std::move_only_function<void(stats::NodeMetrics)> done)> metrics;
     std::function<std::string(http::Probe)> fault;
     bool status_only = false;  ///< status_only.h
   };

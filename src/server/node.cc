@@ -201,26 +201,20 @@ void Node::remind_until_ready() {
   });
 }
 
-/// Scanning all segments is slow in a large cluster, so the result is cached and scans use at most 5% of the time.
-const metadata::PartitionHealth& Node::partition_health(const metadata::ViewPtr& view) {
+void Node::sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done) {
+  const metadata::ViewPtr view = metadata_->client().view();
   const bool knows_leader = metadata_->status().leader_id.has_value();
   std::set<NodeId> unreachable;
   for (const auto& [id, node] : view->nodes()) {
     if (!knows_leader && id != config_.node_id && !transport_->connected(id)) unreachable.insert(id);
   }
-  if ((view != health_view_ || unreachable != health_unreachable_) && loop_.now() >= next_health_scan_) {
-    const io::TimePoint begun = loop_.now();
-    health_view_ = view;
-    health_unreachable_ = std::move(unreachable);
-    health_ = metadata::judge_topics(*view, health_unreachable_);
-    if (view->version() == 0) health_.unavailable = partitions_at_start_;
-    next_health_scan_ = begun + 20 * (loop_.now() - begun);
-  }
-  return health_;
+  health_.get(view, std::move(unreachable),
+              [this, done = std::move(done)](metadata::PartitionHealth health) mutable { done(metrics(health)); });
 }
 
-stats::NodeMetrics Node::metrics() {
+stats::NodeMetrics Node::metrics(metadata::PartitionHealth health) {
   const metadata::ViewPtr view = metadata_->client().view();
+  if (view->version() == 0) health.unavailable = partitions_at_start_;
   raft::Metrics raft = metadata_->status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
   const auto space = io::file_system_space(config_.node_directory()).value_or(io::FileSystemSpace());
@@ -233,7 +227,7 @@ stats::NodeMetrics Node::metrics() {
           .voters = static_cast<std::uint64_t>(std::ranges::count_if(
               std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
           .members = stats::members_of(*view),
-          .health = partition_health(view),
+          .health = health,
           .disk_free_bytes = space.free_bytes,
           .clock_ms = loop_.wall_ms(),
           .connections = connections_->open.load(std::memory_order_relaxed),
@@ -264,11 +258,14 @@ stats::NodeMetrics Node::metrics() {
           .started_ms = started_ms_,
           .disk_size_bytes = space.size_bytes,
           .draining = self != nullptr && self->draining,
-          .backup = with_counters(stats::backup_figures(*view, partition_health(view)), bucket_.get())};
+          .backup = with_counters(stats::backup_figures(*view, health), bucket_.get())};
 }
 
 void Node::collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done) {
-  loop_.post([this, done = io::on_loop(caller, std::move(done))]() mutable { done(stats::metrics_json(metrics())); });
+  loop_.post([this, done = io::on_loop(caller, std::move(done))]() mutable {
+    sample_metrics(
+        [done = std::move(done)](const stats::NodeMetrics& sampled) mutable { done(stats::metrics_json(sampled)); });
+  });
 }
 
 void Node::collect_quorum(io::Loop& caller, kafka::QuorumDone done) {

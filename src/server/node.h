@@ -38,6 +38,7 @@
 #include "server/node_security.h"
 #include "server/peer_probes.h"
 #include "server/shard.h"
+#include "stats/health_scan.h"
 
 namespace walrus::server {
 
@@ -87,8 +88,8 @@ class Node {
   void check_foreign_join();
   void collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done);
   void collect_quorum(io::Loop& caller, kafka::QuorumDone done);
-  stats::NodeMetrics metrics();
-  const metadata::PartitionHealth& partition_health(const metadata::ViewPtr& view);
+  void sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done);
+  stats::NodeMetrics metrics(metadata::PartitionHealth health);
 
   /// Handles signals from now on, and one that has come during the start.
   void catch_signals();
@@ -151,12 +152,9 @@ class Node {
   std::int64_t started_ms_ = 0;
   bool ready_logged_ = false;
   bool serves_kafka_ = false;
-  metadata::ViewPtr health_view_;        // the view that health_ was computed from
-  std::set<NodeId> health_unreachable_;  // likewise
-  metadata::PartitionHealth health_;
+  stats::HealthScan health_{loop_};
   std::size_t partitions_at_start_ = 0;  // by its data directory
   bool status_only_ = false;             // status_only.h
-  io::TimePoint next_health_scan_{};
   io::Timer reminder_;
   io::RunningFlow stop_;
 };

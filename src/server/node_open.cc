@@ -237,10 +237,11 @@ void Node::open_admin_loop() {
   peer_probes_ = std::make_unique<PeerProbes>(loop_, *transport_, config_.node_id);
   const std::size_t max_connections =
       std::clamp(disk_.max_open_files() / 8, limits::kMonitoringConnections * 3 / 2, limits::kMaxHttpConnections);
-  const auto sample = [this] {
-    stats::NodeMetrics sampled = metrics();
-    sampled.peers = peer_probes_->sample(*metadata_->client().view());
-    return sampled;
+  const auto sample = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
+    sample_metrics([this, done = std::move(done)](stats::NodeMetrics sampled) mutable {
+      sampled.peers = peer_probes_->sample(*metadata_->client().view());
+      done(std::move(sampled));
+    });
   };
   admin_ = std::make_unique<AdminLoop>(admin_loop_, *shard_context_,
                                        AdminLoop::NodeSide{.loop = loop_,

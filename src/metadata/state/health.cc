@@ -15,7 +15,7 @@ std::size_t count_replicas_up(const View& view, const SegmentInfo& segment, cons
   }));
 }
 
-std::uint64_t groups_behind(const View& view, const PartitionInfo& partition) {
+std::uint64_t count_groups_behind(const View& view, const PartitionInfo& partition) {
   if (partition.last().base == Offset(0)) return 0;
   const auto is_behind = [&](const auto& group) {
     const bool unused = group.first == kSharedGroup && group.second.offset <= partition.start();  // nobody uses GET
@@ -69,30 +69,32 @@ bool lacks_replicas(const View& view, NodeId node) {
   return false;
 }
 
-PartitionHealth judge_topics(const View& view, const std::set<NodeId>& unreachable) {
+void PartitionHealth::add(const View& view, const PartitionInfo& partition, const std::set<NodeId>& unreachable) {
+  const SegmentInfo& open = partition.last();
+  const bool has_quorum = count_replicas_up(view, open, unreachable) > open.replicas.size() / 2;
+  if (!has_quorum || unreachable.contains(open.leader)) ++unavailable;
+  const std::size_t expected = expected_replicas(view, *partition.topic);
+  bool lacks_replicas = false;
+  for (const SegmentInfo& segment : partition.segments) {
+    if (segment.remote()) {
+      remote_bytes += segment.bytes;
+      continue;
+    }
+    if (!segment.lost()) {
+      backlog_bytes += segment.bytes - std::min(segment.bytes, segment.upload ? segment.upload->bytes() : 0);
+    }
+    const std::size_t missing = expected - std::min(expected, count_replicas_up(view, segment, unreachable));
+    lacks_replicas = lacks_replicas || missing > 0;
+    if (!segment.lost()) missing_bytes += missing * segment.bytes;
+  }
+  if (lacks_replicas) ++under_replicated;
+  groups_behind += count_groups_behind(view, partition);
+}
+
+PartitionHealth judge_topics(const View& view) {
   PartitionHealth health;
   for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      const SegmentInfo& open = partition->last();
-      const bool has_quorum = count_replicas_up(view, open, unreachable) > open.replicas.size() / 2;
-      if (!has_quorum || unreachable.contains(open.leader)) ++health.unavailable;
-      const std::size_t expected = expected_replicas(view, *partition->topic);
-      bool lacks_replicas = false;
-      for (const SegmentInfo& segment : partition->segments) {
-        if (segment.remote()) {
-          health.remote_bytes += segment.bytes;
-          continue;
-        }
-        if (!segment.lost()) {
-          health.backlog_bytes += segment.bytes - std::min(segment.bytes, segment.upload ? segment.upload->bytes() : 0);
-        }
-        const std::size_t missing = expected - std::min(expected, count_replicas_up(view, segment, unreachable));
-        lacks_replicas = lacks_replicas || missing > 0;
-        if (!segment.lost()) health.missing_bytes += missing * segment.bytes;
-      }
-      if (lacks_replicas) ++health.under_replicated;
-      health.groups_behind += groups_behind(view, *partition);
-    }
+    for (const auto& [name, partition] : bucket.partitions) health.add(view, *partition, {});
   }
   return health;
 }

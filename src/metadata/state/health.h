@@ -27,11 +27,14 @@ struct PartitionHealth {
   std::uint64_t missing_bytes = 0;     ///< that repair has to copy until every sealed segment has its replicas
   std::uint64_t backlog_bytes = 0;     ///< of sealed segments, which no bucket has yet
   std::uint64_t remote_bytes = 0;      ///< that only the bucket has
+
+  /// `unreachable` is for a node that knows no Raft leader: nobody can mark these nodes as down then, and no other node
+  /// can take over what they lead.
+  void add(const View& view, const PartitionInfo& partition, const std::set<NodeId>& unreachable);
 };
 
-/// Scans every segment of the cluster. `unreachable` is for a node that knows no Raft leader: nobody can mark these
-/// nodes as down then, and no other node can take over what they lead.
-PartitionHealth judge_topics(const View& view, const std::set<NodeId>& unreachable = {});
+/// Scans every segment of the cluster.
+PartitionHealth judge_topics(const View& view);
 
 /// Some segment has fewer replicas than the nodes that are up could give it, and none on `node`.
 bool lacks_replicas(const View& view, NodeId node);
