@@ -6,25 +6,27 @@
 
 namespace walrus::controller {
 
-HeldBytes::HeldBytes(const metadata::View& view) : nodes_(view.nodes()) {
-  for (const auto& [id, node] : view.nodes()) {
+HeldBytes::HeldBytes(const metadata::Nodes& nodes) : nodes_(nodes) {
+  for (const auto& [id, node] : nodes) {
     if (node.stays()) bytes_[id] = 0;
   }
-  std::uint64_t total = 0;
-  const auto count = [&](const metadata::SegmentInfo& segment) {
+}
+
+HeldBytes::HeldBytes(const metadata::View& view) : HeldBytes(view.nodes()) {
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, partition] : bucket.partitions) add(*partition);
+  }
+}
+
+void HeldBytes::add(const metadata::PartitionInfo& partition) {
+  for (const metadata::SegmentInfo& segment : partition.segments) {
     for (const NodeId holder : segment.replicas) {
       if (const auto held = bytes_.find(holder); held != bytes_.end()) {
         held->second += segment.bytes;
-        total += segment.bytes;
+        total_ += segment.bytes;
       }
     }
-  };
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      for (const metadata::SegmentInfo& segment : partition->segments) count(segment);
-    }
   }
-  if (!bytes_.empty()) average_ = total / bytes_.size();
 }
 
 std::uint64_t HeldBytes::of(NodeId node) const {
@@ -33,8 +35,8 @@ std::uint64_t HeldBytes::of(NodeId node) const {
 }
 
 bool HeldBytes::lacks_share(NodeId node) const {
-  return bytes_.contains(node) && of(node) < average_ - average_ / 10 &&
-         average_ - of(node) > limits::kBalanceSlackBytes;
+  return bytes_.contains(node) && of(node) < average() - average() / 10 &&
+         average() - of(node) > limits::kBalanceSlackBytes;
 }
 
 std::optional<NodeId> HeldBytes::fullest(std::vector<NodeId> holders) const {
@@ -51,7 +53,7 @@ bool HeldBytes::should_move(const metadata::SegmentInfo& segment, NodeId node) c
   std::vector<NodeId> holders = segment.replicas;
   holders.insert(holders.begin(), node);
   const std::optional<NodeId> from = fullest(std::move(holders));
-  return from && of(*from) > average_ && of(*from) >= of(node) + 2 * segment.bytes;
+  return from && of(*from) > average() && of(*from) >= of(node) + 2 * segment.bytes;
 }
 
 std::optional<NodeId> HeldBytes::relieve_fullest(const metadata::SegmentInfo& segment) {

@@ -16,8 +16,11 @@ namespace walrus::controller {
 
 class HeldBytes {
  public:
-  /// Visits every segment of the cluster. Only nodes that are up and not draining count. `view` outlives the object.
+  /// Only nodes that are up and not draining count. `nodes` outlives the object.
+  explicit HeldBytes(const metadata::Nodes& nodes);
+  /// Adds every partition of the cluster at once.
   explicit HeldBytes(const metadata::View& view);
+  void add(const metadata::PartitionInfo& partition);
 
   std::uint64_t of(NodeId node) const;
   /// The node holds less than nine tenths of the average, and lacks more than limits::kBalanceSlackBytes of it.
@@ -29,10 +32,11 @@ class HeldBytes {
 
  private:
   std::optional<NodeId> fullest(std::vector<NodeId> holders) const;
+  std::uint64_t average() const { return bytes_.empty() ? 0 : total_ / bytes_.size(); }
 
   const metadata::Nodes& nodes_;
   std::map<NodeId, std::uint64_t> bytes_;
-  std::uint64_t average_ = 0;
+  std::uint64_t total_ = 0;
 };
 
 }  // namespace walrus::controller

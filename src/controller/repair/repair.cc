@@ -6,7 +6,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/partition_names.h"
-#include "controller/repair/held_bytes.h"
+#include "metadata/scan.h"
 #include "metadata/state/placement.h"
 
 namespace walrus::controller {
@@ -32,6 +32,7 @@ Repair::Repair(Shard shard, RepairOptions options, RepairCounters& counters)
 
 void Repair::stop() {
   timer_.cancel();
+  rebalance_.cancel();
   unsure_.clear();
   for (auto& [key, copier] : running_) copier->stop();
   running_.clear();
@@ -54,20 +55,30 @@ void Repair::tick() {
   if (!view->is_up(options_.self)) return;
   if (departed_.observe(*view, shard_.loop.now())) walk_.wake();
   if (shard_.loop.now() >= next_forgetting_) forget_removed(*view);
-  walk_.step(*view, limits::kRepairSegmentsPerTick,
-             [&](const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment) {
-               return shard_.owns(partition->name) && visit(*view, partition, segment);
-             });
-  if (running_.empty() && shard_.loop.now() >= next_rebalance_) rebalance(*view);
+  walk_.step(
+      *view, limits::kRepairSegmentsPerTick,
+      [&](const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment) {
+        return shard_.owns(partition->name) && visit(*view, partition, segment);
+      },
+      [this] { return running_.size() >= kSmallCopiesInFlight; });
+  if (running_.empty() && !rebalance_.in_flight() && shard_.loop.now() >= next_rebalance_) {
+    rebalance_.start(rebalance(view));
+  }
 }
 
-void Repair::rebalance(const metadata::View& view) {
-  next_rebalance_ = shard_.loop.now() + std::max<io::Duration>(kRebalanceInterval, 10 * view.scan_interval());
+io::Flow<> Repair::rebalance(metadata::ViewPtr view) {
+  next_rebalance_ = shard_.loop.now() + std::max<io::Duration>(kRebalanceInterval, 10 * view->scan_interval());
   const auto down = [](const auto& node) { return node.second.state == metadata::NodeState::kDown; };
-  if (view.level() < metadata::kBalanceLevel || std::ranges::any_of(view.nodes(), down)) return;
-  if (!view.find_node(options_.self)->serves()) return;
-  const HeldBytes held(view);
-  if (!held.lacks_share(options_.self)) return;
+  if (view->level() < metadata::kBalanceLevel || std::ranges::any_of(view->nodes(), down)) co_return;
+  if (!view->find_node(options_.self)->serves()) co_return;
+  HeldBytes held(view->nodes());
+  co_await metadata::scan_partitions(shard_.loop, view, [&](const metadata::PartitionInfo& each) { held.add(each); });
+  const metadata::ViewPtr now = shard_.metadata.view();
+  const bool undisturbed = running_.empty() && &now->nodes() == &view->nodes();
+  if (undisturbed && held.lacks_share(options_.self)) move_replica_here(*now, held);
+}
+
+void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held) {
   const std::uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
   // From any bucket on, so that a segment which cannot be copied does not keep all others from moving.
   const std::size_t first = shard_.loop.random() % metadata::View::kBuckets;

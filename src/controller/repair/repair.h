@@ -21,10 +21,12 @@
 #include <set>
 
 #include "controller/departed_nodes.h"
+#include "controller/repair/held_bytes.h"
 #include "controller/repair/repair_counters.h"
 #include "controller/repair/repair_plan.h"
 #include "controller/repair/segment_walk.h"
 #include "io/callback_guard.h"
+#include "io/flow.h"
 #include "metadata/metadata_client.h"
 #include "replication/segment_copier.h"
 
@@ -68,7 +70,8 @@ class Repair {
   void tick();
   bool visit(const metadata::View& view, const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment);
   bool is_next(const RepairPlan& plan, storage::SegmentKey key);
-  void rebalance(const metadata::View& view);
+  io::Flow<> rebalance(metadata::ViewPtr view);
+  void move_replica_here(const metadata::View& view, const HeldBytes& held);
   void forget_removed(const metadata::View& view);
   void copy(const metadata::View& view, const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
             std::vector<NodeId> sources);
@@ -92,6 +95,7 @@ class Repair {
   io::TimePoint next_forgetting_{};
   io::TimePoint next_rebalance_{};
   io::Timer timer_;
+  io::RunningFlow rebalance_;
   io::CallbackGuard guard_;
 };
 

@@ -9,7 +9,8 @@ void SegmentWalk::begin_round(metadata::Version version) {
   again_ = false;
 }
 
-void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, const Visit& visit) {
+void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, const Visit& visit,
+                       const std::function<bool()>& busy) {
   if (resting_ && view.version() == version_) return;
   resting_ = false;
   if (bucket_ == metadata::View::kBuckets) begin_round(view.version());
@@ -17,7 +18,7 @@ void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, con
   for (; bucket_ < metadata::View::kBuckets; ++bucket_, last_partition_.clear()) {
     const auto& partitions = view.bucket(bucket_).partitions;
     for (auto partition = partitions.upper_bound(last_partition_); partition != partitions.end(); ++partition) {
-      if (visited >= max_segments) return;
+      if (visited >= max_segments || (busy && busy())) return;
       for (const metadata::SegmentInfo& segment : partition->second->segments) {
         if (segment.sealed() && visit(partition->second, segment)) again_ = true;
       }

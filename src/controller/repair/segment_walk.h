@@ -17,8 +17,10 @@ class SegmentWalk {
   /// True: the segment needs work, and must be visited again in the next round.
   using Visit = std::function<bool(const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment)>;
 
-  /// Visits about `max_segments` segments; a partition is never split.
-  void step(const metadata::View& view, std::size_t max_segments, const Visit& visit);
+  /// Visits about `max_segments` segments; a partition is never split. It stops early once `busy` returns true, and the
+  /// next step continues there.
+  void step(const metadata::View& view, std::size_t max_segments, const Visit& visit,
+            const std::function<bool()>& busy = {});
   /// Segments may need work for another reason than a new view. Another whole round follows, also after one in flight.
   void wake() {
     resting_ = false;

@@ -3,6 +3,8 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
 #include "tests/fakes/fake_metadata.h"
 
 namespace walrus::controller {
@@ -48,6 +50,20 @@ TEST_F(SegmentWalkTest, OneThatIsWokenOnItsWayGoesRoundOnceMore) {
   for (int i = 0; i < 10; ++i) step();
   ASSERT_EQ(visited_.size(), 4u) << "and then it rests";
   EXPECT_EQ(visited_[2], visited_[0]);
+}
+
+TEST_F(SegmentWalkTest, SkipsNothingWhileItsUserIsBusy) {
+  for (const char* name : {"a", "b", "c"}) add(name);
+  const auto visit = [this](const metadata::PartitionPtr& topic, const metadata::SegmentInfo&) {
+    visited_.push_back(topic->name);
+    return true;
+  };
+  for (const std::size_t allowed : {0U, 1U, 1U, 3U}) {
+    walk_.step(*cluster_.view(), 100, visit, [&] { return visited_.size() >= allowed; });
+    EXPECT_EQ(visited_.size(), allowed);
+  }
+  std::ranges::sort(visited_);
+  EXPECT_EQ(visited_, (std::vector<std::string>{"a", "b", "c"}));
 }
 
 }  // namespace
