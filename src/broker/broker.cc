@@ -127,6 +127,7 @@ void Broker::wake_leaders() {
   std::size_t woken = 0;
   const io::TimePoint deadline = loop_.now() + kMaxWakeTime;
   for (; next_to_wake_ < metadata::View::kBuckets && woken < kWokenAtATime && loop_.now() < deadline; ++next_to_wake_) {
+    if (!leaders_.may_begin_roll()) break;
     for (const auto& [name, partition] : view->bucket(next_to_wake_).partitions) {
       if (leads(*partition) && leaders_.wake(*view, *partition)) ++woken;
     }

@@ -4,7 +4,7 @@
 
 namespace walrus::broker {
 
-ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, NodeId self) {
+ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, NodeId self, std::size_t page) {
   ShardSample sample{.counters = broker.counters().take()};
   if (!broker.check_accepting()) return sample;  // the store may be closed
   const metadata::ViewPtr view = broker.metadata().view();
@@ -23,7 +23,7 @@ ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, No
       open.bytes = (*segment)->bytes();
     }
   }
-  broker.leaders().for_each([&sample](const leader::PartitionLeader& leader) {
+  sample.next_page = broker.leaders().for_some(page, [&sample](const leader::PartitionLeader& leader) {
     sample.segments.push_back({.partition = leader.partition(),
                                .segment = leader.segment(),
                                .end = leader.high_watermark(),

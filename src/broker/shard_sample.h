@@ -1,6 +1,7 @@
 // What stats/ takes from a shard from time to time. On the loop of the broker.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <string>
@@ -25,9 +26,11 @@ struct OpenSegment {
 struct ShardSample {
   Counters counters;  ///< since the last sample
   std::vector<OpenSegment> segments = {};
+  std::size_t next_page = 0;  ///< 0 after the last
 };
 
 /// Has the segments whose leaders are active, and those of the `idle` partitions, which may have to be read from disk.
-ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, NodeId self);
+/// The active ones come in pages, so that the loop serves clients in between. The first `page` is 0.
+ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, NodeId self, std::size_t page);
 
 }  // namespace walrus::broker

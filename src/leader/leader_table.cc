@@ -66,7 +66,9 @@ bool LeaderTable::wake(const metadata::View& view, const metadata::PartitionInfo
     const auto segment = store.open_segment(key, last.base);
     if (segment && std::max((*segment)->end(), last.transferred_end) == last.base) return !was_open;
   }
-  (void)find(partition);
+  if (const auto leader = find(partition); !leader && leader.error().code == ErrorCode::kNotLeader) {
+    rolls_[partition.id] = context_.loop.turn_time() + limits::kQuorumTimeout;  // the segment is sealed first
+  }
   return true;
 }
 
@@ -89,7 +91,10 @@ void LeaderTable::follow() {
 
 void LeaderTable::follow(PartitionId id, const metadata::PartitionInfo* partition) {
   auto it = leaders_.find(id);
-  if (it == leaders_.end()) return;
+  if (it == leaders_.end()) {
+    if (partition != nullptr && partition->last().state == metadata::SegmentState::kOpen) rolls_.erase(id);
+    return;
+  }
   std::shared_ptr<PartitionLeader> leader = it->second;
   if (partition != nullptr && partition->last().epoch == leader->epoch() &&
       partition->last().state == metadata::SegmentState::kOpen) {
@@ -108,16 +113,21 @@ void LeaderTable::follow(PartitionId id, const metadata::PartitionInfo* partitio
   context_.loop.post([retired = std::move(leader)] {});
 }
 
+bool LeaderTable::may_begin_roll() {
+  if (rolls_.size() < kMaxIdleRollsInFlight) return true;
+  std::erase_if(rolls_, [now = context_.loop.turn_time()](const auto& roll) { return now >= roll.second; });
+  return rolls_.size() < kMaxIdleRollsInFlight;
+}
+
 bool LeaderTable::check(io::Duration regrow_delay) {
   const io::TimePoint now = context_.loop.now();
   restarting_.observe(*context_.metadata.view(), now);
-  std::erase_if(rolls_, [now](const auto& roll) { return now >= roll.second; });
   if (unchecked_.empty()) {
     for (const auto& [id, leader] : leaders_) {
       leader->idle() ? unchecked_.push_back(id) : void(leader->check(regrow_delay, restarting_.nodes()));
     }
   }
-  for (std::size_t i = 0; i < kIdleChecksAtATime && !unchecked_.empty() && rolls_.size() < kMaxIdleRollsInFlight; ++i) {
+  for (std::size_t i = 0; i < kIdleChecksAtATime && !unchecked_.empty() && may_begin_roll(); ++i) {
     const PartitionId id = unchecked_.back();
     unchecked_.pop_back();
     const auto found = leaders_.find(id);
@@ -129,7 +139,7 @@ bool LeaderTable::check(io::Duration regrow_delay) {
 }
 
 void LeaderTable::move_elsewhere(const metadata::PartitionInfo& partition, const std::vector<NodeId>& avoid) {
-  if (rolls_.size() >= kMaxIdleRollsInFlight) return;
+  if (!may_begin_roll()) return;
   const auto leader = find(partition);
   if (leader && (*leader)->move_elsewhere(avoid)) {
     rolls_[partition.id] = context_.loop.turn_time() + limits::kQuorumTimeout;
@@ -143,6 +153,14 @@ void LeaderTable::fence(storage::SegmentKey key, Epoch epoch) {
 
 void LeaderTable::for_each(const std::function<void(PartitionLeader&)>& visit) const {
   for (const auto& [id, leader] : leaders_) visit(*leader);
+}
+
+std::size_t LeaderTable::for_some(std::size_t cursor, const std::function<void(PartitionLeader&)>& visit) const {
+  for (std::size_t visited = 0; cursor < leaders_.bucket_count(); ++cursor) {
+    if (visited >= kIdleChecksAtATime) return cursor;
+    for (auto it = leaders_.begin(cursor); it != leaders_.end(cursor); ++it, ++visited) visit(*it->second);
+  }
+  return 0;
 }
 
 bool LeaderTable::drained() const {

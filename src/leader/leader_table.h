@@ -50,6 +50,8 @@ class LeaderTable {
   /// Continues a round of PartitionLeader::check() over all leaders, and returns true at its end. Busy leaders come
   /// first, and few idle ones roll at a time, so that no client waits behind them.
   bool check(io::Duration regrow_delay);
+  /// Whether few enough rolls and seals that no client waits for are in flight to begin another.
+  bool may_begin_roll();
   /// The next check() begins a new round.
   void restart_checks() { unchecked_.clear(); }
   /// PartitionLeader::move_elsewhere(), unless too many rolls are in flight.
@@ -60,6 +62,9 @@ class LeaderTable {
 
   bool is_open(PartitionId partition) const { return leaders_.contains(partition); }
   void for_each(const std::function<void(PartitionLeader&)>& visit) const;
+  /// Visits some of them, from `cursor` on, which begins at 0. Returns the next cursor, or 0 after the last leader. If
+  /// leaders are opened between two calls, others may be missed or visited twice.
+  std::size_t for_some(std::size_t cursor, const std::function<void(PartitionLeader&)>& visit) const;
   /// Every append to these partitions is committed, or has failed.
   bool drained() const;
 

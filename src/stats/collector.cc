@@ -84,13 +84,7 @@ void Collector::sample_loops(std::function<void()> done) {
   for (std::size_t shard = 0; shard < shards; ++shard) {
     if (awaited_[shard]) continue;
     awaited_[shard] = true;
-    auto take = io::on_loop(sources_.loop, [this, responded, shard](broker::ShardSample sample) {
-      absorb(sample.counters);
-      for (broker::OpenSegment& segment : sample.segments) led_.note(std::move(segment));
-      responded(shard);
-    });
-    sources_.shards.post(shard, [take, idle = std::move(idle[shard]), self = sources_.self](
-                                    broker::Broker& broker) mutable { take(broker::take_sample(broker, idle, self)); });
+    sample_shard(shard, std::move(idle[shard]), 0, [responded, shard] { responded(shard); });
   }
   if (awaited_.back()) return;
   awaited_.back() = true;
@@ -98,6 +92,19 @@ void Collector::sample_loops(std::function<void()> done) {
     node_ = std::move(node);
     responded(shards);
   });
+}
+
+void Collector::sample_shard(std::size_t shard, std::vector<PartitionId> idle, std::size_t page,
+                             std::function<void()> done) {
+  auto take = io::on_loop(sources_.loop, [this, shard, done = std::move(done)](broker::ShardSample sample) {
+    absorb(sample.counters);
+    for (broker::OpenSegment& segment : sample.segments) led_.note(std::move(segment));
+    sample.next_page == 0 ? done() : sample_shard(shard, {}, sample.next_page, done);
+  });
+  sources_.shards.post(shard,
+                       [take, idle = std::move(idle), self = sources_.self, page](broker::Broker& broker) mutable {
+                         take(broker::take_sample(broker, idle, self, page));
+                       });
 }
 
 void Collector::absorb(const Counters& counters) {

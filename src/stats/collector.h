@@ -67,6 +67,7 @@ class Collector {
   void sample_then(std::move_only_function<void()> done);
   io::Flow<> sample_all();
   void sample_loops(std::function<void()> done);
+  void sample_shard(std::size_t shard, std::vector<PartitionId> idle, std::size_t page, std::function<void()> done);
   void absorb(const Counters& counters);
 
   const Sources sources_;
