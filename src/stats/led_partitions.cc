@@ -18,6 +18,11 @@ GroupFigures& row_of(std::map<std::string, GroupFigures>& rows, const std::strin
   return row;
 }
 
+/// Most partitions have no other group, and this tells without a lookup of the partition.
+bool is_untouched_cursor(const metadata::Groups::value_type& group) {
+  return group.first == metadata::kSharedGroup && group.second.offset == Offset(0) && !group.second.queue;
+}
+
 }  // namespace
 
 std::string_view kind_name(GroupFigures::Kind kind) {
@@ -60,10 +65,10 @@ GroupFigures& LedPartitions::add_lag(GroupRows& rows, const metadata::PartitionI
   return row;
 }
 
-bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
+bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::Groups& groups,
                                     const metadata::PartitionInfo& partition) {
   bool any = false;
-  for (const auto& [name, group] : *view.groups(partition)) {
+  for (const auto& [name, group] : groups) {
     if (group.queue) row_of(rows, partition.topic->name, name, GroupFigures::QUEUE);
     if (partition.last().leader != self_ || !is_in_use(name, group, partition)) continue;
     any = true;
@@ -88,8 +93,12 @@ LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
   std::unordered_set<PartitionId> with_groups;
   std::unordered_map<PartitionId, TopicFigures> topics;
   for (const metadata::View::Bucket& bucket : view.buckets()) {
+    for (const auto& [id, of_partition] : bucket.groups) {
+      if (std::ranges::all_of(*of_partition, is_untouched_cursor)) continue;
+      const metadata::PartitionPtr partition = view.find_partition(id);
+      if (partition && add_text_groups(groups, *of_partition, *partition)) with_groups.insert(id);
+    }
     for (const auto& [name, partition] : bucket.partitions) {
-      if (add_text_groups(groups, view, *partition)) with_groups.insert(partition->id);
       if (partition->last().leader != self_) continue;
       ++figures.partitions;
       const broker::OpenSegment* const open = open_segment(*partition);

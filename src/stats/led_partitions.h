@@ -58,7 +58,7 @@ class LedPartitions {
   GroupFigures& add_lag(GroupRows& rows, const metadata::PartitionInfo& partition, const std::string& name,
                         GroupFigures::Kind kind, Offset position, std::uint64_t lag);
   /// False when the partition has none.
-  bool add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::PartitionInfo& partition);
+  bool add_text_groups(GroupRows& rows, const metadata::Groups& groups, const metadata::PartitionInfo& partition);
 
   const NodeId self_;
   RecordAges& ages_;
