@@ -91,7 +91,7 @@ class WalrusCluster:
             raise Trouble(f"walrus-cli {' '.join(command)}: {done.stderr}")
 
     def wait_until_complete(self) -> None:
-        """Until the cluster can lose a node: a segment that began while one was away needs both of the others."""
+        """Until all three nodes vote and have all their replicas."""
         def is_complete(server: Walrus) -> bool:
             metrics = json.loads(ask(server.port, "METRICS")[3:])
             return bool(metrics["voters"] == 3 and metrics["partitions_short_of_copies"] == 0)
