@@ -101,6 +101,9 @@ inline constexpr std::size_t kWalMaxLiveFiles = 64;               ///< per shard
 inline constexpr std::size_t kWalPrewriteChunkBytes = 1 * kMiB;   ///< zeros written ahead of an idle WAL
 inline constexpr std::size_t kWalPrewriteAheadBytes = 16 * kMiB;  ///< max zeros written ahead of a busy WAL
 inline constexpr std::size_t kWalPrewriteStepBytes = 4 * kMiB;    ///< one write of zeros, at most
+inline constexpr std::size_t kWalBypassBytes = 512 * kKiB;        ///< from this size on a batch bypasses the WAL
+inline constexpr std::size_t kWalBypassRunBytes = 4 * kMiB;  ///< about the most of a segment that waits for one sync
+inline constexpr std::size_t kWalBypassMaxFlushes = 256;     ///< with more writes and syncs queued, nothing bypasses
 inline constexpr auto kWalQuietDelay = 10s;   ///< after so long without a write the WAL shrinks to what it needs
 inline constexpr auto kWalMarkDelay = 100ms;  ///< from a burst's last write to the mark that says it is durable
 inline constexpr auto kStorageRetryInterval = 500ms;          ///< between two checks for space on a full disk
@@ -120,7 +123,9 @@ inline constexpr std::size_t kSegmentReadBytes = 1 * kMiB;  ///< max size of one
 inline constexpr std::size_t kSegmentReadAheadBytes = 1 * kMiB;  ///< read ahead for a sequential reader
 inline constexpr std::size_t kReadCacheBytes = 32 * kMiB;        ///< per shard
 inline constexpr auto kReadCacheLife = 5s;                       ///< of a chunk in it
-inline constexpr auto kReadAheadReservation = 250ms;        ///< a chunk that was read ahead is not evicted for so long
+inline constexpr auto kReadAheadReservation = 250ms;  ///< a chunk that was read ahead is not evicted for so long
+/// From so many small files or directories on, a stop and a recovery sync them together.
+inline constexpr std::size_t kMinSyncedTogether = 256;
 inline constexpr std::size_t kSegmentFlushesInFlight = 16;  ///< segments written and synced at a time, per shard
 /// Directories that the loop syncs in a row before a WAL file is released. Each is a flush of the disk, so a
 /// pause follows.

@@ -12,6 +12,7 @@
 #include "broker/view_change.h"
 #include "leader/message_address.h"
 #include "leader/replica_identity.h"
+#include "metadata/state/feature_level.h"
 #include "metadata/state/topic_settings.h"
 #include "producers/producer_handshake.h"
 
@@ -28,6 +29,10 @@ bool in_same_topic(const metadata::View& view, std::string_view one, std::string
   const metadata::PartitionPtr first = view.find_partition(one);
   const metadata::PartitionPtr second = view.find_partition(other);
   return first && second ? first->topic->id == second->topic->id : one == other;
+}
+
+void follow_level(const metadata::View& view, storage::ShardStore& store) {
+  if (view.level() >= metadata::kWalBypassLevel) store.enable_wal_bypass();
 }
 
 }  // namespace
@@ -67,6 +72,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
       tails_(queue_context()),
       peer_service_(leaders_, replicas_, reader_, producers_, metadata),
       cursor_flusher_(loop, metadata) {
+  follow_level(*metadata_.view(), store_);
   replicas_.set_original([this](storage::SegmentKey key) {
     const metadata::ViewPtr view = metadata_.view();
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
@@ -291,6 +297,7 @@ void Broker::on_resolved(const std::string& name, const Status& barrier) {
 void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
   const ViewChange change(*before, *now);
   if (before->version() == 0) leaders_.begin_at(now->version());
+  follow_level(*now, store_);
   // A leader may have been opened from a later view already.
   if (change.partitions()) leaders_.follow();
   transaction_watch_.on_view(*before, *now);

@@ -63,6 +63,10 @@ class Inspector {
     if (entry.header.kind == wal::EntryKind::kBatch) {
       if (const auto batch = parse_batch_header(entry.batch)) result_.logged_ends[key] = batch->end_offset();
     }
+    if (entry.header.kind == wal::EntryKind::kReference ||
+        (entry.header.kind == wal::EntryKind::kBatch && torn_from_.contains(key))) {
+      torn_from_[key] = entry.header.position + entry.batch.size();
+    }
     const Epoch epoch(entry.header.position);
     if (entry.header.kind == wal::EntryKind::kRemove) promises_.remove(key);
     const bool promise = entry.header.kind == wal::EntryKind::kPromise;
@@ -154,15 +158,21 @@ class Inspector {
       result_.bytes_read += batch.size;
       if (options_.progress) options_.progress(result_.bytes_read);
     };
+    const auto referenced = torn_from_.find(segment.key);
+    const std::uint64_t torn_from = referenced == torn_from_.end() ? UINT64_MAX : referenced->second;
     while (true) {
       WALRUS_ASSIGN(const ScanEnd scan, scan_batches(log, from, segment.bytes, visit));
       segment.end = scan.end.offset;
       if (scan.damage.empty()) break;
+      if (scan.end.position >= torn_from) {
+        segment.bytes = scan.end.position;
+        break;
+      }
       WALRUS_ASSIGN(const auto next, find_next_batch(log, scan.end, segment.bytes));
       segment.damage.push_back(fmt::format(
           "{} at {} to {}, offsets {} to {}: {}", path, scan.end.position, next ? next->position : segment.bytes,
           scan.end.offset, next ? fmt::format("{}", next->offset) : std::string("the end"), scan.damage));
-      if (!next) break;
+      if (!next || next->position > torn_from) break;
       from = *next;
     }
     return {};
@@ -173,6 +183,7 @@ class Inspector {
   const InspectOptions& options_;
   Inspection result_;
   PromiseTable promises_;
+  std::map<SegmentKey, std::uint64_t> torn_from_;  // where a run may begin that a crash has interrupted
 };
 
 }  // namespace

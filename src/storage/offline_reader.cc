@@ -17,7 +17,8 @@ Result<OfflineReader> OfflineReader::open(io::Disk& disk, const std::string& dir
   WALRUS_ASSIGN(const Inspection found, inspect(disk, directory, {}));
   for (const SegmentInspection& segment : found.segments) {
     // A power cut may leave holes in a file. Then all that the WAL has of the segment is taken from there.
-    reader.segments_[segment.key] = {.file_bytes = segment.bytes,
+    reader.segments_[segment.key] = {.file_size = segment.bytes,
+                                     .file_bytes = segment.bytes,
                                      .file_end = segment.damage.empty() ? segment.end : Offset()};
   }
   for (const LogInspection& log : found.logs) {
@@ -33,6 +34,15 @@ Status OfflineReader::read_wal(std::uint64_t shard) {
     if (entry.header.kind == wal::EntryKind::kPromise) return {};
     Parts& parts = segments_[entry.header.key];
     const std::uint64_t position = entry.header.kind == wal::EntryKind::kRemove ? 0 : entry.header.position;
+    if (entry.header.kind == wal::EntryKind::kReference) {
+      // A reference past the logged batches follows a sync of the file, which covers them.
+      const auto last = parts.logged.rbegin();
+      if (last != parts.logged.rend() && position > last->first + last->second.size() && position <= parts.file_size) {
+        parts.logged.clear();
+        parts.file_bytes = parts.file_size;
+      }
+      return {};
+    }
     if (entry.header.kind == wal::EntryKind::kBatch) {
       WALRUS_ASSIGN(const BatchHeader header, parse_batch_header(entry.batch));
       if (header.base_offset < parts.file_end) return {};

@@ -31,6 +31,7 @@ class OfflineReader {
 
  private:
   struct Parts {
+    std::uint64_t file_size = 0;
     std::uint64_t file_bytes = 0;                 ///< valid bytes of the segment file
     Offset file_end;                              ///< batches from here on come from the WAL
     std::map<std::uint64_t, SharedBytes> logged;  ///< by their position in the file

@@ -29,6 +29,7 @@ struct EngineOptions {
   std::size_t wal_small_write = limits::kWalSmallWrite;  ///< bytes; see limits.h
   std::size_t wal_max_write_bytes = limits::kWalMaxWriteBytes;
   std::size_t wal_max_queued_bytes = limits::kWalMaxQueuedBytes;
+  std::size_t wal_bypass_bytes = limits::kWalBypassBytes;  ///< after ShardStore::enable_wal_bypass()
   std::size_t wal_spare_files = limits::kWalSpareFiles;
   std::uint64_t wal_kept_bytes = 16 * limits::kDirectAlignment;  ///< WAL space reserved for Segment::set_vital()
   LoopWrites loop_writes = LoopWrites::kNone;
@@ -40,8 +41,7 @@ struct EngineOptions {
   std::size_t max_unwritten_stalled_bytes = limits::kMaxUnwrittenStalledBytes;
   std::size_t read_cache_bytes = 0;  ///< 0: all reads go through the page cache, as in an embedded store
   std::size_t index_interval_bytes = limits::kIndexIntervalBytes;
-  std::size_t min_synced_together =
-      256;  ///< with so many small files or directories, close() uses Disk::sync_together()
+  std::size_t min_synced_together = limits::kMinSyncedTogether;
   std::size_t open_segment_files = limits::kOpenSegmentFiles;
   /// About how many segment files may be open at a time. A segment keeps its file open from a write to the next sync;
   /// near this bound syncs come sooner.

@@ -4,7 +4,7 @@
 // Happy path: append() puts a batch at the end and queues it for the shard's write-ahead log. When the WAL's write is
 // durable, durable_end() moves past the batch and the watcher runs. The segment file is written later, from the same
 // buffers, and synced before the WAL file with the batch is reused. read() serves batches that are not in the segment
-// file yet from memory.
+// file yet from memory. Large batches may be synced in the segment file first (segment/wal_bypass.h).
 //
 // Positions: base() <= durable_end() <= end(). Only truncate() moves them back. A segment does not know the high
 // watermark: its callers make sure that nobody reads past it.

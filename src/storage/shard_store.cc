@@ -14,6 +14,7 @@
 #include "storage/layout.h"
 #include "storage/segment/local_segment.h"
 #include "storage/segment/segment_flusher.h"
+#include "storage/segment/wal_bypass.h"
 #include "storage/wal/wal_writer.h"
 
 namespace walrus::storage {
@@ -28,6 +29,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
             ShardPromises(disk, options.directory, options.shard))),
         wal_(disk, loop, layout::wal_directory(options.directory, options.shard), options.engine, *this),
         flusher_(context_, wal_),
+        bypass_(context_, wal_, flusher_),
         shard_directory_(layout::shard_directory(options.directory, options.shard)) {
     flusher_.on_caught_up([this] {
       for (io::Task& task : std::exchange(waiting_for_flusher_, {})) wal_.when_writable(std::move(task));
@@ -54,7 +56,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
                                                     key.segment, known->second->base(), base));
     }
     if (closing_) return fail(ErrorCode::kShuttingDown);
-    auto segment = std::make_shared<LocalSegment>(context_, wal_, flusher_, key, base);
+    auto segment = std::make_shared<LocalSegment>(context_, bypass_, flusher_, key, base);
     WALRUS_TRY(segment->open());
     return segments_.emplace(key, std::move(segment)).first->second.get();
   }
@@ -103,6 +105,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   Status remove_topic(PartitionId partition) override {
+    bypass_.forget(partition);
     const std::string directory = layout::topic_directory(context_->directory, partition);
     const auto names = context_->disk.list(directory);
     if (!names && names.error().code == ErrorCode::kNotFound) return {};
@@ -137,6 +140,8 @@ class LocalShardStore final : public ShardStore, private WalListener {
     waiting_for_flusher_.push_back(std::move(task));
   }
 
+  void enable_wal_bypass() override { bypass_.enable(); }
+
   void set_loop_writes(LoopWrites writes) override { wal_.set_loop_writes(writes); }
 
   void stop_waiting_for_space() override { wal_.stop_waiting_for_space(); }
@@ -145,6 +150,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
     WALRUS_ASSERT(!closing_);
     closing_ = true;
     for (auto& [key, segment] : segments_) segment->close({ErrorCode::kShuttingDown, {}});
+    bypass_.fall_back_all();
     wal_.drain([this, done = std::move(done)]() mutable {
       flusher_.flush_all([this, done = std::move(done)](Status flushed) mutable {
         NeededLogFiles& files = flusher_.log_files();
@@ -160,12 +166,13 @@ class LocalShardStore final : public ShardStore, private WalListener {
  private:
   /// Ends a segment: it is not found any more, and the flusher does nothing more for it. Null when it was not open.
   std::shared_ptr<LocalSegment> close_segment(SegmentKey key) {
-    const auto known = segments_.find(key);
-    if (known == segments_.end()) return nullptr;
-    auto segment = std::move(known->second);
-    segments_.erase(known);
-    segment->close({ErrorCode::kNotFound, "segment was removed"});
-    flusher_.forget(segment);
+    std::shared_ptr<LocalSegment> segment;
+    if (auto known = segments_.extract(key)) {
+      segment = std::move(known.mapped());
+      segment->close({ErrorCode::kNotFound, "segment was removed"});
+      flusher_.forget(segment);
+    }
+    bypass_.exclude(key);
     return segment;
   }
 
@@ -199,6 +206,10 @@ class LocalShardStore final : public ShardStore, private WalListener {
         case wal::EntryKind::kBatch:
           on_durable_batch(entry, file, notices);
           break;
+        case wal::EntryKind::kReference:
+          bypass_.on_reference(*entry.segment, file);
+          if (entry.offsets > 0) on_durable_batch(entry, file, notices);
+          break;
         case wal::EntryKind::kRemove:
           context_->promises.logged(file);
           if (entry.segment) flusher_.release_wal_of(entry.segment);
@@ -226,14 +237,16 @@ class LocalShardStore final : public ShardStore, private WalListener {
         if (entry.segment) flusher_.release_wal_of(entry.segment);
         continue;
       }
-      if (entry.kind != wal::EntryKind::kBatch) notices.callbacks.push_back(entry.segment->take_callback());
+      const bool of_records = entry.kind == wal::EntryKind::kBatch || entry.kind == wal::EntryKind::kReference;
+      if (!of_records) notices.callbacks.push_back(entry.segment->take_callback());
       // A promise that failed says nothing about the records.
       if (entry.kind == wal::EntryKind::kPromise) continue;
       entry.segment->poison(error);
       notices.add(entry.segment);
-      const bool watched = !closing_ || entry.kind != wal::EntryKind::kBatch || entry.segment->flush_state().forgotten;
+      const bool watched = !closing_ || !of_records || entry.segment->flush_state().forgotten;
       if (!watched) unreported_failure_ = error;
     }
+    bypass_.wake();
     send(notices, fail(error));
   }
 
@@ -269,6 +282,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   const std::shared_ptr<SegmentContext> context_;
   WalWriter wal_;
   SegmentFlusher flusher_;
+  WalBypass bypass_;
   const std::string shard_directory_;
   std::map<SegmentKey, std::shared_ptr<LocalSegment>> segments_;
   std::vector<io::Task> waiting_for_flusher_;

@@ -70,6 +70,10 @@ class ShardStore {
   virtual bool writable() const = 0;
   virtual void when_writable(io::Task task) = 0;
 
+  /// From now on large batches are written once (segment/wal_bypass.h). Versions before metadata level 6 cannot recover
+  /// such a WAL.
+  virtual void enable_wal_bypass() {}
+
   /// EngineOptions::loop_writes, from now on.
   virtual void set_loop_writes(LoopWrites /*writes*/) {}
 

@@ -20,4 +20,11 @@ inline EngineOptions small_files() {
   return options;
 }
 
+/// And batches of a few small records bypass the WAL.
+inline EngineOptions small_runs() {
+  EngineOptions options = small_files();
+  options.wal_bypass_bytes = 400;
+  return options;
+}
+
 }  // namespace walrus::storage::test

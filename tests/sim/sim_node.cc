@@ -147,6 +147,7 @@ Status SimNode::open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint
   store.engine.wal_file_bytes = 1 << 20;
   store.engine.index_interval_bytes = 256;  // so that small segments have several chunks for the read cache
   store.engine.read_cache_bytes = 64 << 10;
+  if (options_.id.value() % 2 == 1) store.engine.wal_bypass_bytes = 100;  // so that runs cover both ways to write
   store.engine.sync = options_.fsync;
   store.engine.test_only_ack_before_sync = planted(PlantedBug::kAckBeforeSync);
   WALRUS_ASSIGN(shard->store, storage::open_shard_store(disk, loop_, store));

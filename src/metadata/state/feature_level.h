@@ -24,6 +24,8 @@ namespace walrus::metadata {
 
 /// The highest level that this program supports.
 inline constexpr std::uint32_t kKnownLevel = 6;
+/// From this level on no node can go back to a program that does not know the WAL's references.
+inline constexpr std::uint32_t kWalBypassLevel = 6;
 
 /// The error text for a node whose program knows only lower levels than the cluster's.
 std::string newer_program_needed(std::uint32_t active, std::uint32_t known);

@@ -139,12 +139,15 @@ Status WalRecovery::replay_to_file(const wal::EntryView& entry, bool lost_groups
     return {};
   }
   if (refused_.contains(key)) return {};
-  if (const Status added_to = segment.add(entry.header.position, entry.batch, lost_groups); !added_to) {
+  const bool is_batch = entry.header.kind == wal::EntryKind::kBatch;
+  const Status added_to = is_batch ? segment.add(entry.header.position, entry.batch, lost_groups)
+                                   : segment.add_reference(entry.header.position, lost_groups);
+  if (!added_to) {
     if (added_to.error().code != ErrorCode::kCorrupt) return added_to;
     refused_[key] = added_to.error().detail;
   }
   gathered_ += segment.gathered();
-  ++report_.batches_replayed;
+  if (is_batch) ++report_.batches_replayed;
   return limit_memory();
 }
 
@@ -176,7 +179,7 @@ Status WalRecovery::finish_files(bool lost_groups, bool unsynced, std::vector<st
 }
 
 Status WalRecovery::finish_segments(bool lost_groups, bool unsynced) {
-  if (segments_.size() < EngineOptions().min_synced_together) {
+  if (segments_.size() < limits::kMinSyncedTogether) {
     WALRUS_TRY(finish_files(lost_groups, unsynced, nullptr));
     for (const std::string& directory : changed_directories_) WALRUS_TRY(disk_.sync_directory(directory));
   } else {

@@ -11,7 +11,7 @@
 //
 // What it finds, and does:
 //   a torn tail of the WAL          cuts it; counted in torn_bytes_cut
-//   a torn end of a segment file that was not synced, after a WAL with a weaker policy (sync_policy.h)
+//   a torn end of a segment file that was not synced, after a reference or with a weaker policy (sync_policy.h)
 //                                   cuts it at the first batch that is not whole; counted in torn_bytes_cut
 //   durable groups are missing in the WAL
 //                                   reports them and moves the WAL files to quarantine/; open segments, which
@@ -50,6 +50,8 @@ class SegmentReplay {
   /// batches before it are missing, unless groups of the WAL are lost that can have held them.
   Status add(std::uint64_t position, std::string_view batch, bool lost_groups);
   Status write_gathered();
+  /// The file must be whole up to `position`, and may have a torn end after that. kCorrupt when it is shorter.
+  Status add_reference(std::uint64_t position, bool lost_groups);
   /// Drops the batches from `position` on. False when the file ends before it: then batches are missing all the same.
   Result<bool> truncate(std::uint64_t position, bool lost_groups);
   std::size_t gathered() const { return gathered_.size(); }
@@ -81,10 +83,12 @@ class SegmentReplay {
 
   bool size_known_ = false;
   bool orphaned_ = false;
+  bool was_empty_ = false;   // or missing, before the replay
+  bool referenced_ = false;  // a run that bypassed the WAL may follow end_
   std::uint64_t size_ = 0;   // of the file, gathered batches included
-  bool replayed_ = false;    // the WAL has changed the file, from first_ on
-  std::uint64_t first_ = 0;  // the lowest position replayed
-  std::uint64_t end_ = 0;    // the end of the last batch replayed
+  bool replayed_ = false;    // the file is to be checked, from first_ on
+  std::uint64_t first_ = 0;  // the lowest position replayed since the last reference
+  std::uint64_t end_ = 0;    // the end of the last batch replayed or referenced
   bool truncated_ = false;
   bool written_ = false;           // by write_gathered()
   std::string gathered_;           // batches to be written, one after the other

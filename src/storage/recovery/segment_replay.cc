@@ -22,6 +22,17 @@ Status remove_if_there(io::Disk& disk, const std::string& path) {
   return removed;
 }
 
+/// For bytes that only the page cache may have; see SegmentReplay::write_gathered().
+Status write_again(io::File& file, std::uint64_t from, std::uint64_t to) {
+  std::string bytes;
+  for (; from < to; from += bytes.size()) {
+    bytes.resize(std::min<std::uint64_t>(to - from, kGatherBytes));
+    WALRUS_ASSIGN(const std::size_t read, file.read(from, bytes.data(), bytes.size()));
+    WALRUS_TRY(file.write(from, std::string_view(bytes).substr(0, read)));
+  }
+  return {};
+}
+
 }  // namespace
 
 SegmentReplay::SegmentReplay(io::Disk& disk, const std::string& directory, SegmentKey key, Offset base)
@@ -35,8 +46,9 @@ Status SegmentReplay::find_size(std::uint64_t position, bool lost_groups) {
   if (file) {
     WALRUS_ASSIGN(size_, (*file)->size());
   }
+  was_empty_ = size_ == 0;
   // Neither a file nor the WAL has the first batches: they were synced, and then the segment was removed.
-  orphaned_ = size_ == 0 && position > 0 && !lost_groups;
+  orphaned_ = was_empty_ && position > 0 && !lost_groups;
   return {};
 }
 
@@ -57,6 +69,25 @@ Status SegmentReplay::add(std::uint64_t position, std::string_view batch, bool l
   end_ = std::max(end_, position + batch.size());
   size_ = std::max(size_, end_);
   replayed_ = true;
+  return {};
+}
+
+Status SegmentReplay::add_reference(std::uint64_t position, bool lost_groups) {
+  WALRUS_TRY(find_size(position, lost_groups));
+  if (orphaned_ || lost_groups) return {};  // after lost groups nothing counts as a torn end
+  if (position > size_ && was_empty_) {     // the run was synced, and then the segment was removed
+    WALRUS_TRY(remove());
+    return find_size(position, lost_groups);
+  }
+  if (position > size_) {
+    return fail(ErrorCode::kCorrupt,
+                fmt::format("{}: was synced up to position {}, but ends at {}", data_path_, position, size_));
+  }
+  if (size_ == 0) return {};
+  // One WAL file can refer to gigabytes. The index names only synced batches, so the check can begin at its end.
+  first_ = position;
+  end_ = std::max(end_, position);
+  replayed_ = referenced_ = true;
   return {};
 }
 
@@ -86,6 +117,7 @@ Result<bool> SegmentReplay::truncate(std::uint64_t position, bool lost_groups) {
   WALRUS_ASSIGN(auto data_file, disk_.open(data_path_, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
   WALRUS_TRY(data_file->truncate(position));
   size_ = position;
+  referenced_ = false;
   end_ = std::min(end_, position);
   first_ = replayed_ ? std::min(first_, position) : position;
   replayed_ = true;
@@ -94,7 +126,7 @@ Result<bool> SegmentReplay::truncate(std::uint64_t position, bool lost_groups) {
 
 Status SegmentReplay::remove() {
   gathered_ = {};
-  replayed_ = size_known_ = orphaned_ = truncated_ = false;
+  replayed_ = size_known_ = orphaned_ = truncated_ = referenced_ = false;
   size_ = end_ = 0;
   WALRUS_TRY(remove_if_there(disk_, data_path_));
   WALRUS_TRY(remove_if_there(disk_, layout::segment_index(directory_, key_)));
@@ -122,9 +154,11 @@ Status SegmentReplay::finish(bool lost_groups, bool unsynced, RecoveryReport& re
   WALRUS_ASSIGN(ScanEnd scan,
                 scan_batches(*data_file, {start.offset, start.position}, size,
                              [&](const BatchHeader& batch, std::uint64_t position) { index.note(batch, position); }));
+  const bool may_have_run = referenced_ && !lost_groups;
+  if (may_have_run) WALRUS_TRY(write_again(*data_file, end_, scan.end.position));
   if (!scan.damage.empty()) {
     const bool small = size - scan.end.position <= kMaxQuarantined;
-    if (scan.end.position >= end_ && unsynced) {
+    if (scan.end.position >= end_ && (unsynced || may_have_run)) {
       report.torn_bytes_cut += size - scan.end.position;
       WALRUS_TRY(data_file->truncate(scan.end.position));
     } else if (scan.end.position >= end_ && !lost_groups && small) {

@@ -59,6 +59,13 @@ void FileCache::forget(const std::string& path) {
   by_path_.erase(found);
 }
 
+Status FileCache::sync_directory(const std::string& directory) {
+  if (!unsynced_.contains(directory)) return {};
+  WALRUS_TRY(disk_.sync_directory(directory));
+  unsynced_.erase(directory);
+  return {};
+}
+
 Status FileCache::sync_directories() {
   WALRUS_TRY(sync_directories(unsynced_.size()));
   return {};

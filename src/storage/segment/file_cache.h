@@ -38,6 +38,8 @@ class FileCache {
   Status sync_directories();
   /// The same for at most `max_count` directories. True when all names are durable.
   Result<bool> sync_directories(std::size_t max_count);
+  /// The same for one directory. One that is gone is an error.
+  Status sync_directory(const std::string& directory);
   const std::set<std::string>& unsynced_directories() const { return unsynced_; }
   void on_directories_synced() { unsynced_.clear(); }
   /// The directory was removed.

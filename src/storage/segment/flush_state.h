@@ -1,5 +1,5 @@
 // What the flusher has to do for one segment. It is stored in the segment, so that the flusher needs no lookup; the
-// flusher alone changes it, except for on_cut(). Loop thread only.
+// flusher alone changes it, except for on_cut() and reference_file. Loop thread only.
 #pragma once
 
 #include <algorithm>
@@ -18,9 +18,11 @@ struct FlushState {
   enum class Work : std::uint8_t { kIdle, kQueued, kRunning };
 
   LogMarks log_marks;
-  std::uint64_t write_goal = 0;  ///< position up to which the segment is to be written to its file
-  std::uint64_t sync_goal = 0;   ///< and synced
-  std::uint64_t unwritten = 0;   ///< bytes of it in SegmentFlusher::unwritten_bytes_
+  std::uint64_t write_goal = 0;      ///< position up to which the segment is to be written to its file
+  std::uint64_t sync_goal = 0;       ///< and synced
+  std::uint64_t unwritten = 0;       ///< bytes of it in SegmentFlusher::unwritten_bytes_
+  std::uint64_t run_end = 0;         ///< of the last run that bypasses the WAL (wal_bypass.h)
+  std::uint64_t reference_file = 0;  ///< the WAL file with the segment's last durable reference; 0: none
   Work writing = Work::kIdle;
   Work syncing = Work::kIdle;
   /// Its entry in the list of the segments with unwritten batches.
@@ -29,6 +31,7 @@ struct FlushState {
 
   /// The segment now ends at `position`.
   void on_cut(std::uint64_t position) {
+    run_end = std::min(run_end, position);
     write_goal = std::min(write_goal, position);
     sync_goal = std::min(sync_goal, position);
   }

@@ -9,13 +9,14 @@
 #include "storage/segment/content_hash.h"
 #include "storage/segment/segment_flusher.h"
 #include "storage/segment/time_search.h"
+#include "storage/segment/wal_bypass.h"
 
 namespace walrus::storage {
 
-LocalSegment::LocalSegment(std::shared_ptr<SegmentContext> context, WalWriter& wal, SegmentFlusher& flusher,
+LocalSegment::LocalSegment(std::shared_ptr<SegmentContext> context, WalBypass& bypass, SegmentFlusher& flusher,
                            SegmentKey key, Offset base)
     : context_(std::move(context)),
-      wal_(wal),
+      bypass_(bypass),
       flusher_(flusher),
       key_(key),
       base_(base),
@@ -36,9 +37,11 @@ Status LocalSegment::open() {
   seal_ = found.sealed ? Seal::kIndexed : Seal::kOpen;
   logged_ = found.end.offset > base_;
   damaged_ = !found.damage.empty();
+  const auto promise = context_->promises.look_up(key_);
+  promised_ = promise.epoch;
   std::string why = found.damage;
   // A sealed segment accepts no appends, so its promises do not matter any more.
-  if (context_->options.fenced && !damaged_ && !sealed() && context_->promises.look_up(key_).lost) {
+  if (context_->options.fenced && !damaged_ && !sealed() && promise.lost) {
     why = "the promises of this replica were lost with a damaged file";
   }
   if (!why.empty()) {
@@ -59,8 +62,8 @@ Status LocalSegment::append(SharedBytes batch) {
   }
   if (!vital_) WALRUS_TRY(flusher_.admit(header.size, end_.location.position == 0));
   const SyncPolicy sync = header.transactional() ? SyncPolicy() : sync_;
-  WALRUS_TRY(wal_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.location.position, batch, sync,
-                          header.last_offset_delta + 1, vital_}));
+  WALRUS_TRY(bypass_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.location.position, batch,
+                             sync, header.last_offset_delta + 1, vital_}));
   logged_ = true;
   tail_.add(end_, std::move(batch));
   if (end_.location.position == 0) first_ms_ = header.first_timestamp_ms;
@@ -91,7 +94,7 @@ void LocalSegment::promise(Epoch epoch, io::Done done) {
   if (closed_) return done(fail(*closed_));
   const Epoch highest = std::max(epoch, promised());
   const Status logged =
-      wal_.append({shared_from_this(), wal::EntryKind::kPromise, key_, base_, highest.value(), SharedBytes()});
+      bypass_.append({shared_from_this(), wal::EntryKind::kPromise, key_, base_, highest.value(), SharedBytes()});
   if (!logged) return done(logged);
   logged_ = true;
   context_->promises.promise(key_, highest);
@@ -126,11 +129,12 @@ void LocalSegment::notify() {
 }
 
 bool LocalSegment::on_durable(const WalEntry& entry) {
-  if (!status_) return false;                     // callers were told that the outcome is unknown, and it stays unknown
-  if (cuts_.cover(entry.position)) return false;  // truncate() has cut it off since
-  WALRUS_ASSERT(entry.position == durable_.position && entry.offsets > 0);
-  durable_ = {durable_.offset + entry.offsets, entry.position + entry.batch.size()};
+  if (!status_) return false;  // callers were told that the outcome is unknown, and it stays unknown
+  if (cuts_.cover(entry.end_position() - 1)) return false;  // truncate() has cut it off since
+  WALRUS_ASSERT(entry.offsets > 0 && (entry.position == durable_.position || entry.kind == wal::EntryKind::kReference));
+  durable_ = {durable_.offset + entry.offsets, entry.end_position()};
   WALRUS_ASSERT(durable_.offset <= end());
+  if (durable_.position <= flush_state_.run_end && unwritten() == 0) tail_.drop_before(durable_.position);
   return true;
 }
 
@@ -178,12 +182,12 @@ void LocalSegment::write_some(std::move_only_function<void(Result<std::uint64_t>
     }
   }
   if (cutting()) return done(std::uint64_t{0});
-  Batches batches = tail_.next_to_write(durable_.position);
+  Batches batches = tail_.next_to_write(written().position, write_limit());
   if (batches.empty()) return done(std::uint64_t{0});
   const std::uint64_t before = written().position;
   file_->append(std::move(batches), [self = shared_from_this(), before, done = std::move(done)](Status status) mutable {
     if (!status) return done(fail(status.error()));
-    self->tail_.drop_before(self->written().position);
+    self->tail_.drop_before(std::min(self->written().position, self->durable_.position));
     // If the segment was cut meanwhile the file may have less than before.
     const std::uint64_t after = self->written().position;
     done(after - std::min(before, after));
@@ -192,7 +196,8 @@ void LocalSegment::write_some(std::move_only_function<void(Result<std::uint64_t>
 
 bool LocalSegment::wants_footer() const {
   const std::uint64_t end = end_.location.position;
-  return seal_ == Seal::kSealed && status_ && !cutting() && synced().position == end && end > 0;
+  return seal_ == Seal::kSealed && status_ && !cutting() && synced().position == end && durable_.position == end &&
+         end > 0;
 }
 
 void LocalSegment::write_footer(io::Done done) {

@@ -2,10 +2,11 @@
 // yet, and its watcher.
 //
 // A batch goes through three places: the tail (in memory, from append()), the shard's WAL (durable), the segment file
-// (written by the flusher, later). It leaves the tail when it is in the file. Batches that are not durable are never
-// written to the file, so that a file holds nothing that the WAL could still lose.
+// (written by the flusher, later). It leaves the tail when it is durable and in the file.
 //
 //   synced in the file <= written to the file <= durable <= end
+//
+// Only a run that bypasses the WAL (wal_bypass.h) is written and synced before it counts as durable.
 //
 // A promise is only a WAL entry here (shard_promises.h has the rest). A cut (truncation) is a WAL entry first, and
 // then a change of the file (local_segment_cut.cc).
@@ -30,11 +31,12 @@
 namespace walrus::storage {
 
 class SegmentFlusher;
+class WalBypass;
 
 class LocalSegment final : public Segment, public std::enable_shared_from_this<LocalSegment> {
  public:
   /// All outlive the segment's last call. Completions that may come later check context->gone.
-  LocalSegment(std::shared_ptr<SegmentContext> context, WalWriter& wal, SegmentFlusher& flusher, SegmentKey key,
+  LocalSegment(std::shared_ptr<SegmentContext> context, WalBypass& bypass, SegmentFlusher& flusher, SegmentKey key,
                Offset base);
 
   /// Blocking. Finds what the disk has of the segment.
@@ -65,12 +67,14 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   void seal() override;
 
   // For the shard's store.
-  /// The WAL has made a batch durable. False when the segment has failed meanwhile: durable_end() then stays as it is.
+  /// The WAL has made a batch, or its reference, durable. False when the segment has failed meanwhile: durable_end()
+  /// then stays as it is.
   bool on_durable(const WalEntry& entry);
   /// The WAL has made the oldest truncate() durable.
   void on_truncated();
   /// The callback of the oldest promise() or truncate() that has not completed yet.
   io::Done take_callback();
+  bool has_callbacks() const { return !callbacks_.empty(); }
   /// The WAL may hold entries of the segment.
   bool logged() const { return logged_; }
   /// The segment accepts no more appends, and durable_end() never moves again.
@@ -93,14 +97,20 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
     return cut && cut->position < file_->written().position ? *cut : file_->written();
   }
   const OffsetPosition& synced() const { return file_->synced(); }
-  std::uint64_t unwritten() const { return durable_.position - written().position; }
-  /// Writes the next durable batches, up to kSegmentReadBytes; `done` with the bytes written.
+  /// Bytes that are durable, and not in the file.
+  std::uint64_t unwritten() const { return durable_.position - std::min(durable_.position, written().position); }
+  /// The position up to which batches may be written to the file.
+  std::uint64_t write_limit() const { return std::max(durable_.position, flush_state_.run_end); }
+  /// Writes the next batches, up to kSegmentReadBytes; `done` with the bytes written.
   void write_some(std::move_only_function<void(Result<std::uint64_t>)> done);
   void sync(io::Done done) { file_->sync(std::move(done)); }
+  Status sync_name() { return file_->sync_name(); }
   /// The next durable batches; see SegmentFile::write_now().
-  Result<std::string> write_now() { return file_->write_now(tail_.next_to_write(durable_.position)); }
+  Result<std::string> write_now() {
+    return file_->write_now(tail_.next_to_write(written().position, durable_.position));
+  }
   void on_synced_together() {
-    file_->on_synced_together(tail_.next_to_write(durable_.position));
+    file_->on_synced_together(tail_.next_to_write(written().position, durable_.position));
     tail_.drop_before(written().position);
   }
   bool file_failed() const { return file_->failed(); }
@@ -129,7 +139,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   FlushState flush_state_;
 
   const std::shared_ptr<SegmentContext> context_;
-  WalWriter& wal_;
+  WalBypass& bypass_;
   SegmentFlusher& flusher_;
   const SegmentKey key_;
   const Offset base_;
@@ -138,7 +148,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   // in the processor's cache.
   SegmentEnd end_;
   OffsetPosition durable_;
-  Epoch promised_ = context_->promises.look_up(key_).epoch;
+  Epoch promised_;
   SegmentTail tail_;
   std::shared_ptr<SegmentFile> file_;
   SegmentWatcher watcher_;

@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "storage/segment/local_segment.h"
 #include "storage/segment/segment_flusher.h"
+#include "storage/segment/wal_bypass.h"
 
 namespace walrus::storage {
 
@@ -21,9 +22,10 @@ void LocalSegment::truncate(Offset end, io::Done done) {
   }
   const auto cut = find_end(end);
   if (!cut) return done(fail(cut.error()));
-  const Status logged =
-      wal_.append({shared_from_this(), wal::EntryKind::kTruncate, key_, base_, cut->location.position, SharedBytes()});
+  const Status logged = bypass_.append(
+      {shared_from_this(), wal::EntryKind::kTruncate, key_, base_, cut->location.position, SharedBytes()});
   if (!logged) return done(logged);
+  bypass_.exclude(key_);
   callbacks_.push_back(std::move(done));
   drop_after(*cut);
 }

@@ -10,7 +10,7 @@
 namespace walrus::storage {
 
 void NeededLogFiles::mark(const SegmentPtr& segment, std::uint64_t file) {
-  if (!segment->flush_state().log_marks.add(file, segment->durable().position)) return;
+  if (!segment->flush_state().log_marks.add(file, segment->write_limit())) return;
   File& needed = files_[file];
   ++needed.segments;
   needed.to_sync.push_back(segment);

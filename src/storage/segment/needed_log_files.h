@@ -17,7 +17,7 @@ class NeededLogFiles {
 
   NeededLogFiles(std::shared_ptr<SegmentContext> context, WalWriter& wal) : context_(std::move(context)), wal_(wal) {}
 
-  /// Everything that is durable of the segment is in `file` of the WAL or in an older one.
+  /// Recovery needs `file` of the WAL until the segment is synced up to its present write limit.
   void mark(const SegmentPtr& segment, std::uint64_t file);
   /// The segment's data up to this position is synced in its own file, or not needed any more.
   void drop(LocalSegment& segment, std::uint64_t up_to);

@@ -203,6 +203,14 @@ void SegmentFile::sync(io::Done done) {
       });
 }
 
+Status SegmentFile::sync_name() {
+  if (name_synced_) return {};
+  WALRUS_TRY(context_->files.sync_directory(layout::topic_directory(context_->directory, key_.partition)));
+  WALRUS_TRY(context_->files.sync_directory(layout::topics_directory(context_->directory)));
+  name_synced_ = true;
+  return {};
+}
+
 /// Notices when somebody has removed the file. Writes and syncs still succeed then, but it vanishes when closed.
 Status SegmentFile::check_name() {
   WALRUS_ASSIGN(const bool there, context_->disk.exists(data_path_));

@@ -80,6 +80,8 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   void append(std::vector<SharedBytes> batches, io::Done done);
   /// Makes everything durable that was written before the call. REQUIRES: no sync() or complete() is in flight.
   void sync(io::Done done);
+  /// Blocking the first time. Makes the name of the file durable. REQUIRES: something was written.
+  Status sync_name();
   /// Blocking. Writes batches at the end of the file and returns its path, for Disk::sync_together(). They count as
   /// written only after on_synced_together(); without it append() writes them again. REQUIRES: all is synced, and only
   /// reads are in flight.
@@ -143,6 +145,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   FileCache::FilePtr dirty_;          // the open file while it holds writes that are not synced
   std::shared_ptr<io::File> direct_;  // the same file, opened for writes that bypass the page cache
   bool appending_ = false;
+  bool name_synced_ = false;
   bool cut_unsynced_ = false;
   std::optional<Error> failure_;  // of a write or sync: nothing is written any more
 

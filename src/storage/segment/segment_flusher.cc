@@ -34,13 +34,16 @@ SegmentFlusher::SegmentFlusher(std::shared_ptr<SegmentContext> context, WalWrite
 
 void SegmentFlusher::on_durable(const SegmentPtr& segment, std::uint64_t file, std::uint64_t bytes) {
   FlushState& state = segment->flush_state();
+  // The batch of a run may be written already, or even synced.
+  const std::uint64_t unwritten = segment->unwritten();
+  bytes = std::min(bytes, unwritten);
   state.unwritten += bytes;
   unwritten_bytes_ += bytes;
-  log_files_.mark(segment, file);
+  if (unwritten > 0 || segment->synced().position < segment->durable().position) log_files_.mark(segment, file);
   if (!state.waiting) state.waiting = waiting_.insert(waiting_.end(), segment);
   if (segment->sealed() && segment->durable_end() == segment->end()) {
     want_sync(segment);
-  } else if (segment->unwritten() >= context_->options.segment_write_bytes) {
+  } else if (unwritten >= context_->options.segment_write_bytes) {
     want_write(segment);
   }
   if (unwritten_bytes_ > context_->options.max_unwritten_bytes) write_oldest();
@@ -82,7 +85,7 @@ void SegmentFlusher::sync_what_is_in(std::uint64_t below) {
 void SegmentFlusher::want_write(const SegmentPtr& segment) {
   FlushState& state = segment->flush_state();
   if (state.forgotten) return;
-  state.write_goal = segment->durable().position;
+  state.write_goal = segment->write_limit();
   enqueue_write(segment);
   run();
 }
@@ -90,10 +93,22 @@ void SegmentFlusher::want_write(const SegmentPtr& segment) {
 void SegmentFlusher::want_sync(const SegmentPtr& segment) {
   FlushState& state = segment->flush_state();
   if (state.forgotten) return;
-  state.sync_goal = state.write_goal = segment->durable().position;
+  state.sync_goal = state.write_goal = segment->write_limit();
   enqueue_write(segment);
   enqueue_sync(segment);
   run();
+}
+
+void SegmentFlusher::write_run(const SegmentPtr& segment, std::uint64_t end) {
+  segment->flush_state().run_end = end;
+  log_files_.mark(segment, segment->flush_state().reference_file);
+  want_sync(segment);
+}
+
+void SegmentFlusher::no_longer_held(std::uint64_t bytes) {
+  const bool was_behind = behind();
+  held_bytes_ -= bytes;
+  if (was_behind && !behind() && caught_up_) caught_up_();
 }
 
 void SegmentFlusher::on_sealed(const SegmentPtr& segment) {
@@ -151,6 +166,7 @@ void SegmentFlusher::run() {
     ++syncing_;
     sync(segment);
   }
+  if (progress_) progress_();
 }
 
 void SegmentFlusher::write(const SegmentPtr& segment) {
@@ -264,7 +280,7 @@ void SegmentFlusher::release_wal_of(const SegmentPtr& segment) {
 }
 
 std::uint64_t SegmentFlusher::owed_bytes() const {
-  return 2 * wal_.in_flight_bytes() + unwritten_bytes_ +
+  return 2 * (wal_.in_flight_bytes() + held_bytes_) + unwritten_bytes_ +
          (unwritten_bytes_ > 0 ? waiting_.size() * kSegmentBlocksBytes : 0);
 }
 
@@ -272,7 +288,7 @@ Status SegmentFlusher::admit(std::uint64_t bytes, bool first) {
   if (no_space_) retry();
   const std::uint64_t needed = 2 * bytes + (first ? kSegmentBlocksBytes : 0);  // in the WAL, and in the segment's file
   if (!space_.take(needed)) WALRUS_TRY(space_.renew(owed_bytes(), needed));
-  if (unwritten_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
+  if (unwritten_bytes_ + held_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
   if (no_space_) return walrus::fail(*no_space_);
   return walrus::fail(ErrorCode::kOverloaded, "too much data waits to be written to segment files");
 }

@@ -3,7 +3,8 @@
 // A segment is written when
 //   - it has segment_write_bytes of unwritten batches;
 //   - the shard has max_unwritten_bytes of them, and this segment's have waited longest;
-//   - a complete WAL file still holds data of it, it is sealed, or the WAL is quiet. Then it is also synced.
+//   - a complete WAL file still holds data of it, it is sealed, or the WAL is quiet. Then it is also synced;
+//   - a run of it bypasses the WAL (wal_bypass.h). That is synced as well.
 // It is synced, too, once kSegmentSyncBytes were written since the last sync. Writes continue during a sync. At most
 // kSegmentFlushesInFlight writes are in flight, and as many syncs.
 //
@@ -33,7 +34,7 @@ class SegmentFlusher {
 
   using SegmentPtr = std::shared_ptr<LocalSegment>;
 
-  /// A batch of `bytes` of this segment has become durable in WAL file number `file`.
+  /// A batch of this segment has become durable in WAL file number `file`, which holds `bytes` of it.
   void on_durable(const SegmentPtr& segment, std::uint64_t file, std::uint64_t bytes);
   /// A cut of this segment has become durable in WAL file number `file`.
   void on_truncated(const SegmentPtr& segment, std::uint64_t file);
@@ -54,12 +55,25 @@ class SegmentFlusher {
   void forget(const SegmentPtr& segment);
   void release_wal_of(const SegmentPtr& segment);
 
+  // For WalBypass.
+  /// Writes and syncs the segment up to position `end`. REQUIRES: its last reference is in an open WAL file.
+  void write_run(const SegmentPtr& segment, std::uint64_t end);
+  /// A run would not wait long.
+  bool takes_runs() const { return !no_space_ && to_write_.size() + to_sync_.size() <= limits::kWalBypassMaxFlushes; }
+  /// Held batches count towards the bound of unwritten ones.
+  void on_held(std::uint64_t bytes) { held_bytes_ += bytes; }
+  void no_longer_held(std::uint64_t bytes);
+  /// `progress` runs each time a write or sync was queued or has ended.
+  void on_progress(io::Task progress) { progress_ = std::move(progress); }
+
   /// Refuses an append, with kOverloaded or kDiskFull, while too much data waits for segment files, and when the
   /// volume has no space for these `bytes`. `first`: of a segment that has no files yet.
   Status admit(std::uint64_t bytes, bool first);
   /// True while so much data waits for segment files that callers should wait as well. False when the disk is full, so
   /// that callers get the error from admit().
-  bool behind() const { return !no_space_ && unwritten_bytes_ > context_->options.max_unwritten_stalled_bytes / 2; }
+  bool behind() const {
+    return !no_space_ && unwritten_bytes_ + held_bytes_ > context_->options.max_unwritten_stalled_bytes / 2;
+  }
   /// `caught_up` runs each time behind() becomes false.
   void on_caught_up(io::Task caught_up) { caught_up_ = std::move(caught_up); }
 
@@ -100,7 +114,9 @@ class SegmentFlusher {
   std::size_t writing_ = 0;        // writes in flight
   std::size_t syncing_ = 0;        // syncs in flight
   std::uint64_t unwritten_bytes_ = 0;
+  std::uint64_t held_bytes_ = 0;
   io::Task caught_up_;
+  io::Task progress_;
   std::optional<Error> no_space_;    // the error of a write, until one succeeds
   std::vector<SegmentPtr> stalled_;  // segments whose write found no space
   io::TimePoint next_attempt_{};     // they are not written before this time

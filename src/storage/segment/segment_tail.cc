@@ -21,13 +21,16 @@ Batches SegmentTail::read(Offset from, Offset limit, std::size_t max_bytes) cons
   return batches;
 }
 
-Batches SegmentTail::next_to_write(std::uint64_t durable) const {
-  const auto all = unwritten();
+Batches SegmentTail::next_to_write(std::uint64_t from, std::uint64_t to) const {
+  const auto there = unwritten();
+  const std::span all(
+      std::ranges::lower_bound(there, from, {}, [](const Batch& batch) { return batch.begin.location.position; }),
+      there.end());
   std::size_t count = 0;
   std::uint64_t bytes = 0;
   for (; count < all.size(); ++count) {
     const Batch& batch = all[count];
-    if (batch.begin.location.position + batch.bytes.size() > durable) break;
+    if (batch.begin.location.position + batch.bytes.size() > to) break;
     if (count > 0 && bytes + batch.bytes.size() > limits::kSegmentReadBytes) break;
     bytes += batch.bytes.size();
   }

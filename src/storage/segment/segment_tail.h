@@ -1,5 +1,5 @@
-// The newest batches of a segment: from append() until they are in its file. Read from memory meanwhile. Loop thread
-// only.
+// The newest batches of a segment: from append() until they are durable and in its file. Read from memory meanwhile.
+// Loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -18,12 +18,12 @@ class SegmentTail {
 
   /// As Segment::read(). REQUIRES: the tail holds `from`.
   Batches read(Offset from, Offset limit, std::size_t max_bytes) const;
-  /// The next batches to write to the file: those that end at `durable` or before it, up to about kSegmentReadBytes.
-  Batches next_to_write(std::uint64_t durable) const;
+  /// The next batches to write to the file: those between two positions, up to about kSegmentReadBytes.
+  Batches next_to_write(std::uint64_t from, std::uint64_t to) const;
   /// Where the batch begins whose first offset this is; null when there is none.
   const SegmentEnd* find(Offset offset) const;
 
-  /// Everything before `position` is in the file.
+  /// Everything before `position` is durable and in the file.
   void drop_before(std::uint64_t position);
   /// The segment was cut off at `position`.
   void drop_from(std::uint64_t position);

@@ -120,7 +120,8 @@ Result<std::optional<EntryView>> EntryReader::next() {
   entry.header.length = load_little<std::uint32_t>(at + kLengthAt);
   const auto kind = load_little<std::uint32_t>(at + kEntryKindAt);
   rest_.remove_prefix(kEntryHeaderBytes);
-  if (kind < static_cast<std::uint32_t>(EntryKind::kBatch) || kind > static_cast<std::uint32_t>(EntryKind::kTruncate)) {
+  if (kind < static_cast<std::uint32_t>(EntryKind::kBatch) ||
+      kind > static_cast<std::uint32_t>(EntryKind::kReference)) {
     return fail(ErrorCode::kCorrupt, "log group: unknown kind of entry");
   }
   entry.header.kind = static_cast<EntryKind>(kind);

@@ -55,6 +55,9 @@ enum class EntryKind : std::uint8_t {
   kRemove = 2,    ///< the segment was removed, with everything logged for it before; epoch `position` stays promised
   kPromise = 3,   ///< the segment accepts nothing below the epoch in `position`
   kTruncate = 4,  ///< all batches at `position` or after it are gone
+  /// The batches up to `position` are in earlier entries, or synced in the segment file. The file may have a torn end
+  /// after them.
+  kReference = 5,
 };
 
 struct EntryHeader {

@@ -29,11 +29,14 @@ struct WalEntry {
   std::uint64_t position = 0;
   SharedBytes batch;
   SyncPolicy sync = {};
-  std::uint32_t offsets = 0;  ///< that the batch covers, with or without a record
-  bool vital = false;         ///< Segment::set_vital()
+  /// That the batch covers, with or without a record. A reference has those of the batch that it stands for, if any.
+  std::uint32_t offsets = 0;
+  bool vital = false;  ///< Segment::set_vital()
 
   /// Its size in the WAL.
   std::uint64_t bytes() const { return wal::kEntryHeaderBytes + batch.size(); }
+  /// Where its batch ends in the segment file.
+  std::uint64_t end_position() const { return position + batch.size(); }
 };
 
 struct WalGroup {

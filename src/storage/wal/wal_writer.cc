@@ -98,11 +98,15 @@ bool WalWriter::has_space_for(const WalEntry& entry) const {
 
 Status WalWriter::append(WalEntry entry) {
   WALRUS_TRY(admit(entry));
+  append_admitted(std::move(entry));
+  return {};
+}
+
+void WalWriter::append_admitted(WalEntry&& entry) {
   const bool goes_first = entry.vital && !files_.status();
   pending_.add(std::move(entry));
   if (goes_first) (void)pending_.put_vital_first();
   post_start();
-  return {};
 }
 
 bool WalWriter::writable() const {

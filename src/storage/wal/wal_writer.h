@@ -73,6 +73,8 @@ class WalWriter {
   Status admit(const WalEntry& entry);
   /// Queues. kOverloaded, kTooLarge, or why the WAL has no space; then nothing was queued.
   Status append(WalEntry entry);
+  /// Queues an entry that admit() has accepted, now or earlier, or a reference for it.
+  void append_admitted(WalEntry&& entry);
 
   /// A write could start at once; or the disk hangs, and waiting for it makes no sense.
   bool writable() const;

@@ -107,7 +107,7 @@ class Enumeration {
     const SegmentKey key{PartitionId(1 + random_.below(3)), SegmentId(0)};
     if (step == options_.steps / 2) return restart();
     if (step % 23 == 22) return remove(key);
-    if (step % 9 == 4) return truncate(key);
+    if (step % 9 == 4 && options_.cuts) return truncate(key);
     if (step % 7 == 3) return promise(key);
     Expected& expected = model_[key];
     Segment& segment = watched(key, expected);

@@ -26,6 +26,8 @@ constexpr Setting kSettings[] = {
     {"always, one write at a time", [](CrashPointOptions& options) { options.engine.wal_writes_in_flight = 1; }},
     {"always, no direct writes", [](CrashPointOptions& options) { options.engine.segment_direct_bytes = SIZE_MAX; }},
     {"always, large log files", [](CrashPointOptions& options) { options.engine.wal_file_bytes = 512 * 1024; }},
+    {"always, runs bypass the log",
+     [](CrashPointOptions& options) { options.engine = walrus::storage::test::small_runs(); }},
     {"interval:1",
      [](CrashPointOptions& options) {
        options.engine.sync = {.kind = SyncPolicy::Kind::kInterval, .interval = std::chrono::milliseconds(1)};

@@ -24,6 +24,15 @@ TEST(CrashPoints, RecoveryMayBeKilledAtEachOfItsPoints) {
   expect_clean(enumerate_crash_points({.seed = test::fresh_seed(), .steps = 25, .every = 4, .nested_every = 9}));
 }
 
+TEST(CrashPoints, RunsBypassTheLog) {
+  expect_clean(enumerate_crash_points({.seed = test::fresh_seed(), .engine = test::small_runs()}));
+}
+
+TEST(CrashPoints, RunsBypassTheLogAndNoCutStopsThem) {
+  expect_clean(enumerate_crash_points(
+      {.seed = test::fresh_seed(), .engine = test::small_runs(), .cuts = false, .nested_every = 97}));
+}
+
 TEST(CrashPoints, OneWriteInFlightAtATime) {
   CrashPointOptions options{.seed = test::fresh_seed(), .every = 2};
   options.engine.wal_writes_in_flight = 1;

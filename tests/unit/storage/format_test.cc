@@ -113,6 +113,13 @@ TEST(WalFormat, AGroupWithAPromiseAndACutHasItsGoldenBytesAndReadsBack) {
   EXPECT_EQ((*cut)->header.position, 1234u);
 }
 
+TEST(WalFormat, AReferenceHasItsGoldenBytes) {
+  std::string bytes(wal::kEntryHeaderBytes, 'x');
+  wal::store_entry_header(bytes.data(),
+                          {{PartitionId(5), SegmentId(6)}, Offset(4), 1234, 0, wal::EntryKind::kReference});
+  EXPECT_EQ(bytes, test::read_golden("wal_entry_reference"));
+}
+
 TEST(WalFormat, ACheckpointHasItsGoldenBytesAndNoOtherIsTaken) {
   const std::string good = wal::encode_checkpoint({.log_id = 0x1122334455667788, .first_file = 3, .first_group = 42});
   EXPECT_EQ(good, test::read_golden("wal_checkpoint"));

@@ -13,6 +13,7 @@ class ModelRun {
  public:
   explicit ModelRun(std::uint64_t seed) : store_(seed, test::small_files()), random_(seed ^ 0x9e3779b97f4a7c15) {
     store_.engine.wal_writes_in_flight = 1 + random_.below(4);
+    if (seed % 2 == 0) store_.engine.wal_bypass_bytes = 100 + random_.below(1500);
     store_.engine.open_segment_files = 2 + random_.below(4);
   }
 
@@ -126,7 +127,7 @@ class ModelRun {
 
 TEST(Model, RandomRunsAgreeWithAVector) {
   const std::uint64_t seed = test::fresh_seed();
-  for (std::uint64_t run = 0; run < 10; ++run) {
+  for (std::uint64_t run = 0; run < 16; ++run) {
     SCOPED_TRACE("WALRUS_TEST_SEED=" + std::to_string(seed + run));
     ModelRun(seed + run).run(1500);
     if (HasFailure()) return;

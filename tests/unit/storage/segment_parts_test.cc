@@ -29,8 +29,9 @@ TEST(SegmentTail, ReadsFromTheBatchThatHoldsTheOffset) {
 
 TEST(SegmentTail, GivesTheFileNothingThatIsNotDurable) {
   const SegmentTail tail = tail_of_three();
-  EXPECT_EQ(tail.next_to_write(19).size(), 1);
-  EXPECT_EQ(tail.next_to_write(20).size(), 2);
+  EXPECT_EQ(tail.next_to_write(0, 19).size(), 1);
+  EXPECT_EQ(tail.next_to_write(0, 20).size(), 2);
+  EXPECT_EQ(tail.next_to_write(10, 20).size(), 1);
 }
 
 TEST(SegmentTail, ForgetsWhatIsInTheFileAndWhatWasCutOff) {
@@ -41,7 +42,7 @@ TEST(SegmentTail, ForgetsWhatIsInTheFileAndWhatWasCutOff) {
   EXPECT_EQ(tail.find(Offset(5))->hash, 35);
   tail.drop_from(20);
   EXPECT_EQ(tail.find(Offset(10)), nullptr);
-  EXPECT_EQ(tail.next_to_write(1000).size(), 1);
+  EXPECT_EQ(tail.next_to_write(0, 1000).size(), 1);
 }
 
 TEST(SegmentCuts, CutTheFileOnceWhenTheLogHasAllOfThem) {

@@ -60,6 +60,7 @@ class SimStore {
     auto opened = open_shard_store(*disk, *loop, {.directory = kNode, .shard = 0, .engine = engine});
     if (!opened) return fail(opened.error());
     store = std::move(*opened);
+    store->enable_wal_bypass();
     return {};
   }
 

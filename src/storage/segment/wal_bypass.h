@@ -1,0 +1,72 @@
+// Lets large batches bypass the WAL, so that they are written once (docs/internals/adr/0038). All entries of a segment
+// pass through here on their way to the WAL, and keep their order.
+//
+// Happy path: a large batch is held back, and so are the segment's batches after it. They make a run:
+//   1. A reference to the position before the run becomes durable in the WAL, unless the current WAL file has one of
+//      this segment already. It tells recovery that the segment's file may have a torn end.
+//   2. The flusher writes the run to the segment's file and syncs it. The WAL keeps the reference until then.
+//   3. The WAL gets a reference in place of each batch. The batch is durable when its reference is.
+//
+// Fallback: held batches can enter the WAL at any time, even while they are written to the file. They do when they are
+// too few bytes for a run, when an entry of another kind follows, and when the flusher is busy or finds no space.
+//
+// Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <memory>
+
+#include "io/callback_guard.h"
+#include "storage/segment/segment_flusher.h"
+
+namespace walrus::storage {
+
+class WalBypass {
+ public:
+  WalBypass(std::shared_ptr<SegmentContext> context, WalWriter& wal, SegmentFlusher& flusher);
+
+  void enable() { enabled_ = true; }
+
+  /// As WalWriter::append().
+  Status append(WalEntry entry);
+  /// A reference of this segment has become durable in WAL file number `file`.
+  void on_reference(LocalSegment& segment, std::uint64_t file);
+  /// Something has happened that held batches may wait for. They are looked at in a later task of the loop.
+  void wake();
+
+  /// The segment is cut or removed. Recovery may repeat that, so the WAL must have all that follows: until the next
+  /// start, neither this segment nor one of the partition with a lower id bypasses it.
+  void exclude(SegmentKey key);
+  /// The partition was deleted.
+  void forget(PartitionId partition) { highest_excluded_.erase(partition); }
+  /// Hands all held batches to the WAL.
+  void fall_back_all();
+
+ private:
+  /// The batches of one segment that the WAL has no entry for yet.
+  struct Held {
+    std::deque<WalEntry> batches;
+    std::uint64_t bytes = 0;
+    bool awaits_reference = false;  ///< of step 1
+  };
+
+  bool begins_run(const WalEntry& batch) const;
+  void advance(Held& held);
+  void start_run(Held& held);
+  void fall_back(Held& held);
+  void fall_back(SegmentKey key);
+  WalEntry take_first(Held& held);
+
+  const std::shared_ptr<SegmentContext> context_;
+  WalWriter& wal_;
+  SegmentFlusher& flusher_;
+  std::map<SegmentKey, Held> held_;  // none is empty; SegmentFlusher::admit() bounds their bytes
+  std::map<PartitionId, SegmentId> highest_excluded_;
+  bool enabled_ = false;
+  bool wake_posted_ = false;
+  io::CallbackGuard guard_;
+};
+
+}  // namespace walrus::storage
