@@ -5,6 +5,7 @@
 #include <fstream>
 #include <random>
 #include <string>
+#include <vector>
 
 #include "tests/harness/numbered_writer.h"
 #include "tests/harness/single_node.h"
@@ -44,6 +45,26 @@ TEST_F(Durability, AKillMayRepeatRecordsToAReaderButNeverSkipsOne) {
   Connection connection = node_.connect();
   const auto rest = drain(connection, "logs");
   EXPECT_EQ(judge(rest, cursor, 300, 300), "");
+}
+
+TEST_F(Durability, LargeRecordsBypassTheWalAndSurviveAKill) {
+  node_.stop();
+  node_.options().flags = {"--max-frame-bytes", "1000000"};
+  node_.start_and_wait();
+  ASSERT_EQ(node_.request("REGISTER logs"), "OK");
+  std::vector<std::string> records;
+  for (char letter = 'a'; letter <= 'z'; ++letter) {
+    ASSERT_EQ(node_.request("PUT logs " + records.emplace_back(600'000, letter)), "OK");
+  }
+  node_.kill_hard();
+  std::uint64_t wal_bytes = 0;
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(node_.folder())) {
+    if (entry.path().extension() == ".wal") wal_bytes += entry.file_size();
+  }
+  EXPECT_LT(wal_bytes, records.size() * records.front().size() / 2);
+  node_.start_and_wait();
+  Connection connection = node_.connect();
+  EXPECT_TRUE(drain(connection, "logs") == records);
 }
 
 TEST_F(Durability, ADamagedOnlyCopyIsGivenUpOnlyWhenAnOperatorSaysSo) {
