@@ -158,6 +158,21 @@ TEST(Connection, AConnectionThatDiedWhileIdleIsReplacedBeforeAnythingIsSent) {
   EXPECT_THAT(server.records("logs"), ElementsAre("before", "after"));
 }
 
+TEST(Connection, NothingMoreIsSentOnceTheServerHasClosed) {
+  FakeServer server;
+  server.set_script([](auto) { return Action{Action::Kind::kSilence}; });
+  Connection connection(reaching(server.address()));
+  ASSERT_TRUE(connection.enqueue_put("logs", "before"));
+  while (server.requests().empty()) ASSERT_TRUE(connection.take_reply());
+  server.hang_up();
+  connection.wait_ready({});
+  ASSERT_TRUE(connection.enqueue_put("logs", "after"));
+  const auto broken = connection.wait_reply();
+  ASSERT_FALSE(broken);
+  EXPECT_EQ(broken.error().unanswered.unknown, 1U);
+  EXPECT_EQ(broken.error().unanswered.not_sent, 1U);
+}
+
 TEST(Connection, TheNextAddressIsTriedWhenOneDoesNotAnswer) {
   FakeServer server;
   Connection connection(reaching(refusing_address() + "," + server.address()));
