@@ -3,10 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
-#include <atomic>
 #include <chrono>
 #include <deque>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <thread>
 #include <vector>
@@ -26,10 +26,10 @@ class Writer {
   Writer(std::vector<client::Endpoint> nodes, std::string topic, std::string name)
       : client_({.endpoints = std::move(nodes), .connections = 1}), topic_(std::move(topic)), name_(std::move(name)) {}
 
-  void run(const std::atomic<bool>& stop) {
+  void run(const std::stop_token& stop) {
     std::deque<client::Pending<client::Result<void>>> in_flight;
-    while (!stop || !in_flight.empty()) {
-      while (!stop && in_flight.size() < 16) {
+    while (!stop.stop_requested() || !in_flight.empty()) {
+      while (!stop.stop_requested() && in_flight.size() < 16) {
         in_flight.push_back(client_.put(topic_, name_ + std::to_string(sent_++)));
       }
       const auto begun = std::chrono::steady_clock::now();
@@ -65,12 +65,11 @@ TEST(PlannedStop, CostsNoClientOfAnyNodeAnError) {
   ASSERT_EQ(cluster.node(1).request("REGISTER logs replicas=3"), "OK");
   ASSERT_EQ(cluster.node(1).request("REGISTER idle replicas=3"), "OK");
 
-  std::atomic<bool> stop = false;
   std::deque<Writer> writers;
-  std::vector<std::thread> threads;
+  std::vector<std::jthread> threads;
   for (std::size_t number = 0; number < 3; ++number) {  // each begins at another node
-    writers.emplace_back(nodes, "logs", std::to_string(number) + "-");
-    threads.emplace_back([&, number] { writers[number].run(stop); });
+    Writer& writer = writers.emplace_back(nodes, "logs", std::to_string(number) + "-");
+    threads.emplace_back([&writer](const std::stop_token& stop) { writer.run(stop); });
     std::ranges::rotate(nodes, nodes.begin() + 1);
   }
   const auto status = [&] {
@@ -84,8 +83,7 @@ TEST(PlannedStop, CostsNoClientOfAnyNodeAnError) {
   }
   const Finished well = status();
   EXPECT_EQ(well.ended.code, 0) << well.output;
-  stop = true;
-  for (std::thread& thread : threads) thread.join();
+  threads.clear();
 
   std::multiset<std::string> expected;
   for (std::size_t number = 0; number < 3; ++number) {
