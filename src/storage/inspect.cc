@@ -67,6 +67,9 @@ class Inspector {
         (entry.header.kind == wal::EntryKind::kBatch && torn_from_.contains(key))) {
       torn_from_[key] = entry.header.position + entry.batch.size();
     }
+    if (entry.header.kind == wal::EntryKind::kRemove || entry.header.kind == wal::EntryKind::kTruncate) {
+      torn_from_.erase(key);
+    }
     const Epoch epoch(entry.header.position);
     if (entry.header.kind == wal::EntryKind::kRemove) promises_.remove(key);
     const bool promise = entry.header.kind == wal::EntryKind::kPromise;
