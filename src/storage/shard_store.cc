@@ -192,7 +192,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   /// start.
   void log_removal(SegmentKey key, std::shared_ptr<LocalSegment> segment, Epoch promised = {}) {
     const Status logged =
-        wal_.append({segment, wal::EntryKind::kRemove, key, Offset(), promised.value(), SharedBytes()});
+        bypass_.append({segment, wal::EntryKind::kRemove, key, Offset(), promised.value(), SharedBytes()});
     if (logged) return;
     log::warn("topic {} segment {}: cannot record the removal in the write-ahead log: {}",
               PartitionNames::of(key.partition), key.segment, logged.error().message());

@@ -18,11 +18,10 @@ Status WalBypass::append(WalEntry entry) {
   const bool may_hold = entry.kind == wal::EntryKind::kBatch && entry.sync.always() && !entry.vital;
   if (!may_hold) fall_back(entry.key);
   if (!may_hold || !(held_.contains(entry.key) || begins_run(entry))) {
-    wal_.append_admitted(std::move(entry));
+    wal_.append(std::move(entry));
     return {};
   }
   Held& held = held_[entry.key];
-  held.bytes += entry.batch.size();
   flusher_.on_held(entry.batch.size());
   held.batches.push_back(std::move(entry));
   wake();
@@ -64,12 +63,12 @@ void WalBypass::advance(Held& held) {
     reference.kind = wal::EntryKind::kReference;
     reference.position = reference.end_position();
     reference.batch = {};
-    wal_.append_admitted(std::move(reference));
+    wal_.append(std::move(reference));
     if (held.batches.empty()) return;
   }
   if (!flusher_.takes_runs()) return fall_back(held);
   if (held.batches.front().position < segment->flush_state().run_end) return;  // its run is being written
-  if (held.bytes < context_->options.wal_bypass_bytes) return fall_back(held);
+  if (held.bytes() < context_->options.wal_bypass_bytes) return fall_back(held);
   start_run(held);
 }
 
@@ -78,7 +77,7 @@ void WalBypass::start_run(Held& held) {
   const std::uint64_t file = first.segment->flush_state().reference_file;
   if (file == 0 || file < wal_.first_open_file()) {
     if (std::exchange(held.awaits_reference, true)) return;
-    return wal_.append_admitted(
+    return wal_.append(
         {first.segment, wal::EntryKind::kReference, first.key, first.base, first.position, SharedBytes()});
   }
   const auto after =
@@ -104,14 +103,13 @@ void WalBypass::fall_back(SegmentKey key) {
 void WalBypass::fall_back(Held& held) {
   while (!held.batches.empty()) {
     WalEntry batch = take_first(held);
-    if (batch.segment->status() && !batch.segment->flush_state().forgotten) wal_.append_admitted(std::move(batch));
+    if (batch.segment->status() && !batch.segment->flush_state().forgotten) wal_.append(std::move(batch));
   }
 }
 
 WalEntry WalBypass::take_first(Held& held) {
   WalEntry batch = std::move(held.batches.front());
   held.batches.pop_front();
-  held.bytes -= batch.batch.size();
   flusher_.no_longer_held(batch.batch.size());
   return batch;
 }

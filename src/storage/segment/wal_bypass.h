@@ -29,7 +29,7 @@ class WalBypass {
 
   void enable() { enabled_ = true; }
 
-  /// As WalWriter::append().
+  /// Fails as WalWriter::admit() does; then nothing was queued.
   Status append(WalEntry entry);
   /// A reference of this segment has become durable in WAL file number `file`.
   void on_reference(LocalSegment& segment, std::uint64_t file);
@@ -48,8 +48,9 @@ class WalBypass {
   /// The batches of one segment that the WAL has no entry for yet.
   struct Held {
     std::deque<WalEntry> batches;
-    std::uint64_t bytes = 0;
     bool awaits_reference = false;  ///< of step 1
+
+    std::uint64_t bytes() const { return batches.back().end_position() - batches.front().position; }
   };
 
   bool begins_run(const WalEntry& batch) const;

@@ -96,13 +96,7 @@ bool WalWriter::has_space_for(const WalEntry& entry) const {
   return pending_.bytes() + bytes + kept <= files_.available_bytes();
 }
 
-Status WalWriter::append(WalEntry entry) {
-  WALRUS_TRY(admit(entry));
-  append_admitted(std::move(entry));
-  return {};
-}
-
-void WalWriter::append_admitted(WalEntry&& entry) {
+void WalWriter::append(WalEntry&& entry) {
   const bool goes_first = entry.vital && !files_.status();
   pending_.add(std::move(entry));
   if (goes_first) (void)pending_.put_vital_first();
@@ -110,7 +104,7 @@ void WalWriter::append_admitted(WalEntry&& entry) {
 }
 
 bool WalWriter::writable() const {
-  if (stalled_.error() || !files_.status()) return true;  // so that the caller gets the error from append()
+  if (stalled_.error() || !files_.status()) return true;  // so that the caller gets the error from admit()
   // The loop's next turn begins after that write: what comes until then makes the next one.
   if (loop_is_writing_ && loop_writes_ == LoopWrites::kSmall) return false;
   return hang_.hangs() || (window_.has_capacity_beyond(pending_.bytes()) && !waits_for_file_);

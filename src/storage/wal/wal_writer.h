@@ -20,7 +20,7 @@
 // Failure: a group that finds no space on the disk is written again until there is some; appends are refused with
 // kDiskFull meanwhile. Any other failed write fails its group and everything appended after it (on_failed()); the WAL
 // continues in another file with a restart group, so that partitions which open new segments can continue. Without
-// space for new files what is queued waits, append() returns kDiskFull (or what else is wrong), and the WAL resumes by
+// space for new files what is queued waits, admit() returns kDiskFull (or what else is wrong), and the WAL resumes by
 // itself when an append finds space again. A failed sync of a WAL with a weaker policy stops it permanently.
 //
 // Loop thread only.
@@ -52,7 +52,7 @@ class WalListener {
   virtual ~WalListener() = default;
   /// A power cut can no longer lose these; they are in file number `file`.
   virtual void on_durable(std::vector<WalEntry>& entries, std::uint64_t file) = 0;
-  /// Whether these are on the disk is unknown; the next recovery drops them.
+  /// Whether these are on the disk is unknown; the next recovery drops them, but keeps a run that was synced.
   virtual void on_failed(std::vector<WalEntry>& entries, const Error& error) = 0;
   /// No group will be added to file number `file`; all its groups have been reported.
   virtual void on_file_complete(std::uint64_t file) = 0;
@@ -69,12 +69,10 @@ class WalWriter {
   /// The WAL must be empty: new, closed cleanly, or recovered. kConflict when it is not.
   Status open();
 
-  /// Whether append() would accept it now, or why not.
+  /// Whether the entry may be appended: kOverloaded, kTooLarge, or why the WAL has no space.
   Status admit(const WalEntry& entry);
-  /// Queues. kOverloaded, kTooLarge, or why the WAL has no space; then nothing was queued.
-  Status append(WalEntry entry);
   /// Queues an entry that admit() has accepted, now or earlier, or a reference for it.
-  void append_admitted(WalEntry&& entry);
+  void append(WalEntry&& entry);
 
   /// A write could start at once; or the disk hangs, and waiting for it makes no sense.
   bool writable() const;
