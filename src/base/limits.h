@@ -37,7 +37,7 @@ inline constexpr auto kPartialFrameTimeout = 30s;            ///< a client silen
 inline constexpr auto kStalledReplyTimeout = 60s;            ///< a client that reads nothing for so long is closed
 /// How long a client may take to read the last reply before the connection is closed.
 inline constexpr auto kLingerTimeout = 2s;
-inline constexpr auto kGoodbyeTime = 100ms;  ///< how long a clean stop refuses further requests of busy clients
+inline constexpr auto kGoodbyeTime = 100ms;  ///< at a clean stop: from the last outcome to closing connections
 inline constexpr auto kDrainTimeout = 5s;    ///< how long a clean stop waits for requests in flight
 /// How long a request waits for a reachable leader, so that its error comes within 5 s.
 inline constexpr auto kHeldRequestTimeout = 4500ms;

@@ -89,7 +89,7 @@ void ShareSession::note_leases(const std::string& partition) {
 void ShareSession::on_disconnected() {
   closed_ = true;
   clear();
-  // A stopping node closes its connections first, in the same turn of the loop.
+  // Later, because a fetch that wakes responds, and its connection is in the middle of closing.
   context_.loop.post([self = shared_from_this()] {
     self->release_leases();
     self->wake();

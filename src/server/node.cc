@@ -361,7 +361,8 @@ io::Flow<> Node::stop() {
   if (admin_listener_) admin_listener_->stop();
   bool admin_stopped = false;
   admin_->stop_clients(io::on_loop(loop_, [&admin_stopped] { admin_stopped = true; }));
-  co_await each_shard(&Shard::stop_clients);  // all before the first store closes: shards call each other
+  co_await each_shard(&Shard::stop_requests);
+  co_await each_shard(&Shard::close_clients);
   while (!admin_stopped) co_await io::delay(loop_, kStepDownPoll);
   admin_->join();
   co_await each_shard(&Shard::close_store);

@@ -1,5 +1,7 @@
 #include "server/shard.h"
 
+#include <algorithm>
+#include <chrono>
 #include <system_error>
 #include <utility>
 
@@ -219,22 +221,29 @@ void Shard::set_client_limits(std::size_t max_frame_bytes, std::uint64_t bytes_p
 
 // Stopping.
 
-void Shard::stop_clients(std::move_only_function<void()> done) {
-  loop_.post([this, done = std::move(done)]() mutable { stop_.start(drain_clients(std::move(done))); });
+void Shard::stop_requests(std::move_only_function<void()> done) {
+  loop_.post([this, done = std::move(done)]() mutable { stop_.start(drain_requests(std::move(done))); });
+}
+
+void Shard::close_clients(std::move_only_function<void()> done) {
+  loop_.post([this, done = std::move(done)]() mutable {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(drain_deadline_ - loop_.now());
+    sessions_->stop(std::max(left, 2 * limits::kGoodbyeTime), std::move(done));
+  });
 }
 
 void Shard::close_store(std::move_only_function<void()> done) {
   loop_.post([this, done = std::move(done)]() mutable { stop_.start(drain_peers_and_close_store(std::move(done))); });
 }
 
-io::Flow<> Shard::drain_clients(std::move_only_function<void()> done) {
-  int in_flight = 3;
+io::Flow<> Shard::drain_requests(std::move_only_function<void()> done) {
+  drain_deadline_ = loop_.now() + limits::kDrainTimeout;
+  int in_flight = 2;
   co_await io::completion<void>([&](auto all_done) {
     const auto one_done = [&in_flight, all_done] {
       if (--in_flight == 0) all_done();
     };
     kafka_->coordinator.stop(one_done);
-    sessions_->stop(limits::kDrainTimeout, one_done);
     broker_->stop(limits::kDrainTimeout, [this, one_done](const Status& status) {
       if (!status) log::warn("shard {}: cannot commit its cursors: {}", number_, status.error().message());
       one_done();

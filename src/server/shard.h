@@ -1,9 +1,9 @@
 // One shard of a node: an event loop on its own thread, with its store, its broker, its client sessions and its
 // transport to the other nodes.
 //
-// Happy path: open() builds everything, before any thread runs; start() runs it. A clean stop has three steps:
-// stop_clients() on all shards, which hand requests to each other; then close_store(); then join(), which ends the
-// thread. After that the shard may be destroyed, on the thread that opened it.
+// Happy path: open() builds everything, before any thread runs; start() runs it. A clean stop has four steps:
+// stop_requests(), close_clients(), close_store(), and join(), which ends the thread. Shards hand requests to each
+// other, so all finish a step before the next begins. Then the shard may be destroyed, on the thread that opened it.
 #pragma once
 
 #include <functional>
@@ -74,10 +74,13 @@ class Shard {
   ~Shard();
 
   void start();
-  /// Completes the requests in flight, closes the connections and commits the cursors. Any thread, once; `done` runs on
-  /// the shard's thread.
-  void stop_clients(std::move_only_function<void()> done);
-  /// Closes the connections to other nodes, too, and then the store. REQUIRES: all shards have stopped their clients.
+  /// Refuses new requests, completes those in flight and commits the cursors. Any thread, once; `done` runs on the
+  /// shard's thread.
+  void stop_requests(std::move_only_function<void()> done);
+  /// Closes the connections of clients. Until then they get refusals: a request that meets a closed connection has an
+  /// unknown outcome. Any thread, once; `done` runs on the shard's thread.
+  void close_clients(std::move_only_function<void()> done);
+  /// Closes the connections to other nodes, too, and then the store. REQUIRES: all shards have closed their clients.
   /// Any thread, once; `done` runs on the shard's thread.
   void close_store(std::move_only_function<void()> done);
   /// Ends the loop and its thread.
@@ -102,7 +105,7 @@ class Shard {
   void measure_loop_delay();
   void open_client_side(ShardContext& context);
   void open_repair(ShardContext& context, const std::function<bool(std::string_view partition)>& owns);
-  io::Flow<> drain_clients(std::move_only_function<void()> done);
+  io::Flow<> drain_requests(std::move_only_function<void()> done);
   io::Flow<> drain_peers_and_close_store(std::move_only_function<void()> done);
 
   const std::uint32_t number_;
@@ -127,6 +130,7 @@ class Shard {
   metadata::MetadataClient::Subscription node_table_;
   metadata::MetadataClient::Subscription cluster_size_;
   io::RunningFlow stop_;
+  io::TimePoint drain_deadline_;  // for stop_requests() and close_clients() together
   std::thread thread_;
 };
 

@@ -3,7 +3,10 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <filesystem>
+#include <fstream>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "base/limits.h"
@@ -48,7 +51,7 @@ class CleanStop : public SingleNode {
   }
 };
 
-TEST_F(CleanStop, ClosesIdleConnectionsAtOnce) {
+TEST_F(CleanStop, DoesNotWaitForIdleConnections) {
   auto idle = clients(200);
   expect_quick_stop();
   for (Connection& client : idle) ASSERT_TRUE(client.closed_by_peer());
@@ -99,6 +102,34 @@ TEST_F(CleanStop, DoesNotWaitForTheRestOfAFrame) {
   expect_quick_stop();
   for (Connection& client : halves) ASSERT_TRUE(client.closed_by_peer());
 }
+
+#ifdef STALLED_DISK
+TEST_F(CleanStop, RefusesRequestsForAsLongAsAnEarlierOneWaitsForTheDisk) {
+  const auto stalled = folder_ / "stalled";
+  node_.stop();
+  node_.options().environment = {{"LD_PRELOAD", STALLED_DISK},
+                                 {"STALLED_DISK_SWITCH", stalled},
+                                 {"STALLED_DISK_PATH", "/wal/"},
+                                 {"WALRUS_DISABLE_IO_URING", "1"}};
+  node_.start_and_wait();
+  Connection writer = node_.connect();
+  ASSERT_EQ(writer.request("PUT logs first"), "OK");
+  std::ofstream(stalled).close();
+  writer.send_bytes(frame("PUT logs a") + frame("PUT logs b"));  // a lone record would be written on the loop
+  ASSERT_FALSE(writer.closed_by_peer(500ms));                    // no reply either: the write waits for the disk
+  ASSERT_THAT(node_.request("METRICS"), ::testing::StartsWith("OK"));
+
+  node_.ask_to_stop();
+  ASSERT_TRUE(eventually([&] { return !accepts_connections(node_.client_port()); }));
+  std::this_thread::sleep_for(5 * limits::kGoodbyeTime);
+  writer.send("PUT logs late");
+  std::filesystem::remove(stalled);
+  EXPECT_EQ(writer.receive_unless_closed(), "OK");
+  EXPECT_EQ(writer.receive_unless_closed(), "OK");
+  EXPECT_EQ(writer.receive_unless_closed(), kShuttingDown);
+  node_.wait_until_stopped();
+}
+#endif
 
 }  // namespace
 }  // namespace walrus::test

@@ -69,8 +69,6 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   // For the group.
   /// Writes, and resumes input that was blocked.
   void turn();
-  /// The client has sent or read something since the last sweep.
-  bool busy() const { return used_; }
   void on_access_change() { protocol_->on_access_change(); }
   /// Once per sweep interval: checks timeouts, and frees the buffers of an idle session.
   void sweep();

@@ -183,9 +183,6 @@ void SessionGroup::stop(std::chrono::milliseconds timeout, std::move_only_functi
     if (error) return;
     for (const auto& session : std::vector(sessions_)) session->close();
   });
-  for (const auto& session : std::vector(sessions_)) {
-    if (!session->busy()) session->drain();
-  }
   await_goodbyes();
   close_done_sessions();
   finish_stop();

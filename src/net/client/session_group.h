@@ -77,7 +77,7 @@ class SessionGroup {
              const TlsPort* tls = nullptr);
 
   /// Completes the requests in flight, for `timeout` at most, closes all sessions, then runs `stopped`. It does not
-  /// wait for a client that reads nothing. Busy clients may send for another limits::kGoodbyeTime: the errors tell them
+  /// wait for a client that reads nothing. Clients may send for another limits::kGoodbyeTime: the errors tell them
   /// that those requests were not executed.
   void stop(std::chrono::milliseconds timeout, std::move_only_function<void()> stopped);
 

@@ -1,4 +1,5 @@
 // What one client can cost: time, memory, connections.
+#include <boost/asio/post.hpp>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -258,6 +259,17 @@ TEST(SessionStop, AnswersARequestThatHasComeButIsUnread) {
   server.stop_group(std::chrono::seconds(10), [&] { client.send_frame("PUT logs last"); });
   EXPECT_EQ(client.reply(), "OK");
   EXPECT_TRUE(client.closed_by_server());
+}
+
+TEST(SessionStop, AnswersAClientThatHasSentNothingSinceTheLastSweep) {
+  SessionServer server(impatient());
+  RawClient client(server.port());
+  ASSERT_EQ(client.ask("GET logs"), "OK logs");
+  const auto sweep = server.run([](auto& s) { return s.group().sweep_number(); });
+  ASSERT_TRUE(server.wait_until([&](auto& s) { return s.group().sweep_number() > sweep; }));
+  server.stop_group(std::chrono::seconds(10),
+                    [&] { boost::asio::post(server.group().context(), [&] { client.send_frame("GET late"); }); });
+  EXPECT_EQ(client.reply(), "OK late");
 }
 
 TEST(SessionStop, AClientThatHasSentMoreGetsAllAnswersThereAre) { expect_all_replies_at_a_stop(milliseconds(0)); }
