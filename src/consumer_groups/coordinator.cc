@@ -121,20 +121,20 @@ Coordinator::Group* Coordinator::open(const std::string& name) {
   open.set_group(group.name);
   open.set_node_id(self_.value());
   open.set_expected_epoch(before.value());
-  metadata_.propose(std::move(command), guard_.wrap([this, name, before](const Result<metadata::Applied>& applied) {
-    on_opened(name, before, applied);
-  }));
+  metadata_.propose(std::move(command),
+                    guard_.wrap([this, name](const Result<metadata::Applied>& applied) { on_opened(name, applied); }));
   return &group;
 }
 
-void Coordinator::on_opened(const std::string& name, Epoch before, const Result<metadata::Applied>& applied) {
+void Coordinator::on_opened(const std::string& name, const Result<metadata::Applied>& applied) {
   const auto found = groups_.find(name);
   if (found == groups_.end()) return;
   Group& group = *found->second;
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), name);
   std::vector<Work> waiting = std::exchange(group.waiting, {});
-  // The view decides: the outcome of the proposal may be unknown.
-  if (known == nullptr || known->coordinator != self_ || known->epoch == before) {
+  // Only the epoch that this proposal has made will do. Another one of this node may be from before a restart: its
+  // revisions would be ahead of the writer's, whose changes would then be dropped as outdated.
+  if (!applied || known == nullptr || known->epoch != Epoch(applied->version)) {
     groups_.erase(found);
     const bool lost = applied && !applied->status && applied->status.error().code == ErrorCode::kConflict;
     const GroupError error = lost ? GroupError::kNotCoordinator : GroupError::kCoordinatorNotAvailable;

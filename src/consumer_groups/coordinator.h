@@ -100,7 +100,7 @@ class Coordinator {
   void open_and_run(const std::string& name, Work work);
   /// Null when too many groups are open.
   Group* open(const std::string& name);
-  void on_opened(const std::string& name, Epoch before, const Result<metadata::Applied>& applied);
+  void on_opened(const std::string& name, const Result<metadata::Applied>& applied);
   /// Sends the pending responses, once the generation and the members that they refer to are recorded.
   void flush_responses(Group& group);
   void record(Group& group);

@@ -233,6 +233,24 @@ TEST_F(CoordinatorTest, ACoordinatorThatWasReplacedCannotCommit) {
   EXPECT_EQ(committed(), 30);
 }
 
+TEST_F(CoordinatorTest, ANodeThatRestartsWithAnOldViewAcknowledgesOnlyWhatIsStored) {
+  Node restarted(world_.make_loop("node"), state_, network_, where());
+  restarted.metadata.hold_back(true);
+  ASSERT_EQ(commit(coordinator(), "", -1, 10), GroupError::kNone);  // its previous process
+  restarted.metadata.overtake_next([&] { restarted.metadata.hold_back(false); });
+  EXPECT_EQ(commit(*restarted.coordinator, "", -1, 20), GroupError::kNotCoordinator);
+  EXPECT_EQ(committed(), 10);
+  EXPECT_EQ(commit(*restarted.coordinator, "", -1, 20), GroupError::kNone);
+  EXPECT_EQ(committed(), 20);
+}
+
+TEST_F(CoordinatorTest, AGroupIsOpenedAgainAfterAnUnknownOutcome) {
+  nodes_.at(where())->metadata.lose_next_answer({ErrorCode::kOutcomeUnknown, {}});
+  EXPECT_EQ(commit(coordinator(), "", -1, 10), GroupError::kCoordinatorNotAvailable);
+  EXPECT_EQ(commit(coordinator(), "", -1, 10), GroupError::kNone);
+  EXPECT_EQ(committed(), 10);
+}
+
 TEST_F(CoordinatorTest, ACleanStopCostsNoRebalance) {
   const JoinResponse member = join_and_sync();
   const NodeId old = where();
