@@ -180,8 +180,10 @@ bool AssignedMembers::reconcile(AssignedMember& member, const MemberHeartbeat& r
     return true;
   }
   free_partitions(member.revoking);
-  if (std::exchange(member.epoch, group_.assignment_epoch) != group_.assignment_epoch) {
-    member.previous_epoch = request.epoch;
+  if (member.epoch != group_.assignment_epoch) {
+    // A join may be a delayed one, whose retry has told the member its epoch.
+    member.previous_epoch = request.epoch == kJoinEpoch ? member.epoch : request.epoch;
+    member.epoch = group_.assignment_epoch;
     ++revision_;
   }
   for (const TopicPartition& partition : member.target) {

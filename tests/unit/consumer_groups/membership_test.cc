@@ -85,6 +85,14 @@ class AssignedTest : public testing::Test {
   io::TimePoint now_{};
 };
 
+TEST_F(AssignedTest, AJoinThatArrivesAfterItsRetryDoesNotFenceTheMember) {
+  const MemberHeartbeat delayed = full("a");
+  const std::int32_t epoch = beat("a").epoch;
+  set_partitions("t", 7);
+  EXPECT_GT(send(delayed).epoch, epoch);
+  EXPECT_EQ(beat("a").error, GroupError::kNone);
+}
+
 TEST_F(AssignedTest, NoPartitionHasTwoOwnersAndNobodyIsFencedWhateverIsLost) {
   std::mt19937_64 random(test_seed());
   std::uint32_t partitions = 6;
