@@ -12,6 +12,7 @@
 #include "cli/console.h"
 #include "cli/line_reader.h"
 #include "cli/one_off.h"
+#include "client/answer.h"
 #include "security/base64.h"
 #include "walrus/client/producer.h"
 

@@ -12,6 +12,7 @@
 #include "metadata/state/compaction.h"
 #include "metadata/state/known_end.h"
 #include "metadata/state/topic_settings.h"
+#include "peer.pb.h"
 #include "storage/record_search.h"
 #include "storage/transaction_batch.h"
 
