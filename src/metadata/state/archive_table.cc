@@ -174,6 +174,11 @@ Status change_archive(Draft& draft, Version index, const ChangeArchive& command)
       return end_checkpoint(draft, command.end_checkpoint());
     case ChangeArchive::kExpireBefore:
       return expire_checkpoints(draft, command.expire_before());
+    case ChangeArchive::kBeginClaim:
+    case ChangeArchive::kConfirmClaim:
+    case ChangeArchive::kDirectory:
+    case ChangeArchive::kOthers:
+    case ChangeArchive::kRequestCheckpoint:
     case ChangeArchive::kRestore:
     case ChangeArchive::KIND_NOT_SET:
       break;
