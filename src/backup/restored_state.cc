@@ -4,6 +4,7 @@
 #include <map>
 
 #include "metadata/state/cluster_state.h"
+#include "metadata/state/leader_epochs.h"
 #include "metadata/state/segment_table.h"
 
 namespace walrus::backup {
@@ -80,21 +81,9 @@ Status cut_segments(Snapshot::Topic& partition, const KeptRange& range) {
   return {};
 }
 
-/// Java's clients ignore a leader whose epoch is lower than one that they have seen.
-void raise_leader_epochs(Snapshot::Topic& partition, std::int64_t now_ms) {
-  constexpr std::int64_t kYear2026Ms = 1'767'225'600'000;
-  constexpr std::int64_t kMsPerEpoch = 2'000;
-  constexpr std::uint64_t kRollsAfterCheckpoint = 1'000'000;
-  const auto by_time =
-      static_cast<std::uint64_t>(std::clamp<std::int64_t>((now_ms - kYear2026Ms) / kMsPerEpoch, 0, INT32_MAX / 2));
-  partition.set_epoch_shift(
-      std::max(partition.epoch_shift() + partition.segments().rbegin()->id() + kRollsAfterCheckpoint, by_time));
-}
-
 Status cut_partition(Snapshot::Topic& partition, const KeptRange& range, std::int64_t now_ms) {
   if (range.start() > range.end()) return fail(ErrorCode::kCorrupt, "a partition ends before its start");
-  raise_leader_epochs(partition, now_ms);
-  partition.set_restored_end(range.end());
+  metadata::end_all_epochs(partition, Offset(range.end()), now_ms);
   WALRUS_TRY(cut_segments(partition, range));
   if (partition.has_cleaning()) {
     partition.mutable_cleaning()->clear_plan();

@@ -31,14 +31,14 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
 
   void start() {
     const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(query_.partition);
-    if (!partition) return catch_up({ErrorCode::kTopicNotFound, {}});
+    if (!partition) return catch_up();
     search(partition);
   }
 
  private:
-  /// This node's view may be stale: catches up once and searches again. The second time it fails with `missing`.
-  void catch_up(const Error& missing) {
-    if (std::exchange(metadata_refreshed_, true)) return end(fail(missing));
+  /// This node's view may be stale: catches up once and searches again.
+  void catch_up() {
+    if (std::exchange(metadata_refreshed_, true)) return end(fail(ErrorCode::kTopicNotFound));
     context_.metadata.barrier([self = shared_from_this()](const Status& caught_up) {
       caught_up ? self->start() : self->end(fail(caught_up.error()));
     });
@@ -54,8 +54,6 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
         return find_time(partition);
       case OffsetQuery::What::kMaxTime:
         return find_max_time(partition);
-      case OffsetQuery::What::kEpochEnd:
-        return find_epoch_end(partition);
     }
   }
 
@@ -79,19 +77,6 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
             committed ? self->find_time(partition) : self->end(fail(committed.error()));
           });
         });
-  }
-
-  void find_epoch_end(const metadata::PartitionPtr& partition) {
-    if (query_.epoch.value() < partition->epoch_shift) {
-      return end(Found{.offset = partition->restored_end, .epoch = query_.epoch});
-    }
-    const SegmentId number(query_.epoch.value() - partition->epoch_shift);
-    if (number > partition->last().id) return catch_up({ErrorCode::kOffsetOutOfRange, "no such epoch"});
-    if (number == partition->last().id) return find({.kind = protocol::Position::Kind::kLatest}, partition);
-    // An epoch that was merged into a cleaned segment ends with that one. A lower end would rewind the client.
-    const metadata::SegmentInfo& segment = *partition->segments.from_number(number);
-    const bool trimmed = !segment.cleaned() && segment.id != number;
-    end(Found{.offset = trimmed ? partition->start() : segment.end, .epoch = query_.epoch});
   }
 
   void find(protocol::Position position, const metadata::PartitionPtr& partition) {

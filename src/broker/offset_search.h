@@ -1,5 +1,5 @@
 // Finds offsets in a partition for clients that track their own: the start, the end, the first record at or after a
-// time, the end of a leader epoch.
+// time.
 //
 // `done` runs on the loop of the caller. kNotLeader stands for all retriable errors. Loop thread only.
 #pragma once
@@ -12,11 +12,10 @@
 namespace walrus::broker {
 
 struct OffsetQuery {
-  enum class What : std::uint8_t { kStart, kEnd, kTime, kMaxTime, kEpochEnd };
+  enum class What : std::uint8_t { kStart, kEnd, kTime, kMaxTime };
   std::string partition;
   What what = What::kStart;
   std::int64_t timestamp_ms = 0;  ///< kTime
-  SegmentId epoch = {};           ///< kEpochEnd
   Isolation isolation = Isolation::kReadUncommitted;
 };
 

@@ -107,6 +107,7 @@ void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requ
                                .bytes = std::max<std::size_t>(request.max_bytes, 1),
                                .id = request.id,
                                .own_replica = request.own_replica,
+                               .leader_epoch = request.leader_epoch,
                                .end = request.at_end ? std::optional(Watermarks{request.from}) : std::nullopt,
                                .end_assumed = request.at_end});
   }
@@ -219,11 +220,6 @@ void PartitionReader::measure(const std::string& partition, std::move_only_funct
     const metadata::PartitionPtr found = context.metadata.view()->find_partition(partition);
     done(found ? context.reader.bytes_here(*found) : 0);
   });
-}
-
-void PartitionReader::find_epoch_end(const std::string& partition, SegmentId epoch, FoundDone done) {
-  search_offset(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kEpochEnd, .epoch = epoch},
-                std::move(done));
 }
 
 std::vector<SharedBytes> sent_batches(const PartitionReader::Part& part, std::size_t max_count) {

@@ -15,6 +15,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_set>
 #include <vector>
@@ -39,6 +40,7 @@ class PartitionReader {
     PartitionId id = {};        ///< a re-created partition of that name is not read; none: any
     bool own_replica = false;   ///< a follower reads its own replica of the open segment, up to its end
     bool at_end = false;        ///< the leader has just reported `from` as the readable end, or past it
+    std::optional<SegmentId> leader_epoch = {};  ///< as the client knows it: kFenced if a truncation has followed
   };
   struct Bounds {
     std::size_t min_bytes = 1;
@@ -86,8 +88,6 @@ class PartitionReader {
                  Isolation isolation = Isolation::kReadUncommitted);
   /// The first record with the greatest timestamp; the end, without a timestamp, when there is no record.
   void find_max_time(const std::string& partition, FoundDone done, Isolation isolation = Isolation::kReadUncommitted);
-  /// Where the records of a leader epoch end. kOffsetOutOfRange for an epoch that has not begun.
-  void find_epoch_end(const std::string& partition, SegmentId epoch, FoundDone done);
 
   /// What the leader knows of the partition's producers.
   void describe_producers(const metadata::PartitionPtr& partition,
@@ -117,7 +117,7 @@ class PartitionReader {
   io::Timer drop_abandoned_;
 };
 
-/// The batches in Kafka's wire format, as pieces to send in order. Each gets its leader epoch (the id of its segment),
+/// The batches in Kafka's wire format, as pieces to send in order. Each gets its leader epoch,
 /// which stored batches lack. Of a large batch only the first 16 bytes are copied.
 std::vector<SharedBytes> sent_batches(const PartitionReader::Part& part, std::size_t max_count = SIZE_MAX);
 

@@ -78,6 +78,9 @@ void ShardRead::poll(std::uint32_t index) {
     return fail_permanently(index, {ErrorCode::kTopicNotFound, {}});
   }
   entry.id = partition->id;
+  if (entry.leader_epoch && *entry.leader_epoch < partition->first_intact_epoch()) {
+    return fail_permanently(index, {ErrorCode::kFenced, "the partition may have been truncated"});
+  }
   const Offset start = partition_start(*partition);
   if (entry.next < start) {
     return fail_permanently(index, {ErrorCode::kOffsetOutOfRange, fmt::format("the topic begins at {}", start)});

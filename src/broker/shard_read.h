@@ -32,14 +32,15 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
     Offset next;            ///< the next offset to read
     std::size_t bytes = 0;  ///< left of its max_bytes
     PartitionId id = {};
-    bool own_replica = false;            ///< as in PartitionReader::PartitionRead
-    std::optional<Watermarks> end = {};  ///< if known in this pass
-    bool end_assumed = false;            ///< it comes from the request, not from the leader
-    bool end_requested = false;          ///< in this pass
-    std::size_t result_index = kNone;    ///< in results_, during a pass
-    std::uint32_t failures = 0;          ///< retriable errors in a row
-    bool failed = false;                 ///< permanently: it is not polled again
-    bool downloading = false;            ///< the end of the download polls it again
+    bool own_replica = false;                    ///< as in PartitionReader::PartitionRead
+    std::optional<SegmentId> leader_epoch = {};  ///< likewise
+    std::optional<Watermarks> end = {};          ///< if known in this pass
+    bool end_assumed = false;                    ///< it comes from the request, not from the leader
+    bool end_requested = false;                  ///< in this pass
+    std::size_t result_index = kNone;            ///< in results_, during a pass
+    std::uint32_t failures = 0;                  ///< retriable errors in a row
+    bool failed = false;                         ///< permanently: it is not polled again
+    bool downloading = false;                    ///< the end of the download polls it again
 
     void learn(const Watermarks& marks) { end ? end->raise_to(marks) : void(end = marks); }
   };

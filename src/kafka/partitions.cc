@@ -77,9 +77,8 @@ std::int32_t leader_epoch(const metadata::PartitionInfo& partition) {
 
 KafkaError epoch_error(const metadata::PartitionInfo& partition, std::int32_t known) {
   if (known > leader_epoch(partition)) return KafkaError::kUnknownLeaderEpoch;
-  // A consumer from before a restore has to check its offset, which may have been given again.
-  if (known >= 0 && std::cmp_less(known, partition.epoch_shift)) return KafkaError::kFencedLeaderEpoch;
-  return known < -1 ? KafkaError::kFencedLeaderEpoch : KafkaError::kNone;
+  const bool fenced = known != -1 && std::cmp_less(known, partition.first_intact_epoch().value());
+  return fenced ? KafkaError::kFencedLeaderEpoch : KafkaError::kNone;
 }
 
 }  // namespace walrus::kafka

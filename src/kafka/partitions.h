@@ -65,9 +65,10 @@ struct FoundTopic {
 FoundTopic find_topic(const Caller& caller, metadata::Operation operation, const metadata::View& view,
                       std::string_view name, std::optional<Uuid> id = {});
 
-/// Kafka's leader epoch: the id of the open segment, since each segment has one leader.
+/// Kafka's leader epoch: it rises with each segment.
 std::int32_t leader_epoch(const metadata::PartitionInfo& partition);
-/// Checks the client's current leader epoch. An older one is not an error, since any node serves any partition.
+/// Checks the client's current leader epoch. Since any node serves any partition, an older one is an error only if a
+/// truncation has followed it: the client has to validate its position.
 KafkaError epoch_error(const metadata::PartitionInfo& partition, std::int32_t known);
 
 }  // namespace walrus::kafka

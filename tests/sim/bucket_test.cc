@@ -6,6 +6,7 @@
 #include <cstdlib>
 
 #include "backup/upload_index.h"
+#include "metadata/state/leader_epochs.h"
 #include "tests/sim/bucket_site.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/text_client.h"
@@ -127,10 +128,9 @@ TEST(SimulatedBucket, ARestoredClusterLeavesTheOldTimelineAloneAndThenNeedsItNoM
   std::erase_if(restored.bucket.objects, [&](const auto& object) { return object.first.contains(timeline); });
   restored.expect_numbered("t", 0, 25);
   restored.fill("t", 40);
-  Offset old_epoch_end;
-  restored.cluster.node(NodeId(1))->reader().find_epoch_end(
-      "t", SegmentId(3), [&](const auto& found) { old_epoch_end = found.value().offset; });
-  restored.until([&] { return old_epoch_end == Offset(25); }, "an epoch of the old cluster ends at the cut");
+  const metadata::ViewPtr view = restored.cluster.node(NodeId(1))->view();
+  EXPECT_EQ(metadata::epoch_end(*view, *view->find_partition("t"), SegmentId(3)), Offset(25))
+      << "an epoch of the old cluster ends at the cut";
   restored.expect_sound_bucket();
 
   old.bucket.objects.insert(hold);

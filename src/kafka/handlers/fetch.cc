@@ -14,6 +14,7 @@
 #include "kafka/brokers.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
+#include "metadata/state/leader_epochs.h"
 #include "storage/record_batch.h"
 
 namespace walrus::kafka {
@@ -24,6 +25,10 @@ using broker::PartitionReader;
 std::int64_t number(Offset offset) { return static_cast<std::int64_t>(offset.value()); }
 std::int32_t number(SegmentId segment) { return static_cast<std::int32_t>(segment.value()); }
 std::size_t positive(std::int32_t bytes) { return static_cast<std::size_t>(std::max(bytes, 0)); }
+
+std::optional<SegmentId> epoch_from(std::int32_t epoch) {
+  return epoch < 0 ? std::nullopt : std::optional(SegmentId(static_cast<std::uint64_t>(epoch)));
+}
 
 Isolation isolation_from(std::int8_t level) {
   return level == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
@@ -100,7 +105,8 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
            .from = Offset(static_cast<std::uint64_t>(partition_request.offset)),
            .max_bytes = partition_response.preferred_replica < 0 ? positive(partition_request.max_bytes) : 0,
            .id = by_id() ? partition->id : PartitionId(),
-           .own_replica = near == context.self && partition->last().leader != context.self});
+           .own_replica = near == context.self && partition->last().leader != context.self,
+           .leader_epoch = epoch_from(partition_request.leader_epoch)});
       partition_responses_.push_back(&partition_response);
     };
     each_partition(caller, metadata::Operation::kRead, *view, by_id(), request, response_, add);
@@ -135,15 +141,19 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     return true;
   }
 
+  KafkaError fetch_error(ErrorCode code) const {
+    if (code == ErrorCode::kFenced) return KafkaError::kFencedLeaderEpoch;
+    const KafkaError error = read_error(code);
+    return error == KafkaError::kUnknownTopicOrPartition && by_id() ? KafkaError::kUnknownTopicId : error;
+  }
+
   void on_read(const std::vector<Result<PartitionReader::Part>>& parts) {
     std::size_t bytes = 0;
     std::size_t response_bytes = 0;
     batches_sent_.assign(parts.size(), 0);
     for (std::size_t i = 0; i < parts.size(); ++i) {
       if (!parts[i]) {
-        const KafkaError error = read_error(parts[i].error().code);
-        refuse(*partition_responses_[i],
-               error == KafkaError::kUnknownTopicOrPartition && by_id() ? KafkaError::kUnknownTopicId : error);
+        refuse(*partition_responses_[i], fetch_error(parts[i].error().code));
         continue;
       }
       for (const SharedBytes& batch : parts[i]->batches) bytes += batch.size();
@@ -246,6 +256,19 @@ std::int16_t first_version_with(std::int64_t timestamp) {
   }
 }
 
+/// An epoch that has not begun leaves the response without an end.
+void fill_epoch_end(const metadata::View& view, PartitionId id, SegmentId epoch,
+                    OffsetForLeaderEpochResponse::Partition& partition_response) {
+  const metadata::PartitionPtr partition = view.find_partition(id);
+  const Result<Offset> end = partition ? metadata::epoch_end(view, *partition, epoch) : fail(ErrorCode::kTopicNotFound);
+  if (end) {
+    partition_response.epoch = number(epoch);
+    partition_response.end = number(*end);
+  } else if (end.error().code != ErrorCode::kOffsetOutOfRange) {
+    partition_response.error = read_error(end.error().code);
+  }
+}
+
 }  // namespace
 
 void handle_fetch(const Context& context, const Caller& caller, const FetchRequest& request, Responder responder) {
@@ -314,18 +337,22 @@ void handle_offset_for_leader_epoch(const Context& context, const Caller& caller
   auto find = [&context](const Caller& requester, std::string_view topic,
                          const OffsetForLeaderEpochRequest::Partition& partition_request,
                          OffsetForLeaderEpochResponse::Partition& partition_response, Steps& steps) {
-    const FoundPartition partition = find_partition(requester, metadata::Operation::kDescribe, *context.metadata.view(),
-                                                    topic, partition_request.index);
+    const metadata::ViewPtr view = context.metadata.view();
+    const FoundPartition partition =
+        find_partition(requester, metadata::Operation::kDescribe, *view, topic, partition_request.index);
     partition_response.error = partition ? epoch_error(*partition, partition_request.current_epoch) : partition.error;
-    if (partition_response.error != KafkaError::kNone || partition_request.epoch < 0) return;
-    context.reader.find_epoch_end(
-        partition->name, SegmentId(static_cast<std::uint64_t>(partition_request.epoch)),
-        [&partition_response, end = steps.call()](const Result<PartitionReader::Found>& result) {
-          if (result) {
-            partition_response.epoch = number(result->epoch);
-            partition_response.end = number(result->offset);
-          } else if (result.error().code != ErrorCode::kOffsetOutOfRange) {
-            partition_response.error = read_error(result.error().code);
+    const std::optional<SegmentId> epoch = epoch_from(partition_request.epoch);
+    if (partition_response.error != KafkaError::kNone || !epoch) return;
+    if (partition_request.epoch <= leader_epoch(*partition)) {
+      return fill_epoch_end(*view, partition->id, *epoch, partition_response);
+    }
+    // The client may have read from a node that is ahead of this one. Without an end it would reset its position.
+    context.metadata.barrier(
+        [&context, &partition_response, id = partition->id, epoch, end = steps.call()](const Status& caught_up) {
+          if (caught_up) {
+            fill_epoch_end(*context.metadata.view(), id, *epoch, partition_response);
+          } else {
+            partition_response.error = KafkaError::kNotLeaderOrFollower;
           }
           end();
         });

@@ -8,6 +8,7 @@
 
 #include "metadata/state/feature_level.h"
 #include "metadata/state/holder_table.h"
+#include "metadata/state/leader_epochs.h"
 #include "metadata/state/listeners.h"
 #include "metadata/state/placement.h"
 #include "metadata/state/topic_table.h"
@@ -205,6 +206,7 @@ Status raise_level(Draft& draft, const RaiseLevel& command) {
   if (command.level() > draft.known_level) {
     return fail(ErrorCode::kUnsupported, newer_program_needed(command.level(), draft.known_level));
   }
+  if (draft.level() < kTruncationsLevel && command.level() >= kTruncationsLevel) begin_recording_truncations(draft);
   draft.set_level(command.level());
   return {};
 }

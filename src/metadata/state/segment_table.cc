@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "metadata/state/cleaning_table.h"
 #include "metadata/state/cursor_table.h"
+#include "metadata/state/leader_epochs.h"
 #include "metadata/state/placement.h"
 #include "metadata/state/racks.h"
 #include "metadata/state/sealing.h"
@@ -78,6 +79,7 @@ Result<std::shared_ptr<PartitionInfo>> open_next(const Draft& draft, Version ind
                                               next_nodes(draft, before, seal.avoid), before.topic->replicas_wanted));
   auto partition = std::make_shared<PartitionInfo>(before);
   partition->first_kept = std::min(partition->first_kept, seal.end);  // records before it may be lost, as any others
+  partition->restored_end = std::min(partition->restored_end, seal.end);  // see end_all_epochs()
   SegmentInfo& sealed = partition->segments.change_back();
   sealed.state = SegmentState::kSealed;
   sealed.end = seal.end;
@@ -246,6 +248,7 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
   --draft.segments_led_for_writing()[last.leader];
   ++draft.segments_led_for_writing()[partition->last().leader];
   if (may_lose) rewind_groups_to(draft, *partition, end);
+  if (may_lose && draft.level() >= kTruncationsLevel) record_truncation(*partition);
   if (last.lose_data) cut_aborts(draft, partition->id, end);
   draft.put_partition(std::move(partition));
   return {};

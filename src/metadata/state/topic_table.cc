@@ -14,6 +14,7 @@
 #include "metadata/state/cleaning_table.h"
 #include "metadata/state/consumer_group_table.h"
 #include "metadata/state/cursor_table.h"
+#include "metadata/state/leader_epochs.h"
 #include "metadata/state/segment_table.h"
 #include "metadata/state/topic_settings.h"
 #include "metadata/state/transaction_index.h"
@@ -113,8 +114,7 @@ void write_partition(const Draft& draft, const PartitionInfo& from, Snapshot::To
   to.set_token(from.token);
   to.set_first_kept(from.first_kept.value());
   to.set_last_eviction(from.last_eviction);
-  to.set_epoch_shift(from.epoch_shift);
-  to.set_restored_end(from.restored_end.value());
+  write_truncations(from, to);
   write_segments(from, to);
   write_cleaning(from, to);
   write_cursors(draft, from, to);
@@ -159,9 +159,8 @@ Status restore_partition(Draft& draft, const Snapshot::Topic& from) {
                           .name = from.name(),
                           .token = from.token(),
                           .first_kept = Offset(from.first_kept()),
-                          .last_eviction = from.last_eviction(),
-                          .epoch_shift = from.epoch_shift(),
-                          .restored_end = Offset(from.restored_end())};
+                          .last_eviction = from.last_eviction()};
+  restore_truncations(partition, from);
   WALRUS_ASSIGN(partition.topic, topic_of(draft, from));
   if (from.head() != 0) partition.index = split_partition_name(from.name())->index;
   WALRUS_ASSIGN(partition.segments, restore_segments(draft, from));

@@ -100,6 +100,13 @@ struct TopicInfo {
 
 using TopicPtr = std::shared_ptr<const TopicInfo>;
 
+/// A seal that may have dropped records which clients had read, so that their offsets are used again (leader_epochs.h).
+struct Truncation {
+  SegmentId first;  ///< from this segment up to the sealed one, no other truncation happened
+  SegmentId next;   ///< the segment that was opened
+  Offset end;       ///< of what was left
+};
+
 struct PartitionInfo {
   PartitionId id = {};
   std::string name = {};      ///< see partition_name()
@@ -110,16 +117,23 @@ struct PartitionInfo {
   Offset first_kept = {};     ///< records before it were deleted by offset; their segment may be there still
   std::shared_ptr<const Cleaning> cleaning = never_cleaned();  ///< never null
   Version last_eviction = 0;
-  std::uint64_t epoch_shift = 0;  ///< of Kafka's leader epochs; it grows at a restore
-  Offset restored_end = {};       ///< where all epochs from before that restore end
+  std::uint64_t epoch_shift = 0;             ///< of Kafka's leader epochs; it grows at a restore
+  Offset restored_end = {};                  ///< where all epochs from before that restore end
+  std::vector<Truncation> truncations = {};  ///< the latest ones since then, oldest first
 
   /// The first offset that is kept; records before it were trimmed.
   Offset start() const { return std::max(segments.front().base, first_kept); }
   /// The same without segments that are lost as a whole. New readers begin here.
   Offset readable_start() const;
   const SegmentInfo& last() const { return segments.back(); }
-  /// As Kafka's clients see it.
-  SegmentId leader_epoch(const SegmentInfo& segment) const { return SegmentId(segment.number().value() + epoch_shift); }
+  /// The oldest of Kafka's leader epochs that no truncation has followed.
+  SegmentId first_intact_epoch() const {
+    return SegmentId(epoch_shift + (truncations.empty() ? 0 : truncations.back().next.value()));
+  }
+  /// As Kafka's clients see it. Records that have outlived a truncation belong to the epoch that began with it.
+  SegmentId leader_epoch(const SegmentInfo& segment) const {
+    return std::max(SegmentId(segment.number().value() + epoch_shift), first_intact_epoch());
+  }
   /// Also finds the cleaned segment that is staged.
   const SegmentInfo* find(SegmentId segment) const {
     return segment == cleaning->next_id ? cleaning->staged() : segments.find(segment);

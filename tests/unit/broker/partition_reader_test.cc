@@ -346,15 +346,5 @@ TEST_F(PartitionReaderTest, FindsTheTimeOfARecordInACompressedBatch) {
   EXPECT_EQ(at->timestamp_ms, 1010);
 }
 
-TEST_F(PartitionReaderTest, FindsTheEndOfALeaderEpoch) {
-  put_all("a", {"0", "1", "2", "3", "4", "5"});
-  const auto end_of = [&](std::uint64_t epoch) {
-    return found([&](auto done) { reader(1).find_epoch_end("a", SegmentId(epoch), std::move(done)); });
-  };
-  EXPECT_EQ(end_of(0)->offset, Offset(4));
-  EXPECT_EQ(end_of(1)->offset, Offset(6));
-  EXPECT_EQ(end_of(2).error().code, ErrorCode::kOffsetOutOfRange) << "the cluster has no such epoch";
-}
-
 }  // namespace
 }  // namespace walrus::broker

@@ -119,11 +119,11 @@ TEST_F(KafkaRecords, AreFoundByTime) {
   EXPECT_EQ(list(2'000).offset, -1) << "no record is as late";
 }
 
-TEST_F(KafkaRecords, EndWithTheirLeaderEpoch) {
+TEST_F(KafkaRecords, OfAnIntactLogHaveAnEpochWithoutEnd) {
   produce(batch({"a", "b"}));
   const OffsetForLeaderEpochRequest request{.topics = {{.name = "logs", .partitions = {{.index = 0, .epoch = 0}}}}};
   const auto response = ask<OffsetForLeaderEpochResponse>(23, 3, request);
-  EXPECT_EQ(response.topics.at(0).partitions.at(0).end, 2);
+  EXPECT_EQ(response.topics.at(0).partitions.at(0).end, INT64_MAX);
 }
 
 }  // namespace

@@ -1,0 +1,39 @@
+// Tells Kafka's consumers whether the records that they have read are still in the log
+// (docs/internals/adr/0039-an-intact-epoch-has-no-end.md).
+//
+// A consumer asks where the leader epoch of its last record ends, and takes an end below its position for a truncation.
+// So an epoch has an end only if a truncation has followed it: a restore, or a seal that may have dropped records.
+// Pure; any thread.
+#pragma once
+
+#include <cstdint>
+
+#include "base/result.h"
+#include "metadata.pb.h"
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+class Draft;
+
+/// From this level on, partitions remember their truncations.
+inline constexpr std::uint32_t kTruncationsLevel = 7;
+/// The end of an epoch that no truncation has followed. No position is past it.
+inline constexpr Offset kNoEpochEnd{INT64_MAX};
+
+/// Errors: kOffsetOutOfRange for an epoch that has not begun; kUnavailable while the end of the log is being found.
+Result<Offset> epoch_end(const View& view, const PartitionInfo& partition, SegmentId epoch);
+
+/// Records that the log may have been longer than the base of its open segment.
+void record_truncation(PartitionInfo& partition);
+/// When the level is reached: nothing is known about the seals before it.
+void begin_recording_truncations(Draft& draft);
+
+/// For a state that is older than what clients may have seen: all their epochs end at `end`, and the partition's next
+/// ones are higher. With kNoEpochEnd, they end where the open segment is sealed.
+void end_all_epochs(Snapshot::Topic& partition, Offset end, std::int64_t now_ms);
+
+void write_truncations(const PartitionInfo& from, Snapshot::Topic& to);
+void restore_truncations(PartitionInfo& partition, const Snapshot::Topic& from);
+
+}  // namespace walrus::metadata
