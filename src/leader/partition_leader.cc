@@ -49,6 +49,7 @@ ResumeFacts resume_facts(const LeaderContext& context, const metadata::Partition
       });
   const SyncPolicy fsync = partition.topic->options.fsync.value_or(context.options.fsync);
   facts.always_synced = fsync.always() && context.options.fsync.always() && !context.options.may_have_lost;
+  facts.may_have_lost = context.options.may_have_lost;
   facts.promised = (*opened)->promised() >= last.epoch;
   facts.differs = last.transferred() && (*opened)->end() != last.transferred_end;
   return facts;
@@ -83,9 +84,8 @@ Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderConte
                   (requested ? "another replica is to go on: " : "no other replica is up: ") + why);
     }
     case Resume::kSealHere:
-      seal(SealRequests::Recoverer::kSelf, facts.promised || facts.replicated
-                                               ? "its leader was restarted"
-                                               : "unsynced records that were read are lost");
+      seal(SealRequests::Recoverer::kSelf,
+           facts.promised || facts.replicated ? "its leader was restarted" : "unsynced records may be lost");
       return fail(ErrorCode::kNotLeader, "the segment is sealed first");
     case Resume::kReadOnly: {
       std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, **opened));

@@ -12,6 +12,7 @@ struct ResumeFacts {
   bool damaged = false;        ///< damage was found in stored records: there may have been more
   bool read_past_end = false;  ///< a group has read records past the replica's end
   bool always_synced = false;  ///< every record was synced before it was acknowledged
+  bool may_have_lost = false;  ///< the node has stopped uncleanly, with acknowledged records that were not synced
   bool promised = false;       ///< the replica has promised the segment's epoch, or a higher one
   bool from_before = false;    ///< the segment was opened before this process began
   bool differs = false;  ///< the segment was transferred to this node, and the replica does not end where it did then
@@ -36,8 +37,10 @@ constexpr Resume decide_resume(const ResumeFacts& facts) {
   if (facts.promised) return Resume::kSealHere;
   // It may have led the segment without knowing: its directory is older than that, from a backup or a snapshot.
   if (facts.replicated && (facts.from_before || facts.differs)) return Resume::kSealHere;
-  // The missing records were never synced. Groups past the end would not see the next records at those offsets.
-  if (!facts.replicated && facts.read_past_end) return Resume::kSealHere;
+  // Records that were never synced are missing, or may be. Without a seal, groups and Kafka's consumers past the end
+  // would not see the next records at those offsets.
+  if (!facts.replicated && (facts.read_past_end || (facts.may_have_lost && facts.from_before)))
+    return Resume::kSealHere;
   return Resume::kLead;
 }
 

@@ -38,6 +38,8 @@ TEST(ResumeDecisionTest, DependsOnTheReplicaOfThisNode) {
       {"alone, damaged, about to be sealed", {.failed = true, .damaged = true, .promised = true}, Resume::kReadOnly},
       {"alone, synced records missing", {.read_past_end = true, .always_synced = true}, Resume::kReadOnly},
       {"alone, unsynced records missing", {.read_past_end = true}, Resume::kSealHere},
+      {"alone, unsynced records may be missing", {.may_have_lost = true, .from_before = true}, Resume::kSealHere},
+      {"alone, new on a node that may have lost records", {.may_have_lost = true}, Resume::kLead},
   };
   for (const ResumeCase& test : cases) EXPECT_EQ(decide_resume(test.facts), test.expected) << test.name;
 }
