@@ -4,6 +4,7 @@
 
 #include "metadata/service/stored_view.h"
 #include "metadata/state/cluster_state.h"
+#include "metadata/state/leader_epochs.h"
 #include "metadata/state/sealing.h"
 #include "metadata/state/uuid_bytes.h"
 #include "raft/snapshot.h"
@@ -25,6 +26,14 @@ Command state_change(const NodeInfo& node, NodeState state) {
   return command;
 }
 
+/// The other nodes may have opened segments that this one has not heard of, and consumers may have read them.
+Status end_known_epochs(ClusterState& state) {
+  Snapshot snapshot;
+  snapshot.ParseFromString(state.snapshot());
+  for (Snapshot::Topic& partition : *snapshot.mutable_topics()) end_all_epochs(partition, kNoEpochEnd, 0);
+  return state.restore(snapshot.SerializeAsString());
+}
+
 Status keep_only(ClusterState& state, const NodeInfo& self) {
   const auto apply = [&state](const Command& command) { return state.apply(state.version() + 1, command); };
   WALRUS_TRY(apply(state_change(self, NodeState::kUp)));
@@ -44,7 +53,8 @@ Status keep_only(ClusterState& state, const NodeInfo& self) {
   const ViewPtr alone = state.view();
   for (const auto& bucket : alone->buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      if (!end_can_be_found(*alone, partition->last())) WALRUS_TRY(apply(begin_seal_losing_data(*alone, *partition)));
+      WALRUS_TRY(apply(end_can_be_found(*alone, partition->last()) ? begin_seal(*partition, self.id)
+                                                                   : begin_seal_losing_data(*alone, *partition)));
     }
   }
   return {};
@@ -62,6 +72,7 @@ Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, 
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
   }
   const raft::Members members{{.raft_id = node->raft_id, .node_id = self, .address = node->peer_address}};
+  WALRUS_TRY(end_known_epochs(state));
   state.advance(state.version() + kSkippedIndexes);
   state.set_members(members);
   WALRUS_TRY(keep_only(state, *node));

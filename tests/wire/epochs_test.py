@@ -1,0 +1,121 @@
+"""What a consumer is told when it validates its position: an intact log is never truncated, and a truncation is never missed."""
+
+import os
+import shutil
+import signal
+import subprocess
+import time
+
+from kafka_versions import VersionsCase
+from node_case import WALRUSD
+from nodes import until
+
+FENCED_LEADER_EPOCH = 74
+
+
+def now_ms():
+    return int(time.time() * 1000)
+
+
+def epoch_end(client, epoch):
+    asked = {"ReplicaId": -1, "Topics": [{"Topic": "logs", "Partitions": [{"Partition": 0, "CurrentLeaderEpoch": -1, "LeaderEpoch": epoch}]}]}
+
+    def answer():
+        told = client.ask("OffsetForLeaderEpoch", 4, asked)["Topics"][0]["Partitions"][0]
+        return told["ErrorCode"] == 0 and told
+    return until(answer, "the end of an epoch")["EndOffset"]
+
+
+def epochs(client, topic, count):
+    """Of the first records."""
+    def read():
+        batches = client.fetch(topic, 0)[0]["Records"]
+        return len(batches) >= count and batches
+    return [batch["LeaderEpoch"] for batch in until(read, "the records")[:count]]
+
+
+def current_epoch(client):
+    return client.partitions("logs")[0]["LeaderEpoch"]
+
+
+def kill(*nodes):
+    for node in nodes:
+        node.process.kill()
+        node.process.wait()
+
+
+class EpochsTest(VersionsCase):
+    def write(self, client, topic, count):
+        for _ in range(count):
+            client.write(topic, now_ms())
+
+    def restart(self, node, *flags):
+        self.launch(node, *flags)
+        self.await_log(node, "Kafka clients can connect")
+        return self.client(node.kafka_port)
+
+    def test_an_answer_holds_for_records_that_are_fetched_later(self):
+        """librdkafka compares an answer with the position that it has when the answer arrives."""
+        nodes = self.start_cluster(3, "--max-segment-entries", "2")
+        client = self.client(nodes[0].kafka_port)
+        topic = client.create("logs")
+        self.write(client, topic, 5)
+        answers = [epoch_end(client, epoch) for epoch in set(epochs(client, topic, 5))]
+        self.assertEqual(len(answers), 3)
+        leader = nodes[client.partitions("logs")[0]["LeaderId"] - 1]
+        kill(leader)
+        client = self.client(next(node for node in nodes if node is not leader).kafka_port)
+        self.write(client, topic, 5)
+        answers += [epoch_end(client, epoch) for epoch in epochs(client, topic, 10)]
+        fetched = client.fetch(topic, 0, epoch=0)[0]
+        self.assertEqual(fetched["ErrorCode"], 0)
+        self.assertGreaterEqual(min(answers), fetched["HighWatermark"])
+
+    def test_a_power_cut_that_takes_unsynced_records_of_a_lone_node_is_told(self):
+        node = self.start("--fsync", "never")
+        client = self.client(node.kafka_port)
+        topic = client.create("logs")
+        self.write(client, topic, 3)
+        self.freeze(node)
+        shutil.copytree(self.folder / "node_1", self.folder / "on_disk")
+        node.process.send_signal(signal.SIGCONT)
+        self.write(client, topic, 3)
+        read_in = epochs(client, topic, 6)[-1]
+        kill(node)
+        shutil.rmtree(self.folder / "node_1")
+        os.rename(self.folder / "on_disk", self.folder / "node_1")
+        client = self.restart(node, "--fsync", "never")
+        left = until(lambda: (told := client.produce(topic, now_ms()))[0] == 0 and told, "a write")[1]
+        self.assertLessEqual(left, 3)
+        self.write(client, topic, 7)
+        self.assertEqual(client.fetch(topic, 6, epoch=read_in)[0]["ErrorCode"], FENCED_LEADER_EPOCH)
+        self.assertEqual(epoch_end(client, read_in), left)
+        self.assertEqual(set(epochs(client, topic, 8)), {current_epoch(client)})
+
+    def test_a_clean_restart_is_no_truncation(self):
+        node = self.start("--fsync", "never")
+        client = self.client(node.kafka_port)
+        topic = client.create("logs")
+        self.write(client, topic, 3)
+        node.process.terminate()
+        node.process.wait()
+        client = self.restart(node, "--fsync", "never")
+        self.write(client, topic, 3)
+        self.assertGreaterEqual(epoch_end(client, 0), 6)
+
+    def test_a_new_cluster_from_a_node_that_was_behind_is_told(self):
+        flags = "--max-segment-entries", "2"
+        nodes = self.start_cluster(3, *flags)
+        client = self.client(nodes[1].kafka_port)
+        topic = client.create("logs")
+        self.write(client, topic, 3)
+        kill(nodes[0])
+        self.write(client, topic, 6)
+        read_in = epochs(client, topic, 9)[-1]
+        kill(*nodes[1:])
+        subprocess.run([WALRUSD, "--node-id", "1", "--data-dir", self.folder, "--force-new-cluster"], check=True, capture_output=True)
+        client = self.restart(nodes[0], *flags)
+        left = until(lambda: (told := client.produce(topic, now_ms()))[0] == 0 and told, "a write")[1]
+        self.assertGreater(current_epoch(client), read_in, "clients ignore a leader with a lower epoch")
+        self.assertEqual(client.fetch(topic, 9, epoch=read_in)[0]["ErrorCode"], FENCED_LEADER_EPOCH)
+        self.assertEqual(epoch_end(client, read_in), left)
