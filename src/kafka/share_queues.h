@@ -1,11 +1,10 @@
-// Finds and calls the work queues of a share group: one in each partition that it reads, with the name of the group.
+// Calls the work queues of a share group: one in each partition that it reads, with the name of the group.
 // Loop thread only.
 #pragma once
 
 #include <functional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "cursors/group_call.h"
 #include "kafka/api.h"
@@ -16,11 +15,6 @@ namespace walrus::kafka {
 inline constexpr const char* kShareGroupNameRule =
     "the name of a share group is 1 to 1,024 bytes of UTF-8, and not _shared";
 bool valid_share_group(std::string_view name);
-
-/// A work queue that the share group has never used is not one of its own, whatever its name.
-bool has_share_queue(const metadata::View& view, const metadata::PartitionInfo& partition, std::string_view group);
-/// All such partitions, ordered by topic and index.
-std::vector<metadata::PartitionPtr> share_partitions(const metadata::View& view, std::string_view group);
 
 using QueueDone = std::function<void(const Result<cursors::GroupResponse>&)>;
 /// Calls about one partition and group reach its leader in order. A `position` other than an offset becomes the call's

@@ -68,6 +68,20 @@ void write_pieces(const StoredMembers& stored, Snapshot::ConsumerGroup& to) {
   }
 }
 
+void write_subscriptions(const SubscribedTopics& topics, Snapshot::ConsumerGroup& to) {
+  for (const auto& [topic, since] : topics) {
+    Snapshot::SubscribedTopic& one = *to.add_subscribed();
+    one.set_topic_id(topic.value());
+    one.set_since(since);
+  }
+}
+
+void restore_subscriptions(const Snapshot::ConsumerGroup& from, ConsumerGroup& to) {
+  SubscribedTopics topics;
+  for (const Snapshot::SubscribedTopic& one : from.subscribed()) topics[PartitionId(one.topic_id())] = one.since();
+  if (!topics.empty()) to.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
+}
+
 using PositionMessages = google::protobuf::RepeatedPtrField<Snapshot::ConsumerPosition>;
 using PositionChanges = std::vector<ConsumerPositions::Change>;
 
@@ -124,6 +138,25 @@ void add_pending(const PositionChanges& positions, ProducerId producer, Consumer
   if (pending.positions.size() > 0) group.pending.push_back(std::move(pending));
 }
 
+void forget_subscription(PartitionId topic, ConsumerGroup& group) {
+  if (!group.subscribes_to(topic)) return;
+  SubscribedTopics topics = *group.subscribed;
+  topics.erase(topic);
+  group.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
+}
+
+/// A full table keeps no member from joining: the group's queues then tell since when it has a topic.
+void add_subscriptions(const Draft& draft, Version index, const CommitOffsets::Change& change, ConsumerGroup& group) {
+  if (change.subscribed_topics().empty()) return;
+  SubscribedTopics topics = group.subscribed ? *group.subscribed : SubscribedTopics();
+  std::size_t weight = draft.consumer_weight;
+  for (const std::uint64_t id : change.subscribed_topics()) {
+    if (weight >= limits::kMaxConsumerPositions) break;
+    if (draft.find_topic(PartitionId(id)) && topics.emplace(PartitionId(id), index).second) ++weight;
+  }
+  group.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
+}
+
 /// The weight of all groups once `after` has replaced `before`. kOverloaded when the cluster would keep too many
 /// offsets.
 Result<std::size_t> weight_after(const Draft& draft, const ConsumerGroup* before, const ConsumerGroup* after) {
@@ -175,6 +208,8 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
   } else {
     set_positions(positions, *after);
   }
+  add_subscriptions(draft, index, change, *after);
+  for (const std::uint64_t topic : change.forgotten_topics()) forget_subscription(PartitionId(topic), *after);
   after->revision = std::max(before->revision, change.revision());
   after->changed = index;
   if (change.has_generation()) {
@@ -252,11 +287,13 @@ void forget_consumer_positions(Draft& draft, PartitionId partition) {
   for (std::size_t i = 0; i < View::kBuckets; ++i) {
     std::vector<std::string> concerned;
     for (const auto& [name, group] : draft.bucket(i).consumer_groups) {
-      if (group->positions.find(partition) != nullptr || group->is_pending(partition)) concerned.push_back(name);
+      const bool has_offset = group->positions.find(partition) != nullptr || group->is_pending(partition);
+      if (has_offset || group->subscribes_to(partition)) concerned.push_back(name);
     }
     for (const std::string& name : concerned) {
       auto after = std::make_shared<ConsumerGroup>(*find_consumer_group(draft, name));
       set_positions(forget, *after);
+      forget_subscription(partition, *after);
       (void)put_consumer_group(draft, name, std::move(after));  // smaller than before, so it is not refused
     }
   }
@@ -276,6 +313,7 @@ void write_consumer_groups(const Draft& draft, Snapshot& to) {
       written.set_changed(group->changed);
       written.set_group_type(std::to_underlying(group->type));
       if (group->stored) write_pieces(*group->stored, written);
+      if (group->subscribed) write_subscriptions(*group->subscribed, written);
       write_positions(group->positions, *written.mutable_positions());
       for (const PendingPositions& pending : group->pending) {
         Snapshot::PendingPositions& one = *written.add_pending();
@@ -297,6 +335,7 @@ Status restore_consumer_groups(Draft& draft, const Snapshot& from) {
                                                                .changed = read.changed()});
     WALRUS_ASSIGN(group->type, group_type_from(read.group_type()));
     WALRUS_TRY(restore_positions(read.name(), read.positions(), group->positions));
+    restore_subscriptions(read, *group);
     for (const Snapshot::PendingPositions& one : read.pending()) {
       group->pending.push_back({.producer = ProducerId(one.producer_id())});
       WALRUS_TRY(restore_positions(read.name(), one.positions(), group->pending.back().positions));

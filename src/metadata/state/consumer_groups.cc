@@ -73,7 +73,7 @@ const ConsumerPosition* ConsumerPositions::find(PartitionId partition) const {
 }
 
 std::size_t ConsumerGroup::weight() const {
-  std::size_t weight = 1 + positions.weight();
+  std::size_t weight = 1 + positions.weight() + (subscribed ? subscribed->size() : 0);
   for (const PendingPositions& one : pending) weight += one.positions.weight();
   return weight;
 }

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <span>
 #include <string>
@@ -102,6 +103,9 @@ constexpr const char* name_of(GroupType type) {
   return type == GroupType::kShare ? "share" : type == GroupType::kConsumer ? "consumer" : "classic";
 }
 
+/// By the id of a topic, the Raft index from which a share group has it.
+using SubscribedTopics = std::map<PartitionId, Version>;
+
 struct ConsumerGroup {
   Epoch epoch;  ///< Raft index of the command that named the coordinator
   NodeId coordinator;
@@ -115,10 +119,13 @@ struct ConsumerGroup {
   /// In the order of arrival. An offset that takes effect removes those of its partition that arrived before it.
   std::vector<PendingPositions> pending = {};
   GroupType type = GroupType::kClassic;
+  /// Of a share group; null: none. A topic stays without members, until it or the group's offsets in it are deleted.
+  std::shared_ptr<const SubscribedTopics> subscribed = {};
 
+  bool subscribes_to(PartitionId topic) const { return subscribed && subscribed->contains(topic); }
   bool has_stored_members() const { return stored && stored->bytes == stored->total_bytes; }
   std::size_t stored_bytes() const { return stored ? stored->total_bytes : 0; }
-  /// A group counts as a position, too.
+  /// A group counts as a position, too, and so does each of its subscribed topics.
   std::size_t weight() const;
   bool is_pending(PartitionId partition) const;
 };

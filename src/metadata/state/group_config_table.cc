@@ -7,6 +7,7 @@
 
 #include "metadata/state/consumer_groups.h"
 #include "metadata/state/group_configs.h"
+#include "metadata/state/group_message.h"
 
 namespace walrus::metadata {
 namespace {
@@ -38,27 +39,34 @@ Status set_group_configs(Draft& draft, const SetGroupConfigs& command) {
                                                          kMaxConsumerGroupBytes, kMaxGroupConfigBytes));
   }
   const GroupConfigs before = group_configs(draft, command.group());
-  GroupConfigs after = group_configs_in(command.configs());
-  if (after == before) return {};
-  if (before != group_configs_in(command.expected())) return fail(ErrorCode::kConflict, "the configs have changed");
+  ConfiguredGroup after{.configs = group_configs_in(command.configs()),
+                        .dead_topic_set_by = principal_from(command.dead_topic_set_by())};
+  if (after.configs == before && !after.dead_topic_set_by) return {};
+  if (after.configs != before && before != group_configs_in(command.expected())) {
+    return fail(ErrorCode::kConflict, "the configs have changed");
+  }
+  if (!after.dead_topic_set_by && text_in(after.configs, kDeadTopicConfig) == text_in(before, kDeadTopicConfig)) {
+    after.dead_topic_set_by = configured_group(draft, command.group()).dead_topic_set_by;
+  }
   ConfiguredGroups& groups = draft.configured_groups_for_writing();
   if (before.empty() && groups.size() >= kMaxConfiguredGroups) {
     return fail(ErrorCode::kRefused, fmt::format("{} groups have configs already", kMaxConfiguredGroups));
   }
-  if (after.empty()) {
+  if (after.configs.empty()) {
     groups.erase(command.group());
   } else {
-    groups[command.group()] = std::make_shared<const GroupConfigs>(std::move(after));
+    groups[command.group()] = std::make_shared<const ConfiguredGroup>(std::move(after));
   }
   return {};
 }
 
 void write_group_configs(const Draft& draft, Snapshot& to) {
   if (draft.configured_groups() == nullptr) return;
-  for (const auto& [group, configs] : *draft.configured_groups()) {
+  for (const auto& [group, configured] : *draft.configured_groups()) {
     SetGroupConfigs& written = *to.add_group_configs();
     written.set_group(group);
-    *written.mutable_configs() = to_config_list(*configs);
+    *written.mutable_configs() = to_config_list(configured->configs);
+    if (const auto& user = configured->dead_topic_set_by) *written.mutable_dead_topic_set_by() = to_message(*user);
   }
 }
 

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "metadata/state/view.h"
 
@@ -28,18 +29,28 @@ inline constexpr std::string_view kDeadTopicConfig = "errors.deadletterqueue.top
 inline constexpr std::chrono::milliseconds kGroupSessionTimeout{45'000};
 inline constexpr std::chrono::milliseconds kGroupHeartbeatInterval{1'000};
 
-/// Those that are set. The result lives as long as the view.
-const GroupConfigs& group_configs(const View& view, std::string_view group);
+/// The configs that are set. The result lives as long as the view.
+const ConfiguredGroup& configured_group(const View& view, std::string_view group);
+inline const GroupConfigs& group_configs(const View& view, std::string_view group) {
+  return configured_group(view, group).configs;
+}
 std::optional<std::string_view> text_in(const GroupConfigs& configs, std::string_view name);
 std::optional<std::uint32_t> number_in(const GroupConfigs& configs, std::string_view name);
 
 /// Of a work queue that a share group creates: Kafka's defaults.
 inline QueueSettings share_queue_settings() { return {.max_attempts = 5, .in_flight = 2'000, .of_share_group = true}; }
 
-/// The settings in effect for a work queue of `topic`: the configs of its share group override its own.
+/// The settings in effect for a work queue of `topic`: the configs of its share group override its own. They have a
+/// subscriber only if the dead-letter topic comes from the configs, which do not say for which topics it is meant.
 QueueSettings effective_settings(const View& view, std::string_view topic, std::string_view group, QueueSettings own);
 
 /// The group's state in the partition, if it is a work queue there. It lives as long as the view.
 const GroupInfo* find_queue(const View& view, const PartitionInfo& partition, std::string_view group);
+/// A work queue that the share group has never used is not one of its own, whatever its name.
+bool has_share_queue(const View& view, const PartitionInfo& partition, std::string_view group);
+/// All such partitions, ordered by topic and index.
+std::vector<PartitionPtr> share_partitions(const View& view, std::string_view group);
+/// The partition was added to a topic that the share group had already, so all its records are new to the group.
+bool was_added_under(const View& view, const PartitionInfo& partition, std::string_view group);
 
 }  // namespace walrus::metadata

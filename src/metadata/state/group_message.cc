@@ -1,6 +1,26 @@
 #include "metadata/state/group_message.h"
 
 namespace walrus::metadata {
+namespace {
+constexpr std::size_t kMaxAddressBytes = 64;
+}  // namespace
+
+PrincipalMessage to_message(const Principal& principal) {
+  PrincipalMessage message;
+  message.set_user(principal.user);
+  message.set_address(principal.address);
+  message.set_subject(principal.subject);
+  message.set_by_password(principal.by_password);
+  return message;
+}
+
+std::optional<Principal> principal_from(const PrincipalMessage& message) {
+  if (message.user().empty()) return std::nullopt;
+  return Principal{.user = message.user().substr(0, Principal::kMaxNameBytes),
+                   .address = message.address().substr(0, kMaxAddressBytes),
+                   .subject = message.subject().substr(0, Principal::kMaxNameBytes),
+                   .by_password = message.by_password()};
+}
 
 QueueState to_message(const QueueInfo& queue) {
   QueueState message;
@@ -11,6 +31,9 @@ QueueState to_message(const QueueInfo& queue) {
   settings.set_in_flight(queue.settings.in_flight);
   settings.set_dead_topic(queue.settings.dead_topic);
   settings.set_of_share_group(queue.settings.of_share_group);
+  if (const auto& user = queue.settings.dead_topic_set_by) *settings.mutable_dead_topic_set_by() = to_message(*user);
+  if (const auto& user = queue.settings.subscriber) *settings.mutable_subscriber() = to_message(*user);
+  settings.set_subscriber_wrote(queue.settings.subscriber_wrote);
   for (const OffsetRange& range : queue.done) {
     message.add_done(range.begin.value());
     message.add_done(range.end - range.begin);
@@ -44,7 +67,10 @@ Result<QueueInfo> queue_from(const QueueState& message, Offset offset) {
                                .retry_delay_ms = message.settings().retry_delay_ms(),
                                .in_flight = message.settings().in_flight(),
                                .dead_topic = message.settings().dead_topic(),
-                               .of_share_group = message.settings().of_share_group()},
+                               .of_share_group = message.settings().of_share_group(),
+                               .dead_topic_set_by = principal_from(message.settings().dead_topic_set_by()),
+                               .subscriber = principal_from(message.settings().subscriber()),
+                               .subscriber_wrote = message.settings().subscriber_wrote()},
                   .handed_over_ms = message.handed_over_ms()};
   if (message.done_size() % 2 != 0) return corrupt();
   Offset min_offset = offset;

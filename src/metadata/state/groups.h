@@ -7,16 +7,21 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/limits.h"
+#include "base/principal.h"
 
 namespace walrus::metadata {
 
 inline constexpr std::string_view kSharedGroup = "_shared";
+
+/// The first metadata level that keeps who has set a dead-letter topic, and the topics of share groups.
+inline constexpr std::uint32_t kQueueUsersLevel = 7;
 
 /// How a work queue leases single records (docs/internals/adr/0007).
 struct QueueSettings {
@@ -26,7 +31,15 @@ struct QueueSettings {
   std::uint32_t in_flight = limits::kMaxLeases;  ///< records leased at a time; 1: strictly in order
   std::string dead_topic = {};                   ///< empty: none
   bool of_share_group = false;                   ///< a share group of Kafka clients has used it
+  // Whose ACLs decide about dead letters (dead_letter_rules.h). Nobody in settings from before kQueueUsersLevel.
+  std::optional<Principal> dead_topic_set_by = {};
+  std::optional<Principal> subscriber = {};  ///< has brought the queue into its share group
+  bool subscriber_wrote = false;             ///< and was allowed to write to the queue's topic then
 
+  /// A record that has failed so is a dead letter.
+  bool gives_up(std::uint32_t attempts, bool rejected) const {
+    return rejected || (max_attempts != 0 && attempts >= max_attempts);
+  }
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
 

@@ -18,6 +18,7 @@
 
 #include "base/ids.h"
 #include "base/partition_id.h"
+#include "base/principal.h"
 #include "base/producer.h"
 #include "base/sync_policy.h"
 #include "metadata/state/cleaning.h"
@@ -162,7 +163,11 @@ using ProducerPtr = std::shared_ptr<const ProducerInfo>;
 
 /// Group configs by name, as Kafka clients set them (metadata/state/group_configs.h).
 using GroupConfigs = std::map<std::string, std::string, std::less<>>;
-using ConfiguredGroups = std::map<std::string, std::shared_ptr<const GroupConfigs>, std::less<>>;
+struct ConfiguredGroup {
+  GroupConfigs configs = {};
+  std::optional<Principal> dead_topic_set_by = {};  ///< as in QueueSettings
+};
+using ConfiguredGroups = std::map<std::string, std::shared_ptr<const ConfiguredGroup>, std::less<>>;
 
 /// How many open segments each node leads.
 using SegmentsLed = std::map<NodeId, std::uint64_t>;

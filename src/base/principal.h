@@ -1,0 +1,21 @@
+// Who a client is, as far as ACLs care. It is stored with a setting that makes the cluster act for the client later.
+#pragma once
+
+#include <cstddef>
+#include <string>
+
+namespace walrus {
+
+struct Principal {
+  /// Longer names are cut. No ACL has one of this length, so a name that was cut matches none.
+  static constexpr std::size_t kMaxNameBytes = 1'025;
+
+  std::string user = {};
+  std::string address = {};  ///< without the port
+  std::string subject = {};  ///< of the certificate that names the user
+  bool by_password = false;  ///< so it is one of the cluster's users, and can be deleted
+
+  friend bool operator==(const Principal&, const Principal&) = default;
+};
+
+}  // namespace walrus
