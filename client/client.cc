@@ -260,6 +260,7 @@ Pending<Result<void>> Client::queue(std::string_view topic, std::string_view gro
 Pending<Result<Records>> Client::lease(std::string_view topic, std::string_view group, const LeaseOptions& options) {
   std::string bounds = fmt::format("max={} wait={}", options.max_records, options.wait.count());
   if (options.visible) bounds += fmt::format(" visible={}", options.visible->count());
+  if (options.busy) bounds += " busy=1";
   return impl().call_group<Records>("LEASE", topic, group, std::move(bounds), false, leased_records_of, options.wait);
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <condition_variable>
 #include <deque>
 #include <map>
@@ -17,6 +18,7 @@ namespace walrus::client {
 namespace {
 
 constexpr std::uint32_t kMaxThreads = 1'000;
+constexpr std::chrono::milliseconds kRecheckInterval{500};
 
 /// The caller's thread talks to the cluster; the others only call the handler.
 class Working {
@@ -31,6 +33,7 @@ class Working {
       lease_again(partition_name(options_.topic, number));
     });
     extend_leases();
+    recheck_last_attempt();
     return loop_.run([this] { return held_.empty() && calls_ == 0; });
   }
 
@@ -43,19 +46,59 @@ class Working {
 
   void lease_more() {
     if (loop_.ending() || held_.size() > options_.threads) return;
-    const LeaseOptions bounds{
-        .max_records = options_.threads, .wait = loop_.server_wait(), .visible = options_.visible};
-    for (const std::string& partition : std::exchange(idle_partitions_, {})) {
-      ++calls_;
-      loop_.call([this, partition, bounds] { return client_.lease(partition, options_.group, bounds); },
-                 [this, partition](Result<Records> records) {
-                   --calls_;
-                   if (!records) return loop_.fail_unless_ending(records.error());
-                   if (records->empty()) return loop_.post([=, this] { lease_again(partition); }, loop_.idle_pause());
-                   hand_out(partition, std::make_shared<const Records>(std::move(*records)));
-                   lease_again(partition);
-                 });
+    if (last_attempts_.empty()) {
+      for (const std::string& partition : std::exchange(idle_partitions_, {})) {
+        lease(partition, {.max_records = options_.threads, .wait = loop_.server_wait(), .busy = true});
+      }
+    } else if (held_.empty() && calls_ == 0) {
+      const auto& [partition, is_next] = *last_attempts_.begin();
+      lease(partition, {.busy = !is_next});
     }
+  }
+
+  void lease(const std::string& partition, LeaseOptions bounds) {
+    const bool alone = !bounds.busy;
+    bounds.visible = options_.visible;
+    bounds.busy = bounds.busy && server_knows_busy_;
+    ++calls_;
+    loop_.call([this, partition, bounds] { return client_.lease(partition, options_.group, bounds); },
+               [this, partition, alone](Result<Records> records) {
+                 --calls_;
+                 records ? on_leased(partition, alone, std::move(*records)) : on_refused(partition, records.error());
+               });
+  }
+
+  void on_leased(const std::string& partition, bool alone, Records records) {
+    const auto pause = records.empty() ? loop_.idle_pause() : std::chrono::milliseconds(0);
+    hand_out(partition, std::make_shared<const Records>(std::move(records)));
+    if (alone) {
+      last_attempts_[partition] = false;
+      return lease_more();
+    }
+    last_attempts_.erase(partition);
+    loop_.post([this, partition] { lease_again(partition); }, pause);
+    lease_more();
+  }
+
+  void on_refused(const std::string& partition, const Error& error) {
+    if (error.kind == ErrorKind::kServer && error.text.contains("at its last attempt")) {
+      last_attempts_[partition] = true;
+      return lease_more();
+    }
+    if (error.kind != ErrorKind::kServer || !error.text.contains("'busy' is not known")) {
+      return loop_.fail_unless_ending(error);
+    }
+    server_knows_busy_ = false;
+    last_attempts_.erase(partition);
+    lease_again(partition);
+  }
+
+  /// While a long job keeps this Worker from taking a last attempt, another one may have taken it.
+  void recheck_last_attempt() {
+    if (!loop_.ending() && calls_ == 0 && !last_attempts_.empty() && last_attempts_.begin()->second) {
+      lease(last_attempts_.begin()->first, {.busy = true});
+    }
+    loop_.post([this] { recheck_last_attempt(); }, kRecheckInterval);
   }
 
   void lease_again(const std::string& partition) {
@@ -123,6 +166,9 @@ class Working {
   std::vector<std::string> idle_partitions_;  // partitions without a LEASE in flight
   std::map<Key, std::uint32_t> held_;         // the attempt number of each lease, until its ACK completes
   std::size_t calls_ = 0;                     // LEASEs and NACKs in flight
+  // Partitions for which all other leasing pauses. True: the next record is at its last attempt. False: it may be.
+  std::map<std::string, bool> last_attempts_;
+  bool server_knows_busy_ = true;
   // Shared with the threads:
   std::mutex mutex_;
   std::condition_variable_any more_jobs_;

@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "base/principal.h"
 #include "metadata/state/access.h"
 #include "security/owner.h"
 
@@ -20,6 +21,12 @@ struct Caller {
   bool logged_in() const { return user != metadata::kAnonymous; }
   bool by_password() const { return !stored_key.empty(); }
   metadata::Access::Client client() const { return {.user = user, .address = address, .subject = subject}; }
+  Principal principal() const {
+    return {.user = user.substr(0, Principal::kMaxNameBytes),
+            .address = address,
+            .subject = subject.substr(0, Principal::kMaxNameBytes),
+            .by_password = by_password()};
+  }
 
   /// The owner of the client's certificate is its user; without one nothing changes.
   void take_name_of(const security::Owner& owner) {

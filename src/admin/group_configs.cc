@@ -10,8 +10,10 @@
 #include "base/edit_distance.h"
 #include "base/limits.h"
 #include "base/text_encoding.h"
+#include "metadata/state/dead_letter_rules.h"
 #include "metadata/state/group_config_table.h"
 #include "metadata/state/group_configs.h"
+#include "metadata/state/group_message.h"
 #include "protocol/topic_name.h"
 
 namespace walrus::admin {
@@ -113,7 +115,30 @@ Status check_timing(const metadata::GroupConfigs& configs, std::string_view hear
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be greater than {}", session, heartbeat));
 }
 
+Status authorize_dead_topic(const Call& call, const metadata::View& view, std::string_view dead) {
+  if (call.authorizer == nullptr) return check_dead_topic(view, dead);
+  WALRUS_TRY(call.authorizer->check(*call.caller, access::Action::kWriteDeadLetters, dead));
+  WALRUS_TRY(check_dead_topic(view, dead));
+  for (const metadata::PartitionPtr& partition : metadata::share_partitions(view, call.group)) {
+    const std::string& topic = partition->topic->name;
+    if (topic == dead ||
+        call.authorizer->may(*call.caller, metadata::Operation::kRead, metadata::Resource::kTopic, topic))
+      continue;
+    // The caller may not be allowed to know the name of that topic.
+    return fail(ErrorCode::kNotAllowed, "a dead-letter topic needs the right to read all topics of the group");
+  }
+  return {};
+}
+
 }  // namespace
+
+Status check_dead_topic(const metadata::View& view, std::string_view name) {
+  if (is_internal_to_kafka(name) && !view.find_partition(name)) {
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("{} is internal to Kafka: name another dead-letter topic", name));
+  }
+  return metadata::check_takes_dead_letters(view, name);
+}
 
 Result<protocol::Position> share_start(std::string_view value, std::int64_t now_ms) {
   using Kind = protocol::Position::Kind;
@@ -162,11 +187,18 @@ void alter_group_configs(const Call& call, ConfigChange change, io::Done done) {
     const metadata::GroupConfigs& before = metadata::group_configs(view, call.group);
     WALRUS_ASSIGN(const metadata::GroupConfigs after, changed_group_configs(before, change));
     const std::string_view dead = metadata::text_in(after, metadata::kDeadTopicConfig).value_or("");
-    if (!dead.empty() && dead != metadata::text_in(before, metadata::kDeadTopicConfig)) {
-      WALRUS_TRY(call.authorize(access::Action::kWriteDeadLetters, dead));
-    }
     metadata::Command command;
     metadata::SetGroupConfigs& set = *command.mutable_set_group_configs();
+    const bool names_it =
+        std::ranges::any_of(change.set, [](const auto& one) { return one.first == metadata::kDeadTopicConfig; });
+    if (names_it && !dead.empty()) {
+      // Tools repeat configs that do not change. That takes the topic over if the caller may, and never fails.
+      const Status allowed = authorize_dead_topic(call, view, dead);
+      if (dead != metadata::text_in(before, metadata::kDeadTopicConfig)) WALRUS_TRY(allowed);
+      if (allowed && call.caller && view.level() >= metadata::kQueueUsersLevel) {
+        *set.mutable_dead_topic_set_by() = metadata::to_message(call.caller->principal());
+      }
+    }
     set.set_group(call.group);
     *set.mutable_configs() = metadata::to_config_list(after);
     *set.mutable_expected() = metadata::to_config_list(before);

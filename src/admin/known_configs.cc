@@ -34,7 +34,7 @@ std::vector<KnownConfig> make_known_configs() {
       {"compression.type", kString, "producer", kNone, 0, 0, "uncompressed,zstd,lz4,snappy,gzip,producer"},
       {"compression.zstd.level", kInt, "3", kNone, -131'072, 22},
       {"delete.retention.ms", kLong, to_string(limits::kDeleteRetentionMs), kActs, 0},
-      {"errors.deadletterqueue.group.enable", kBoolean, "false"},
+      {"errors.deadletterqueue.group.enable", kBoolean, "false", kActs},
       {"file.delete.delay.ms", kLong, "60000", kNone, 0},
       {"flush.messages", kLong, endless, kActs, 1},
       {"flush.ms", kLong, endless, kActs, 0},

@@ -46,6 +46,12 @@ struct ErrorKind {
   friend auto operator<=>(const ErrorKind&, const ErrorKind&) = default;
 };
 
+/// Records that a work queue has given up.
+struct DeadLetterCount {
+  std::uint64_t all = 0;
+  std::uint64_t dropped = 0;  ///< those for which it had no dead-letter topic
+};
+
 struct Counters {
   struct NameHash : std::hash<std::string_view> {
     using is_transparent = void;
@@ -61,8 +67,8 @@ struct Counters {
 
   // By the name of a partition. operator+=() leaves these out.
   std::unordered_map<std::string, Traffic, NameHash, std::equal_to<>> by_partition = {};
-  std::map<std::pair<std::string, std::string>, std::uint64_t> dead_letters = {};  ///< and of a work queue
-  std::uint64_t generation = 1;                                                    ///< take() raises it
+  std::map<std::pair<std::string, std::string>, DeadLetterCount> dead_letters = {};  ///< and of a work queue
+  std::uint64_t generation = 1;                                                      ///< take() raises it
 
   DurationHistogram& durations(FrontEnd protocol, RequestClass kind) {
     return requests[std::to_underlying(protocol)][std::to_underlying(kind)];

@@ -7,6 +7,7 @@
 #include <limits>
 #include <utility>
 
+#include "admin/group_configs.h"
 #include "base/assert.h"
 #include "broker/internal_writer.h"
 #include "broker/view_change.h"
@@ -29,6 +30,12 @@ bool in_same_topic(const metadata::View& view, std::string_view one, std::string
   const metadata::PartitionPtr first = view.find_partition(one);
   const metadata::PartitionPtr second = view.find_partition(other);
   return first && second ? first->topic->id == second->topic->id : one == other;
+}
+
+Status check_dead_option(const metadata::View& view, std::string_view partition, std::string_view dead) {
+  if (!in_same_topic(view, partition, dead)) return admin::check_dead_topic(view, dead);
+  return fail(ErrorCode::kInvalidArgument,
+              "dead names the queue's own topic, so a dead letter would be delivered forever");
 }
 
 void follow_level(const metadata::View& view, storage::ShardStore& store) {
@@ -60,8 +67,8 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
           .group_changed = [this](const std::shared_ptr<cursors::Group>& group,
                                   cursors::Urgency urgency) { cursor_flusher_.touch(group, urgency); },
           .append_elsewhere =
-              [this](const std::string& partition, const storage::RecordView& record, io::Done done) {
-                append_internally(loop_, directory_, partition, record, std::move(done));
+              [this](const std::string& partition, std::string batch, io::Done done) {
+                append_internally(loop_, directory_, partition, std::move(batch), std::move(done));
               },
           .flush_groups = [this](io::Done done) { cursor_flusher_.flush(std::move(done)); },
           .stop_following = [this](storage::SegmentKey key) { replicas_.forget(key); }}),
@@ -212,9 +219,9 @@ void Broker::fetch(std::string_view name, FetchRequest request) {
 }
 
 void Broker::group(std::string_view name, GroupRequest request) {
-  if (const auto& dead = request.call.queue.dead_topic; dead && in_same_topic(*metadata_.view(), name, *dead)) {
-    return request.done(fail(ErrorCode::kInvalidArgument,
-                             "dead names the queue's own topic, so a dead letter would be delivered forever"));
+  if (const auto& dead = request.call.queue.dead_topic) {
+    const Status usable = check_dead_option(*metadata_.view(), name, *dead);
+    if (!usable) return request.done(fail(usable.error()));
   }
   accepts() ? queue<GroupQueue>(name).add(std::move(request)) : request.done(fail(refusal()));
 }

@@ -7,20 +7,9 @@
 
 namespace walrus::broker {
 
-namespace {
-
-std::string batch_of(const storage::RecordView& record, std::int64_t now_ms) {
-  storage::BatchBuilder builder;
-  builder.add(record.key, record.null_value ? std::nullopt : std::optional(record.value), storage::headers_of(record),
-              now_ms);
-  return builder.finish(Offset(0));
-}
-
-}  // namespace
-
-void append_internally(io::Loop& loop, const ShardDirectory& directory, const std::string& partition,
-                       const storage::RecordView& record, io::Done done) {
-  directory.post_to_owner(partition, [partition, bytes = batch_of(record, loop.wall_ms()),
+void append_internally(io::Loop& loop, const ShardDirectory& directory, const std::string& partition, std::string batch,
+                       io::Done done) {
+  directory.post_to_owner(partition, [partition, bytes = std::move(batch),
                                       done = io::on_loop(loop, std::move(done))](Broker& broker) mutable {
     auto write = [&broker, partition, bytes = std::move(bytes), done = std::move(done)](const auto& created) mutable {
       if (!created) return done(Status(fail(created.error())));

@@ -10,12 +10,11 @@
 #include "broker/shard_directory.h"
 #include "io/file.h"
 #include "io/loop.h"
-#include "storage/record_batch.h"
 
 namespace walrus::broker {
 
-/// The new record has the key, headers and value of `record`, and the current time. `done` runs on `loop`.
-void append_internally(io::Loop& loop, const ShardDirectory& directory, const std::string& partition,
-                       const storage::RecordView& record, io::Done done);
+/// `batch` has one record. No ACL is checked here. `done` runs on `loop`.
+void append_internally(io::Loop& loop, const ShardDirectory& directory, const std::string& partition, std::string batch,
+                       io::Done done);
 
 }  // namespace walrus::broker

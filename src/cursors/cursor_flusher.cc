@@ -7,8 +7,15 @@ namespace walrus::cursors {
 
 namespace {
 constexpr auto kRetryDelay = std::chrono::milliseconds(20);
-// A proposal that is too large would be retried forever. The last group that is added to one may be a full work queue.
-static_assert(limits::kMaxGroupBytesPerProposal + kMaxQueueBytes + 4 * limits::kKiB <= limits::kMaxCommandBytes);
+// A proposal that is too large would be retried forever. The last group that is added to one may be a full work queue,
+// with the longest names of a group, a topic and two users.
+static_assert(limits::kMaxGroupBytesPerProposal + kMaxQueueBytes + 7 * limits::kKiB <= limits::kMaxCommandBytes);
+
+void clear_users(metadata::QueueState::Settings& settings) {
+  settings.clear_dead_topic_set_by();
+  settings.clear_subscriber();
+  settings.clear_subscriber_wrote();
+}
 }  // namespace
 
 void CursorFlusher::touch(const std::shared_ptr<Group>& group, Urgency urgency) {
@@ -46,6 +53,9 @@ CursorFlusher::Batch CursorFlusher::take_batch(metadata::CommitCursors& commit) 
     metadata::CommitCursors::Position& position = *commit.add_positions();
     group->write(position);
     if (metadata_.view()->level() < metadata::kReadingGroupsLevel) position.clear_reads();
+    if (metadata_.view()->level() < metadata::kQueueUsersLevel && position.has_queue()) {
+      clear_users(*position.mutable_queue()->mutable_settings());
+    }
     bytes += position.ByteSizeLong();
     batch.push_back(std::move(group));
   }

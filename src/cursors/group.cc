@@ -101,7 +101,7 @@ void Group::execute_for_share_group(const GroupCall& call, GroupDone done) {
   if (call.verb == Verb::kShare) {
     if (reads_) return done(refuse_lease());
     const bool is_new = !work_;
-    return as_work_queue().share(is_new, std::move(done));
+    return as_work_queue().share(is_new, call.queue.user.get(), std::move(done));
   }
   if (!work_) return done(fail(ErrorCode::kNotFound, "the group is no work queue"));
   if (call.verb == Verb::kAcknowledge) return work_->acknowledge(call.share, std::move(done));

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/message.h"
+#include "metadata/state/group_message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
 #include "storage/record_batch.h"
@@ -29,6 +30,8 @@ void write_call(const GroupCall& call, peer::Group& to) {
   if (call.queue.max_attempts) to.set_max_tries(*call.queue.max_attempts);
   if (call.queue.in_flight) to.set_in_flight(*call.queue.in_flight);
   if (call.queue.dead_topic) to.set_dead_topic(*call.queue.dead_topic);
+  to.set_busy(call.queue.busy);
+  if (call.queue.user) to.set_user(metadata::to_message(*call.queue.user).SerializeAsString());
   to.set_member(call.share.holder.member);
   to.set_session(call.share.holder.session);
   to.set_whole_batches(call.share.whole_batches);
@@ -87,6 +90,12 @@ Result<GroupCall> read_call(const peer::Group& from) {
   if (from.has_max_tries()) call.queue.max_attempts = from.max_tries();
   if (from.has_in_flight()) call.queue.in_flight = from.in_flight();
   if (from.has_dead_topic()) call.queue.dead_topic = from.dead_topic();
+  call.queue.busy = from.busy();
+  metadata::PrincipalMessage user;
+  if (!user.ParseFromString(from.user()))
+    return fail(ErrorCode::kCorrupt, "a request about a group has a malformed user");
+  if (const auto principal = metadata::principal_from(user))
+    call.queue.user = std::make_shared<const Principal>(*principal);
   call.share = {.holder = {.member = from.member(), .session = from.session()}, .whole_batches = from.whole_batches()};
   for (int i = 0; i + 2 < from.acknowledgements_size(); i += 3) {
     call.share.acknowledgements.push_back({.first = Offset(from.acknowledgements(i)),
@@ -134,6 +143,7 @@ io::Message group_reply(const GroupResponse& response) {
   }
   header.set_has_more(response.has_more);
   header.set_lease_ms(response.lease_ms);
+  header.set_last_attempt(response.last_attempt);
   return io::make_message(peer::GROUP_REPLY, header, replication::join_batches(batches_to_send(response)));
 }
 
@@ -145,7 +155,8 @@ Result<GroupResponse> group_response_from(const io::Message& message) {
                          .json = std::move(*header.mutable_json()),
                          .attempts = {header.tries().begin(), header.tries().end()},
                          .has_more = header.has_more(),
-                         .lease_ms = header.lease_ms()};
+                         .lease_ms = header.lease_ms(),
+                         .last_attempt = header.last_attempt()};
   for (int i = 0; i + 2 < header.acquired_size(); i += 3) {
     response.acquired.push_back({.first = Offset(header.acquired(i)),
                                  .last = Offset(header.acquired(i + 1)),

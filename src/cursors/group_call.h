@@ -73,7 +73,7 @@ struct GroupCall {
   std::uint32_t bytes = 0;              ///< READ: at most
   bool advance = true;                  ///< READ: moves the group past the records
   std::chrono::milliseconds wait = {};  ///< READ, LEASE: for a record, if there is none
-  protocol::QueueArguments queue = {};  ///< verbs of work queues
+  protocol::QueueArguments queue = {};  ///< verbs of work queues; kAcquire uses `busy`, and kShare `user`
   /// READ, LEASE: the client that waits; at the leader, the node that asks for it.
   std::shared_ptr<const Requester> reader = {};
   ShareArguments share = {};
@@ -89,6 +89,8 @@ struct GroupResponse {
   std::vector<AcquiredRange> acquired = {};  ///< kAcquire: ascending; the batches may have other records, too
   bool has_more = false;                     ///< kAcquire, kWatch: more records can be leased
   std::uint32_t lease_ms = 0;                ///< kAcquire, kAcknowledge
+  /// kAcquire: the acquired record is at its last attempt. If there is none: the next one is, and the member is busy.
+  bool last_attempt = false;
 };
 using GroupDone = std::move_only_function<void(Result<GroupResponse>)>;
 

@@ -1,6 +1,7 @@
 // What the groups of one partition share; see Group.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
@@ -9,8 +10,7 @@
 #include "cursors/group_cursor.h"
 #include "io/file.h"
 #include "io/loop.h"
-#include "metadata/state/groups.h"
-#include "storage/record_batch.h"
+#include "metadata/state/view.h"
 
 namespace walrus::cursors {
 
@@ -26,6 +26,8 @@ enum class Urgency {
 struct GroupContext {
   io::Loop& loop;
   PartitionId partition;
+  std::string topic;
+  std::uint32_t index = 0;  ///< of the partition in its topic
   Epoch epoch;
   GroupCursor::Source records;  ///< its moved() is not used
   /// The group has a state that Raft does not know yet.
@@ -34,15 +36,13 @@ struct GroupContext {
   std::function<void(io::TimePoint)> call_at = {};
   /// A call is parked until then: asks for Group::expire() at that time, and for Group::wake() on new records.
   std::function<void(io::TimePoint)> parked_until = {};
-  /// Appends a record to a topic, which is created if it does not exist.
-  std::function<void(const std::string& topic, const storage::RecordView& record, io::Done done)> append;
+  /// Appends a batch of one record to a topic, which is created if it does not exist.
+  std::function<void(const std::string& topic, std::string batch, io::Done done)> append;
   /// Asks a quorum whether this node still leads the segment.
   std::function<void(io::Done done)> confirm;
-  /// A work queue has given up a record.
-  std::function<void(const std::string& group)> on_dead_letter = [](const std::string&) {};
-  /// The settings in effect for a work queue that has these of its own.
-  std::function<metadata::QueueSettings(const std::string& group, metadata::QueueSettings own)> effective_settings =
-      [](const std::string&, metadata::QueueSettings own) { return own; };
+  /// A work queue has given up a record; `dropped`: it has no dead-letter topic.
+  std::function<void(const std::string& group, bool dropped)> on_dead_letter;
+  std::function<metadata::ViewPtr()> view = {};
 };
 
 }  // namespace walrus::cursors

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "cursors/kafka_groups.h"
-#include "metadata/state/group_configs.h"
 
 namespace walrus::cursors {
 
@@ -36,11 +35,7 @@ std::shared_ptr<const GroupContext> GroupTable::completed(GroupContext context) 
     any_parked_ = true;
     arm(until);
   };
-  context.effective_settings = [this](const std::string& group, metadata::QueueSettings own) {
-    const metadata::ViewPtr view = metadata_.view();
-    const metadata::PartitionPtr partition = view->find_partition(context_->partition);
-    return partition ? metadata::effective_settings(*view, partition->topic->name, group, std::move(own)) : own;
-  };
+  context.view = [this] { return metadata_.view(); };
   return std::make_shared<const GroupContext>(std::move(context));
 }
 

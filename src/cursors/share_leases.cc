@@ -32,7 +32,7 @@ class Acquisition {
       : queue_(queue), call_(call), now_ms_(now_ms), response_(response) {}
 
   bool has_space_for(const SharedBytes& batch) const {
-    return records_ == 0 || (records_ < call_.records && bytes_ + batch.size() <= call_.bytes);
+    return records_ == 0 || (records_ < std::min(call_.records, max_delivery_) && bytes_ + batch.size() <= call_.bytes);
   }
 
   Status take_from(const SharedBytes& batch) {
@@ -48,7 +48,11 @@ class Acquisition {
         queue_.pass_over(run->first, first_record);
         continue;
       }
-      grant(queue_.next_run(now_ms_, records_left(), std::min(range->end, response_.end)).value_or(*run));
+      if (queue_.at_last_attempt(run->first)) {
+        response_.last_attempt = true;
+        if (call_.queue.busy) break;
+      }
+      grant(queue_.next_run(now_ms_, records_left(), std::min(range->end, response_.end), records_).value_or(*run));
     }
     if (records_ == records_before) return {};
     bytes_ += batch.size();
@@ -58,13 +62,13 @@ class Acquisition {
 
  private:
   std::uint32_t records_left() const {
-    return call_.share.whole_batches ? limits::kMaxLeases : call_.records - records_;
+    return (call_.share.whole_batches ? max_delivery_ : std::min(call_.records, max_delivery_)) - records_;
   }
 
   /// The next offset of the queue, if it is in the batch and follows those acquired so far.
   std::optional<WorkQueue::Run> next_run_in(const storage::BatchHeader& header) {
     if (records_left() == 0) return std::nullopt;
-    const auto run = queue_.next_run(now_ms_, 1, std::min(header.end_offset(), response_.end));
+    const auto run = queue_.next_run(now_ms_, 1, std::min(header.end_offset(), response_.end), records_);
     return run && run->first >= std::max(header.base_offset, response_.next) ? run : std::nullopt;
   }
 
@@ -78,6 +82,7 @@ class Acquisition {
       acquired.back().last = std::exchange(offset, offset + 1);
     }
     records_ += run.count;
+    max_delivery_ = std::min(max_delivery_, run.max_delivery);
     response_.first = acquired.front().first;
     response_.next = offset;
   }
@@ -87,6 +92,7 @@ class Acquisition {
   const std::int64_t now_ms_;
   GroupResponse& response_;
   std::uint32_t records_ = 0;
+  std::uint32_t max_delivery_ = limits::kMaxLeases;  // that the records so far allow
   std::size_t bytes_ = 0;
 };
 

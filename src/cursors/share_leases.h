@@ -10,7 +10,8 @@
 namespace walrus::cursors {
 
 /// Leases the records of these plain batches that are next in the queue, up to the call's bounds. Offsets without a
-/// record become done. Fills in `acquired`, `batches`, `first` and `next`. Fails if the first record is damaged.
+/// record become done. Fills in `acquired`, `batches`, `first`, `next` and `last_attempt`. Fails if the first record is
+/// damaged.
 Status acquire_records(WorkQueue& queue, const storage::Batches& batches, const GroupCall& call, std::int64_t now_ms,
                        GroupResponse& response);
 

@@ -8,6 +8,7 @@
 #include "cursors/group.h"
 #include "cursors/record_run.h"
 #include "cursors/share_leases.h"
+#include "metadata/state/dead_letter_rules.h"
 #include "metadata/state/group_configs.h"
 #include "metadata/state/group_message.h"
 
@@ -79,18 +80,29 @@ void WorkGroup::write(metadata::CommitCursors::Position& to) const {
   if (handing_over_ && to.queue().ByteSizeLong() > kMaxQueueBytes) to.mutable_queue()->clear_leases();
 }
 
+metadata::QueueSettings WorkGroup::effective(metadata::QueueSettings own) const {
+  return metadata::effective_settings(*group_.context().view(), group_.context().topic, group_.name(), std::move(own));
+}
+
 void WorkGroup::follow_configs() {
   if (!of_share_group()) return;
-  metadata::QueueSettings settings = group_.context().effective_settings(group_.name(), own_settings_);
+  metadata::QueueSettings settings = effective(own_settings_);
   if (settings == queue_.settings()) return;
   queue_.set_settings(std::move(settings));
   group_.context().call_at(group_.context().loop.now());  // other records may be dead letters now
 }
 
-void WorkGroup::share(bool is_new, GroupDone done) {
-  if (!of_share_group()) {
-    if (is_new) own_settings_ = metadata::share_queue_settings();
-    own_settings_.of_share_group = true;
+void WorkGroup::share(bool is_new, const Principal* user, GroupDone done) {
+  metadata::QueueSettings own = is_new ? metadata::share_queue_settings() : own_settings_;
+  own.of_share_group = true;
+  if (user != nullptr && (!of_share_group() || own.subscriber)) {
+    const GroupContext& context = group_.context();
+    own.subscriber_wrote = (own.subscriber_wrote && own.subscriber && own.subscriber->user == user->user) ||
+                           metadata::principal_may(*context.view(), *user, metadata::Operation::kWrite, context.topic);
+    own.subscriber = *user;
+  }
+  if (own != own_settings_) {
+    own_settings_ = std::move(own);
     follow_configs();
     group_.record().mark_changed();
   }
@@ -99,13 +111,16 @@ void WorkGroup::share(bool is_new, GroupDone done) {
 
 void WorkGroup::configure(const protocol::QueueArguments& change, GroupDone done) {
   metadata::QueueSettings own = changed_by(change, own_settings_);
-  metadata::QueueSettings effective = group_.context().effective_settings(group_.name(), own);
-  if (changed_by(change, effective) != effective) {
+  if (change.dead_topic) {
+    own.dead_topic_set_by = change.user && !own.dead_topic.empty() ? std::optional(*change.user) : std::nullopt;
+  }
+  metadata::QueueSettings settings = effective(own);
+  if (changed_by(change, settings) != settings) {
     return done(
         fail(ErrorCode::kRefused, "a config of the share group sets this: change or delete it with kafka-configs"));
   }
   own_settings_ = std::move(own);
-  queue_.set_settings(std::move(effective));
+  queue_.set_settings(std::move(settings));
   group_.record().mark_changed();
   group_.respond_when_written(std::move(done));
   dead_letters_.move_all();
@@ -144,6 +159,11 @@ void WorkGroup::serve(PendingRead lease) {
   const io::TimePoint now = group_.context().loop.now();
   if (leasing_ && lease.until <= now) lease.until = now + kWaitForOtherLease;
   if (!run) return group_.park(std::move(lease));
+  if (!acquires && lease.call.queue.busy && queue_.at_last_attempt(run->first)) {
+    lease.done(fail(ErrorCode::kConflict,
+                    "the next record is at its last attempt: finish the others, then lease without busy=1"));
+    return group_.wake_later();
+  }
   leasing_ = true;
   if (!lease.was_parked) return read_for_lease(*run, std::move(lease));
   // A quorum confirmed this leader when the request came. That may be long ago: another leader may have been told since
@@ -204,6 +224,7 @@ void WorkGroup::grant(WorkQueue::Run run, PendingRead lease, storage::Batches ba
   // While the records were read they may have been acknowledged, deleted or given up.
   const auto now = queue_.next_run(now_ms(), run.count, readable_end());
   if (found->empty() || !now || now->first != found->first) return serve_again(std::move(lease));
+  if (lease.call.queue.busy && queue_.at_last_attempt(now->first)) return serve_again(std::move(lease));
   run = {.first = found->first, .count = std::min(now->count, static_cast<std::uint32_t>(found->next - found->first))};
   const std::int64_t until = now_ms() + lease.call.queue.visible_ms.value_or(queue_.settings().lease_ms);
   GroupResponse response{.first = run.first,

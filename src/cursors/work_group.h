@@ -37,8 +37,8 @@ class WorkGroup {
   void acknowledge(const std::vector<protocol::OffsetSpan>& records, GroupDone done);
   void give_up(const protocol::QueueArguments& lease, GroupDone done);
   void extend(const protocol::QueueArguments& lease, GroupDone done);
-  /// `is_new`: the queue gets Kafka's default settings.
-  void share(bool is_new, GroupDone done);
+  /// `is_new`: the queue gets Kafka's default settings. `user` becomes its subscriber; it may be null.
+  void share(bool is_new, const Principal* user, GroupDone done);
   void acknowledge(const ShareArguments& share, GroupDone done);
   void release(metadata::LeaseHolder holder, GroupDone done);
   /// Applies the configs that the queue's share group has now.
@@ -66,6 +66,7 @@ class WorkGroup {
   std::int64_t now_ms() const;
   static io::TimePoint time_of(std::int64_t ms) { return io::TimePoint(std::chrono::milliseconds(ms)); }
   Offset readable_end() const;
+  metadata::QueueSettings effective(metadata::QueueSettings own) const;
   std::weak_ptr<WorkGroup> weak();
   /// Other records are next by now: finds them.
   void serve_again(PendingRead lease);

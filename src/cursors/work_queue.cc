@@ -5,6 +5,10 @@
 #include <limits>
 
 namespace walrus::cursors {
+namespace {
+/// From this attempt on a record is delivered alone even if it has more, so that it cannot hold others back forever.
+constexpr std::uint32_t kAloneFromAttempt = 8;
+}  // namespace
 
 WorkQueue::WorkQueue(const metadata::QueueInfo& stored, Offset offset)
     : settings_(stored.settings), offset_(offset), next_(offset) {
@@ -85,7 +89,21 @@ std::optional<Offset> WorkQueue::first_due(std::int64_t now_ms, Offset end) {
   return std::nullopt;
 }
 
-std::optional<WorkQueue::Run> WorkQueue::next_run(std::int64_t now_ms, std::uint32_t max, Offset end) {
+std::uint32_t WorkQueue::next_attempt(Offset offset) const {
+  const auto failure = failures_.find(offset);
+  return failure == failures_.end() ? 1 : failure->second.attempts + 1;
+}
+
+/// No bound at the first attempt, 1 at the last, and four times as many at each one between them.
+std::uint32_t WorkQueue::max_delivery(std::uint32_t attempt) const {
+  const std::uint32_t limit = settings_.max_attempts;
+  const std::uint32_t alone_from = limit == 0 ? kAloneFromAttempt : std::min(limit, kAloneFromAttempt);
+  if (attempt <= 1) return limits::kMaxLeases;
+  return attempt >= alone_from ? 1 : 1U << 2 * (alone_from - attempt);
+}
+
+std::optional<WorkQueue::Run> WorkQueue::next_run(std::int64_t now_ms, std::uint32_t max, Offset end,
+                                                  std::uint32_t joined) {
   if (leases_.size() >= settings_.in_flight) return std::nullopt;
   if (settings_.in_flight == 1) {  // strictly in order, even if other records are due
     if (offset_ >= end || !may_give(offset_, now_ms)) return std::nullopt;
@@ -107,9 +125,12 @@ std::optional<WorkQueue::Run> WorkQueue::next_run(std::int64_t now_ms, std::uint
   }
   Run run{.first = *first, .count = 0};
   for (Offset next = run.first; run.count < max_count && next < end && may_give(next, now_ms); next += 1, ++run.count) {
-    if (next >= next_ && !failures_.contains(next) && max_fresh-- == 0) break;
+    const std::uint32_t attempt = next_attempt(next);
+    const std::uint32_t most = std::min(run.max_delivery, max_delivery(attempt));
+    if (joined + run.count >= most || (next >= next_ && attempt == 1 && max_fresh-- == 0)) break;
+    run.max_delivery = most;
   }
-  return run;
+  return run.count > 0 ? std::optional(run) : std::nullopt;
 }
 
 std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder) {
@@ -118,9 +139,8 @@ std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, meta
   attempts.reserve(run.count);
   for (std::uint32_t i = 0; i < run.count; ++i) {
     const Offset offset = run.first + i;
-    const auto failure = failures_.find(offset);
-    attempts.push_back(failure == failures_.end() ? 1 : failure->second.attempts + 1);
-    if (failure != failures_.end()) failures_.erase(failure);
+    attempts.push_back(next_attempt(offset));
+    failures_.erase(offset);
     leases_.emplace_hint(leases_.end(), offset, Lease{until_ms, attempts.back(), holder});
   }
   if (next_ == run.first) next_ += run.count;
@@ -245,7 +265,10 @@ void WorkQueue::trim(Offset start) {
 std::vector<metadata::QueueFailure> WorkQueue::dead() const {
   std::vector<metadata::QueueFailure> list;
   for (const auto& [offset, failure] : failures_) {
-    if (dead(failure)) list.push_back({.offset = offset, .attempts = failure.attempts, .due_ms = failure.due_ms});
+    if (dead(failure)) {
+      list.push_back(
+          {.offset = offset, .attempts = failure.attempts, .due_ms = failure.due_ms, .rejected = failure.rejected});
+    }
   }
   return list;
 }

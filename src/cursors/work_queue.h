@@ -7,6 +7,9 @@
 // delivered again, in the order of offsets and before new records, until its attempts are used up. Then dead() names
 // it; the caller moves it to the dead-letter topic and acknowledges it.
 //
+// A record that makes its worker fail takes all records of the delivery with it. So deliveries shrink as attempts rise,
+// and the last redelivery of a record has no other one (docs/internals/adr/0040).
+//
 // With settings().in_flight == 1 records are done strictly in order: nothing is delivered before all before it is done.
 //
 // The next owner starts from state(): settings, records done ahead of the offset, failures. After a crash it
@@ -41,9 +44,15 @@ class WorkQueue {
   struct Run {
     Offset first;
     std::uint32_t count = 0;
+    std::uint32_t max_delivery = limits::kMaxLeases;  ///< records of a delivery that includes these
   };
-  /// At most `max` records below `end` that may be delivered now. Nothing if there are none, or enough are on lease.
-  std::optional<Run> next_run(std::int64_t now_ms, std::uint32_t max, Offset end);
+  /// At most `max` records below `end` that may be delivered now, in a delivery that has `joined` others. Nothing if
+  /// there are none, or enough are on lease.
+  std::optional<Run> next_run(std::int64_t now_ms, std::uint32_t max, Offset end, std::uint32_t joined = 0);
+  /// The record has failed before, and is given up if its next delivery fails.
+  bool at_last_attempt(Offset offset) const {
+    return settings_.max_attempts > 1 && next_attempt(offset) == settings_.max_attempts;
+  }
   /// Puts a run on lease; how often each record has been delivered, this time included. REQUIRES: next_run() has
   /// returned it, and the queue has not changed since.
   std::vector<std::uint32_t> grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder = {});
@@ -90,9 +99,9 @@ class WorkQueue {
   };
   bool done(Offset offset) const;
   Offset next_after(Offset offset) const;
-  bool dead(const Failure& failure) const {
-    return failure.rejected || (settings_.max_attempts != 0 && failure.attempts >= settings_.max_attempts);
-  }
+  bool dead(const Failure& failure) const { return settings_.gives_up(failure.attempts, failure.rejected); }
+  std::uint32_t next_attempt(Offset offset) const;
+  std::uint32_t max_delivery(std::uint32_t attempt) const;
   bool may_give(Offset offset, std::int64_t now_ms) const;
   std::optional<Offset> first_due(std::int64_t now_ms, Offset end);
   void fail(Offset offset, std::uint32_t attempts, std::int64_t due_ms);

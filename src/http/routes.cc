@@ -59,7 +59,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/topics/{topic}/groups/{group}/commit", commit_position, kFull, Action::kReadInGroup,
      "partition offset", RequestClass::kCommit},
     {"POST", "/v1/topics/{topic}/groups/{group}/lease", lease_records, kFull, Action::kReadInGroup,
-     "partition max bytes wait visible", RequestClass::kLease},
+     "partition max bytes wait visible busy", RequestClass::kLease},
     {"POST", "/v1/topics/{topic}/groups/{group}/ack", acknowledge, kFull, Action::kReadInGroup, "partition offsets",
      RequestClass::kCommit},
     {"POST", "/v1/topics/{topic}/groups/{group}/nack", give_up_lease, kFull, Action::kReadInGroup,

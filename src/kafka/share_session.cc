@@ -17,20 +17,30 @@ constexpr std::size_t kMaxShareSessionPartitions = 100'000;  // of a shard; each
 
 }  // namespace
 
-ShareSession::ShareSession(const Context& context, std::string group, std::string_view member)
+ShareSession::ShareSession(const Context& context, ShareSessionDirectory::Name name)
     : context_(context),
       shard_partitions_(context.share_session_partitions),
-      group_(std::move(group)),
-      holder_{.member = name_hash(member) | 1U, .session = static_cast<std::uint32_t>(context.loop.random()) | 1U} {}
+      directory_(context.share_sessions),
+      name_(std::move(name)),
+      holder_{.member = name_hash(name_.second) | 1U,
+              .session = static_cast<std::uint32_t>(context.loop.random()) | 1U} {}
 
-bool ShareSession::begin_request(std::int32_t epoch) {
+ShareSession::~ShareSession() {
+  clear();
+  directory_->remove_expired(name_);
+}
+
+KafkaError ShareSession::begin_request(std::int32_t epoch) {
+  if (ended_) return KafkaError::kShareSessionNotFound;
   if (epoch == kOpenShareSession || epoch == kCloseShareSession) {
     clear();
   } else if (epoch != next_epoch_) {
-    return false;
+    return KafkaError::kInvalidShareSessionEpoch;
   }
   next_epoch_ = epoch == std::numeric_limits<std::int32_t>::max() ? 1 : epoch + 1;
-  return true;
+  ended_ = epoch == kCloseShareSession;
+  if (ended_) wake();  // a fetch may wait on the session's own connection
+  return KafkaError::kNone;
 }
 
 bool ShareSession::add(const Key& key) {
@@ -45,11 +55,14 @@ bool ShareSession::add(const Key& key) {
 void ShareSession::forget(const Key& key) {
   *shard_partitions_ -= partitions_.erase(key);
   ready_.erase(key);
+  last_attempts_.erase(key);
 }
 
 void ShareSession::clear() {
   *shard_partitions_ -= std::exchange(partitions_, {}).size();
   ready_.clear();
+  last_attempts_.clear();
+  deliveries_ = {};
 }
 
 std::vector<ShareSession::Key> ShareSession::next_ready(std::size_t max) {
@@ -65,7 +78,7 @@ void ShareSession::watch(const Key& key, const std::string& partition) {
   ready_.erase(key);
   if (!contains(key) || !watched_.insert(key).second) return;
   call_queue(context_, partition,
-             {.verb = cursors::GroupCall::Verb::kWatch, .group = group_, .wait = limits::kGroupReadTurn},
+             {.verb = cursors::GroupCall::Verb::kWatch, .group = group(), .wait = limits::kGroupReadTurn},
              [weak = weak_from_this(), key, partition](const Result<cursors::GroupResponse>& watched) {
                const auto self = weak.lock();
                if (!self) return;
@@ -83,11 +96,11 @@ void ShareSession::wake() {
 
 void ShareSession::note_leases(const std::string& partition) {
   if (leased_.size() < kMaxShareSessionPartitions) leased_.insert(partition);
-  if (closed_) release_leases();
+  if (disconnected_) release_leases();
 }
 
 void ShareSession::on_disconnected() {
-  closed_ = true;
+  ended_ = disconnected_ = true;
   clear();
   // Later, because a fetch that wakes responds, and its connection is in the middle of closing.
   context_.loop.post([self = shared_from_this()] {
@@ -101,22 +114,23 @@ void ShareSession::release_leases() {
   for (const std::string& partition : std::exchange(leased_, {})) {
     // If this fails, the leases run out.
     call_queue(context_, partition,
-               {.verb = cursors::GroupCall::Verb::kRelease, .group = group_, .share = {.holder = holder_}},
+               {.verb = cursors::GroupCall::Verb::kRelease, .group = group(), .share = {.holder = holder_}},
                [](const auto&) {});
   }
 }
 
-ShareSessions::Found ShareSessions::begin_request(const Context& context, std::string_view group,
-                                                  std::string_view member, std::int32_t epoch) {
-  const std::pair<std::string, std::string> key(group, member);
-  if (!sessions_.contains(key)) {
+ShareSessions::Found ShareSessions::begin_request(const Context& context, const access::Authorizer* authorizer,
+                                                  const ShareSessionDirectory::Name& name, std::int32_t epoch) {
+  std::erase_if(sessions_, [](const auto& entry) { return entry.second->ended(); });  // through another connection
+  if (!sessions_.contains(name)) {
     if (epoch != kOpenShareSession) return {nullptr, KafkaError::kShareSessionNotFound};
     if (sessions_.size() >= kMaxShareSessions) return {nullptr, KafkaError::kShareSessionLimitReached};
-    sessions_[key] = std::make_shared<ShareSession>(context, key.first, member);
+    sessions_[name] = std::make_shared<ShareSession>(context, name);
   }
-  std::shared_ptr<ShareSession> session = sessions_.at(key);
-  if (!session->begin_request(epoch)) return {nullptr, KafkaError::kInvalidShareSessionEpoch};
-  if (epoch == kCloseShareSession) sessions_.erase(key);
+  std::shared_ptr<ShareSession> session = sessions_.at(name);
+  if (const KafkaError error = session->begin_request(epoch); error != KafkaError::kNone) return {nullptr, error};
+  if (epoch == kOpenShareSession) context.share_sessions->add(name, {&context, authorizer, session});
+  if (epoch == kCloseShareSession) sessions_.erase(name);
   return {std::move(session)};
 }
 

@@ -1,7 +1,11 @@
 // A share session (KIP-932): the partitions from which one member of a share group fetches through one connection.
+// Acknowledgements may also come through others (share_session_directory.h).
 //
 // A partition is ready or watched. A fetch asks the ready ones for records, in turn. One that has no more is watched at
 // its leader, and costs later fetches nothing until it is ready again.
+//
+// A record at its last attempt must be alone with the member. So a partition that has one next is asked by itself, once
+// the member has finished all else, and nothing follows until it has finished that record.
 //
 // A session ends with its connection, and the records that it has on lease are released. Not so when the node stops:
 // the member is still at work then. Loop thread only.
@@ -14,12 +18,13 @@
 #include <memory>
 #include <set>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "base/ids.h"
 #include "kafka/errors.h"
+#include "kafka/share_deliveries.h"
+#include "kafka/share_session_directory.h"
 #include "metadata/state/groups.h"
 
 namespace walrus::kafka {
@@ -28,17 +33,19 @@ struct Context;
 
 class ShareSession : public std::enable_shared_from_this<ShareSession> {
  public:
-  using Key = std::pair<Uuid, std::int32_t>;  ///< topic id and index
+  using Key = ShareDeliveries::Key;
 
-  ShareSession(const Context& context, std::string group, std::string_view member);
+  ShareSession(const Context& context, ShareSessionDirectory::Name name);
   ShareSession(const ShareSession&) = delete;
   ShareSession& operator=(const ShareSession&) = delete;
-  ~ShareSession() { clear(); }
+  ~ShareSession();
 
-  const std::string& group() const { return group_; }
+  const std::string& group() const { return name_.first; }
   metadata::LeaseHolder holder() const { return holder_; }
-  /// False unless `epoch` is the next one, or opens or closes the session.
-  bool begin_request(std::int32_t epoch);
+  /// An error unless `epoch` is the next one, or opens or closes the session.
+  KafkaError begin_request(std::int32_t epoch);
+  /// By its member, or with its connection.
+  bool ended() const { return ended_; }
 
   std::size_t size() const { return partitions_.size(); }
   bool contains(const Key& key) const { return partitions_.contains(key); }
@@ -53,6 +60,15 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
   /// `on_ready` runs once, when a partition is ready or the session is closed. Null: nobody waits.
   void await_ready(std::function<void()> on_ready) { on_ready_ = std::move(on_ready); }
 
+  ShareDeliveries& deliveries() { return deliveries_; }
+  /// The partition's next record is at its last attempt.
+  void note_last_attempt(const Key& key) {
+    if (contains(key)) last_attempts_.insert(key);
+  }
+  bool awaits_last_attempt() const { return !last_attempts_.empty(); }
+  /// One of those partitions. REQUIRES: there is one.
+  Key take_last_attempt() { return last_attempts_.extract(last_attempts_.begin()).value(); }
+
   /// The member may have records of the partition on lease.
   void note_leases(const std::string& partition);
   const std::set<std::string>& leased_partitions() const { return leased_; }
@@ -65,16 +81,20 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
 
   const Context& context_;
   const std::shared_ptr<std::size_t> shard_partitions_;
-  const std::string group_;
+  const std::shared_ptr<ShareSessionDirectory> directory_;
+  const ShareSessionDirectory::Name name_;
   const metadata::LeaseHolder holder_;
   std::int32_t next_epoch_ = 0;
   std::set<Key> partitions_;
   std::set<Key> ready_;
   std::set<Key> watched_;  // a call is in flight
+  std::set<Key> last_attempts_;
   Key last_asked_;
+  ShareDeliveries deliveries_;
   std::set<std::string> leased_;
   std::function<void()> on_ready_;
-  bool closed_ = false;
+  bool ended_ = false;
+  bool disconnected_ = false;
 };
 
 /// The sessions of one connection. Clients have one.
@@ -85,11 +105,12 @@ class ShareSessions {
     KafkaError error = KafkaError::kNone;
   };
   /// Opens, continues or removes the member's session, as the epoch of its request says.
-  Found begin_request(const Context& context, std::string_view group, std::string_view member, std::int32_t epoch);
+  Found begin_request(const Context& context, const access::Authorizer* authorizer,
+                      const ShareSessionDirectory::Name& name, std::int32_t epoch);
   void on_disconnected();
 
  private:
-  std::map<std::pair<std::string, std::string>, std::shared_ptr<ShareSession>> sessions_;  // by group and member
+  std::map<ShareSessionDirectory::Name, std::shared_ptr<ShareSession>> sessions_;
 };
 
 }  // namespace walrus::kafka

@@ -133,16 +133,22 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
                      .append = [this](std::string marker) { return append_marker(std::move(marker)); },
                      .high_watermark = [this] { return high_watermark(); },
                      .last_stable_moved = [this] { wake_readers(); }}),
-      groups_(cursors::GroupContext{
-                  .loop = context.loop,
-                  .partition = partition.id,
-                  .epoch = partition.last().epoch,
-                  .records = records(),
-                  .changed = context.group_changed,
-                  .append = context.append_elsewhere,
-                  .confirm = [this](io::Done done) { leader_.confirm(std::move(done)); },
-                  .on_dead_letter =
-                      [this](const std::string& group) { ++context_.options.counters->dead_letters[{name_, group}]; }},
+      groups_(cursors::GroupContext{.loop = context.loop,
+                                    .partition = partition.id,
+                                    .topic = partition.topic->name,
+                                    .index = partition.index,
+                                    .epoch = partition.last().epoch,
+                                    .records = records(),
+                                    .changed = context.group_changed,
+                                    .append = context.append_elsewhere,
+                                    .confirm = [this](io::Done done) { leader_.confirm(std::move(done)); },
+                                    .on_dead_letter =
+                                        [this](const std::string& group, bool dropped) {
+                                          DeadLetterCount& count =
+                                              context_.options.counters->dead_letters[{name_, group}];
+                                          ++count.all;
+                                          if (dropped) ++count.dropped;
+                                        }},
               context.metadata),
       waiters_(context.loop) {}
 

@@ -52,7 +52,7 @@ struct LeaderContext {
   SealRequests& seals;
   const LeaderOptions& options;
   std::function<void(const std::shared_ptr<cursors::Group>&, cursors::Urgency)> group_changed;
-  std::function<void(const std::string& topic, const storage::RecordView& record, io::Done done)> append_elsewhere;
+  std::function<void(const std::string& topic, std::string batch, io::Done done)> append_elsewhere;
   /// Proposes all positions of the shard's groups that Raft does not have yet.
   std::function<void(io::Done)> flush_groups;
   /// This node leads a segment that it may have followed so far.

@@ -91,6 +91,9 @@ Result<QueueArguments> parse_lease_arguments(std::string_view text) {
       WALRUS_ASSIGN(arguments.wait_ms, small_number(*option, 0, max));
     } else if (option->name == "visible") {
       WALRUS_ASSIGN(arguments.visible_ms, small_number(*option, 1, kMaxMs));
+    } else if (option->name == "busy") {
+      WALRUS_ASSIGN(const std::uint32_t busy, small_number(*option, 0, 1));
+      arguments.busy = busy == 1;
     } else {
       return unknown_word(option->name);
     }

@@ -2,11 +2,13 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "base/principal.h"
 #include "base/result.h"
 #include "protocol/read_requests.h"
 
@@ -31,13 +33,15 @@ struct QueueArguments {
   ReadBounds bounds = {};                          ///< LEASE
   std::uint32_t wait_ms = 0;                       ///< LEASE
   bool off = false;                                ///< QUEUE: make it a plain group again
+  bool busy = false;  ///< LEASE: the worker has other records, so it must not get one at its last attempt
+  std::shared_ptr<const Principal> user = {};  ///< QUEUE: who asks; the front end adds it. Null: the node itself
 
   friend bool operator==(const QueueArguments&, const QueueArguments&) = default;
 };
 
 /// "[visible=] [tries=] [delay=] [inflight=] [dead=]", or "off"
 Result<QueueArguments> parse_queue_arguments(std::string_view text);
-/// "[max=] [bytes=] [wait=] [visible=]"
+/// "[max=] [bytes=] [wait=] [visible=] [busy=]"
 Result<QueueArguments> parse_lease_arguments(std::string_view text);
 /// "<offset>[-<offset>] …"
 Result<QueueArguments> parse_ack_arguments(std::string_view text);

@@ -21,6 +21,7 @@
 #include "io/asio_loop.h"
 #include "io/flow.h"
 #include "kafka/connection.h"
+#include "kafka/share_session_directory.h"
 #include "metadata/service/metadata_service.h"
 #include "net/client/listener.h"
 #include "net/client/session_group.h"
@@ -65,6 +66,7 @@ struct ShardContext {
   /// Any shard's thread.
   std::function<void(const net::PeerRefusal&)> on_refused;
   NodeBucket* bucket = nullptr;  ///< null without --bucket
+  std::shared_ptr<kafka::ShareSessionDirectory> share_sessions = std::make_shared<kafka::ShareSessionDirectory>();
 };
 
 class Shard {

@@ -5,6 +5,7 @@
 #include <unordered_set>
 
 #include "metadata/state/consumer_groups.h"
+#include "metadata/state/group_configs.h"
 
 namespace walrus::stats {
 namespace {
@@ -21,6 +22,15 @@ GroupFigures& row_of(std::map<std::string, GroupFigures>& rows, const std::strin
 /// Most partitions have no other group, and this tells without a lookup of the partition.
 bool is_untouched_cursor(const metadata::Groups::value_type& group) {
   return group.first == metadata::kSharedGroup && group.second.offset == Offset(0) && !group.second.queue;
+}
+
+std::uint64_t count_dead(const metadata::View& view, const metadata::PartitionInfo& partition, std::string_view name,
+                         const metadata::QueueInfo& queue) {
+  if (queue.failures.empty()) return 0;
+  const auto settings = metadata::effective_settings(view, partition.topic->name, name, queue.settings);
+  return static_cast<std::uint64_t>(std::ranges::count_if(queue.failures, [&](const metadata::QueueFailure& one) {
+    return settings.gives_up(one.attempts, one.rejected);
+  }));
 }
 
 }  // namespace
@@ -65,7 +75,7 @@ GroupFigures& LedPartitions::add_lag(GroupRows& rows, const metadata::PartitionI
   return row;
 }
 
-bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::Groups& groups,
+bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
                                     const metadata::PartitionInfo& partition) {
   bool any = false;
   for (const auto& [name, group] : groups) {
@@ -76,6 +86,7 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::Groups& gro
                                 group.offset, metadata::lag_of(group, partition.start(), end_of(partition)));
     if (!group.queue) continue;
     row.set_failed(row.failed() + group.queue->failures.size());
+    row.set_dead_waiting(row.dead_waiting() + count_dead(view, partition, name, *group.queue));
     const broker::OpenSegment* const open = open_segment(partition);
     if (open != nullptr && open->leases.contains(name)) row.set_leased(row.leased() + open->leases.at(name));
   }
@@ -96,7 +107,7 @@ LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
     for (const auto& [id, of_partition] : bucket.groups) {
       if (std::ranges::all_of(*of_partition, is_untouched_cursor)) continue;
       const metadata::PartitionPtr partition = view.find_partition(id);
-      if (partition && add_text_groups(groups, *of_partition, *partition)) with_groups.insert(id);
+      if (partition && add_text_groups(groups, view, *of_partition, *partition)) with_groups.insert(id);
     }
     for (const auto& [name, partition] : bucket.partitions) {
       if (partition->last().leader != self_) continue;
@@ -122,7 +133,10 @@ LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
     }
   }
   std::erase_if(dead_letters_, [&](const auto& entry) { return !groups.contains(entry.first); });
-  for (const auto& [key, count] : dead_letters_) groups[key].set_dead(count);
+  for (const auto& [key, count] : dead_letters_) {
+    groups[key].set_dead(count.all);
+    groups[key].set_dropped(count.dropped);
+  }
   for (auto& [key, row] : groups) figures.groups.push_back(std::move(row));
   for (auto& [id, row] : topics) figures.topics.push_back(std::move(row));
   std::ranges::sort(figures.groups, lags_more);

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/counters.h"
 #include "broker/shard_sample.h"
 #include "metadata/state/view.h"
 #include "stats.pb.h"
@@ -42,8 +43,10 @@ class LedPartitions {
   LedPartitions(NodeId self, RecordAges& ages) : self_(self), ages_(ages) {}
 
   void note(broker::OpenSegment segment) { open_[segment.partition] = std::move(segment); }
-  void add_dead_letters(const std::string& topic, const std::string& queue, std::uint64_t count) {
-    dead_letters_[group_key(topic, queue, GroupFigures::QUEUE)] += count;
+  void add_dead_letters(const std::string& topic, const std::string& queue, DeadLetterCount count) {
+    DeadLetterCount& sum = dead_letters_[group_key(topic, queue, GroupFigures::QUEUE)];
+    sum.all += count.all;
+    sum.dropped += count.dropped;
   }
   Figures measure(const metadata::View& view);
   /// Gives the figures of the last measure() the ages that have been read since.
@@ -58,12 +61,13 @@ class LedPartitions {
   GroupFigures& add_lag(GroupRows& rows, const metadata::PartitionInfo& partition, const std::string& name,
                         GroupFigures::Kind kind, Offset position, std::uint64_t lag);
   /// False when the partition has none.
-  bool add_text_groups(GroupRows& rows, const metadata::Groups& groups, const metadata::PartitionInfo& partition);
+  bool add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
+                       const metadata::PartitionInfo& partition);
 
   const NodeId self_;
   RecordAges& ages_;
   std::unordered_map<PartitionId, broker::OpenSegment> open_;
-  std::map<std::string, std::uint64_t> dead_letters_;        // by group_key()
+  std::map<std::string, DeadLetterCount> dead_letters_;      // by group_key()
   std::map<std::string, std::vector<PartitionId>> lagging_;  // likewise: where the last measure() found a lag
 };
 

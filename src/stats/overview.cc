@@ -111,6 +111,8 @@ Json group_row(const metadata::View& view, const GroupFigures& group) {
     row["leased"] = group.leased();
     row["failed"] = group.failed();
     row["dead"] = group.dead();
+    row["dropped"] = group.dropped();
+    row["dead_waiting"] = group.dead_waiting();
   }
   const metadata::ConsumerGroupPtr kafka = metadata::find_consumer_group(view, group.name());
   if (kafka &&

@@ -232,7 +232,8 @@ void add_group_series(Exposition& out, const Collector& collector) {
     if (group.kind() == GroupFigures::QUEUE) queues.push_back(&group);
   }
   std::ranges::sort(queues, [](const GroupFigures* one, const GroupFigures* other) {
-    return one->dead() != other->dead() ? one->dead() > other->dead() : lags_more(*one, *other);
+    const auto dead = [](const GroupFigures* queue) { return std::pair(queue->dead_waiting(), queue->dead()); };
+    return dead(one) != dead(other) ? dead(one) > dead(other) : lags_more(*one, *other);
   });
   const auto omit_beyond = [](std::vector<const GroupFigures*>& rows, std::size_t max) {
     const std::size_t all = rows.size();
@@ -260,6 +261,10 @@ void add_group_series(Exposition& out, const Collector& collector) {
   for (const GroupFigures* queue : queues) out.sample(names(queue), queue->failed());
   out.family("queue_dead_total", "counter", "records that were given up after their last attempt");
   for (const GroupFigures* queue : queues) out.sample(names(queue), queue->dead());
+  out.family("queue_dropped_total", "counter", "records that were given up without a dead-letter topic");
+  for (const GroupFigures* queue : queues) out.sample(names(queue), queue->dropped());
+  out.family("queue_dead_waiting", "gauge", "records that were given up and are not in the dead-letter topic yet");
+  for (const GroupFigures* queue : queues) out.sample(names(queue), queue->dead_waiting());
 }
 
 }  // namespace

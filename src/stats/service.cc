@@ -37,6 +37,8 @@ void add_to(GroupFigures& sum, const GroupFigures& share) {
   sum.set_leased(sum.leased() + share.leased());
   sum.set_failed(sum.failed() + share.failed());
   sum.set_dead(sum.dead() + share.dead());
+  sum.set_dropped(sum.dropped() + share.dropped());
+  sum.set_dead_waiting(sum.dead_waiting() + share.dead_waiting());
 }
 
 io::Message message_of(const Query& query) {

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <memory>
 #include <string>
 #include <utility>
 #include <variant>
@@ -98,6 +99,13 @@ void note_topic(const protocol::Request& request, net::RecentTopics& topics) {
               kind == RequestClass::kAdmin ? std::string_view() : request.topic);
 }
 
+/// A work queue writes dead letters with the ACLs of the user who has named their topic.
+void add_user(const access::Caller& caller, protocol::Request& request) {
+  auto arguments = request.get<protocol::QueueArguments>();
+  arguments.user = std::make_shared<const Principal>(caller.principal());
+  request.arguments = std::move(arguments);
+}
+
 bool may_wait(const protocol::Request& request) {
   const auto waits = [](const auto& arguments) {
     if constexpr (requires { arguments.wait_ms; }) return arguments.wait_ms > 0;
@@ -155,6 +163,7 @@ bool Connection::take_request(std::string_view text) {
     producer_name_ = fmt::format("{} {}", user_.caller()->user, request->name);
     request->name = producer_name_;
   }
+  if (request->verb == Verb::kQueue) add_user(*user_.caller(), *request);
   sink_.submit(*request, self_, slot);
   return true;
 }

@@ -131,5 +131,24 @@ TEST_F(Application, AWorkerKeepsItsLeasesAndFinishesThemAtAStop) {
   EXPECT_EQ(committed(), 3u);
 }
 
+TEST_F(Application, AWorkerHasNoOtherRecordDuringALastAttempt) {
+  ASSERT_TRUE(client_.register_topic("jobs", "partitions=3").get());
+  for (const char* partition : {"jobs", "jobs#1", "jobs#2"}) {
+    ASSERT_TRUE(client_.queue(partition, "mail", "tries=2").get());
+    for (int i = 0; i < 8; ++i) ASSERT_TRUE(client_.put(partition, i % 3 == 0 ? "fails" : "fine").get());
+  }
+  std::atomic<int> started = 0;
+  std::atomic<int> finished = 0;
+  client::Worker worker(client_, {.topic = "jobs", .group = "mail", .threads = 4});
+  EXPECT_TRUE(worker.run(stop_.get_token(), [&](const client::Record& record) {
+    const int before = started++;
+    const bool began_alone = finished == before;
+    EXPECT_TRUE(client_.put("logs", "work that takes a moment").get());
+    EXPECT_TRUE(record.tries == 1 || (began_alone && started == before + 1));
+    if (++finished == 24 + 9) stop_.request_stop();
+    return record.value == "fine" || record.tries == 2;
+  }));
+}
+
 }  // namespace
 }  // namespace walrus::test

@@ -57,6 +57,14 @@ def stop_all(nodes, signal):
     return [node.process.wait() for node in nodes]
 
 
+def after_headers(body, at):
+    count, = struct.unpack_from("<H", body, at)
+    at += 2
+    for length in ("<H", "<I") * count:
+        at += struct.calcsize(length) + struct.unpack_from(length, body, at)[0]
+    return at
+
+
 class Client:
     def __init__(self, nodes):
         self.ports, self.stream = [node.port for node in nodes], None
@@ -91,8 +99,9 @@ class Client:
         body, at, found = self.ask(text).partition(b"\n")[2], 0, []
         while at < len(body):
             at += 4 if text.startswith("LEASE") else 0
-            size, _, offset = struct.unpack_from("<IBQ", body, at)
-            found.append((offset, int(body[at + 21:at + 4 + size])))
+            size, flags, offset = struct.unpack_from("<IBQ", body, at)
+            value = after_headers(body, at + 21) if flags & 4 else at + 21
+            found.append((offset, int(body[value:at + 4 + size])))
             at += 4 + size
         return found
 

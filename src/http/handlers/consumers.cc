@@ -81,7 +81,7 @@ Handled commit_position(Exchange& exchange) {
 }
 
 Handled lease_records(Exchange& exchange) {
-  WALRUS_CO_ASSIGN(const std::string options, exchange.parameters.as_options("max bytes wait visible"));
+  WALRUS_CO_ASSIGN(const std::string options, exchange.parameters.as_options("max bytes wait visible busy"));
   WALRUS_CO_ASSIGN(const protocol::QueueArguments arguments, protocol::parse_lease_arguments(options));
   co_return co_await deliver(exchange, {.verb = Call::Verb::kLease,
                                         .records = arguments.bounds.records,

@@ -2,6 +2,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -195,7 +196,8 @@ Handled get_group(Exchange& exchange) {
 
 Handled configure_queue(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::string text, exchange.parameters.as_options("visible tries delay inflight dead"));
-  WALRUS_CO_ASSIGN(const protocol::QueueArguments arguments, protocol::parse_queue_arguments(text));
+  WALRUS_CO_ASSIGN(protocol::QueueArguments arguments, protocol::parse_queue_arguments(text));
+  arguments.user = std::make_shared<const Principal>(exchange.caller->principal());
   if (const std::string dead = arguments.dead_topic.value_or(""); !dead.empty()) {
     WALRUS_CO_TRY(exchange.call().authorize(access::Action::kWriteDeadLetters, dead));
   }

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "base/text_encoding.h"
 #include "broker/broker.h"
+#include "cursors/dead_letter_origin.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "http/record_json.h"
@@ -150,6 +151,18 @@ Result<std::string> dead_topic_of(const Exchange& exchange, const Partitions& pa
   return fail(ErrorCode::kNotFound, "the topic has no work queue of this name with a dead-letter topic");
 }
 
+/// Without the headers about its origin. Several queues can share a dead-letter topic.
+Status add_dead_letter(const Exchange& exchange, const storage::RecordView& letter, TopicWrite& write) {
+  NewRecord record = copy_of(letter);
+  for (const auto& header : record.headers) {
+    if (header.name != cursors::kOriginTopicHeader || header.value == exchange.topic) continue;
+    return fail(ErrorCode::kRefused, fmt::format("dead letter {} came from another topic: see its header {}",
+                                                 letter.offset, cursors::kOriginTopicHeader));
+  }
+  std::erase_if(record.headers, [](const auto& header) { return cursors::is_origin_header(header.name); });
+  return write.add(record);
+}
+
 io::Flow<Status> add_dead_letters(Exchange& exchange, metadata::PartitionPtr dead,
                                   std::vector<protocol::OffsetSpan> spans, TopicWrite& write) {
   std::ranges::sort(spans, {}, &protocol::OffsetSpan::first);
@@ -163,7 +176,7 @@ io::Flow<Status> add_dead_letters(Exchange& exchange, metadata::PartitionPtr dea
     do {
       WALRUS_CO_TRY(co_await scan.run([&](std::uint32_t, const storage::RecordView& record) {
         bytes += size_of(record);
-        added = bytes <= limits::kMaxHttpRecordsBytes ? write.add(copy_of(record))
+        added = bytes <= limits::kMaxHttpRecordsBytes ? add_dead_letter(exchange, record, write)
                                                       : fail(ErrorCode::kTooLarge, "send fewer records back at a time");
         return added ? RecordScan::Verdict::kTaken : RecordScan::Verdict::kLastTaken;
       }));

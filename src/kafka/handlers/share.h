@@ -11,7 +11,7 @@
 namespace walrus::kafka {
 
 void handle_share_fetch(const Context&, const Caller&, const ShareFetchRequest&, Responder);
-void handle_share_acknowledge(const Context&, const Caller&, const ShareAcknowledgeRequest&, Responder);
+void handle_share_acknowledge(const Context&, const Caller&, Owned<ShareAcknowledgeRequest>, Responder);
 
 void handle_describe_share_offsets(const Context&, const Caller&, Owned<DescribeShareGroupOffsetsRequest>, Responder);
 void handle_alter_share_offsets(const Context&, const Caller&, Owned<AlterShareGroupOffsetsRequest>, Responder);

@@ -1,6 +1,7 @@
 // ShareFetch and ShareAcknowledge (share.h).
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -14,6 +15,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
 #include "kafka/share_queues.h"
+#include "metadata/state/dead_letter_rules.h"
 #include "metadata/state/group_configs.h"
 #include "storage/record_batch.h"
 
@@ -25,6 +27,8 @@ using QueueResult = Result<cursors::GroupResponse>;
 using QueueVerb = cursors::GroupCall::Verb;
 
 constexpr std::size_t kPartitionsAtOnce = 8;  // they divide the records and bytes of a fetch
+/// How long a fetch waits while its member has to finish records first. Their acknowledgements queue behind it.
+constexpr io::Duration kBusyMemberWait = std::chrono::milliseconds(50);
 
 /// Nothing if the batches are malformed.
 std::optional<std::vector<Acknowledgement>> acknowledgements_in(const AcknowledgedPartition& partition, bool renews) {
@@ -61,26 +65,39 @@ KafkaError acquire_error(ErrorCode code) {
 /// A ShareFetch or ShareAcknowledge in flight. The next records are leased while the acknowledgements are written.
 class PendingShare : public std::enable_shared_from_this<PendingShare> {
  public:
-  PendingShare(const Context& context, Caller caller, std::shared_ptr<ShareSession> session, Responder responder)
-      : context_(context), caller_(std::move(caller)), session_(std::move(session)), responder_(std::move(responder)) {}
+  using Acknowledged = std::move_only_function<void(ShareAcknowledgeResponse)>;
 
-  /// `fetch` is null for a ShareAcknowledge.
-  void start(const ShareAcknowledgeRequest& request, const ShareFetchRequest* fetch) {
-    is_fetch_ = fetch != nullptr;
-    closes_ = request.session_epoch == kCloseShareSession;
-    for (const auto& topic : request.topics) {
-      for (const AcknowledgedPartition& partition : topic.partitions) {
-        const Key key(topic.id, partition.index);
-        if (!partition.batches.empty() || !is_fetch_) acknowledge(key, partition, request.renews);
-        if (is_fetch_ && !closes_ && !session_->contains(key)) add(key);
-      }
-    }
-    if (fetch != nullptr && !closes_) begin_fetch(*fetch);
+  PendingShare(const Context& context, Caller caller, std::shared_ptr<ShareSession> session)
+      : context_(context), caller_(std::move(caller)), session_(std::move(session)) {}
+
+  void start(const ShareFetchRequest& request, Responder responder) {
+    fetch_responder_ = std::move(responder);
+    take_partitions(request.common);
+    if (!closes_) begin_fetch(request);
+    advance();
+  }
+
+  void start(const ShareAcknowledgeRequest& request, Acknowledged done) {
+    acknowledged_ = std::move(done);
+    take_partitions(request);
     advance();
   }
 
  private:
   using Key = ShareSession::Key;
+
+  bool is_fetch() const { return fetch_responder_.has_value(); }
+
+  void take_partitions(const ShareAcknowledgeRequest& request) {
+    closes_ = request.session_epoch == kCloseShareSession;
+    for (const auto& topic : request.topics) {
+      for (const AcknowledgedPartition& partition : topic.partitions) {
+        const Key key(topic.id, partition.index);
+        if (!partition.batches.empty() || !is_fetch()) acknowledge(key, partition, request.renews);
+        if (is_fetch() && !closes_ && !session_->contains(key)) add(key);
+      }
+    }
+  }
 
   FoundPartition find(const Key& key) const {
     const metadata::ViewPtr view = context_.metadata.view();
@@ -118,11 +135,18 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
       return refuse(outcome, KafkaError::kInvalidRecordState, "the group's config does not allow renewals");
     }
     session_->note_leases(partition->name);  // they may be from an earlier session
+    std::vector<ShareDeliveries::Range> renewed;
+    for (const Acknowledgement& one : *ranges) {
+      const ShareDeliveries::Range range{key, one.first, one.last};
+      one.type == Acknowledgement::Type::kRenew ? renewed.push_back(range) : session_->deliveries().finish(range);
+    }
     call(partition->name,
          {.verb = QueueVerb::kAcknowledge,
           .share = {.holder = session_->holder(), .acknowledgements = *std::move(ranges)}},
-         writing_, [&outcome](const QueueResult& result) {
-           if (!result) refuse(outcome, acknowledge_error(result.error().code), result.error().message());
+         writing_, [this, &outcome, renewed = std::move(renewed)](const QueueResult& result) {
+           if (!result) return refuse(outcome, acknowledge_error(result.error().code), result.error().message());
+           const io::TimePoint until = context_.loop.now() + std::chrono::milliseconds(result->lease_ms);
+           for (const ShareDeliveries::Range& range : renewed) session_->deliveries().renew(range, until);
          });
   }
 
@@ -148,7 +172,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
   /// Runs after each event, and does whatever comes next.
   void advance() {
     timer_.cancel();
-    session_->await_ready(nullptr);
+    if (is_fetch()) session_->await_ready(nullptr);
     if (acquiring_ > 0 || (max_records_ > 0 && !has_result_ && go_on_fetching())) return;
     has_result_ = true;
     if (writing_ == 0 && std::exchange(closes_, false)) {
@@ -158,10 +182,13 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
       }
     }
     if (writing_ > 0) return;
-    if (is_fetch_) return respond<ShareFetchResponse>([](SharePartitionFetched& part) { return std::move(part); });
-    respond<ShareAcknowledgeResponse>([](const SharePartitionFetched& part) {
+    if (fetch_responder_) {
+      return fetch_responder_->send(
+          make_response<ShareFetchResponse>([](SharePartitionFetched& part) { return std::move(part); }));
+    }
+    acknowledged_(make_response<ShareAcknowledgeResponse>([](const SharePartitionFetched& part) {
       return SharePartitionAcknowledged{part.index, part.acknowledged, part.leader};
-    });
+    }));
   }
 
   /// Asks the next ready partitions, or waits for one. False when the fetch is over.
@@ -170,23 +197,48 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     const bool is_late = wait <= io::Duration::zero();
     // An ACL may have been revoked while the request waited.
     const bool allowed = caller_.may(metadata::Operation::kRead, metadata::Resource::kGroup, session_->group());
-    if (!allowed || session_->size() == 0 || (is_late && unasked_ == 0)) return false;
+    if (!allowed || session_->size() == 0) return false;
+    if (session_->deliveries().has_last_attempt(context_.loop.now())) return wait_for_member(wait);
+    if (session_->awaits_last_attempt()) return acquire_last_attempt(wait);
+    if (is_late && unasked_ == 0) return false;
     const std::vector<Key> ready = session_->next_ready(std::min<std::size_t>(kPartitionsAtOnce, max_records_));
     unasked_ -= std::min(unasked_, ready.size());
-    for (const Key& key : ready) acquire(key, ready.size());
+    for (const Key& key : ready) acquire(key, ready.size(), true);
     if (!ready.empty() || is_late) return acquiring_ > 0;
-    if (writing_ == 0) responder_.wait();  // a clean stop waits for the outcome of acknowledgements
+    if (writing_ == 0 && fetch_responder_)
+      fetch_responder_->wait();  // a clean stop waits for the outcome of acknowledgements
     session_->await_ready([self = shared_from_this()] { self->advance(); });
     timer_ = context_.loop.after(wait, [this] { shared_from_this()->advance(); });
     return true;
   }
 
-  void acquire(const Key& key, std::size_t parts) {
+  /// A busy member only asks whether the record is still there, and once.
+  bool acquire_last_attempt(io::Duration wait) {
+    const bool busy = session_->deliveries().any(context_.loop.now());
+    if (busy && std::exchange(asked_while_busy_, true)) return wait_for_member(wait);
+    acquire(session_->take_last_attempt(), 1, busy);
+    return acquiring_ > 0;
+  }
+
+  /// The fetch ends without records, but not at once: the client would ask again at once.
+  bool wait_for_member(io::Duration wait) {
+    if (wait <= io::Duration::zero()) return false;
+    timer_ = context_.loop.after(std::min(wait, kBusyMemberWait), [this] {
+      has_result_ = true;
+      shared_from_this()->advance();
+    });
+    session_->await_ready([self = shared_from_this()] { self->advance(); });
+    return true;
+  }
+
+  /// `busy`: the member has other records, or may get some in this response.
+  void acquire(const Key& key, std::size_t parts, bool busy) {
     const FoundPartition partition = find(key);
     if (!partition) return fail_fetch(key, partition.error);
     const cursors::GroupCall request{.verb = QueueVerb::kAcquire,
                                      .records = static_cast<std::uint32_t>(max_records_ / parts),
                                      .bytes = static_cast<std::uint32_t>(std::max<std::size_t>(max_bytes_ / parts, 1)),
+                                     .queue = {.busy = busy},
                                      .share = {.holder = session_->holder(), .whole_batches = whole_batches_}};
     const auto send = [this, key, request, info = partition.info](const QueueResult& opened) {
       if (!opened) return on_acquired(key, *info, opened);
@@ -194,20 +246,28 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
            [this, key, info](const QueueResult& result) { on_acquired(key, *info, result); });
     };
     const metadata::ViewPtr view = context_.metadata.view();
-    if (has_share_queue(*view, *partition, session_->group())) return send({});
+    const Principal user = caller_.user ? caller_.user->principal() : Principal();
+    if (has_share_queue(*view, *partition, session_->group()) &&
+        !should_replace_subscriber(*view, *partition, session_->group(), user)) {
+      return send({});
+    }
     // A late request must not bring back the queue of a deleted group.
     const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*view, session_->group());
     if (!group || group->type != metadata::GroupType::kShare) {
       return fail_fetch(key, KafkaError::kUnknownTopicOrPartition, "this node knows no such share group");
     }
-    const auto start = admin::share_start(config(metadata::kShareStartConfig, "latest"), context_.loop.wall_ms());
+    const bool is_added = was_added_under(*view, *partition, session_->group());
+    const auto start = admin::share_start(is_added ? "earliest" : config(metadata::kShareStartConfig, "latest"),
+                                          context_.loop.wall_ms());
     if (!start) return send(fail(start.error()));
-    call(partition->name, {.verb = QueueVerb::kShare}, acquiring_, send, *start);
+    call(partition->name, {.verb = QueueVerb::kShare, .queue = {.user = std::make_shared<const Principal>(user)}},
+         acquiring_, send, *start);
   }
 
   void on_acquired(const Key& key, const metadata::PartitionInfo& partition, const QueueResult& result) {
     if (!result) return fail_fetch(key, acquire_error(result.error().code), result.error().message());
     if (!result->has_more) session_->watch(key, partition.name);
+    if (result->acquired.empty() && result->last_attempt) session_->note_last_attempt(key);
     if (result->acquired.empty()) return;
     session_->note_leases(partition.name);
     if (!context_.metadata.view()->find_partition(partition.id)) return fail_fetch(key, KafkaError::kUnknownTopicId);
@@ -218,6 +278,8 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
       const auto count = static_cast<std::int16_t>(std::min<std::uint32_t>(range.attempts, INT16_MAX));
       part.acquired.push_back({range.first.value(), range.last.value(), count});
       records += range.last - range.first + 1;
+      session_->deliveries().add({key, range.first, range.last}, context_.loop.now(),
+                                 std::chrono::milliseconds(result->lease_ms), result->last_attempt);
     }
     const metadata::SegmentInfo* const segment = partition.holding(result->first);  // one read stays in one segment
     part.records.batches = broker::sent_batches(
@@ -237,7 +299,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
   }
 
   template <class Response>
-  void respond(auto convert) {
+  Response make_response(auto convert) {
     const metadata::ViewPtr view = context_.metadata.view();
     Response response{
         .lease_ms = lease_ms_.value_or(
@@ -251,13 +313,14 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
       }
       response.topics.back().partitions.push_back(convert(part));
     }
-    responder_.send(response);
+    return response;
   }
 
   const Context& context_;
   const Caller caller_;
   const std::shared_ptr<ShareSession> session_;  // owns this object while it waits
-  Responder responder_;
+  std::optional<Responder> fetch_responder_;
+  Acknowledged acknowledged_;                        // in its place, for a ShareAcknowledge
   std::map<Key, SharePartitionFetched> partitions_;  // of the response
   std::optional<std::uint32_t> lease_ms_;            // the shortest
   std::uint32_t max_records_ = 0;
@@ -267,9 +330,9 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
   std::size_t acquiring_ = 0;  // calls in flight
   std::size_t writing_ = 0;    // likewise
   io::Timer timer_;
-  bool is_fetch_ = false;
   bool closes_ = false;
   bool whole_batches_ = false;
+  bool asked_while_busy_ = false;
   bool has_result_ = false;
 };
 
@@ -292,28 +355,55 @@ KafkaError check_share_request(const Caller& caller, const ShareAcknowledgeReque
   return (request.renews && wants_records) || (opens && acknowledges) ? KafkaError::kInvalidRequest : KafkaError::kNone;
 }
 
-template <class Response>
-void handle_share_request(const Context& context, const Caller& caller, const ShareAcknowledgeRequest& request,
-                          const ShareFetchRequest* fetch, Responder responder) {
-  if (const KafkaError error = check_share_request(caller, request, fetch); error != KafkaError::kNone) {
-    return responder.send(Response{.error = error});
-  }
-  auto [session, error] =
-      caller.share_sessions->begin_request(context, *request.group, *request.member, request.session_epoch);
-  if (!session) return responder.send(Response{.error = error});
-  std::make_shared<PendingShare>(context, caller, std::move(session), std::move(responder))->start(request, fetch);
+ShareSessions::Found begin_share_request(const Context& context, const Caller& caller,
+                                         const ShareAcknowledgeRequest& request) {
+  const ShareSessionDirectory::Name name(*request.group, *request.member);
+  return caller.share_sessions->begin_request(context, caller.authorizer, name, request.session_epoch);
+}
+
+/// Executes the request on the loop of a session that another connection has opened.
+void acknowledge_at(const ShareSessionDirectory::Entry& at, const Caller& caller,
+                    Owned<ShareAcknowledgeRequest> request, PendingShare::Acknowledged done) {
+  auto user = caller.user ? std::make_shared<access::Caller>(*caller.user) : nullptr;
+  at.context->loop.post([at, user = std::move(user), request = std::move(request), done = std::move(done)]() mutable {
+    std::shared_ptr<ShareSession> session = at.session.lock();
+    const KafkaError error =
+        session ? session->begin_request(request->session_epoch) : KafkaError::kShareSessionNotFound;
+    if (error != KafkaError::kNone) return done({.error = error});
+    Caller there{.authorizer = at.authorizer, .user = std::move(user)};
+    std::make_shared<PendingShare>(*at.context, std::move(there), std::move(session))->start(*request, std::move(done));
+  });
 }
 
 }  // namespace
 
 void handle_share_fetch(const Context& context, const Caller& caller, const ShareFetchRequest& request,
                         Responder responder) {
-  handle_share_request<ShareFetchResponse>(context, caller, request.common, &request, std::move(responder));
+  if (const KafkaError error = check_share_request(caller, request.common, &request); error != KafkaError::kNone) {
+    return responder.send(ShareFetchResponse{.error = error});
+  }
+  auto [session, error] = begin_share_request(context, caller, request.common);
+  if (!session) return responder.send(ShareFetchResponse{.error = error});
+  std::make_shared<PendingShare>(context, caller, std::move(session))->start(request, std::move(responder));
 }
 
-void handle_share_acknowledge(const Context& context, const Caller& caller, const ShareAcknowledgeRequest& request,
+void handle_share_acknowledge(const Context& context, const Caller& caller, Owned<ShareAcknowledgeRequest> request,
                               Responder responder) {
-  handle_share_request<ShareAcknowledgeResponse>(context, caller, request, nullptr, std::move(responder));
+  auto respond = [responder = std::move(responder)](const ShareAcknowledgeResponse& response) mutable {
+    responder.send(response);
+  };
+  if (const KafkaError error = check_share_request(caller, *request, nullptr); error != KafkaError::kNone) {
+    return respond({.error = error});
+  }
+  auto [session, error] = begin_share_request(context, caller, *request);
+  if (session)
+    return std::make_shared<PendingShare>(context, caller, std::move(session))->start(*request, std::move(respond));
+  const auto elsewhere =
+      error == KafkaError::kShareSessionNotFound
+          ? context.share_sessions->find(ShareSessionDirectory::Name(*request->group, *request->member))
+          : std::nullopt;
+  if (!elsewhere) return respond({.error = error});
+  acknowledge_at(*elsewhere, caller, std::move(request), io::on_loop(context.loop, std::move(respond)));
 }
 
 }  // namespace walrus::kafka

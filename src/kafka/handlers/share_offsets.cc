@@ -154,13 +154,32 @@ void move_queues(const Context& context, const Caller& caller, const AlterShareG
           {outline.topics.size() - 1, parts.size() - 1, partition->name, Offset(static_cast<std::uint64_t>(offset))});
     }
   }
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), moves.size(), Concurrency::kChanges,
-                   [&context, moves, group = std::string(request.group)](const Caller&, auto& response, std::size_t i,
-                                                                         Steps& steps) {
-                     const Move& move = moves[i];
-                     move_queue(context, move.partition, {.group = group, .offset = move.offset},
-                                response.topics[move.topic].partitions[move.index], steps);
-                   });
+  respond_in_steps(
+      context, caller, std::move(outline), std::move(responder), moves.size(), Concurrency::kChanges,
+      [&context, moves, group = std::string(request.group)](const Caller& requester, auto& response, std::size_t i,
+                                                            Steps& steps) {
+        const Move& move = moves[i];
+        const auto user = requester.user ? std::make_shared<const Principal>(requester.user->principal()) : nullptr;
+        move_queue(context, move.partition, {.group = group, .offset = move.offset, .queue = {.user = user}},
+                   response.topics[move.topic].partitions[move.index], steps);
+      });
+}
+
+/// The group starts anew in the topic, also in partitions that were added since it first subscribed.
+void forget_subscription(const Context& context, const std::string& group, PartitionId topic,
+                         std::function<void(KafkaError)> done) {
+  const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*context.metadata.view(), group);
+  if (!known || !known->subscribes_to(topic)) return done(KafkaError::kNone);
+  auto respond = io::on_loop(context.loop, [done = std::move(done)](GroupError error) { done(code_of(error)); });
+  context.coordinators.post_to_owner(
+      group, [group, topic, respond = std::move(respond)](consumer_groups::Coordinator& coordinator) mutable {
+        const auto plan = [topic](const consumer_groups::Membership&, consumer_groups::ChangeWriter::Change& change) {
+          change.set_if_empty(true);
+          change.add_forgotten_topics(topic.value());
+          return GroupError::kNone;
+        };
+        coordinator.change(group, plan, std::move(respond));
+      });
 }
 
 void forget_topic(const Context& context, const Caller& caller, const std::string& group,
@@ -173,12 +192,19 @@ void forget_topic(const Context& context, const Caller& caller, const std::strin
     metadata::PartitionPtr partition = view->find_partition(*found.topic, index);
     if (has_share_queue(*view, *partition, group)) partitions.push_back(std::move(partition));
   }
-  if (partitions.empty()) return refuse(part, KafkaError::kUnknownTopicOrPartition, "the group has no offsets there");
+  const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*view, group);
+  if (partitions.empty() && !(known && known->subscribes_to(found.topic->id))) {
+    return refuse(part, KafkaError::kUnknownTopicOrPartition, "the group has no offsets there");
+  }
   part.id = topic_uuid(*view, *found.topic);
-  forget_queues(context, caller, group, partitions, [&part, end = steps.call()](KafkaError error) {
+  const auto finish = [&part, end = steps.call()](KafkaError error) {
     part.error = error;
     end();
-  });
+  };
+  forget_queues(context, caller, group, partitions,
+                [&context, group, topic = found.topic->id, finish](KafkaError error) {
+                  error == KafkaError::kNone ? forget_subscription(context, group, topic, finish) : finish(error);
+                });
 }
 
 }  // namespace

@@ -219,7 +219,7 @@ TEST_F(FinishedBatches, AreDeadLettersWithAllPartsOfTheirRecords) {
     EXPECT_EQ((*record)->key, "key");
     EXPECT_TRUE((*record)->null_value);
     const auto kept = storage::headers_of(**record);
-    ASSERT_EQ(kept.size(), 2u);
+    ASSERT_EQ(kept.size(), 2u + 6u) << "its own, and those about its origin";
     EXPECT_EQ(kept[0].key, long_name);
     EXPECT_EQ(kept[0].value, "v");
     EXPECT_TRUE(kept[1].null_value);

@@ -2,8 +2,12 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <map>
 #include <random>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "metadata/state/group_message.h"
 #include "storage/record_batch.h"
@@ -67,6 +71,50 @@ TEST_F(ShareLeases, AreAcknowledgedAllOrNotAtAllAndReleasedBySession) {
   EXPECT_EQ(queue_.dead().size(), 1U);
   EXPECT_TRUE(queue_.release({.member = 1, .session = 1}, 0));
   EXPECT_EQ(acquire(2, 9), (Ranges{{Offset(1), Offset(1), 2}}));
+}
+
+TEST_F(ShareLeases, ShrinkAsAttemptsRiseAlsoWithoutALimit) {
+  add_batch(std::string(300, 'x'));
+  std::vector<std::uint64_t> sizes;
+  for (int attempt = 1; attempt <= 9; ++attempt) {
+    const AcquiredRange range = acquire(1, 1, true).at(0);
+    sizes.push_back(range.last - range.first + 1);
+    ASSERT_TRUE(acknowledge(1, range.first, range.last, kRelease));
+  }
+  EXPECT_EQ(sizes, (std::vector<std::uint64_t>{300, 300, 300, 256, 64, 16, 4, 1, 1}));
+}
+
+TEST_F(ShareLeases, GiveUpOnlyTheRecordsThatMakeTheirWorkerFail) {
+  std::mt19937_64 random(test_seed());
+  for (int round = 0; round < 200; ++round) {
+    const auto limit = static_cast<std::uint32_t>(2 + random() % 10);
+    queue_ = WorkQueue({.settings = {.max_attempts = limit}}, end_);
+    log_.clear();
+    std::set<Offset> poison;
+    for (int batch = 0; batch < 4; ++batch) {
+      std::string offsets(1 + random() % 50, 'x');
+      for (std::size_t i = 0; i < offsets.size(); ++i) {
+        if (random() % 30 == 0) poison.insert(end_ + i);
+        if (!poison.contains(end_ + i) && i > 0 && random() % 10 == 0) offsets[i] = '.';
+      }
+      add_batch(offsets);
+    }
+    for (Ranges ranges; !(ranges = acquire(1, 1 + random() % 100, random() % 2 == 0)).empty();) {
+      const bool fails = std::ranges::any_of(ranges, [&](const AcquiredRange& range) {
+        return poison.lower_bound(range.first) != poison.upper_bound(range.last);
+      });
+      for (const AcquiredRange& range : ranges) {
+        ASSERT_TRUE(range.attempts < limit || (ranges.size() == 1 && range.first == range.last));
+        ASSERT_TRUE(acknowledge(1, range.first, range.last, fails ? kRelease : kAccept));
+      }
+      if (random() % 5 == 0) hand_over();
+    }
+    std::set<Offset> dead;
+    for (const metadata::QueueFailure& failure : queue_.dead()) dead.insert(failure.offset);
+    ASSERT_EQ(dead, poison);
+    for (const Offset offset : dead) queue_.ack(offset);
+    ASSERT_EQ(queue_.offset(), end_);
+  }
 }
 
 TEST_F(ShareLeases, HaveOneHolderAndExactCountsAcrossHandovers) {

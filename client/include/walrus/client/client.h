@@ -71,6 +71,8 @@ struct LeaseOptions {
   std::uint32_t max_records = 1;
   std::chrono::milliseconds wait{0};
   std::optional<std::chrono::milliseconds> visible{};  ///< duration of the lease; default: as set by QUEUE
+  /// The worker has other records. The call then fails with a conflict if the next one is at its last attempt.
+  bool busy = false;
 };
 
 struct TopicSummary {

@@ -4,6 +4,9 @@
 // From each partition, a Worker leases about as many records ahead as it has threads, and extends the leases while the
 // work lasts. Retriable errors (a failover, no reachable node) are retried indefinitely. Delivery is at least once:
 // leases end when a partition's leader crashes, and another Worker may then get the same record.
+//
+// The last redelivery of a record is processed alone: the Worker first finishes all others. So a record
+// that crashes the process takes no other one of this Worker to the limit.
 #pragma once
 
 #include <chrono>

@@ -1,0 +1,27 @@
+#include "cursors/dead_letter_origin.h"
+
+#include <optional>
+#include <vector>
+
+namespace walrus::cursors {
+
+std::string dead_letter_batch(const storage::RecordView& record, const DeadLetterOrigin& origin, std::int64_t now_ms) {
+  std::vector<storage::RecordHeader> headers = storage::headers_of(record);
+  std::erase_if(headers, [](const storage::RecordHeader& header) { return is_origin_header(header.key); });
+  const std::string partition = std::to_string(origin.partition);
+  const std::string offset = std::to_string(origin.failure.offset.value());
+  const std::string attempts = std::to_string(origin.failure.attempts);
+  const std::string_view cause =
+      origin.failure.rejected ? "Offset rejected by client." : "Offset delivery count exceeded the threshold.";
+  headers.insert(headers.end(), {{kOriginTopicHeader, origin.topic},
+                                 {"__dlq.errors.partition", partition},
+                                 {"__dlq.errors.offset", offset},
+                                 {"__dlq.errors.group", origin.group},
+                                 {"__dlq.errors.delivery.count", attempts},
+                                 {"__dlq.errors.message", cause}});
+  storage::BatchBuilder builder;
+  builder.add(record.key, record.null_value ? std::nullopt : std::optional(record.value), headers, now_ms);
+  return builder.finish(Offset(0));
+}
+
+}  // namespace walrus::cursors

@@ -1,0 +1,52 @@
+// The records that a share session has delivered and that its member may still be working on: not acknowledged, and
+// with a lock that has not run out. A record at its last attempt must be the only one. Pure; one thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <utility>
+
+#include "base/ids.h"
+#include "io/loop.h"
+
+namespace walrus::kafka {
+
+class ShareDeliveries {
+ public:
+  using Key = std::pair<Uuid, std::int32_t>;  ///< topic id and index
+  /// Consecutive records of a partition, `last` included.
+  struct Range {
+    Key partition;
+    Offset first;
+    Offset last;
+  };
+
+  void add(const Range& range, io::TimePoint now, io::Duration lock, bool last_attempt);
+  void finish(const Range& range);
+  /// The locks of those records that were delivered here last until then.
+  void renew(const Range& range, io::TimePoint until);
+
+  bool any(io::TimePoint now);
+  bool has_last_attempt(io::TimePoint now) const;
+
+ private:
+  using Start = std::pair<Key, Offset>;
+  struct Delivered {
+    Offset last;
+    io::TimePoint until;
+    bool last_attempt = false;
+  };
+  using Ranges = std::map<Start, Delivered>;
+  static constexpr std::size_t kFewRanges = 64;
+
+  /// The entries that make up the range, after those that cross its ends were split there.
+  std::pair<Ranges::iterator, Ranges::iterator> isolate(const Range& range);
+  Ranges::iterator split_at(const Start& start);
+  void forget_expired(io::TimePoint now);
+
+  Ranges ranges_;
+  std::size_t check_at_ = kFewRanges;  // at this size the expired ones are forgotten
+};
+
+}  // namespace walrus::kafka
