@@ -58,6 +58,18 @@ class Transactions(NodeCase):
     def state(self, nodes):
         return json.loads(Client(nodes).ask("STATE t"))
 
+    def test_state_names_a_transactional_id_only_to_those_who_may_describe_it(self):
+        node = self.start()
+        client, name = Client([node]), 'a "quoted" \\ id'
+        client.ask("REGISTER t")
+        producer = self.begin(self.producer([node], name), 1)
+        self.cli(node, "user", "add", "root", "--admin", stdin="secret\n")
+        self.assertEqual(self.state([node])["held_back_by"], name)
+        self.cli(node, "acl", "add", "ANONYMOUS", "describe", "transactional-ids", "a", "--deny")
+        until(lambda: "held_back_by" not in self.state([node]), "the id is hidden")
+        self.assertEqual(self.state([node])["last_stable_offset"], 0)
+        producer.commit_transaction(60)
+
     def test_all_readers_get_committed_records_only_across_rolls_and_a_failover(self):
         nodes = self.start_cluster(3, "--max-segment-entries", "25")
         self.assertEqual(self.kafka(nodes[0]).create("t", replicas=3), 0)
