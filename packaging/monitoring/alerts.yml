@@ -102,7 +102,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The work queue {{ $labels.group }} of {{ $labels.topic }} has given records up."
-          description: "Find out why its workers fail. Then send the dead letters back in the console."
+          description: "Find out why its workers fail. Then send the dead letters back in the console. Without a dead-letter topic, the log has their offsets."
+      - alert: WalrusDeadLettersWaiting
+        expr: sum by (job, topic, group) (walrus_queue_dead_waiting) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The work queue {{ $labels.group }} of {{ $labels.topic }} cannot move its dead letters."
+          description: "The log of the partition's leader has the cause, such as a missing ACL. The queue stops when too many wait."
       - alert: WalrusGroupBehind
         # Age suits any rate of records. A group that catches up is left alone.
         expr: >-

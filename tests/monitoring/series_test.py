@@ -125,7 +125,8 @@ class Lag(SeriesCase):
         client.ask("NACK jobs mail 0")
         client.ask("NACK jobs mail 1 delay=3600000")
         client.ask("ACK jobs mail 3")
-        for name, wanted in ("queue_dead_total", 1), ("queue_failed", 1), ("queue_leased", 2), ("group_lag_records", 4):
+        for name, wanted in (("queue_dead_total", 1), ("queue_dropped_total", 1), ("queue_dead_waiting", 0), ("queue_failed", 1),
+                             ("queue_leased", 2), ("group_lag_records", 4)):
             self.expect([node], wanted, name, topic="jobs", group="mail")
 
 
