@@ -18,7 +18,8 @@ def now_ms():
 
 
 def epoch_end(client, epoch):
-    asked = {"ReplicaId": -1, "Topics": [{"Topic": "logs", "Partitions": [{"Partition": 0, "CurrentLeaderEpoch": -1, "LeaderEpoch": epoch}]}]}
+    partition = {"Partition": 0, "CurrentLeaderEpoch": -1, "LeaderEpoch": epoch}
+    asked = {"ReplicaId": -1, "Topics": [{"Topic": "logs", "Partitions": [partition]}]}
 
     def answer():
         told = client.ask("OffsetForLeaderEpoch", 4, asked)["Topics"][0]["Partitions"][0]
@@ -91,6 +92,20 @@ class EpochsTest(VersionsCase):
         self.assertEqual(client.fetch(topic, 6, epoch=read_in)[0]["ErrorCode"], FENCED_LEADER_EPOCH)
         self.assertEqual(epoch_end(client, read_in), left)
         self.assertEqual(set(epochs(client, topic, 8)), {current_epoch(client)})
+
+    def test_a_fetch_that_waits_through_a_possible_truncation_is_fenced(self):
+        nodes = self.start_cluster(3, "--fsync", "never")
+        topic = self.client(nodes[0].kafka_port).create("logs")
+        leader = nodes[self.client(nodes[0].kafka_port).partitions("logs")[0]["LeaderId"] - 1]
+        other = next(node for node in nodes if node is not leader)
+        waiting, client = self.client(other.kafka_port), self.client(other.kafka_port)
+        self.write(client, topic, 1)
+        asked = {"Partition": 0, "FetchOffset": 1, "CurrentLeaderEpoch": current_epoch(client), "PartitionMaxBytes": 1 << 20}
+        waiting.send("Fetch", 15, {"MaxWaitMs": 30_000, "MinBytes": 1, "Topics": [{"TopicId": topic["TopicId"], "Partitions": [asked]}]})
+        kill(leader)
+        self.write(client, topic, 1)
+        fetched = waiting.receive()["Responses"][0]["Partitions"][0]
+        self.assertEqual((fetched["ErrorCode"], fetched["Records"]), (FENCED_LEADER_EPOCH, b""))
 
     def test_a_clean_restart_is_no_truncation(self):
         node = self.start("--fsync", "never")

@@ -100,6 +100,7 @@ CLIENTS = {
     "verifiable": Client("tools", "python3 verifiable.py", variants=("classic", "consumer")),
     "java-848": Client("java", "java -cp jars/* NewGroups.java"),
     "confluent-kafka-848": Client("python", "venv/bin/python new_groups.py"),
+    "confluent-kafka-slow": Client("python", "venv/bin/python slow_responses.py"),
     "franz-go-pattern": Client("go", "bin/pattern"),
     "share-groups": Client("tools", "python3 share_groups.py"),
     "copier": Client("tools", f"{PYTHON} ../python/exactly_once.py"),
