@@ -109,10 +109,12 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   }
 
   /// The first one from `at` on that is not older than the time asked for; the batch's end, without a time, if none is.
+  /// As with Kafka, the marker of a transaction counts as a record.
   Result<Found> first_record(const SharedBytes& batch, Offset at) const {
     WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
     const Found none{.offset = std::max(header.end_offset(), at + 1)};
     if (header.max_timestamp_ms < query_.timestamp_ms) return none;
+    if (header.control()) return Found{.offset = header.base_offset, .timestamp_ms = header.max_timestamp_ms};
     WALRUS_ASSIGN(const SharedBytes plain, storage::plain(batch, context_.reader.decompressed()));
     storage::BatchReader reader(plain.view());
     for (;;) {

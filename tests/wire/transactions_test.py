@@ -6,6 +6,7 @@ import urllib.request
 
 from confluent_kafka import KafkaException, Producer
 
+from kafka_versions import Client as VersionsClient
 from node_case import NodeCase
 from nodes import Client, until
 
@@ -69,6 +70,23 @@ class Transactions(NodeCase):
         until(lambda: "held_back_by" not in self.state([node]), "the id is hidden")
         self.assertEqual(self.state([node])["last_stable_offset"], 0)
         producer.commit_transaction(60)
+
+    def test_a_search_by_time_finds_a_marker(self):
+        node = self.start()
+        Client([node]).ask("REGISTER t")
+        producer = self.producer([node], "writer")
+        producer.begin_transaction()
+        producer.produce("t", b"1", timestamp=1000)
+        producer.commit_transaction(60)
+        client = VersionsClient(node.kafka_port)
+        self.addCleanup(client.socket.close)
+
+        def offset_at(time):
+            asked = {"ReplicaId": -1, "Topics": [{"Name": "t", "Partitions": [{"PartitionIndex": 0, "Timestamp": time}]}]}
+            return client.ask("ListOffsets", 7, asked)["Topics"][0]["Partitions"][0]["Offset"]
+        latest, greatest_time = -1, -3
+        until(lambda: offset_at(latest) == 2, "the marker is written")
+        self.assertEqual([offset_at(time) for time in (1000, 1001, greatest_time)], [0, 1, 1])
 
     def test_all_readers_get_committed_records_only_across_rolls_and_a_failover(self):
         nodes = self.start_cluster(3, "--max-segment-entries", "25")
