@@ -9,28 +9,10 @@
 
 #include "base/limits.h"
 #include "consumer_groups/group_members.h"
+#include "kafka/config_help.h"
 #include "metadata/state/consumer_groups.h"
 
 namespace walrus::kafka {
-namespace {
-
-/// The name of a topic config, and of the broker config that is its default.
-constexpr std::pair<std::string_view, std::string_view> kTopicDefaults[] = {
-    {"cleanup.policy", "log.cleanup.policy"},
-    {"compression.type", "compression.type"},
-    {"max.message.bytes", "message.max.bytes"},
-    {"message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms"},
-    {"message.timestamp.before.max.ms", "log.message.timestamp.before.max.ms"},
-    {"message.timestamp.type", "log.message.timestamp.type"},
-    {"min.insync.replicas", "min.insync.replicas"},
-    {"retention.bytes", "log.retention.bytes"},
-    {"retention.ms", "log.retention.ms"},
-    {"segment.bytes", "log.segment.bytes"},
-    {"segment.ms", "log.roll.ms"},
-    {"unclean.leader.election.enable", "unclean.leader.election.enable"},
-};
-
-}  // namespace
 
 std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   using enum admin::ConfigType;
@@ -54,7 +36,7 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   constant("transactional.id.expiration.ms", kInt, in_ms(limits::kTransactionalIdLife));
   setting("log.dirs", kList, own.directory);
   constant("delete.topic.enable", kBoolean, true);
-  constant("log.cleaner.enable", kBoolean, false);
+  constant("log.cleaner.enable", kBoolean, true);
   constant("fetch.max.bytes", kInt, limits::kMaxReadBytes);
   constant("socket.request.max.bytes", kInt, limits::kMaxKafkaFrameBytes);
   constant("group.coordinator.rebalance.protocols", kList, "classic,consumer,share");
@@ -66,11 +48,10 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   constant("offsets.retention.minutes", kInt, std::chrono::minutes(limits::kConsumerPositionLife).count());
   for (admin::TopicConfig& config :
        admin::all_configs(*context.metadata.view(), {}, own.topic_defaults.replicas, own.topic_defaults)) {
-    const auto* const names =
-        std::ranges::find(kTopicDefaults, config.name, [](const auto& both) { return both.first; });
-    if (names == std::end(kTopicDefaults)) continue;
+    const std::string_view name = find_config_help(config.name)->broker_name;
+    if (name.empty()) continue;
     config.is_default = config.value == admin::find_config(config.name)->value;
-    config.name = names->second;
+    config.name = name;
     configs.push_back(std::move(config));
   }
   std::ranges::sort(configs, {}, &admin::TopicConfig::name);

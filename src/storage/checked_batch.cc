@@ -5,7 +5,9 @@
 #include <algorithm>
 #include <cstring>
 #include <memory>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "base/bytes.h"
 #include "storage/decompress.h"
@@ -17,6 +19,7 @@ constexpr std::size_t kWindowBytes = 64 * limits::kKiB;
 constexpr std::size_t kSetupBytes = 1 * limits::kKiB;  // fixed cost of a batch in the budget
 constexpr std::int64_t kMaxHeaders = 65'535;           // as many as the text protocol can show
 constexpr std::int64_t kMaxHeaderName = 65'535;        // bytes, likewise
+constexpr std::size_t kMaxReasons = 16;                // of a batch's invalid records
 
 std::unexpected<Error> malformed(const char* what) { return fail(ErrorCode::kCorrupt, fmt::format("batch: {}", what)); }
 std::unexpected<Error> forbidden(const char* what) { return fail(ErrorCode::kInvalidArgument, what); }
@@ -92,8 +95,8 @@ class RecordBytes {
 /// Walks over the records as a BatchReader does, without looking at their content.
 class RecordWalk {
  public:
-  RecordWalk(const BatchHeader& header, const BatchRules& rules, RecordBytes bytes)
-      : header_(header), rules_(rules), bytes_(std::move(bytes)) {}
+  RecordWalk(const BatchHeader& header, const BatchRules& rules, RecordBytes bytes, InvalidRecords* invalid)
+      : header_(header), rules_(rules), bytes_(std::move(bytes)), invalid_(invalid) {}
 
   /// The greatest timestamp of all records.
   Result<std::int64_t> run() {
@@ -106,15 +109,28 @@ class RecordWalk {
     const bool whole = bytes_.at_end();
     WALRUS_TRY(bytes_.status());
     if (!whole) return malformed("bytes after the last record");
-    return latest_ms_;
+    if (refusal_) return latest_ms_;
+    if (invalid_ != nullptr) invalid_->listed = std::move(listed_);
+    return fail(std::move(refusal_.error()));
   }
 
  private:
+  /// Notes an invalid record; the walk goes on. As with Kafka, the batch's error is that of a timestamp if there is
+  /// one.
+  void refuse(std::uint32_t index, ErrorCode code, auto reason) {
+    const bool first_time = code == ErrorCode::kInvalidTimestamp && !refusal_ && refusal_.error().code != code;
+    if (refusal_ || first_time) refusal_ = fail(code, reason());
+    if (invalid_ == nullptr || listed_.size() == invalid_->max_count) return;
+    listed_.push_back({.index = index, .reason = listed_.size() < kMaxReasons ? reason() : std::string()});
+  }
+
+  /// Fails only if the whole batch is at fault.
   Status check_record(std::uint32_t index) {
     std::int64_t size = 0;
     if (!bytes_.take(size) || size <= 0) return malformed("record cut off");
     const std::uint64_t end = bytes_.position() + static_cast<std::uint64_t>(size);
     content_ = 0;
+    broken_rule_ = nullptr;
 
     std::int64_t time_delta = 0;
     std::int64_t offset_delta = 0;
@@ -125,7 +141,7 @@ class RecordWalk {
     }
     if (offset_delta != index) return malformed("offsets are not dense");
     if (!skip_sized(key) || !skip_sized(value)) return malformed("key or value cut off");
-    if (rules_.needs_keys && key < 0) return forbidden("each record of a compacted topic needs a key");
+    if (rules_.needs_keys && key < 0) broken_rule_ = "each record of a compacted topic needs a key";
     WALRUS_TRY(check_headers());
     if (bytes_.position() != end) return malformed("its parts do not fill the record");
     if (content_ > rules_.max_record_bytes) {
@@ -133,35 +149,41 @@ class RecordWalk {
                   fmt::format("a record has {} bytes, {} are allowed", content_, rules_.max_record_bytes));
     }
     if (header_.codec() != Codec::kNone && content_ > rules_.max_compressed_record_bytes) {
-      return forbidden("a record has more bytes, once inflated, than max.decompressed.message.bytes allows");
+      broken_rule_ = "a record has more bytes, once inflated, than max.decompressed.message.bytes allows";
     }
-    return check_time(index, time_delta);
+    if (broken_rule_ != nullptr) {
+      refuse(index, ErrorCode::kInvalidArgument, [this] { return std::string(broken_rule_); });
+    } else {
+      check_time(index, time_delta);
+    }
+    return {};
   }
 
   Status check_headers() {
     std::int64_t count = 0;
     if (!bytes_.take(count) || count < 0) return malformed("headers cut off");
-    if (count > kMaxHeaders) return forbidden("a record has more than 65,535 headers");
+    if (count > kMaxHeaders) broken_rule_ = "a record has more than 65,535 headers";
     for (; count > 0; --count) {
       std::int64_t name = 0;
       std::int64_t value = 0;
       if (!skip_sized(name) || name < 0 || !skip_sized(value)) return malformed("headers cut off");
-      if (name > kMaxHeaderName) return forbidden("the name of a header has more than 65,535 bytes");
+      if (name > kMaxHeaderName) broken_rule_ = "the name of a header has more than 65,535 bytes";
     }
     return {};
   }
 
-  Status check_time(std::uint32_t index, std::int64_t delta) {
+  void check_time(std::uint32_t index, std::int64_t delta) {
     const auto time = static_cast<std::int64_t>(static_cast<std::uint64_t>(header_.first_timestamp_ms) +
                                                 static_cast<std::uint64_t>(delta));
     latest_ms_ = index == 0 ? time : std::max(latest_ms_, time);
     const bool in_bounds = time <= rules_.latest_ms && (time >= rules_.earliest_ms || time == -1);
-    if (in_bounds || rules_.append_time_ms) return {};
-    const bool late = time > rules_.latest_ms;
-    return fail(
-        ErrorCode::kInvalidTimestamp,
-        fmt::format("a record's timestamp is {}, too far in the {}: message.timestamp.{}.max.ms allows {}", time,
-                    late ? "future" : "past", late ? "after" : "before", late ? rules_.latest_ms : rules_.earliest_ms));
+    if (in_bounds || rules_.append_time_ms) return;
+    refuse(index, ErrorCode::kInvalidTimestamp, [&] {
+      const bool late = time > rules_.latest_ms;
+      return fmt::format("a record's timestamp is {}, too far in the {}: message.timestamp.{}.max.ms allows {}", time,
+                         late ? "future" : "past", late ? "after" : "before",
+                         late ? rules_.latest_ms : rules_.earliest_ms);
+    });
   }
 
   /// Skips a length and so many bytes. A length of -1 means null.
@@ -175,8 +197,12 @@ class RecordWalk {
   const BatchHeader& header_;
   const BatchRules& rules_;
   RecordBytes bytes_;
-  std::uint64_t content_ = 0;  // bytes of the current record's key, value and headers
+  InvalidRecords* const invalid_;      // may be null
+  std::uint64_t content_ = 0;          // bytes of the current record's key, value and headers
+  const char* broken_rule_ = nullptr;  // by the current record
   std::int64_t latest_ms_ = 0;
+  Status refusal_;  // for the invalid records so far
+  std::vector<InvalidRecords::Record> listed_;
 };
 
 Status check_header(const BatchHeader& header) {
@@ -228,12 +254,13 @@ Result<CheckedBatch> CheckedBatch::check(std::string_view bytes, const BatchRule
   return check(bytes, rules, budget);
 }
 
-Result<CheckedBatch> CheckedBatch::check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget) {
+Result<CheckedBatch> CheckedBatch::check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget,
+                                         InvalidRecords* invalid) {
   WALRUS_TRY(spend(budget, bytes.size() + kSetupBytes));
   WALRUS_ASSIGN(BatchHeader header, check_batch(bytes));
   WALRUS_TRY(check_header(header));
   WALRUS_ASSIGN(RecordBytes records, open_records(header, bytes.substr(kBatchHeaderBytes), budget));
-  WALRUS_ASSIGN(const std::int64_t latest_ms, RecordWalk(header, rules, std::move(records)).run());
+  WALRUS_ASSIGN(const std::int64_t latest_ms, RecordWalk(header, rules, std::move(records), invalid).run());
 
   const bool time_is_correct = header.max_timestamp_ms == latest_ms && !rules.append_time_ms;
   std::string checked(bytes);

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/limits.h"
 #include "base/result.h"
@@ -28,6 +29,16 @@ struct BatchRules {
   std::optional<std::int64_t> append_time_ms = {};  ///< replaces the producer's timestamps (LogAppendTime)
 };
 
+/// The records for which a batch was refused, though it is well-formed. Its other records can be sent again.
+struct InvalidRecords {
+  struct Record {
+    std::uint32_t index = 0;  ///< in the batch
+    std::string reason = {};  ///< of the first few only
+  };
+  std::size_t max_count = 0;  ///< later ones are not listed
+  std::vector<Record> listed = {};
+};
+
 class CheckedBatch {
  public:
   /// `bytes` must be one batch as a producer sends it, with the base offset 0. kCorrupt for a wrong CRC or shape.
@@ -36,8 +47,9 @@ class CheckedBatch {
   /// framing that some consumers cannot. kInvalidTimestamp for one out of bounds. kUnsupported for an unknown codec.
   static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules);
   /// The same, and subtracts the bytes processed (as received, plus decompressed) from `budget`. When that runs out, it
-  /// is 0 afterwards and the error is kOverloaded.
-  static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget);
+  /// is 0 afterwards and the error is kOverloaded. If the error is about single records, `invalid` lists them.
+  static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget,
+                                    InvalidRecords* invalid = nullptr);
 
   const BatchHeader& header() const { return header_; }
   const std::string& bytes() const { return bytes_; }

@@ -58,7 +58,7 @@ def differences(kafka, walrus, path=""):
         ours, theirs = by_identity(walrus), by_identity(kafka)
         for key in theirs | ours:
             yield from differences(theirs.get(key, ABSENT), ours.get(key, ABSENT), f"{path}[{key}]")
-    elif kafka != walrus:
+    elif bool(kafka) != bool(walrus) if path.endswith(".Documentation") else kafka != walrus:
         yield Difference(path, kafka, walrus)
 
 

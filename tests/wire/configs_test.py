@@ -3,10 +3,11 @@
 import json
 import time
 
+from batches import make_batch
 from kafka_versions import VersionsCase
 from nodes import Client as TextClient, until
 
-TOO_LARGE, UNKNOWN_TOPIC_ID = 10, 100
+TOO_LARGE, INVALID_TIMESTAMP, UNKNOWN_TOPIC_ID = 10, 32, 100
 
 
 def now_ms():
@@ -17,6 +18,33 @@ class ConfigsTest(VersionsCase):
     def shown(self, client, topic):
         configs = client.ask("DescribeConfigs", 4, {"Resources": [{"ResourceType": 2, "ResourceName": topic}]})["Results"][0]["Configs"]
         return {config["Name"]: config["Value"] for config in configs}
+
+    def test_each_config_has_documentation_and_its_default_as_a_synonym(self):
+        client = self.client(self.start("--default-retention-ms", "7000").kafka_port)
+        client.create("logs", retention_ms=5000)
+        resources = [{"ResourceType": kind, "ResourceName": name} for kind, name in ((2, "logs"), (4, "1"), (32, "mail"))]
+        asked = {"Resources": resources, "IncludeSynonyms": True, "IncludeDocumentation": True}
+        results = client.ask("DescribeConfigs", 4, asked)["Results"]
+        topic, broker, group = ({config["Name"]: config for config in result["Configs"]} for result in results)
+        self.assertTrue(group)
+        self.assertEqual([name for name, config in (topic | broker | group).items() if not config["Documentation"]], [])
+        self.assertEqual([(each["Name"], each["Value"]) for each in topic["retention.ms"]["Synonyms"]],
+                         [("retention.ms", "5000"), ("log.retention.ms", "7000")])
+        self.assertEqual((broker["log.retention.ms"]["Value"], broker["log.cleaner.enable"]["Value"]), ("7000", "true"))
+
+    def test_the_response_lists_the_records_that_break_a_config(self):
+        client = self.client(self.start().kafka_port)
+        topic = client.create("logs", message_timestamp_after_max_ms=60_000)
+
+        def refusal(times):
+            data = {"TopicId": topic["TopicId"],
+                    "PartitionData": [{"Index": 0, "Records": make_batch({"times": times, "size": 1}, now_ms(), -1)}]}
+            return client.ask("Produce", 13, {"Acks": -1, "TimeoutMs": 60000, "TopicData": [data]})["Responses"][0]["PartitionResponses"][0]
+        refused = refusal([0, 7_200_000, 0, 7_200_000])
+        self.assertEqual((refused["ErrorCode"], [each["BatchIndex"] for each in refused["RecordErrors"]]), (INVALID_TIMESTAMP, [1, 3]))
+        self.assertIn("message.timestamp.after.max.ms", refused["RecordErrors"][0]["BatchIndexErrorMessage"])
+        self.assertEqual(len(refusal([7_200_000] * 11_000)["RecordErrors"]), 10_000)
+        self.assertEqual(client.fetch(topic, 0)[0]["HighWatermark"], 0)
 
     def test_segments_roll_by_size_and_by_age(self):
         node = self.start()

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <ranges>
 #include <set>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,6 +13,7 @@
 #include "admin/topics.h"
 #include "kafka/broker_configs.h"
 #include "kafka/brokers.h"
+#include "kafka/config_help.h"
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
@@ -25,20 +27,39 @@ using metadata::Resource;
 
 // Describing.
 
-DescribeConfigsResponse::Config describe(const admin::TopicConfig& config, ResourceType of, bool wants_synonyms) {
+DescribeConfigsResponse::Config describe(const admin::TopicConfig& config, ResourceType of) {
   const bool of_node = of == ResourceType::kNode;
   const ConfigSource source = config.is_default            ? ConfigSource::kDefault
                               : of_node                    ? ConfigSource::kNode
                               : of == ResourceType::kGroup ? ConfigSource::kGroup
                                                            : ConfigSource::kTopic;
-  DescribeConfigsResponse::Config described{.name = config.name,
-                                            .value = config.value,
-                                            .read_only = of_node,
-                                            .is_default = config.is_default,
-                                            .source = source,
-                                            .type = static_cast<std::int8_t>(config.type)};
-  if (wants_synonyms) described.synonyms = {{.name = config.name, .value = config.value, .source = source}};
-  return described;
+  return {.name = config.name,
+          .value = config.value,
+          .read_only = of_node,
+          .is_default = config.is_default,
+          .source = source,
+          .type = static_cast<std::int8_t>(config.type)};
+}
+
+/// The configs of a topic or group for which none is set.
+std::vector<admin::TopicConfig> default_configs(const Context& context, ResourceType of) {
+  const metadata::ViewPtr view = context.metadata.view();
+  const admin::TopicDefaults& defaults = context.options.topic_defaults;
+  if (of == ResourceType::kTopic) return admin::all_configs(*view, {}, defaults.replicas, defaults);
+  return of == ResourceType::kGroup ? admin::all_group_configs(*view, "") : std::vector<admin::TopicConfig>();
+}
+
+/// The value that is set, then the broker config that would apply otherwise: tools show that as the default.
+void add_synonyms(DescribeConfigsResponse::Config& config, std::span<const admin::TopicConfig> defaults) {
+  if (!config.is_default || defaults.empty()) {
+    config.synonyms.push_back({.name = config.name, .value = config.value, .source = config.source});
+  }
+  const ConfigHelp* const help = find_config_help(config.name);
+  const auto fallback = std::ranges::find(defaults, config.name, &admin::TopicConfig::name);
+  if (help == nullptr || help->broker_name.empty() || fallback == defaults.end()) return;
+  config.synonyms.push_back({.name = std::string(help->broker_name),
+                             .value = config.is_default ? config.value : fallback->value,
+                             .source = ConfigSource::kDefault});
 }
 
 /// On an error, sets it in `resource_response` and returns no configs.
@@ -186,9 +207,14 @@ void handle_describe_configs(const Context& context, const Caller& caller, Owned
     resource_response.name = resource_request.name;
     std::set<std::string_view> keys;
     if (resource_request.keys) keys.insert(resource_request.keys->begin(), resource_request.keys->end());
+    const auto defaults =
+        request->wants_synonyms ? default_configs(context, resource_request.type) : std::vector<admin::TopicConfig>();
     for (const admin::TopicConfig& config : configs_of_resource(context, requester, resource_response)) {
       if (!keys.empty() && !keys.contains(config.name)) continue;
-      resource_response.configs.push_back(describe(config, resource_request.type, request->wants_synonyms));
+      auto& described = resource_response.configs.emplace_back(describe(config, resource_request.type));
+      if (request->wants_synonyms) add_synonyms(described, defaults);
+      const ConfigHelp* const help = request->wants_documentation ? find_config_help(config.name) : nullptr;
+      if (help != nullptr) described.documentation = help->documentation;
     }
   };
   respond_in_steps(context, caller, DescribeConfigsResponse(), std::move(responder), request->resources.size(),

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "admin/topic_configs.h"
+#include "base/bytes.h"
 #include "broker/batch_writer.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/transactions.h"
@@ -31,6 +32,8 @@ constexpr std::uint64_t kCheckStepBytes = 4 * limits::kMiB;
 /// A request is validated inline, not in the slow lane, if it decompresses to at most this many times its size.
 constexpr std::uint64_t kUsualCompressionRatio = 32;
 constexpr std::uint64_t kMinCheckBytes = 64 * limits::kKiB;
+/// Of one response. A few compressed bytes can hold many invalid records.
+constexpr std::size_t kMaxRecordErrors = 10'000;
 
 /// write_error() with the codes that are specific to record batches.
 KafkaError batch_error(ErrorCode code) {
@@ -45,6 +48,14 @@ KafkaError check_error(ErrorCode code, std::string_view records) {
   const auto header = storage::parse_batch_header(records);
   const bool damaged = header && header->size == records.size() && !storage::check_batch(records);
   return damaged ? KafkaError::kCorruptMessage : KafkaError::kInvalidRecord;
+}
+
+/// Whether Kafka tells the log start offset with this refusal: only for one whole batch with the right checksum.
+bool has_start_offset(KafkaError error, std::string_view records) {
+  constexpr std::size_t kLengthAt = 8;
+  constexpr std::size_t kLengthEnd = 12;
+  return error != KafkaError::kCorruptMessage && records.size() >= kLengthEnd &&
+         load_big<std::uint32_t>(records.data() + kLengthAt) == records.size() - kLengthEnd;
 }
 
 /// Why a batch cannot join its transaction. It was not written, so the client may retry after any transient error.
@@ -155,13 +166,17 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   /// Validates the next batch and subtracts the cost from `budget`. False when the budget is too small.
   bool check_next(std::uint64_t& budget) {
     Unchecked& next = unchecked_[checked_];
-    auto batch = storage::CheckedBatch::check(next.records, next.rules, budget);
+    storage::InvalidRecords invalid{.max_count = kMaxRecordErrors - record_errors_};
+    auto batch = storage::CheckedBatch::check(next.records, next.rules, budget, &invalid);
     if (!batch && budget == 0) return false;
     ++checked_;
     const KafkaError error = batch ? KafkaError::kNone : check_error(batch.error().code, next.records);
+    if (batch || has_start_offset(error, next.records)) {
+      next.partition_response->start_offset = static_cast<std::int64_t>(next.partition->start().value());
+    }
     std::string().swap(next.kept);
-    next.partition_response->start_offset = static_cast<std::int64_t>(next.partition->start().value());
     if (!batch) {
+      list_record_errors(std::move(invalid), *next.partition_response);
       refuse_part(*next.partition_response, error, batch.error().message());
       return true;
     }
@@ -170,8 +185,8 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
       return true;
     }
     if (const KafkaError refused = note_transaction(batch->header(), *next.partition); refused != KafkaError::kNone) {
-      refuse_part(*next.partition_response, refused,
-                  "its transactional id is missing, or it has batches of two producers");
+      refuse_outside_transaction(*next.partition_response, refused,
+                                 "its transactional id is missing, or it has batches of two producers");
       return true;
     }
     next.partition_response->append_time_ms = next.rules.append_time_ms.value_or(-1);
@@ -184,6 +199,22 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
                        .needs_min_insync = acks_ == -1,
                        .id = responder_.version() >= ProduceRequest::kByIdSince ? next.partition->id : PartitionId()});
     return true;
+  }
+
+  /// Clients fail these records as invalid, and tell the application that it may send the others again.
+  void list_record_errors(storage::InvalidRecords invalid, ProduceResponse::Partition& partition_response) {
+    record_errors_ += invalid.listed.size();
+    for (storage::InvalidRecords::Record& record : invalid.listed) {
+      auto& listed = partition_response.record_errors.emplace_back();
+      listed.index = static_cast<std::int32_t>(record.index);
+      if (!record.reason.empty()) listed.message = std::move(record.reason);
+    }
+  }
+
+  void refuse_outside_transaction(ProduceResponse::Partition& partition_response, KafkaError error,
+                                  std::string message) {
+    partition_response.start_offset = -1;
+    refuse_part(partition_response, error, std::move(message));
   }
 
   KafkaError note_transaction(const storage::BatchHeader& batch, const metadata::PartitionInfo& partition) {
@@ -227,8 +258,8 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
         if (ticket && awaits_first) ticket->starts_at_zero = true;
       }
       if (!ticket) {
-        refuse_part(*responses[i], admission_error(ticket.error().code, responder_.version()),
-                    ticket.error().message());
+        refuse_outside_transaction(*responses[i], admission_error(ticket.error().code, responder_.version()),
+                                   ticket.error().message());
         continue;
       }
       writes[i].transaction = *ticket;
@@ -280,7 +311,8 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   const std::int16_t acks_;
   const io::Duration timeout_;
   std::vector<Unchecked> unchecked_;
-  std::size_t checked_ = 0;  // index of the next one in unchecked_
+  std::size_t checked_ = 0;        // index of the next one in unchecked_
+  std::size_t record_errors_ = 0;  // in the response
   std::uint64_t request_bytes_ = 0;
   std::uint64_t request_budget_ = limits::kMaxDecompressedRequestBytes;  // what the slow lane may still spend
   std::vector<broker::BatchWriter::Write> writes_;

@@ -42,5 +42,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   batch += input.substr(2);
   storage::store_batch_header(batch, header);
   if (const auto checked = storage::CheckedBatch::check(batch, {})) read_whole(*checked);
+  storage::InvalidRecords invalid{.max_count = 100};
+  std::uint64_t budget = UINT64_MAX;
+  const bool valid =
+      storage::CheckedBatch::check(batch, {.needs_keys = true, .latest_ms = 0}, budget, &invalid).has_value();
+  WALRUS_ASSERT(invalid.listed.size() <= (valid ? 0 : std::min<std::size_t>(header.records, invalid.max_count)));
   return 0;
 }

@@ -200,6 +200,35 @@ TEST(CheckedBatch, WhatAClientMustNotWriteIsRefused) {
   EXPECT_EQ(refusal(without_key.finish(Offset(0)), {.needs_keys = true}), ErrorCode::kInvalidArgument);
 }
 
+TEST(CheckedBatch, ListsExactlyItsInvalidRecords) {
+  std::mt19937_64 random(test_seed());
+  for (const Codec codec : kCodecs) {
+    BatchBuilder builder;
+    std::vector<std::uint32_t> expected;
+    bool any_late = false;
+    for (std::uint32_t index = 0; index < 200; ++index) {
+      const bool keyless = index == 7 || random() % 10 == 0;
+      const bool late = random() % 200 == 0;
+      builder.add(keyless ? std::nullopt : std::optional<std::string_view>("k"), "v", {}, late ? kNow + 1 : kNow);
+      if (keyless || late) expected.push_back(index);
+      any_late = any_late || (late && !keyless);
+    }
+    const std::string batch = compressed_batch(builder.finish(Offset(0)), codec);
+    for (const std::size_t max_count : {std::size_t{200}, std::size_t{1}}) {
+      InvalidRecords invalid{.max_count = max_count};
+      std::uint64_t budget = limits::kMiB;
+      const auto checked = CheckedBatch::check(batch, {.needs_keys = true, .latest_ms = kNow}, budget, &invalid);
+      ASSERT_FALSE(checked);
+      EXPECT_EQ(checked.error().code, any_late ? ErrorCode::kInvalidTimestamp : ErrorCode::kInvalidArgument);
+      std::vector<std::uint32_t> listed;
+      for (const InvalidRecords::Record& record : invalid.listed) listed.push_back(record.index);
+      expected.resize(std::min(expected.size(), max_count));
+      EXPECT_EQ(listed, expected);
+      EXPECT_NE(invalid.listed.at(0).reason, "");
+    }
+  }
+}
+
 TEST(CheckedBatch, CountsThatDoNotFitAreCorrupt) {
   for (const Codec codec : kCodecs) {
     const std::string good = compressed_batch(small_batch(), codec);
