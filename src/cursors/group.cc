@@ -90,6 +90,8 @@ void Group::execute(const GroupCall& call, GroupDone done) {
     case Verb::kAcknowledge:
     case Verb::kRelease:
     case Verb::kWatch:
+    case Verb::kTakeTurn:
+    case Verb::kEndTurn:
       return execute_for_share_group(call, std::move(done));
     case Verb::kForget:
     case Verb::kList:
@@ -106,6 +108,7 @@ void Group::execute_for_share_group(const GroupCall& call, GroupDone done) {
   if (!work_) return done(fail(ErrorCode::kNotFound, "the group is no work queue"));
   if (call.verb == Verb::kAcknowledge) return work_->acknowledge(call.share, std::move(done));
   if (call.verb == Verb::kRelease) return work_->release(call.share.holder, std::move(done));
+  if (call.verb == Verb::kTakeTurn || call.verb == Verb::kEndTurn) return done(work_->change_turn(call));
   work_->lease(call, std::move(done));
 }
 

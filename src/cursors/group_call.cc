@@ -70,7 +70,7 @@ bool within_bounds(const GroupCall& call) {
 }  // namespace
 
 Result<GroupCall> read_call(const peer::Group& from) {
-  if (from.verb() < 1 || from.verb() > static_cast<std::uint32_t>(GroupCall::Verb::kWatch)) {
+  if (from.verb() < 1 || from.verb() > static_cast<std::uint32_t>(GroupCall::Verb::kEndTurn)) {
     return fail(ErrorCode::kUnsupported,
                 fmt::format("request {} about a group is not known to this version of walrusd", from.verb()));
   }

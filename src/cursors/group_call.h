@@ -65,6 +65,8 @@ struct GroupCall {
     kAcknowledge = 14,  ///< all or nothing; kConflict unless the holder's member has the records
     kRelease = 15,      ///< ends the leases of a holder; with session 0, those of all its sessions
     kWatch = 16,        ///< waits until records can be leased
+    kTakeTurn = 17,     ///< of the holder's session (member_turns.h); kConflict while another one has it
+    kEndTurn = 18,
   };
   Verb verb = Verb::kList;
   std::string group;

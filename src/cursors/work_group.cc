@@ -267,6 +267,15 @@ void WorkGroup::release(metadata::LeaseHolder holder, GroupDone done) {
   on_leases_ended(std::move(done));
 }
 
+Result<GroupResponse> WorkGroup::change_turn(const GroupCall& call) {
+  if (call.verb == GroupCall::Verb::kEndTurn) {
+    turns_.end(call.share.holder);
+  } else if (!turns_.take(call.share.holder, group_.context().loop.now())) {
+    return fail(ErrorCode::kConflict, "the member has a last attempt from another session");
+  }
+  return GroupResponse();
+}
+
 void WorkGroup::on_leases_ended(GroupDone done) {
   group_.record().mark_changed();
   group_.respond_when_written(std::move(done));

@@ -9,6 +9,7 @@
 
 #include "cursors/dead_letters.h"
 #include "cursors/group_call.h"
+#include "cursors/member_turns.h"
 #include "cursors/parked_reads.h"
 #include "cursors/work_queue.h"
 #include "metadata.pb.h"
@@ -41,6 +42,7 @@ class WorkGroup {
   void share(bool is_new, const Principal* user, GroupDone done);
   void acknowledge(const ShareArguments& share, GroupDone done);
   void release(metadata::LeaseHolder holder, GroupDone done);
+  Result<GroupResponse> change_turn(const GroupCall& call);
   /// Applies the configs that the queue's share group has now.
   void follow_configs();
 
@@ -79,6 +81,7 @@ class WorkGroup {
   Group& group_;
   WorkQueue queue_;
   DeadLetters dead_letters_;
+  MemberTurns turns_;
   metadata::QueueSettings own_settings_;  // queue_ has those in effect
   bool handing_over_ = false;
   bool leasing_ = false;  // records are being read for a lease

@@ -23,7 +23,8 @@ ShareSession::ShareSession(const Context& context, ShareSessionDirectory::Name n
       directory_(context.share_sessions),
       name_(std::move(name)),
       holder_{.member = name_hash(name_.second) | 1U,
-              .session = static_cast<std::uint32_t>(context.loop.random()) | 1U} {}
+              .session = static_cast<std::uint32_t>(context.loop.random()) | 1U},
+      turn_(context, name_.first, holder_) {}
 
 ShareSession::~ShareSession() {
   clear();
@@ -89,6 +90,8 @@ void ShareSession::watch(const Key& key, const std::string& partition) {
                self->wake();
              });
 }
+
+bool ShareSession::has_last_attempt() const { return deliveries_.has_last_attempt(context_.loop.now()); }
 
 void ShareSession::wake() {
   if (on_ready_) std::exchange(on_ready_, nullptr)();

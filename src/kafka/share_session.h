@@ -5,7 +5,7 @@
 // its leader, and costs later fetches nothing until it is ready again.
 //
 // A record at its last attempt must be alone with the member. So a partition that has one next is asked by itself, once
-// the member has finished all else, and nothing follows until it has finished that record.
+// the member has finished all else and it is this session's turn. Nothing follows until it has finished that record.
 //
 // A session ends with its connection, and the records that it has on lease are released. Not so when the node stops:
 // the member is still at work then. Loop thread only.
@@ -25,6 +25,7 @@
 #include "kafka/errors.h"
 #include "kafka/share_deliveries.h"
 #include "kafka/share_session_directory.h"
+#include "kafka/share_turn.h"
 #include "metadata/state/groups.h"
 
 namespace walrus::kafka {
@@ -61,6 +62,8 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
   void await_ready(std::function<void()> on_ready) { on_ready_ = std::move(on_ready); }
 
   ShareDeliveries& deliveries() { return deliveries_; }
+  bool has_last_attempt() const;
+  ShareTurn& turn() { return turn_; }
   /// The partition's next record is at its last attempt.
   void note_last_attempt(const Key& key) {
     if (contains(key)) last_attempts_.insert(key);
@@ -91,6 +94,7 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
   std::set<Key> last_attempts_;
   Key last_asked_;
   ShareDeliveries deliveries_;
+  ShareTurn turn_;
   std::set<std::string> leased_;
   std::function<void()> on_ready_;
   bool ended_ = false;

@@ -23,10 +23,10 @@ def configure(client, configs, group="mail"):
 class Member:
     """Of the share group `mail`. A record is its partition, its offset and its delivery count."""
 
-    def __init__(self, client, topic="jobs", name="a"):
+    def __init__(self, client, topic="jobs", name="a", joins=True):
         self.client, self.named, self.epoch = client, {"GroupId": "mail", "MemberId": name}, -1
         self.topic = until(lambda: (found := client.metadata(topic)["Topics"][0])["ErrorCode"] == 0 and found["TopicId"], "the topic")
-        until(lambda: self.beat(SubscribedTopicNames=[topic]) == 0, "a coordinator")
+        until(lambda: not joins or self.beat(SubscribedTopicNames=[topic]) == 0, "a coordinator")
 
     def beat(self, **fields):
         return self.client.ask("ShareGroupHeartbeat", 1, self.named | fields)["ErrorCode"]
@@ -142,6 +142,17 @@ class Deliveries(QueueCase):
         self.assertEqual(member.poll() + member.poll(), [])
         member.acknowledge([(0, 0, 2)], ACCEPT)
         self.assertEqual(member.take(), [(1, 1, 1)])
+
+    def test_the_sessions_of_a_member_take_turns_with_last_attempts(self):
+        self.fill(2, 1, {"share.delivery.count.limit": "2", "share.record.lock.duration.ms": "3600000"})
+        here = self.member()
+        there = Member(self.client(self.start(number=2, first=self.server).kafka_port), joins=False)
+        for partition, session in enumerate((here, there)):
+            session.acknowledge(session.take(partition), RELEASE)
+        self.assertEqual(here.take(0), [(0, 0, 2)])
+        self.assertEqual(there.poll(1) + there.poll(1), [])
+        here.acknowledge([(0, 0, 2)], ACCEPT)
+        self.assertEqual(there.take(1), [(1, 0, 2)])
 
     def test_a_member_acknowledges_and_closes_through_other_connections(self):
         self.fill(1, 3, {"share.record.lock.duration.ms": "3600000"})

@@ -135,11 +135,13 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
       return refuse(outcome, KafkaError::kInvalidRecordState, "the group's config does not allow renewals");
     }
     session_->note_leases(partition->name);  // they may be from an earlier session
+    const bool had_last_attempt = session_->has_last_attempt();
     std::vector<ShareDeliveries::Range> renewed;
     for (const Acknowledgement& one : *ranges) {
       const ShareDeliveries::Range range{key, one.first, one.last};
       one.type == Acknowledgement::Type::kRenew ? renewed.push_back(range) : session_->deliveries().finish(range);
     }
+    if (had_last_attempt && !session_->has_last_attempt()) session_->turn().end();
     call(partition->name,
          {.verb = QueueVerb::kAcknowledge,
           .share = {.holder = session_->holder(), .acknowledgements = *std::move(ranges)}},
@@ -173,6 +175,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
   void advance() {
     timer_.cancel();
     if (is_fetch()) session_->await_ready(nullptr);
+    if (acquiring_ == 0 && std::exchange(has_turn_, false)) settle_turn();
     if (acquiring_ > 0 || (max_records_ > 0 && !has_result_ && go_on_fetching())) return;
     has_result_ = true;
     if (writing_ == 0 && std::exchange(closes_, false)) {
@@ -198,26 +201,43 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     // An ACL may have been revoked while the request waited.
     const bool allowed = caller_.may(metadata::Operation::kRead, metadata::Resource::kGroup, session_->group());
     if (!allowed || session_->size() == 0) return false;
-    if (session_->deliveries().has_last_attempt(context_.loop.now())) return wait_for_member(wait);
+    if (session_->has_last_attempt()) return wait_for_member(wait);
     if (session_->awaits_last_attempt()) return acquire_last_attempt(wait);
     if (is_late && unasked_ == 0) return false;
     const std::vector<Key> ready = session_->next_ready(std::min<std::size_t>(kPartitionsAtOnce, max_records_));
     unasked_ -= std::min(unasked_, ready.size());
     for (const Key& key : ready) acquire(key, ready.size(), true);
     if (!ready.empty() || is_late) return acquiring_ > 0;
-    if (writing_ == 0 && fetch_responder_)
-      fetch_responder_->wait();  // a clean stop waits for the outcome of acknowledgements
+    // A clean stop waits for the outcome of acknowledgements.
+    if (writing_ == 0 && fetch_responder_) fetch_responder_->wait();
     session_->await_ready([self = shared_from_this()] { self->advance(); });
     timer_ = context_.loop.after(wait, [this] { shared_from_this()->advance(); });
     return true;
   }
 
-  /// A busy member only asks whether the record is still there, and once.
   bool acquire_last_attempt(io::Duration wait) {
-    const bool busy = session_->deliveries().any(context_.loop.now());
-    if (busy && std::exchange(asked_while_busy_, true)) return wait_for_member(wait);
-    acquire(session_->take_last_attempt(), 1, busy);
-    return acquiring_ > 0;
+    if (member_is_busy_) return wait_for_member(wait);
+    const Key key = session_->take_last_attempt();
+    member_is_busy_ = session_->deliveries().any(context_.loop.now());
+    if (member_is_busy_) {
+      acquire(key, 1, true);  // only finds out whether another member has taken the record
+      return acquiring_ > 0;
+    }
+    ++acquiring_;
+    session_->turn().take([this, self = shared_from_this(), key](bool taken) {
+      member_is_busy_ = !taken;
+      has_turn_ = taken;
+      taken && session_->contains(key) ? acquire(key, 1, false) : session_->note_last_attempt(key);
+      --acquiring_;
+      advance();
+    });
+    return true;
+  }
+
+  /// The acquisition for which the session has taken its turn is over.
+  void settle_turn() {
+    if (!session_->has_last_attempt()) return session_->turn().end();
+    session_->turn().keep_while([session = session_.get()] { return session->has_last_attempt(); });
   }
 
   /// The fetch ends without records, but not at once: the client would ask again at once.
@@ -332,7 +352,8 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
   io::Timer timer_;
   bool closes_ = false;
   bool whole_batches_ = false;
-  bool asked_while_busy_ = false;
+  bool member_is_busy_ = false;  // so this fetch gets no last attempt
+  bool has_turn_ = false;
   bool has_result_ = false;
 };
 
