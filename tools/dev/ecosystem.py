@@ -99,6 +99,7 @@ CLIENTS = {
     "rdkafka": Client("rust", "target/debug/checks", library=True),
     "verifiable": Client("tools", "python3 verifiable.py", variants=("classic", "consumer")),
     "java-848": Client("java", "java -cp jars/* NewGroups.java"),
+    "java-share": Client("java", "java -cp jars/* ShareWorkers.java"),
     "confluent-kafka-848": Client("python", "venv/bin/python new_groups.py"),
     "confluent-kafka-slow": Client("python", "venv/bin/python slow_responses.py"),
     "franz-go-pattern": Client("go", "bin/pattern"),
