@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include "backup/check.h"
+#include "backup/choice.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
@@ -12,7 +13,7 @@ namespace walrus::cli {
 namespace {
 
 io::Flow<Result<ExitStatus>> print_checkpoints(bucket::Bucket& bucket) {
-  WALRUS_CO_ASSIGN(const backup::Catalog catalog, co_await backup::read_catalog(bucket));
+  WALRUS_CO_ASSIGN(const backup::Catalog catalog, co_await backup::read_histories(bucket));
   std::vector<TableRow> rows{{"TIMELINE", "CHECKPOINT", "STATE"}};
   std::string notes;
   for (const auto& [timeline, listing] : catalog) {
@@ -21,7 +22,12 @@ io::Flow<Result<ExitStatus>> print_checkpoints(bucket::Bucket& bucket) {
       rows.push_back({name, backup::time_text(each.time_ms), each.complete ? "complete" : "partial"});
     }
     for (const backup::Timeline ancestor : listing.ancestors) {
-      if (catalog.contains(ancestor)) notes += fmt::format("{} continues {}.\n", name, backup::timeline_name(ancestor));
+      const auto found = catalog.find(ancestor);
+      if (found == catalog.end()) continue;
+      const std::vector<backup::CheckpointName>& theirs = found->second.checkpoints;
+      const bool continues = theirs.empty() || backup::includes(catalog, timeline, theirs.back());
+      notes += fmt::format("{} {} {}.\n", name, continues ? "continues" : "has parted from",
+                           backup::timeline_name(ancestor));
     }
     WALRUS_CO_ASSIGN(const auto holds, co_await bucket.list(backup::holds_of(timeline)));
     for (const std::string& hold : holds) {
@@ -60,6 +66,15 @@ ExitStatus run_bucket(BucketCommandOptions options) {
       options.check ? print_check(bucket, {options.newest_only, options.quick}) : print_checkpoints(bucket));
   if (!status) print_error("the bucket cannot be read: " + status.error().detail);
   return status.value_or(ExitStatus::kUnreachable);
+}
+
+ExitStatus run_checkpoint(client::Connection& connection, const BucketCommandOptions& options) {
+  const std::chrono::milliseconds wait = std::chrono::seconds(options.wait_seconds);
+  const auto reply = ask(connection, fmt::format("CHECKPOINT wait={}", wait.count()), wait);
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  const std::size_t blank = reply->find(' ');
+  return print_text(fmt::format("The checkpoint is complete: timeline {}, recovery point {}\n", reply->substr(0, blank),
+                                reply->substr(blank + 1)));
 }
 
 }  // namespace walrus::cli

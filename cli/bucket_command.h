@@ -1,8 +1,13 @@
-// walrus-cli bucket list|check: reads a bucket directly. It needs no cluster and changes nothing. Main thread.
+// walrus-cli bucket list|check: read a bucket directly. They need no cluster and change nothing.
+// walrus-cli bucket checkpoint: asks the cluster. Main thread.
 #pragma once
+
+#include <cstdint>
 
 #include "bucket/open.h"
 #include "cli/exit_status.h"
+#include "protocol/text.h"
+#include "walrus/client/connection.h"
 
 namespace walrus::cli {
 
@@ -11,8 +16,10 @@ struct BucketCommandOptions {
   bool check = false;
   bool newest_only = false;
   bool quick = false;
+  std::uint32_t wait_seconds = protocol::CheckpointWait().ms / 1'000;
 };
 
 ExitStatus run_bucket(BucketCommandOptions options);
+ExitStatus run_checkpoint(client::Connection& connection, const BucketCommandOptions& options);
 
 }  // namespace walrus::cli

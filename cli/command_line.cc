@@ -215,11 +215,16 @@ void add_backup_commands(CLI::App& app, CommandLine& line) {
   importing->callback([&line] { line.command = Command::kImport; });
   importing->add_option("--topic", line.topic, "all records go to this topic")->check(reject_empty);
 
-  auto* bucket = app.add_subcommand("bucket", "read a bucket without a cluster: list, check");
+  auto* bucket = app.add_subcommand("bucket", "the backup in a bucket: list, check, checkpoint");
   bucket->require_subcommand(1)->ignore_case();
   auto* list = bucket->add_subcommand("list", "print the timelines and their checkpoints");
   auto* check = bucket->add_subcommand("check", "prove that every checkpoint can be restored; exit with 1 if not");
-  bucket->callback([&line] { line.command = Command::kBucket; });
+  auto* checkpoint = bucket->add_subcommand(
+      "checkpoint", "have the cluster take a checkpoint now, and wait until it is complete; exit with 1 if it is not");
+  checkpoint->add_option("--wait", line.bucket.wait_seconds, "seconds to wait at most (300)")
+      ->check(CLI::Range(1U, protocol::CheckpointWait::kMaxMs / 1'000));
+  bucket->callback(
+      [&line, checkpoint] { line.command = checkpoint->parsed() ? Command::kCheckpoint : Command::kBucket; });
   check->callback([&line] { line.bucket.check = true; });
   check->add_flag("--newest", line.bucket.newest_only, "only the newest checkpoint of each timeline");
   check->add_flag("--quick", line.bucket.quick, "read no records: their objects only have to exist");

@@ -40,6 +40,7 @@ enum class Command : std::uint8_t {
   kExport,
   kImport,
   kBucket,
+  kCheckpoint,
   kTopic,
   kNode,
   kTransaction,

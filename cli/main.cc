@@ -50,6 +50,8 @@ cli::ExitStatus run(const cli::CommandLine& line) {
     case cli::Command::kExport:
     case cli::Command::kBucket:
       break;
+    case cli::Command::kCheckpoint:
+      return cli::run_checkpoint(connection, line.bucket);
     case cli::Command::kTopic:
       return cli::run_topic(connection, line.topics);
     case cli::Command::kUser:

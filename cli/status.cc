@@ -202,7 +202,12 @@ std::string status_text(const OrderedJson& status) {
     text += fmt::format("\n{} topics; {} groups have not come to the newest segment\n", status.at("topics").dump(),
                         status.at("groups_behind").dump());
   }
-  if (status.contains("backup")) text += backup_line(status.at("backup"));
+  if (status.contains("backup")) {
+    text += backup_line(status.at("backup"));
+    for (const OrderedJson& notice : status.at("backup").value("notices", OrderedJson::array())) {
+      if (notice.is_string()) text += "Warning: " + notice.get<std::string>() + "\n";
+    }
+  }
   if (status.at("versions").size() > 1) text += "The nodes run different versions.\n";
   if (status.contains("rack_warning")) text += status.at("rack_warning").get<std::string>() + "\n";
   if (status.at("well").get<bool>()) return text + "All is well.\n";

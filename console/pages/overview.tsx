@@ -18,10 +18,13 @@ function BackupNote({ backup }: { backup: NonNullable<Cluster["backup"]> }) {
   if (backup.drill) return <p className="muted">This is a drill: {backup.bucket} is only read.</p>;
   const point = backup.recovery_point_ms === null ? "no complete checkpoint yet" : `recovery point ${dateTime(backup.recovery_point_ms)}`;
   return (
-    <p className="muted">
-      Backup{backup.bucket && ` to ${backup.bucket}`}: {point} · backlog {plain(bytes(backup.backlog_bytes))} ·{" "}
-      {plain(bytes(backup.remote_bytes))} only in the bucket
-    </p>
+    <>
+      <p className="muted">
+        Backup{backup.bucket && ` to ${backup.bucket}`}: {point} · backlog {plain(bytes(backup.backlog_bytes))} ·{" "}
+        {plain(bytes(backup.remote_bytes))} only in the bucket
+      </p>
+      {backup.notices.map((notice) => <p key={notice}><State tone="warning">{notice}</State></p>)}
+    </>
   );
 }
 

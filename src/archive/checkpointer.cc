@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "archive/checkpoint_plan.h"
+#include "archive/claim.h"
 #include "backup/catalog.h"
 #include "metadata/state/cluster_state.h"
 
@@ -13,6 +14,8 @@ constexpr auto kProgressPoll = std::chrono::milliseconds(100);
 constexpr auto kCutTimeout = std::chrono::seconds(5);
 constexpr auto kMinUploadTimeout = std::chrono::seconds(60);
 constexpr int kPollPauseFactor = 10;
+/// Until so many claims, a copy from before the upgrade may still turn up. Later only the sweep looks for one.
+constexpr std::uint64_t kClaimsWithListing = 1'000;
 
 io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
   const io::TimePoint began = context.loop.now();
@@ -31,6 +34,10 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
   }
   metadata::ArchiveState& state = *checkpoint.mutable_state()->mutable_archive();
   state.clear_staged();
+  // So the checkpoints of a timeline are of one history.
+  if (!progress.torn) {
+    WALRUS_CO_TRY(co_await claim_timeline(context, state.timeline(), context.metadata.view()->version()));
+  }
   const backup::CheckpointName name{.timeline = state.timeline(),
                                     .version = version,
                                     .time_ms = context.loop.wall_ms(),
@@ -45,6 +52,10 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
 }  // namespace
 
 io::Flow<Status> take_checkpoint(const Context& context, metadata::Version previous, io::Duration passed) {
+  const metadata::ViewPtr view = context.metadata.view();
+  if (const metadata::ArchiveState& state = view->archive().state; state.claim().number() < kClaimsWithListing) {
+    WALRUS_CO_TRY(co_await expect_own_checkpoints(context, state.timeline()));
+  }
   const std::int64_t began_ms = context.loop.wall_ms();
   metadata::ChangeArchive change;
   change.mutable_begin_checkpoint()->set_previous(previous);
@@ -53,8 +64,8 @@ io::Flow<Status> take_checkpoint(const Context& context, metadata::Version previ
   const Status completed = co_await complete_checkpoint(context, version, began_ms);
   change.mutable_end_checkpoint()->set_checkpoint(version);
   change.mutable_end_checkpoint()->set_recovery_point_ms(completed ? began_ms : 0);
-  WALRUS_CO_TRY(co_await context.propose(change));
-  co_return completed;
+  const auto ended = co_await context.propose(change);
+  co_return completed && !ended ? fail(ended.error()) : completed;
 }
 
 }  // namespace walrus::archive

@@ -1,7 +1,7 @@
 // Takes one checkpoint: begins it in Raft, waits until the uploads have reached the cuts, and writes it.
 //
 // Failure: if partitions stay behind, it writes a partial checkpoint unless that would be torn, and fails in both
-// cases. kConflict: another node has taken over, or a node has lost the bucket. Loop thread only.
+// cases. kConflict: another node has taken over, or a node has lost the bucket. kFenced: see claim.h. Loop thread only.
 #pragma once
 
 #include "archive/context.h"

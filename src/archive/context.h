@@ -19,6 +19,7 @@ struct Options {
   io::Duration keep;
   std::uint64_t bytes_per_second = 0;  ///< of one shard's uploads; 0: no limit
   std::size_t cache_bytes = 0;         ///< of one shard
+  std::int64_t directory_born_ns = 0;  ///< the birth time of the node's directory; 0: not known
 };
 
 /// Of a node. Any thread.

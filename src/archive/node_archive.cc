@@ -4,11 +4,14 @@
 
 #include <algorithm>
 
+#include "archive/checkpoint_request.h"
 #include "archive/checkpointer.h"
+#include "archive/claim.h"
 #include "archive/sweep.h"
-#include "backup/catalog.h"
-#include "backup/upload_index.h"
+#include "archive/timeline.h"
 #include "base/log.h"
+#include "metadata/state/archive_claims.h"
+#include "metadata/state/archive_notices.h"
 
 namespace walrus::archive {
 namespace {
@@ -18,7 +21,9 @@ constexpr io::Duration kMaxRetryPause = std::chrono::seconds(10);
 constexpr io::Duration kMaxSweepPause = std::chrono::hours(3);
 constexpr int kSweepsPerWindow = 24;
 constexpr std::size_t kMaxReportedErrorBytes = 1'024;
+constexpr auto kCopyClaimPause = std::chrono::seconds(1);
 const std::string kCheckpointWork = "checkpoint";
+const std::string kTimelineWork = "timeline";
 
 /// True if the view has this report already.
 io::Flow<bool> report_bucket(metadata::MetadataClient& metadata, NodeId self, metadata::NodeBucket report) {
@@ -34,6 +39,32 @@ io::Flow<bool> report_bucket(metadata::MetadataClient& metadata, NodeId self, me
   co_return false;
 }
 
+/// Also when another node's directory is a copy and this one is not: that shows the other to be a moved node.
+io::Flow<> report_directory(const Context& context) {
+  const metadata::ViewPtr view = context.metadata.view();
+  const metadata::NodeInfo* const node = view->find_node(context.options.self);
+  if (node == nullptr || view->level() < metadata::kClaimLevel) co_return;
+  const metadata::NodeDirectory* const own = metadata::directory_of_node(*view, node->id);
+  if (own != nullptr && own->born_ns() == context.options.directory_born_ns &&
+      (own->copied() || std::ranges::none_of(view->archive().state.directories(), &metadata::NodeDirectory::copied))) {
+    co_return;
+  }
+  metadata::ChangeArchive change;
+  change.mutable_directory()->set_node_id(node->id.value());
+  change.mutable_directory()->set_incarnation(node->incarnation);
+  change.mutable_directory()->set_born_ns(context.options.directory_born_ns);
+  (void)co_await context.propose(change);
+}
+
+/// It does not know yet whether the whole cluster runs on copies of its directories, or knows that it does.
+bool may_be_copy(const Context& context, const metadata::View& view) {
+  const metadata::NodeDirectory* const own = metadata::directory_of_node(view, context.options.self);
+  return view.level() >= metadata::kClaimLevel &&
+         (own == nullptr || own->born_ns() != context.options.directory_born_ns || own->copied());
+}
+
+io::Flow<> respond(io::Flow<Result<std::string>> work, NodeArchive::TextDone done) { done(co_await work); }
+
 }  // namespace
 
 io::Flow<> report_no_bucket(io::Loop& loop, metadata::MetadataClient& metadata, NodeId self) {
@@ -42,6 +73,7 @@ io::Flow<> report_no_bucket(io::Loop& loop, metadata::MetadataClient& metadata, 
 
 NodeArchive::NodeArchive(Context context) : context_(std::move(context)) {
   reporting_.start(keep_reporting());
+  timeline_.start(keep_timeline());
   checkpointing_.start(keep_checkpointing());
   sweeping_.start(keep_sweeping());
 }
@@ -56,6 +88,24 @@ bool NodeArchive::coordinates(const metadata::View& view) const {
   const auto first = std::ranges::find_if(view.nodes(), [&](const auto& node) { return view.is_up(node.first); });
   return first != view.nodes().end() && first->first == context_.options.self && !view.archive().state.drill() &&
          metadata::all_nodes_name(view, context_.options.location);
+}
+
+bool NodeArchive::may_write(const metadata::View& view) const {
+  return coordinates(view) && metadata::bucket_is_usable(view) && view.archive().state.timeline() != contested_ &&
+         !may_be_copy(context_, view);
+}
+
+void NodeArchive::note(const std::string& work, backup::Timeline timeline, const Status& outcome) {
+  if (outcome || outcome.error().code != ErrorCode::kFenced) return note(work, outcome);
+  if (std::exchange(contested_, timeline) != timeline) log::warn("bucket: {}", outcome.error().detail);
+}
+
+void NodeArchive::log_notices(const metadata::View& view) {
+  std::vector<std::string> notices = metadata::bucket_notices(view);
+  for (const std::string& notice : notices) {
+    if (std::ranges::find(notices_, notice) == notices_.end()) log::warn("bucket: {}", notice);
+  }
+  notices_ = std::move(notices);
 }
 
 void NodeArchive::note(const std::string& work, const Status& outcome) {
@@ -82,7 +132,9 @@ io::Flow<> NodeArchive::keep_reporting() {
   backup::Timeline probed = 0;
   for (io::TimePoint next_probe;;) {
     co_await io::delay(context_.loop, kNodePoll);
+    co_await report_directory(context_);
     const metadata::ViewPtr view = context_.metadata.view();
+    log_notices(*view);
     const metadata::ArchiveState& state = view->archive().state;
     if (state.location() == report.location() && (state.timeline() != probed || context_.loop.now() >= next_probe)) {
       probed = state.timeline();
@@ -97,10 +149,56 @@ io::Flow<> NodeArchive::keep_reporting() {
   }
 }
 
+/// Begins a timeline when one is needed, and completes the claims that evictions and copies wait for.
+io::Flow<> NodeArchive::keep_timeline() {
+  for (;;) {
+    co_await io::delay(context_.loop, kNodePoll);
+    const metadata::ViewPtr view = context_.metadata.view();
+    const metadata::ArchiveState& state = view->archive().state;
+    const bool must_leave = state.location() != context_.options.location || state.timeline() == contested_ ||
+                            (metadata::runs_on_copies(*view) && metadata::bucket_is_usable(*view));
+    Status outcome;
+    if (coordinates(*view) && must_leave) {
+      outcome = co_await next_timeline(view);
+    } else if (may_write(*view) && metadata::claim_in_flight(state)) {
+      outcome = co_await claim_timeline(context_, state.timeline(), state.confirmed());
+    } else if (may_write(*view) && !state.copies().empty()) {
+      co_await io::delay(context_.loop, kCopyClaimPause);  // one claim for many
+      outcome = co_await claim_timeline(context_, state.timeline(), context_.metadata.view()->version());
+    }
+    note(kTimelineWork, state.timeline(), outcome);
+    if (!outcome && outcome.error().code != ErrorCode::kFenced) {
+      co_await io::delay(context_.loop, std::min(context_.options.interval, kMaxRetryPause));
+    }
+  }
+}
+
+io::Flow<Status> NodeArchive::next_timeline(metadata::ViewPtr view) {
+  const metadata::ArchiveState& state = view->archive().state;
+  if (next_timeline_ == 0 || next_timeline_ == state.timeline()) {
+    next_timeline_ = metadata::unique_random(context_.loop);
+  }
+  if (state.location() != context_.options.location) {
+    WALRUS_CO_TRY(co_await begin_timeline(context_, next_timeline_));
+  } else {
+    metadata::Fork fork;
+    fork.set_left(state.timeline());
+    fork.set_time_ms(context_.loop.wall_ms());
+    fork.set_copied(state.timeline() != contested_);
+    WALRUS_CO_TRY(co_await fork_timeline(context_, next_timeline_, fork));
+    if (view->level() < metadata::kClaimLevel) {  // the metadata has no place for it
+      note("fork", fail(ErrorCode::kFenced, metadata::fork_notice(fork, next_timeline_)));
+    }
+  }
+  next_timeline_ = 0;
+  co_return Status();
+}
+
 io::Flow<> NodeArchive::keep_checkpointing() {
   const io::Duration interval = context_.options.interval;
   metadata::Version last = 0;
-  io::TimePoint counted_until = context_.loop.now();  // the cluster's passed time has no moment after it
+  io::TimePoint counted_until = context_.loop.now();         // the cluster's passed time has no moment after it
+  std::pair<backup::Timeline, metadata::Version> attempted;  // the timeline and the request of the last attempt
   for (io::TimePoint due;;) {
     co_await io::delay(context_.loop, kNodePoll);
     const metadata::ViewPtr view = context_.metadata.view();
@@ -108,68 +206,42 @@ io::Flow<> NodeArchive::keep_checkpointing() {
     const io::TimePoint now = context_.loop.now();
     if (std::exchange(last, state.last_begun()) != state.last_begun()) counted_until = now;
     if (!coordinates(*view)) errors_.erase(kCheckpointWork);
-    if (!coordinates(*view) || now < due) continue;
-    Status outcome;
-    if (state.location() != context_.options.location) {
-      outcome = co_await begin_timeline(view);
-    } else if (metadata::bucket_is_usable(*view)) {
-      outcome = co_await take_checkpoint(context_, last, now - std::exchange(counted_until, now));
-      if (outcome) last = context_.metadata.view()->archive().state.last_begun();
-      due = now + interval;
-    }
-    note(kCheckpointWork, outcome);
-    if (!outcome) due = context_.loop.now() + std::min(interval, kMaxRetryPause);
+    const std::pair wanted(state.timeline(), state.last_requested());
+    if (!may_write(*view) || (now < due && wanted == attempted)) continue;
+    attempted = wanted;
+    Status outcome = co_await take_checkpoint(context_, last, now - std::exchange(counted_until, now));
+    if (outcome) last = context_.metadata.view()->archive().state.last_begun();
+    if (outcome) outcome = co_await report_others(context_);
+    note(kCheckpointWork, state.timeline(), outcome);
+    due = outcome ? now + interval : context_.loop.now() + std::min(interval, kMaxRetryPause);
   }
-}
-
-/// Segments that no node holds must be in the new bucket already, in the timeline that they have.
-io::Flow<Status> NodeArchive::begin_timeline(metadata::ViewPtr view) {
-  std::set<backup::Timeline> needed;
-  for (const metadata::PartitionPtr& partition : all_partitions(*view)) {
-    for (const metadata::SegmentInfo& segment : partition->segments) {
-      if (!segment.remote() || !segment.upload) continue;
-      needed.insert(segment.upload->timeline());
-      const auto index = co_await backup::download_index(context_.bucket, *segment.upload);
-      if (!index) {
-        co_return fail(index.error().code, "copy the former bucket here, since no node has some of its records: " +
-                                               index.error().message());
-      }
-    }
-  }
-  const metadata::ArchiveState& state = view->archive().state;
-  while (next_timeline_ == 0 || next_timeline_ == state.timeline()) next_timeline_ = context_.loop.random();
-  WALRUS_CO_TRY(co_await backup::create_timeline(context_.bucket, next_timeline_, state, needed));
-  metadata::ChangeArchive change;
-  change.mutable_begin_timeline()->set_location(context_.options.location);
-  change.mutable_begin_timeline()->set_timeline(next_timeline_);
-  change.mutable_begin_timeline()->set_previous(state.timeline());
-  WALRUS_CO_TRY(co_await context_.propose(change));
-  log::info("bucket: timeline {} begins in {}", backup::timeline_name(std::exchange(next_timeline_, 0)),
-            context_.options.location);
-  co_return Status();
 }
 
 io::Flow<> NodeArchive::keep_sweeping() {
   const io::Duration interval = context_.options.interval;
   for (;;) {
     co_await io::delay(context_.loop, interval);
-    if (!coordinates(*context_.metadata.view()) || !metadata::bucket_is_usable(*context_.metadata.view())) {
+    if (!may_write(*context_.metadata.view())) {
       errors_.erase("sweep");
       continue;
     }
+    const backup::Timeline timeline = context_.metadata.view()->archive().state.timeline();
     const Status swept = co_await sweep(context_);
-    note("sweep", swept);
+    note("sweep", timeline, swept);
     if (swept) co_await io::delay(context_.loop, std::min(context_.options.keep / kSweepsPerWindow, kMaxSweepPause));
   }
 }
 
-void NodeArchive::restore(TopicRestore request, RestoreDone done) {
+void NodeArchive::restore(TopicRestore request, TextDone done) {
   if (restoring_.in_flight()) return done(fail(ErrorCode::kOverloaded, "another topic is being restored"));
-  restoring_.start(run_restore(std::move(request), std::move(done)));
+  restoring_.start(respond(restore_topic(context_, std::move(request)), std::move(done)));
 }
 
-io::Flow<> NodeArchive::run_restore(TopicRestore request, RestoreDone done) {
-  done(co_await restore_topic(context_, std::move(request)));
+void NodeArchive::checkpoint(io::Duration timeout, TextDone done) {
+  for (io::RunningFlow& request : checkpoint_requests_) {
+    if (!request.in_flight()) return request.start(respond(request_checkpoint(context_, timeout), std::move(done)));
+  }
+  done(fail(ErrorCode::kOverloaded, "too many clients wait for a checkpoint"));
 }
 
 }  // namespace walrus::archive

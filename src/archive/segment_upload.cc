@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
+#include "metadata/state/archive_claims.h"
 #include "storage/segment/content_hash.h"
 
 namespace walrus::archive {
@@ -23,7 +24,7 @@ SegmentUpload::SegmentUpload(const Context& context, io::RateLimit& limit, Parti
   upload_.set_partition(partition.value());
   upload_.set_segment(segment_.id.value());
   upload_.set_version(view->version());
-  upload_.set_nonce(context.loop.random());
+  upload_.set_nonce(metadata::unique_random(context.loop));
 }
 
 io::Flow<Status> SegmentUpload::run() {

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "archive/claim.h"
 #include "backup/catalog.h"
 #include "backup/upload_index.h"
 #include "base/log.h"
@@ -21,32 +22,45 @@ class Sweep {
       : context_(context), view_(context.metadata.view()), timeline_(view_->archive().state.timeline()) {}
 
   io::Flow<Status> run() {
+    WALRUS_CO_TRY(co_await look_for_holds());
     WALRUS_CO_ASSIGN(const bool has_checkpoint, co_await expire());
     if (!has_checkpoint) co_return Status();
-    WALRUS_CO_ASSIGN(const auto holds, co_await context_.bucket.list(backup::holds_of(timeline_)));
-    held_ = !holds.empty();
+    WALRUS_CO_TRY(co_await look_for_holds());  // of a restore from a checkpoint that has just expired
     note_needs();
     WALRUS_CO_TRY(co_await sweep_data());
-    if (!held_) WALRUS_CO_TRY(co_await release_holds());
+    if (!held_ && oldest_is_complete_) WALRUS_CO_TRY(co_await release_holds());
     co_return co_await replace_missing();
   }
 
  private:
+  io::Flow<Status> look_for_holds() {
+    WALRUS_CO_ASSIGN(const auto holds, co_await context_.bucket.list(backup::holds_of(timeline_)));
+    held_ = !holds.empty();
+    co_return Status();
+  }
+
   /// Keeps the newest complete checkpoint that is older than the window, so that every time within it can be restored.
+  /// Under a hold none expires: the other cluster may have no checkpoint of its own yet.
   io::Flow<Result<bool>> expire() {
     const auto keep_ms = static_cast<std::uint64_t>(context_.options.keep / std::chrono::milliseconds(1));
     WALRUS_CO_ASSIGN(auto keys, co_await context_.bucket.list(backup::checkpoints_of(timeline_)));
     std::optional<backup::CheckpointName> oldest;
+    std::vector<backup::CheckpointName> names;
     for (const std::string& key : keys) {
       const auto name = backup::CheckpointName::parse(key);
       if (!name || name->version < view_->archive().state.kept_from()) continue;
-      if (!oldest || (name->complete && name->passed_ms + keep_ms <= view_->archive().state.passed_ms())) oldest = name;
+      names.push_back(*name);
+      const bool is_old = name->passed_ms + keep_ms <= view_->archive().state.passed_ms();
+      if (!oldest || (name->complete && is_old && !held_)) oldest = name;
     }
+    WALRUS_CO_TRY(co_await expect_own_checkpoints(context_, timeline_, std::move(names)));
     if (!oldest) co_return false;
     WALRUS_CO_ASSIGN(oldest_, co_await backup::read_checkpoint(context_.bucket, *oldest));
+    oldest_is_complete_ = oldest->complete;
     metadata::ChangeArchive change;
     change.set_expire_before(oldest->version);
-    WALRUS_CO_TRY(co_await context_.propose(change));
+    WALRUS_CO_ASSIGN(const metadata::Version expired, co_await context_.propose(change));
+    WALRUS_CO_TRY(co_await claim_timeline(context_, timeline_, expired));
     view_ = context_.metadata.view();  // has the pins of all restores from expired checkpoints
     const metadata::ArchiveState& state = view_->archive().state;
     if (state.timeline() != timeline_ || state.kept_from() != oldest->version) co_return fail(ErrorCode::kConflict);
@@ -164,6 +178,7 @@ class Sweep {
   metadata::ViewPtr view_;
   const backup::Timeline timeline_;
   metadata::StoredCheckpoint oldest_;
+  bool oldest_is_complete_ = false;
   bool held_ = false;
   std::set<std::uint64_t> pinned_;
   std::map<std::string, std::vector<const metadata::Upload*>> needed_;             // by oldest_, by folder

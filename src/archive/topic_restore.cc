@@ -6,6 +6,7 @@
 #include <set>
 
 #include "backup/catalog.h"
+#include "backup/choice.h"
 #include "backup/restored_state.h"
 #include "base/limits.h"
 

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "archive/segment_upload.h"
+#include "metadata/state/archive_claims.h"
 
 namespace walrus::archive {
 namespace {
@@ -19,6 +20,14 @@ NodeId uploader_of(const metadata::View& view, const metadata::PartitionInfo& pa
   const auto holder =
       std::ranges::find_if(segment.replicas, [&](NodeId node) { return metadata::reaches_bucket(view, node); });
   return holder != segment.replicas.end() ? *holder : NodeId();
+}
+
+/// The copy of a segment that no node holds is uploaded already, or there is no room to record it.
+bool waits_for_claim(const metadata::ArchiveState& state, PartitionId partition, SegmentId segment) {
+  return state.copies_size() >= metadata::kMaxUnconfirmedCopies ||
+         std::ranges::any_of(state.copies(), [&](const metadata::Upload& copy) {
+           return copy.partition() == partition.value() && copy.segment() == segment.value();
+         });
 }
 
 }  // namespace
@@ -77,6 +86,7 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
                                         const metadata::SegmentInfo& segment) const {
   const metadata::ArchiveState& state = view.archive().state;
   if (segment.archived() && segment.upload->timeline() == state.timeline()) return std::nullopt;
+  if (segment.remote() && waits_for_claim(state, partition.id, segment.id)) return std::nullopt;
   Offset end = segment.end;
   if (!segment.sealed()) {
     const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported it

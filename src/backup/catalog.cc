@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
+#include <charconv>
 #include <ranges>
 
 #include "base/crc32c.h"
@@ -13,6 +13,7 @@ namespace {
 
 constexpr std::string_view kCheckpointMagic = "WALRUSC1";
 constexpr std::size_t kCheckpointHeadBytes = 12;
+constexpr std::string_view kSharedWords = "shares checkpoints up to ";
 
 }  // namespace
 
@@ -69,6 +70,19 @@ io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(bucket::Bucket& b
   co_return names;
 }
 
+TimelineListing parse_marker(std::string_view text) {
+  TimelineListing listing;
+  for (const auto part : std::views::split(text, '\n')) {
+    const std::string_view line(part);
+    if (const auto ancestor = parse_timeline(line)) listing.ancestors.push_back(*ancestor);
+    if (!line.starts_with(kSharedWords)) continue;
+    std::uint64_t shared = 0;
+    const auto [end, error] = std::from_chars(line.begin() + kSharedWords.size(), line.end(), shared);
+    listing.shared = error == std::errc() && end == line.end() ? shared : 0;
+  }
+  return listing;
+}
+
 io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket) {
   Catalog catalog;
   WALRUS_CO_ASSIGN(const auto markers, co_await bucket.list(kMarkers));
@@ -76,53 +90,19 @@ io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket) {
     const auto timeline = parse_timeline(key.substr(key.find('/') + 1));
     if (!timeline) continue;
     WALRUS_CO_ASSIGN(const SharedBytes text, co_await bucket.get(key));
-    for (const auto line : std::views::split(text.view(), '\n')) {
-      if (const auto ancestor = parse_timeline(std::string_view(line))) catalog[*timeline].ancestors.insert(*ancestor);
-    }
+    catalog[*timeline] = parse_marker(text.view());
     WALRUS_CO_ASSIGN(catalog[*timeline].checkpoints, co_await list_checkpoints(bucket, *timeline));
   }
   co_return catalog;
 }
 
-Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice) {
-  std::map<Timeline, CheckpointName> newest;
-  std::set<Timeline> superseded;
-  std::int64_t oldest_ms = INT64_MAX;
-  for (const auto& [timeline, listing] : catalog) {
-    if (choice.timeline != 0 && timeline != choice.timeline) continue;
-    for (const CheckpointName& name : listing.checkpoints) {
-      oldest_ms = std::min(oldest_ms, name.time_ms);
-      if (name.time_ms <= choice.at_ms) newest[timeline] = name;
-    }
-    if (newest.contains(timeline)) superseded.insert(listing.ancestors.begin(), listing.ancestors.end());
-  }
-  if (oldest_ms == INT64_MAX) {
-    return fail(ErrorCode::kNotFound,
-                choice.timeline != 0 ? "the timeline has no checkpoint" : "the bucket has no checkpoint");
-  }
-  // An ancestor that has outlived its descendants is no less likely to be meant.
-  std::int64_t latest_ms = 0;
-  for (const auto& [timeline, name] : newest) latest_ms = std::max(latest_ms, name.time_ms);
-  std::erase_if(newest,
-                [&](const auto& each) { return superseded.contains(each.first) && each.second.time_ms < latest_ms; });
-  if (newest.empty()) {
-    return fail(ErrorCode::kNotFound, "no checkpoint is that old; the oldest is of " + time_text(oldest_ms));
-  }
-  if (newest.size() == 1) return newest.begin()->second;
-  std::string list;
-  for (const auto& [timeline, name] : newest) {
-    list += fmt::format("; {} until {}", timeline_name(timeline), time_text(name.time_ms));
-  }
-  return fail(ErrorCode::kInvalidArgument,
-              "several clusters have written to the bucket: choose with --timeline" + list);
-}
-
 io::Flow<Status> create_timeline(bucket::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
-                                 std::set<Timeline> needed) {
+                                 std::uint64_t shared, std::set<Timeline> needed) {
   for (const Timeline held : needed) WALRUS_CO_TRY(co_await bucket.put(hold_key(held, timeline), "walrus hold 1\n"));
   std::string text = "walrus timeline 1\n";
   if (before.timeline() != 0) before.add_ancestors(before.timeline());
   for (const Timeline ancestor : before.ancestors()) text += timeline_name(ancestor) + "\n";
+  if (before.timeline() != 0) text += fmt::format("{}{}\n", kSharedWords, shared);
   co_return co_await bucket.put(marker_key(timeline), text);
 }
 

@@ -20,24 +20,21 @@ io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(bucket::Bucket& buc
 std::vector<const metadata::Upload*> uploads_in(const metadata::Snapshot& snapshot);
 
 struct TimelineListing {
-  std::set<Timeline> ancestors = {};
+  std::vector<Timeline> ancestors = {};          ///< oldest first; the last one is its parent
   std::vector<CheckpointName> checkpoints = {};  ///< oldest first
+  /// Its history includes the parent's checkpoints up to this Raft index. Nothing: its marker does not say.
+  std::optional<std::uint64_t> shared = {};
 };
+/// Fills in `ancestors` and `shared`. Safe with any text.
+TimelineListing parse_marker(std::string_view text);
 using Catalog = std::map<Timeline, TimelineListing>;
 
 io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(bucket::Bucket& bucket, Timeline timeline);
 io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket);
 
-struct Choice {
-  std::int64_t at_ms = INT64_MAX;
-  Timeline timeline = 0;  ///< 0: the one that descends from all others
-};
-/// The newest one that was written at or before the time. It never guesses between unrelated timelines: one of them
-/// may be that of an empty cluster which somebody started after the loss.
-Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice);
-
-/// Writes a hold into each timeline that is `needed`, and then the marker of the one that follows `before`.
+/// Writes a hold into each timeline that is `needed`, and then the marker of the one that follows `before`. For
+/// `shared` see TimelineListing.
 io::Flow<Status> create_timeline(bucket::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
-                                 std::set<Timeline> needed);
+                                 std::uint64_t shared, std::set<Timeline> needed);
 
 }  // namespace walrus::backup

@@ -41,6 +41,16 @@ std::optional<CheckpointName> CheckpointName::parse(std::string_view key) {
   return name.key() == key ? std::optional(name) : std::nullopt;
 }
 
+std::string ClaimName::key() const { return fmt::format("{}{:020}-{:016x}", claims_of(timeline), number, token); }
+
+std::optional<ClaimName> ClaimName::parse(std::string_view key) {
+  std::string_view rest = key;
+  const ClaimName name{.timeline = take_number(rest, "", 16),
+                       .number = take_number(rest, "/claims/"),
+                       .token = take_number(rest, "-", 16)};
+  return name.key() == key || name.key() + ".new" == key ? std::optional(name) : std::nullopt;
+}
+
 DataName DataName::index_of(const metadata::Upload& upload) {
   return {upload.timeline(), upload.partition(), upload.segment(), upload.version(), upload.nonce()};
 }

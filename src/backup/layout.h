@@ -20,6 +20,7 @@ std::optional<Timeline> parse_timeline(std::string_view text);
 inline std::string marker_key(Timeline timeline) { return kMarkers + timeline_name(timeline); }
 inline std::string checkpoints_of(Timeline timeline) { return timeline_name(timeline) + "/checkpoints/"; }
 inline std::string holds_of(Timeline timeline) { return timeline_name(timeline) + "/holds/"; }
+inline std::string claims_of(Timeline timeline) { return timeline_name(timeline) + "/claims/"; }
 inline std::string data_of(Timeline timeline) { return timeline_name(timeline) + "/data/"; }
 inline std::string hold_key(Timeline held, Timeline by) { return holds_of(held) + timeline_name(by); }
 
@@ -33,6 +34,18 @@ struct CheckpointName {
   std::string key() const;
   static std::optional<CheckpointName> parse(std::string_view key);
 };
+
+/// Its content is kClaimText.
+struct ClaimName {
+  Timeline timeline = 0;
+  std::uint64_t number = 0;
+  std::uint64_t token = 0;
+
+  std::string key() const;
+  /// Also of the file that an interrupted write leaves in a directory.
+  static std::optional<ClaimName> parse(std::string_view key);
+};
+inline constexpr std::string_view kClaimText = "walrus claim 1\n";
 
 /// An object of an upload.
 struct DataName {

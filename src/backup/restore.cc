@@ -40,7 +40,7 @@ Result<metadata::Snapshot> restored_cluster(const metadata::StoredCheckpoint& ch
 }
 
 io::Flow<Result<Restored>> restore_cluster(bucket::Bucket& bucket, RestoreOptions options) {
-  WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_catalog(bucket));
+  WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_histories(bucket));
   Restored restored;
   WALRUS_CO_ASSIGN(restored.name, choose_checkpoint(catalog, options.choice));
   WALRUS_CO_ASSIGN(const auto checkpoint, co_await read_checkpoint(bucket, restored.name));
@@ -56,7 +56,8 @@ io::Flow<Result<Restored>> restore_cluster(bucket::Bucket& bucket, RestoreOption
   if (options.drill) co_return restored;
   std::set<Timeline> needed;
   for (const metadata::Upload* upload : uploads_in(restored.state)) needed.insert(upload->timeline());
-  WALRUS_CO_TRY(co_await create_timeline(bucket, options.random, checkpoint.state().archive(), needed));
+  WALRUS_CO_TRY(
+      co_await create_timeline(bucket, options.random, checkpoint.state().archive(), restored.name.version, needed));
   WALRUS_CO_TRY(co_await read_checkpoint(bucket, restored.name));
   co_return restored;
 }

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "backup/catalog.h"
+#include "backup/choice.h"
 #include "base/ids.h"
 
 namespace walrus::backup {

@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 #include <string>
 #include <utility>
@@ -20,6 +21,7 @@
 #include "controller/repair/repair_plan.h"
 #include "io/message.h"
 #include "metadata/state/archive.h"
+#include "metadata/state/archive_claims.h"
 #include "peer.pb.h"
 
 namespace walrus::controller {
@@ -238,13 +240,25 @@ void Controller::expire(const metadata::View& view) {
 void Controller::evict(const metadata::View& view) {
   if (loop_.now() < next_eviction_ || proposals_in_flight_ > 0 || !metadata::bucket_is_usable(view)) return;
   next_eviction_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view.scan_interval());
+  std::vector<metadata::Command> commands;
+  if (leading_) commands = plan_evictions(view, time_.passed());
   if (const std::uint64_t excess = excess_bytes_(); excess > 0) {
-    for (metadata::Command& command : plan_evictions_from(self_, excess, view, time_.passed())) {
-      propose(std::move(command));
-    }
+    std::ranges::move(plan_evictions_from(self_, excess, view, time_.passed()), std::back_inserter(commands));
   }
-  if (!leading_) return;
-  for (metadata::Command& command : plan_evictions(view, time_.passed())) propose(std::move(command));
+  // Disks that were rolled back list uploads which may be gone, so only a claim from now on counts. The view may still
+  // be replaying the log, so "now" is the index of a proposal.
+  const metadata::ArchiveState& archive = view.archive().state;
+  const bool claimed = eviction_due_since_ && archive.confirmed() >= *eviction_due_since_;
+  if (commands.empty() || view.level() < metadata::kClaimLevel || claimed) {
+    eviction_due_since_.reset();
+    for (metadata::Command& command : commands) propose(std::move(command));
+  } else if (!eviction_due_since_ || !metadata::claim_in_flight(archive)) {
+    metadata::Command claim;
+    *claim.mutable_change_archive() = metadata::next_claim(archive, metadata::unique_random(loop_));
+    metadata_.propose(std::move(claim), guard_.wrap([this](const Result<metadata::Applied>& applied) {
+      if (applied && !eviction_due_since_) eviction_due_since_ = applied->version;
+    }));
+  }
 }
 
 void Controller::log_future_records(const metadata::View& view) {

@@ -98,6 +98,7 @@ class Controller {
   io::TimePoint next_expiry_{};
   std::function<std::uint64_t()> excess_bytes_;
   io::TimePoint next_eviction_{};
+  std::optional<metadata::Version> eviction_due_since_;  // while it waits for a claim
   io::TimePoint next_future_log_{};
   metadata::ViewPtr needs_no_seal_ = metadata::View::empty();  // the last view in which no segment was stuck
   std::map<PartitionId, io::TimePoint> failovers_;             // in flight, and when each stops counting as such

@@ -27,6 +27,8 @@ Result<Request> parse_trim(Verb verb, std::string_view rest);
 Result<Request> parse_recover(Verb verb, std::string_view rest);
 /// "<topic> at=<milliseconds> [as=<topic>]".
 Result<Request> parse_restore(Verb verb, std::string_view rest);
+/// "[wait=<milliseconds>]".
+Result<Request> parse_checkpoint(Verb verb, std::string_view rest);
 /// "[after=<topic>] [max=<count>]".
 Result<Request> parse_topics(Verb verb, std::string_view rest);
 

@@ -143,6 +143,7 @@ constexpr VerbRule kVerbs[] = {
     {"DELETE", Verb::kDelete, parse_topic},
     {"RECOVER", Verb::kRecover, parse_recover},
     {"RESTORE", Verb::kRestore, parse_restore},
+    {"CHECKPOINT", Verb::kCheckpoint, parse_checkpoint},
     {"NODES", Verb::kNodes, parse_nothing},
     {"DRAIN", Verb::kDrain, parse_node},
     {"REMOVE", Verb::kRemove, parse_node},

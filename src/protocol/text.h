@@ -53,6 +53,7 @@ enum class Verb : std::uint8_t {
   kDelete,
   kRecover,
   kRestore,
+  kCheckpoint,
   kNodes,
   kDrain,
   kRemove,
@@ -102,6 +103,14 @@ struct RestoreTime {
   friend bool operator==(const RestoreTime&, const RestoreTime&) = default;
 };
 
+/// Argument of CHECKPOINT.
+struct CheckpointWait {
+  static constexpr std::uint32_t kMaxMs = 86'400'000;
+  std::uint32_t ms = 300'000;
+
+  friend bool operator==(const CheckpointWait&, const CheckpointWait&) = default;
+};
+
 /// Argument of FENCE.
 struct Token {
   std::uint64_t value = 0;
@@ -116,8 +125,9 @@ struct Hello {
 };
 
 /// What a verb carries besides names and a payload. Without views, since requests go from one thread to another.
-using Arguments = std::variant<std::monostate, TopicOptions, WriteOptions, ProducerStamp, Token, Hello, FetchArguments,
-                               GroupArguments, QueueArguments, TopicPage, TrimOptions, RestoreTime, NodeOptions>;
+using Arguments =
+    std::variant<std::monostate, TopicOptions, WriteOptions, ProducerStamp, Token, Hello, FetchArguments,
+                 GroupArguments, QueueArguments, TopicPage, TrimOptions, RestoreTime, CheckpointWait, NodeOptions>;
 
 /// Views into the frame.
 struct Request {

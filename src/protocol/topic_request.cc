@@ -1,4 +1,4 @@
-// The requests about topics as a whole: REGISTER, ALTER, TRIM, RECOVER, RESTORE, TOPICS.
+// The requests about topics as a whole: REGISTER, ALTER, TRIM, RECOVER, RESTORE, CHECKPOINT, TOPICS.
 #include <fmt/core.h>
 
 #include "base/limits.h"
@@ -60,6 +60,17 @@ Result<Request> parse_restore(Verb verb, std::string_view rest) {
   }
   if (request.get<RestoreTime>().ms != 0) return request;
   return fail(ErrorCode::kIncomplete, "RESTORE requires at=<milliseconds since 1970>");
+}
+
+Result<Request> parse_checkpoint(Verb verb, std::string_view rest) {
+  CheckpointWait wait;
+  while (true) {
+    WALRUS_ASSIGN(const auto option, take_option(rest));
+    if (!option) return Request{.verb = verb, .arguments = wait};
+    if (option->name != "wait") return unknown_word(option->name);
+    WALRUS_ASSIGN(const std::uint64_t ms, number_of(*option, 1, CheckpointWait::kMaxMs));
+    wait.ms = static_cast<std::uint32_t>(ms);
+  }
 }
 
 Result<Request> parse_topics(Verb verb, std::string_view rest) {

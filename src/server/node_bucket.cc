@@ -1,8 +1,22 @@
 #include "server/node_bucket.h"
 
+#include <sys/stat.h>
+
+#include <fcntl.h>
+
 #include "io/posix_disk.h"
 
 namespace walrus::server {
+namespace {
+
+/// A rename keeps it, and no program that copies files can. 0 if the file system has none.
+std::int64_t birth_time_ns(const std::string& path) {
+  struct statx status{};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &status) != 0 || (status.stx_mask & STATX_BTIME) == 0) return 0;
+  return status.stx_btime.tv_sec * 1'000'000'000 + status.stx_btime.tv_nsec;
+}
+
+}  // namespace
 
 NodeBucket::NodeBucket(const Config& config, std::unique_ptr<bucket::Backend> backend, io::Loop& loop,
                        metadata::MetadataService& metadata)
@@ -11,7 +25,8 @@ NodeBucket::NodeBucket(const Config& config, std::unique_ptr<bucket::Backend> ba
                .interval = config.backup_interval,
                .keep = config.bucket_keep,
                .bytes_per_second = (config.bucket_bytes_per_second + config.shards - 1) / config.shards,
-               .cache_bytes = config.bucket_cache_bytes},
+               .cache_bytes = config.bucket_cache_bytes,
+               .directory_born_ns = birth_time_ns(config.node_directory())},
       loop_(loop),
       threads_(std::move(backend)),
       metadata_(metadata.client_for(loop)),
@@ -25,10 +40,14 @@ std::unique_ptr<archive::ShardArchive> NodeBucket::open_shard(std::uint32_t numb
       archive_.reporter_for(number));
 }
 
-void NodeBucket::restore(archive::TopicRestore request, archive::NodeArchive::RestoreDone done) {
+void NodeBucket::restore(archive::TopicRestore request, archive::NodeArchive::TextDone done) {
   loop_.post([this, request = std::move(request), done = std::move(done)]() mutable {
     archive_.restore(std::move(request), std::move(done));
   });
+}
+
+void NodeBucket::checkpoint(io::Duration timeout, archive::NodeArchive::TextDone done) {
+  loop_.post([this, timeout, done = std::move(done)]() mutable { archive_.checkpoint(timeout, std::move(done)); });
 }
 
 std::uint64_t excess_bytes(const Config& config) {

@@ -21,7 +21,8 @@ class NodeBucket {
   std::unique_ptr<archive::ShardArchive> open_shard(std::uint32_t number, io::Loop& loop,
                                                     metadata::MetadataClient& metadata, archive::ShardParts parts);
   /// Any thread; `done` runs on the admin loop.
-  void restore(archive::TopicRestore request, archive::NodeArchive::RestoreDone done);
+  void restore(archive::TopicRestore request, archive::NodeArchive::TextDone done);
+  void checkpoint(io::Duration timeout, archive::NodeArchive::TextDone done);
   const archive::BucketCounters& counters() const { return counters_; }
 
  private:

@@ -31,7 +31,7 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
   log::info("restored {} partitions as of {}, from timeline {}", restored.state.topics_size(),
             backup::time_text(restored.recovery_point_ms), backup::timeline_name(restored.name.timeline));
   for (const std::string& name : restored.behind) {
-    log::warn("topic {} ends earlier: the bucket did not have all of it", name);
+    log::warn("topic {} ends earlier: the checkpoint is partial", name);
   }
   return store_identity(disk, directory,
                         {config.node_id, options.disk_id, metadata::uuid_from_bytes(restored.state.cluster_id())});

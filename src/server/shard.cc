@@ -103,6 +103,9 @@ void Shard::open_client_side(ShardContext& context) {
     router_->set_restorer([&context, this](std::string topic, std::string name, std::int64_t at_ms, auto done) {
       context.bucket->restore({std::move(topic), std::move(name), at_ms}, io::on_loop(loop_, std::move(done)));
     });
+    router_->set_checkpointer([&context, this](io::Duration timeout, auto done) {
+      context.bucket->checkpoint(timeout, io::on_loop(loop_, std::move(done)));
+    });
   }
   bare_json_ = config.bare_json;
   kafka_ = std::make_unique<KafkaFront>(loop_, *metadata_, *transport_, *broker_, context.directory,

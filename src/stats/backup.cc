@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "metadata/state/archive.h"
+#include "metadata/state/archive_notices.h"
 
 namespace walrus::stats {
 
@@ -17,7 +18,10 @@ std::optional<BackupFigures> backup_figures(const metadata::View& view, const me
                        .backlog_bytes = health.backlog_bytes,
                        .remote_bytes = health.remote_bytes,
                        .error = configured ? metadata::bucket_error(view)
-                                           : "some records are only in the bucket, and no node has --bucket"};
+                                           : "some records are only in the bucket, and no node has --bucket",
+                       .fork_ms = state.fork().time_ms(),
+                       .held = !state.holds().empty(),
+                       .notices = metadata::bucket_notices(view)};
 }
 
 nlohmann::ordered_json backup_json(const BackupFigures& figures) {
@@ -28,7 +32,8 @@ nlohmann::ordered_json backup_json(const BackupFigures& figures) {
           {"recovery_point_ms", figures.recovery_point_ms != 0 ? Value(figures.recovery_point_ms) : Value()},
           {"backlog_bytes", figures.backlog_bytes},
           {"remote_bytes", figures.remote_bytes},
-          {"error", figures.error.empty() ? Value() : Value(figures.error)}};
+          {"error", figures.error.empty() ? Value() : Value(figures.error)},
+          {"notices", figures.notices}};
 }
 
 }  // namespace walrus::stats

@@ -5,6 +5,7 @@
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "metadata/state/health.h"
 
@@ -19,6 +20,9 @@ struct BackupFigures {
   std::uint64_t backlog_bytes = 0;
   std::uint64_t remote_bytes = 0;
   std::string error;
+  std::int64_t fork_ms = 0;  ///< when it left a timeline that is still in the bucket; 0: it has not
+  bool held = false;
+  std::vector<std::string> notices;
   // Of this node.
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t downloaded_bytes = 0;

@@ -88,6 +88,9 @@ void add_backup_series(Exposition& out, const BackupFigures& backup) {
             backup.recovery_point_ms / 1'000);
   out.gauge("backup_backlog_bytes", "bytes of sealed segments that the bucket lacks", backup.backlog_bytes);
   out.gauge("backup_failing", "1 while some node reports an error of the bucket", backup.error.empty() ? 0 : 1);
+  out.gauge("backup_fork_timestamp_seconds", "when the cluster left its timeline to another writer; 0: it has not",
+            backup.fork_ms / 1'000);
+  out.gauge("backup_held", "1 while a hold keeps the cluster from deleting objects", backup.held ? 1 : 0);
   out.gauge("bucket_only_bytes", "bytes of segments that only the bucket has", backup.remote_bytes);
   out.gauge("bucket_cache_bytes", "memory for reads from the bucket", backup.cache_bytes);
   out.counter("bucket_uploaded_bytes_total", "bytes of segments that this node has uploaded", backup.uploaded_bytes);

@@ -108,17 +108,24 @@ auto reply_with_json(std::shared_ptr<ReplySink> sink, std::uint64_t slot) {
   };
 }
 
-void restore(const TopicRestorer& restorer, const admin::Call& call, const protocol::Request& request, auto reply) {
+constexpr bool needs_bucket(protocol::Verb verb) {
+  return verb == protocol::Verb::kRestore || verb == protocol::Verb::kCheckpoint;
+}
+
+void call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpointer, const admin::Call& call,
+                 const protocol::Request& request, auto reply) {
   const auto audited = [call, reply](const Result<std::string>& result) {
     call.audit(result ? Status() : fail(result.error()));
     reply(result);
   };
   admin::current_view(call, action_of(request.verb), {},
-                      [=, topic = std::string(request.topic), name = std::string(request.name),
-                       at = request.get<protocol::RestoreTime>()](const Result<metadata::ViewPtr>& allowed) {
+                      [=, verb = request.verb, topic = std::string(request.topic), name = std::string(request.name),
+                       at = request.get<protocol::RestoreTime>(),
+                       wait = request.get<protocol::CheckpointWait>()](const Result<metadata::ViewPtr>& allowed) {
                         if (!allowed) return reply(fail(allowed.error()));
-                        restorer ? restorer(topic, name, at.ms, audited)
-                                 : audited(fail(ErrorCode::kRefused, "this node has no --bucket"));
+                        if (!restorer) return audited(fail(ErrorCode::kRefused, "this node has no --bucket"));
+                        verb == protocol::Verb::kRestore ? restorer(topic, name, at.ms, audited)
+                                                         : checkpointer(std::chrono::milliseconds(wait.ms), audited);
                       });
 }
 
@@ -133,7 +140,7 @@ Router::Router(std::uint32_t shard, const broker::ShardDirectory& directory, Met
 
 void Router::submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) {
   const bool is_plain = request.verb != protocol::Verb::kMetrics && request.verb != protocol::Verb::kStats &&
-                        request.verb != protocol::Verb::kRestore && !moves_group(request.verb);
+                        !needs_bucket(request.verb) && !moves_group(request.verb);
   is_plain ? route(request, sink, slot) : submit_administrative(request, sink, slot);
 }
 
@@ -146,7 +153,9 @@ void Router::submit_administrative(const protocol::Request& request, const std::
                                  : reply_with_json(sink, slot)(fail(ErrorCode::kUnsupported, "STATS"));
   }
   call.change = change_of(request);
-  if (request.verb == protocol::Verb::kRestore) return restore(restorer_, call, request, reply_with_json(sink, slot));
+  if (needs_bucket(request.verb)) {
+    return call_bucket(restorer_, checkpointer_, call, request, reply_with_json(sink, slot));
+  }
   route(request, std::make_shared<AuditingSink>(std::move(call), sink), slot);
 }
 

@@ -22,6 +22,8 @@ using StatsSource = std::function<void(access::Caller client, std::move_only_fun
 /// Serves RESTORE likewise.
 using TopicRestorer = std::function<void(std::string topic, std::string new_name, std::int64_t at_ms,
                                          std::move_only_function<void(Result<std::string>)> done)>;
+/// Serves CHECKPOINT likewise.
+using Checkpointer = std::function<void(io::Duration timeout, std::move_only_function<void(Result<std::string>)> done)>;
 
 class Router : public RequestSink {
  public:
@@ -30,6 +32,7 @@ class Router : public RequestSink {
   void submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) override;
   void flush() override;
   void set_restorer(TopicRestorer restorer) { restorer_ = std::move(restorer); }
+  void set_checkpointer(Checkpointer checkpointer) { checkpointer_ = std::move(checkpointer); }
 
  private:
   /// Requests on their way to another shard. `bytes` has the texts of their views, one after the other.
@@ -57,6 +60,7 @@ class Router : public RequestSink {
   MetricsSource metrics_;
   StatsSource stats_;                // empty: STATS is refused
   TopicRestorer restorer_;           // empty: the node has no bucket
+  Checkpointer checkpointer_;        // likewise
   std::vector<Crossing> crossings_;  // by shard
 };
 

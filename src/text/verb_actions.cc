@@ -88,6 +88,7 @@ Action action_of(Verb verb) {
       return Action::kDescribeCluster;
     case Verb::kRecover:
     case Verb::kRestore:
+    case Verb::kCheckpoint:
     case Verb::kDrain:
     case Verb::kRemove:
     case Verb::kAbort:

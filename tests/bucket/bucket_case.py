@@ -2,10 +2,12 @@
 
 import json
 import os
+import pathlib
 import shutil
 import struct
 import subprocess
 import time
+import urllib.request
 
 from node_case import WALRUSD, NodeCase
 from nodes import Client, until
@@ -14,6 +16,7 @@ from servers import KEY_ID, SECRET
 for variable in [name for name in os.environ if name.startswith("AWS_")]:
     del os.environ[variable]
 OFTEN = ["--backup-interval-s", "1"]
+GOLDEN = pathlib.Path(__file__).resolve().parent.parent / "golden" / "bucket"
 
 
 def slowly(condition, what):
@@ -25,6 +28,11 @@ def put(node, topic, numbers, size=0):
     for number in numbers:
         value = str(number).ljust(size).encode()
         client.ask(f"MPUT {topic} 1\n", struct.pack("<IB", len(value) + 1, 0) + value)
+
+
+def http(node, path):
+    with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}{path}") as response:
+        return response.read().decode()
 
 
 def kcat(node, topic, *words):
@@ -50,10 +58,13 @@ class BucketCase(NodeCase):
     def await_error(self, node, words):
         slowly(lambda: words in (self.backup(node).get("error") or ""), words)
 
-    def again(self, node, *flags):
+    def stop(self, node):
         if node.process.poll() is None:
             node.process.terminate()
             self.assertEqual(node.process.wait(), 0, self.log(node))
+
+    def again(self, node, *flags):
+        self.stop(node)
         self.await_log(self.launch(node, *flags), "Kafka clients can connect")
 
     def lose(self, *nodes):

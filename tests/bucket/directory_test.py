@@ -1,28 +1,19 @@
 """Backup, restore, tiering and import, with real nodes and clients."""
 
 import json
-import pathlib
 import shutil
 import subprocess
-import urllib.request
 
 import confluent_kafka
 from kafka.protocol.fetch import FetchRequest
 
-from bucket_case import OFTEN, BucketCase, kcat, put, slowly
+from bucket_case import GOLDEN, OFTEN, BucketCase, http, kcat, put, slowly
 from node_case import WALRUSD
 from nodes import Client, until
-
-GOLDEN = pathlib.Path(__file__).resolve().parent.parent / "golden" / "bucket"
 
 
 def content(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
-
-
-def http(node, path):
-    with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}{path}") as response:
-        return response.read().decode()
 
 
 class DirectoryTest(BucketCase):

@@ -218,3 +218,6 @@ class Operations(ConsoleCase):
         (self.folder / "bucket").mkdir()
         page.see("recovery point")
         page.see_no("The backup is held up")
+        (holds := self.folder / "bucket" / node.metrics()["backup"]["timeline"] / "holds").mkdir()
+        (holds / "snapshot").touch()
+        page.see("Nothing is deleted from the bucket")

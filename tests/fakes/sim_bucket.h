@@ -2,6 +2,7 @@
 // responses, apply requests late, cut bodies and flip bits. A request outlives the node that has sent it.
 #pragma once
 
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -19,6 +20,7 @@ class SimBucket : public Backend {
   io::Duration latency = std::chrono::milliseconds(10);
   double fault_rate = 0;
   bool down = false;
+  std::function<bool(const Request&)> refuses;  ///< it is down for these
 
   Result<Response> execute(const Request& request) override {
     if (request.kind == Request::Kind::kPut) objects[request.key] = request.body;
@@ -53,7 +55,7 @@ class SimBucket : public Backend {
     Result<Response> respond(const Request& request) {
       io::Random& random = world_.random();
       const auto failure = fail(ErrorCode::kUnavailable, "simulated fault");
-      if (bucket_.down) return failure;
+      if (bucket_.down || (bucket_.refuses && bucket_.refuses(request))) return failure;
       if (!random.chance(bucket_.fault_rate)) return bucket_.execute(request);
       if (random.chance(0.5)) {
         if (random.chance(0.5)) later(std::chrono::seconds(4), [this, request] { (void)bucket_.execute(request); });

@@ -3,6 +3,9 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <cstdio>
+#include <cstdlib>
+
 #include "backup/restore.h"
 #include "backup/upload_index.h"
 #include "metadata/service/new_cluster.h"
@@ -43,13 +46,14 @@ std::multiset<std::string> numbers_in(const BucketSite::Scan& scan) {
 }  // namespace
 
 BucketSite::BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep)
-    : cluster({.seed = seed, .nodes = nodes, .shards = 1, .bucket = &bucket, .bucket_keep = keep}) {
+    : options{.seed = seed, .nodes = nodes, .shards = 1, .bucket = &bucket, .bucket_keep = keep}, cluster(options) {
   EXPECT_TRUE(cluster.form());
   until([this] { return metadata::bucket_is_usable(*view()); }, "the bucket is in use");
 }
 
 BucketSite::BucketSite(const BucketSite& other, const backup::CheckpointName& checkpoint)
-    : cluster({.seed = checkpoint.version, .nodes = 1, .shards = 1, .bucket = &bucket, .bucket_keep = 2s}) {
+    : options{.seed = checkpoint.version, .nodes = 1, .shards = 1, .bucket = &bucket, .bucket_keep = 2s},
+      cluster(options) {
   const NodeId node(1);
   bucket.objects = other.bucket.objects;
   bucket::BlockingBucket blocking(bucket);
@@ -67,6 +71,24 @@ BucketSite::BucketSite(const BucketSite& other, const backup::CheckpointName& ch
       cluster.disk(node).replace_file("/node/cluster", metadata::uuid_from_bytes(restored->state.cluster_id()).hex()));
   EXPECT_TRUE(cluster.form());
   until([this] { return metadata::bucket_is_usable(*view()); }, "the bucket is in use");
+}
+
+BucketSite::BucketSite(std::shared_ptr<bucket::SimBucket> shared, const SimClusterOptions& same)
+    : shared_bucket(std::move(shared)), options(same), cluster(options) {}
+
+std::unique_ptr<BucketSite> BucketSite::snapshot() {
+  std::unique_ptr<BucketSite> copy(new BucketSite(shared_bucket, options));
+  io::SimWorld& world = copy->cluster.world();
+  world.run_for(cluster.world().now() - world.now());
+  for (const NodeId node : cluster.ids()) {
+    copy->cluster.put_back(node, cluster.disk(node).image_after_power_cut(world, io::CrashModel::kLoseUnsynced, 1));
+  }
+  copy->next_ = next_;
+  return copy;
+}
+
+void BucketSite::start() {
+  for (const NodeId node : cluster.ids()) cluster.restart(node);
 }
 
 void BucketSite::until(const std::function<bool()>& condition, std::string_view what) {
@@ -93,6 +115,14 @@ std::string BucketSite::restore_topic(const std::string& topic, std::int64_t at_
     reply = result ? "OK" : result.error().message();
   });
   cluster.world().run_until([&] { return !reply.empty(); }, 60s);
+  return reply;
+}
+
+std::string BucketSite::request_checkpoint(NodeId node, io::Duration timeout) {
+  std::string reply;
+  cluster.node(node)->archive().checkpoint(
+      timeout, [&](const Result<std::string>& result) { reply = result ? "OK" : result.error().message(); });
+  cluster.world().run_until([&] { return !reply.empty(); }, 2 * timeout + 10s);
   return reply;
 }
 
@@ -236,16 +266,24 @@ void BucketSite::start_clients() {
   order("REGISTER debit segment_entries=20");
   order("REGISTER credit segment_entries=1000");
   fill("log", 2 * limits::kProducerWindowSegments + 10);
-  for (const char* topic : {"log", "table"}) flows_.emplace_back().start(write_numbered(topic, UINT64_MAX, 0, 100ms));
+  for (const char* topic : {"log", "table"}) start_writer(topic);
   for (const char* name : {"x", "y"}) flows_.emplace_back().start(transact(name));
   flows_.emplace_back().start(keep_reading());
 }
 
 void BucketSite::stop_clients() {
+  stop_writers();
+  EXPECT_FALSE(committed_.empty());
+}
+
+void BucketSite::start_writer(const std::string& topic) {
+  flows_.emplace_back().start(write_numbered(topic, UINT64_MAX, 0, 100ms));
+}
+
+void BucketSite::stop_writers() {
   stopping_ = true;
   until([this] { return std::ranges::none_of(flows_, &io::RunningFlow::in_flight); }, "the clients stop");
   stopping_ = false;
-  EXPECT_FALSE(committed_.empty());
 }
 
 BucketSite::Scan BucketSite::scan(const std::string& topic) {
@@ -260,6 +298,12 @@ void BucketSite::expect_numbered(const std::string& topic, std::uint64_t start, 
   const Scan whole = scan(topic);
   EXPECT_EQ(whole.end, end) << topic;
   expect_dense(whole, start);
+}
+
+void BucketSite::expect_written(const std::string& topic) {
+  const Scan whole = scan(topic);
+  EXPECT_GE(whole.end, next_.at(topic)) << topic;
+  expect_dense(whole, 0);
 }
 
 std::vector<backup::CheckpointName> BucketSite::kept_checkpoints() const {
@@ -319,6 +363,15 @@ void BucketSite::expect_cut(BucketSite& restored, std::int64_t since_ms, const s
   for (const std::string& number : numbers) EXPECT_TRUE(committed_.contains(number)) << "B1: aborted " << number;
   for (const auto& [number, ms] : committed_) {
     EXPECT_TRUE(ms >= since_ms || numbers.count(number) == 1) << "B1: lost " << number;
+  }
+}
+
+void for_each_bucket_seed(unsigned last, const std::function<void(std::uint64_t)>& run) {
+  unsigned first = 1;
+  if (const char* seeds = std::getenv("WALRUS_BUCKET_SEEDS")) ASSERT_EQ(std::sscanf(seeds, "%u-%u", &first, &last), 2);
+  for (unsigned seed = first; seed <= last && !::testing::Test::HasFailure(); ++seed) {
+    SCOPED_TRACE(fmt::format("seed {}", seed));
+    run(seed);
   }
 }
 

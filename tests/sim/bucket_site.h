@@ -5,7 +5,9 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
+#include <memory>
 #include <set>
 #include <string>
 
@@ -26,7 +28,13 @@ class BucketSite {
   BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep = std::chrono::seconds(6));
   /// One node, from a copy of the other site's bucket.
   BucketSite(const BucketSite& other, const backup::CheckpointName& checkpoint);
+  /// A site with the same bucket, and copies of the disks as they are now. Each has its own virtual time, so one stands
+  /// still while the other runs.
+  std::unique_ptr<BucketSite> snapshot();
+  /// Of a snapshot; it waits for nothing.
+  void start();
 
+  backup::Timeline timeline() const { return view()->archive().state.timeline(); }
   metadata::ViewPtr view() const { return cluster.newest_view(); }
   std::int64_t now_ms() { return cluster.world().environment().wall_ms(); }
   /// Fails the test if it does not come true.
@@ -37,15 +45,21 @@ class BucketSite {
   /// Fails the test unless the reply is OK.
   void order(const std::string& request);
   std::string restore_topic(const std::string& topic, std::int64_t at_ms, const std::string& as = "");
+  std::string request_checkpoint(NodeId node, io::Duration timeout);
 
   /// Up to this end, with values of `bytes` at least.
   void fill(const std::string& topic, std::uint64_t end, std::size_t bytes = 0);
   /// Creates "log", "table", "debit" and "credit", and writes and reads them until stop_clients().
   void start_clients();
   void stop_clients();
+  /// Writes to a numbered topic until stop_writers().
+  void start_writer(const std::string& topic);
+  void stop_writers();
   /// Its committed records.
   Scan scan(const std::string& topic);
   void expect_numbered(const std::string& topic, std::uint64_t start, std::uint64_t end);
+  /// A numbered topic has all that was acknowledged.
+  void expect_written(const std::string& topic);
 
   std::vector<backup::CheckpointName> kept_checkpoints() const;
   /// S1 and S2.
@@ -55,11 +69,14 @@ class BucketSite {
   /// B1: `restored` has a consistent cut, with all that was acknowledged here before `since_ms`.
   void expect_cut(BucketSite& restored, std::int64_t since_ms, const std::string& suffix = "");
 
-  bucket::SimBucket bucket;
+  const std::shared_ptr<bucket::SimBucket> shared_bucket = std::make_shared<bucket::SimBucket>();
+  bucket::SimBucket& bucket = *shared_bucket;
+  const SimClusterOptions options;
   SimCluster cluster;
   std::int64_t recovery_point_ms = 0;  ///< of a site that was restored from a complete checkpoint
 
  private:
+  BucketSite(std::shared_ptr<bucket::SimBucket> shared, const SimClusterOptions& same);
   template <class T>
   io::Flow<Result<T>> call(auto ask);
   io::Flow<Result<Offset>> write(std::string topic, broker::FinishedBatch batch);
@@ -76,5 +93,8 @@ class BucketSite {
   bool stopping_ = false;
   std::deque<io::RunningFlow> flows_;
 };
+
+/// Seeds 1 to `last`, or those of WALRUS_BUCKET_SEEDS=FIRST-LAST.
+void for_each_bucket_seed(unsigned last, const std::function<void(std::uint64_t)>& run);
 
 }  // namespace walrus::sim

@@ -2,9 +2,6 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <cstdio>
-#include <cstdlib>
-
 #include "backup/upload_index.h"
 #include "metadata/state/leader_epochs.h"
 #include "tests/sim/bucket_site.h"
@@ -25,6 +22,7 @@ void run_bucket_chaos(std::uint64_t seed) {
   BucketSite site(seed, 3, 4s);
   site.start_clients();
   site.await_checkpoint();
+  const backup::Timeline timeline = site.timeline();
   std::vector<Fault> faults = draw_faults(seed, 3, 20s);
   std::erase_if(faults, [](const Fault& fault) { return fault.kind == FaultKind::kClockJump; });  // B1 compares times
   Nemesis nemesis(site.cluster, faults, [](const std::string&) {});
@@ -50,16 +48,11 @@ void run_bucket_chaos(std::uint64_t seed) {
   site.await_eviction("log");
   site.expect_swept();
   site.expect_cut(site, site.now_ms());
+  EXPECT_EQ(site.timeline(), timeline) << "S6";
 }
 
 TEST(SimulatedBucket, EveryCheckpointRestoresAConsistentCutUnderFaultsOfNodesAndBucket) {
-  unsigned first = 1;
-  unsigned last = 1;
-  if (const char* seeds = std::getenv("WALRUS_BUCKET_SEEDS")) ASSERT_EQ(std::sscanf(seeds, "%u-%u", &first, &last), 2);
-  for (unsigned seed = first; seed <= last && !HasFailure(); ++seed) {
-    SCOPED_TRACE(fmt::format("seed {}", seed));
-    run_bucket_chaos(seed);
-  }
+  for_each_bucket_seed(1, run_bucket_chaos);
 }
 
 TEST(SimulatedBucket, TopicsComeBackOnlineWithTheirUnfinishedTransactions) {

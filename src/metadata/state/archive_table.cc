@@ -4,8 +4,11 @@
 
 #include <algorithm>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "base/limits.h"
+#include "metadata/state/archive_claims.h"
 
 namespace walrus::metadata {
 namespace {
@@ -62,6 +65,13 @@ Status begin_timeline(Draft& draft, const ChangeArchive::BeginTimeline& command)
   archive.state.clear_recovery_point_ms();
   archive.state.clear_kept_from();
   archive.state.clear_pins();
+  archive.state.clear_claim();
+  archive.state.clear_copies();
+  archive.state.clear_holds();
+  archive.state.clear_last_complete();
+  archive.state.clear_fork();
+  if (command.has_fork()) *archive.state.mutable_fork() = command.fork();
+  for (NodeDirectory& directory : *archive.state.mutable_directories()) directory.clear_copied();
   if (before.timeline() == 0) return {};
   auto& ancestors = *archive.state.mutable_ancestors();
   if (ancestors.size() >= kMaxAncestors) ancestors.erase(ancestors.begin());
@@ -70,7 +80,16 @@ Status begin_timeline(Draft& draft, const ChangeArchive::BeginTimeline& command)
   return {};
 }
 
-Status record_upload(Draft& draft, Version index, const Upload& upload) {
+/// Another writer's sweep may delete an upload until a later claim is confirmed, so no only copy is given up for it.
+Status stage_copy(Draft& draft, const Upload& upload) {
+  if (draft.archive().state.copies_size() >= kMaxUnconfirmedCopies) {
+    return fail(ErrorCode::kConflict, "too many copies wait for a claim");
+  }
+  *draft.archive_for_writing().state.add_copies() = upload;
+  return {};
+}
+
+Status record_upload(Draft& draft, Version index, const Upload& upload, bool confirmed) {
   const PartitionPtr before = draft.find_partition(PartitionId(upload.partition()));
   const auto position = before ? before->segments.position_of(SegmentId(upload.segment())) : std::nullopt;
   if (!position) return fail(ErrorCode::kConflict, "the segment is gone");
@@ -85,6 +104,7 @@ Status record_upload(Draft& draft, Version index, const Upload& upload) {
   SegmentInfo& segment = partition->segments.change(*position);
   segment.upload = std::move(recorded);
   if (old.remote() && !segment.archived()) return fail(ErrorCode::kConflict, "the bucket has the only copy");
+  if (old.remote() && !confirmed) return stage_copy(draft, *segment.upload);
   if (old.lost() && !segment.lost()) --draft.lost_segments_for_writing();
   draft.put_partition(std::move(partition));
   return {};
@@ -100,6 +120,8 @@ Status evict_segments(Draft& draft, Version index, const ChangeArchive::Evict& c
     if (!position || !partition->segments[*position].evictable()) {
       return fail(ErrorCode::kConflict, "a segment is not in the bucket");
     }
+    const auto& upload = partition->segments[*position].upload;
+    if (draft.level() >= kClaimLevel && upload && upload->recorded() > draft.archive().state.confirmed()) continue;
     SegmentInfo& segment = partition->segments.change(*position);
     segment.evicted = true;
     segment.replicas.clear();
@@ -140,7 +162,9 @@ Status end_checkpoint(Draft& draft, const ChangeArchive::EndCheckpoint& command)
   }
   Archive& archive = draft.archive_for_writing();
   drop_checkpoint(archive);
-  if (command.recovery_point_ms() != 0) archive.state.set_recovery_point_ms(command.recovery_point_ms());
+  if (command.recovery_point_ms() == 0) return {};
+  archive.state.set_recovery_point_ms(command.recovery_point_ms());
+  if (draft.level() >= kClaimLevel) archive.state.set_last_complete(command.checkpoint());
   return {};
 }
 
@@ -154,6 +178,61 @@ Status expire_checkpoints(Draft& draft, Version before) {
   return {};
 }
 
+Status begin_claim(Draft& draft, Version index, const ChangeArchive::BeginClaim& command) {
+  const ArchiveState& state = draft.archive().state;
+  if (state.timeline() != command.timeline() || state.claim().token() != command.previous() || claim_in_flight(state)) {
+    return fail(ErrorCode::kConflict, "another claim has begun");
+  }
+  ArchiveState::Claim& claim = *draft.archive_for_writing().state.mutable_claim();
+  claim.set_number(claim.number() + 1);
+  claim.set_token(command.token());
+  claim.set_index(index);
+  return {};
+}
+
+Status confirm_claim(Draft& draft, Version index, std::uint64_t token) {
+  if (!claim_in_flight(draft.archive().state) || draft.archive().state.claim().token() != token) {
+    return fail(ErrorCode::kConflict, "the claim has ended");
+  }
+  ArchiveState& state = draft.archive_for_writing().state;
+  state.set_confirmed(state.claim().index());
+  std::vector<Upload> covered;
+  for (const Upload& copy : std::exchange(*state.mutable_copies(), {})) {
+    copy.recorded() < state.confirmed() ? covered.push_back(copy) : void(*state.add_copies() = copy);
+  }
+  for (const Upload& copy : covered) (void)record_upload(draft, index, copy, true);  // its segment may be gone
+  return {};
+}
+
+/// A node that is still in its place shows that this is the original cluster, and that the others were only moved.
+Status report_directory(Draft& draft, const NodeDirectory& report) {
+  const NodeInfo* const node = draft.find_node(NodeId(report.node_id()));
+  if (node == nullptr || node->incarnation != report.incarnation()) {
+    return fail(ErrorCode::kConflict, "another disk by now");
+  }
+  auto& all = *draft.archive_for_writing().state.mutable_directories();
+  const auto found = std::find_if(all.begin(), all.end(),
+                                  [&](const NodeDirectory& each) { return each.node_id() == report.node_id(); });
+  NodeDirectory& own = found != all.end() ? *found : *all.Add();
+  if (own.node_id() == 0 || own.incarnation() != report.incarnation()) {
+    own = report;
+  } else if (own.born_ns() != report.born_ns()) {
+    own.set_copied(own.copied() || (own.born_ns() != 0 && report.born_ns() != 0));
+    own.set_born_ns(report.born_ns());
+  } else if (!own.copied()) {
+    for (NodeDirectory& each : all) each.clear_copied();
+  }
+  return {};
+}
+
+Status report_others(Draft& draft, const ChangeArchive::ReportOthers& command) {
+  if (draft.archive().state.timeline() != command.timeline()) return fail(ErrorCode::kConflict, "another timeline");
+  ArchiveState& state = draft.archive_for_writing().state;
+  *state.mutable_holds() = command.holds();
+  if (command.left_is_gone()) state.clear_fork();
+  return {};
+}
+
 }  // namespace
 
 Status change_archive(Draft& draft, Version index, const ChangeArchive& command) {
@@ -163,7 +242,7 @@ Status change_archive(Draft& draft, Version index, const ChangeArchive& command)
     case ChangeArchive::kBeginTimeline:
       return begin_timeline(draft, command.begin_timeline());
     case ChangeArchive::kUpload:
-      return record_upload(draft, index, command.upload());
+      return record_upload(draft, index, command.upload(), draft.level() < kClaimLevel);
     case ChangeArchive::kEvict:
       return evict_segments(draft, index, command.evict());
     case ChangeArchive::kBeginCheckpoint:
@@ -175,10 +254,16 @@ Status change_archive(Draft& draft, Version index, const ChangeArchive& command)
     case ChangeArchive::kExpireBefore:
       return expire_checkpoints(draft, command.expire_before());
     case ChangeArchive::kBeginClaim:
+      return begin_claim(draft, index, command.begin_claim());
     case ChangeArchive::kConfirmClaim:
+      return confirm_claim(draft, index, command.confirm_claim());
     case ChangeArchive::kDirectory:
+      return report_directory(draft, command.directory());
     case ChangeArchive::kOthers:
+      return report_others(draft, command.others());
     case ChangeArchive::kRequestCheckpoint:
+      draft.archive_for_writing().state.set_last_requested(index);
+      return {};
     case ChangeArchive::kRestore:
     case ChangeArchive::KIND_NOT_SET:
       break;

@@ -139,6 +139,8 @@ std::string write_out(const protocol::Request& request) {
     case protocol::Verb::kRestore:
       return "RESTORE " + topic + " at=" + std::to_string(request.get<protocol::RestoreTime>().ms) +
              (request.name.empty() ? "" : " as=" + std::string(request.name));
+    case protocol::Verb::kCheckpoint:
+      return "CHECKPOINT wait=" + std::to_string(request.get<protocol::CheckpointWait>().ms);
     case protocol::Verb::kDelete:
       return "DELETE " + topic;
     case protocol::Verb::kNodes:

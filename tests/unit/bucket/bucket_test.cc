@@ -5,10 +5,11 @@
 #include <filesystem>
 #include <fstream>
 
-#include "backup/catalog.h"
+#include "backup/choice.h"
 #include "bucket/directory.h"
 #include "bucket/open.h"
 #include "bucket/s3.h"
+#include "tests/fakes/sim_bucket.h"
 #include "tests/harness/temp_dir.h"
 
 namespace walrus::bucket {
@@ -95,13 +96,56 @@ TEST(DirectoryBucket, ListsInPagesAndIsNeverCreated) {
 }
 
 TEST(CheckpointChoice, FollowsDescendantsAndDoesNotGuessBetweenClusters) {
-  backup::Catalog catalog{{1, {{}, {{1, 10, 100}, {1, 20, 200}}}}, {2, {{1}, {{2, 30, 300}}}}};
+  backup::Catalog catalog{{1, {{}, {{1, 10, 100}, {1, 20, 200}}}}, {2, {{1}, {{2, 30, 300}}, 20}}};
   EXPECT_EQ(choose_checkpoint(catalog, {}).value().version, 30U);
   EXPECT_EQ(choose_checkpoint(catalog, {.at_ms = 199}).value().version, 10U);
   EXPECT_FALSE(choose_checkpoint(catalog, {.at_ms = 99}));
   catalog[3] = {{}, {{3, 1, 400}}};
   EXPECT_THAT(choose_checkpoint(catalog, {}).error().detail, HasSubstr("--timeline"));
   EXPECT_EQ(choose_checkpoint(catalog, {.timeline = 1}).value().version, 20U);
+}
+
+TEST(CheckpointChoice, AsksWhenAnAncestorHasCheckpointsAfterTheParting) {
+  backup::Catalog catalog{{1, {{}, {{1, 10, 100}, {1, 20, 200}}}}, {2, {{1}, {{2, 30, 300}}, 10}}};
+  EXPECT_THAT(choose_checkpoint(catalog, {}).error().detail, HasSubstr("begun from 0000000000000001"));
+  EXPECT_EQ(choose_checkpoint(catalog, {.at_ms = 299}).value().version, 20U);
+  catalog[3] = {{1, 2}, {{3, 40, 400}}, 30};
+  EXPECT_FALSE(choose_checkpoint(catalog, {})) << "nor does a grandchild have them";
+  catalog[2].shared = 20;
+  EXPECT_EQ(choose_checkpoint(catalog, {}).value().version, 40U);
+  catalog.erase(2);
+  EXPECT_FALSE(choose_checkpoint(catalog, {})) << "where they parted is no longer known";
+}
+
+TEST(CheckpointChoice, PrefersNoTimelineThatHasOnlyPartialCheckpoints) {
+  backup::Catalog catalog{{1, {{}, {{1, 10, 100}}}}, {2, {{1}, {{2, 30, 300, 0, false}}, 10}}};
+  EXPECT_THAT(choose_checkpoint(catalog, {}).error().detail, HasSubstr("only partial"));
+  catalog[2].checkpoints.push_back({2, 40, 400});
+  catalog[2].checkpoints.push_back({2, 50, 500, 0, false});
+  EXPECT_EQ(choose_checkpoint(catalog, {}).value().version, 50U) << "it has all that the complete one has";
+  EXPECT_FALSE(choose_checkpoint(catalog, {.at_ms = 399}));
+}
+
+TEST(CheckpointChoice, AsksForOneCheckpointWhenTwoClustersHaveWrittenToATimeline) {
+  const backup::Catalog catalog{{1, {{}, {{1, 10, 100, 1}, {1, 20, 300, 9}, {1, 500, 200, 2}}}}};
+  EXPECT_THAT(choose_checkpoint(catalog, {}).error().detail, HasSubstr("exact time"));
+  EXPECT_EQ(choose_checkpoint(catalog, {.at_ms = 300}).value().version, 20U);
+}
+
+TEST(BucketFormat, MarkersAndClaimsKeepTheirBytes) {
+  SimBucket objects;
+  BlockingBucket bucket(objects);
+  metadata::ArchiveState before;
+  before.add_ancestors(0xa);
+  before.set_timeline(0xb);
+  ASSERT_TRUE(BlockingBucket::run(backup::create_timeline(bucket, 0xc, before, 48, {})));
+  const std::string_view marker = objects.objects["timelines/000000000000000c"].view();
+  EXPECT_EQ(marker, "walrus timeline 1\n000000000000000a\n000000000000000b\nshares checkpoints up to 48\n");
+  EXPECT_EQ(backup::parse_marker(marker).ancestors, (std::vector<backup::Timeline>{0xa, 0xb}));
+  EXPECT_EQ(backup::parse_marker(marker).shared, 48U);
+  const std::string claim = "000000000000000c/claims/00000000000000000007-00000000000000ff";
+  EXPECT_EQ((backup::ClaimName{0xc, 7, 0xff}.key()), claim);
+  EXPECT_EQ(backup::ClaimName::parse(claim + ".new").value().token, 0xffU);
 }
 
 }  // namespace

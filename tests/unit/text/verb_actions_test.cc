@@ -49,6 +49,7 @@ const std::map<Verb, std::string>& requests() {
                                                   {Verb::kDelete, "DELETE logs"},
                                                   {Verb::kRecover, "RECOVER logs lose-data"},
                                                   {Verb::kRestore, "RESTORE logs at=1"},
+                                                  {Verb::kCheckpoint, "CHECKPOINT"},
                                                   {Verb::kNodes, "NODES"},
                                                   {Verb::kDrain, "DRAIN 1"},
                                                   {Verb::kTransactions, "TRANSACTIONS"},

@@ -1,0 +1,16 @@
+// Has the cluster take a checkpoint now, and waits until one that began after the call is complete. Works on any node.
+//
+// Failure: kRefused if the cluster takes no checkpoints; kUnavailable if the bucket stays out of reach; kTimedOut. The
+// last two name the cause, and the cluster keeps trying. Loop thread only.
+#pragma once
+
+#include <string>
+
+#include "archive/context.h"
+
+namespace walrus::archive {
+
+/// Gives the timeline and the recovery point, as text.
+io::Flow<Result<std::string>> request_checkpoint(const Context& context, io::Duration timeout);
+
+}  // namespace walrus::archive

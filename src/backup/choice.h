@@ -1,0 +1,25 @@
+// Chooses the checkpoint of a restore. It chooses only if all others are in its past; otherwise the operator has to.
+#pragma once
+
+#include <cstdint>
+
+#include "backup/catalog.h"
+
+namespace walrus::backup {
+
+/// The catalog, with `shared` for each timeline. Where an earlier version has written the marker, it is derived from
+/// the checkpoints; without a proof it is 0.
+io::Flow<Result<Catalog>> read_histories(bucket::Bucket& bucket);
+
+/// The history of `timeline` is known to include this checkpoint of an ancestor.
+bool includes(const Catalog& catalog, Timeline timeline, const CheckpointName& checkpoint);
+
+struct Choice {
+  std::int64_t at_ms = INT64_MAX;
+  Timeline timeline = 0;  ///< 0: the one that continues all others
+};
+/// The newest one that was written at or before the time. kInvalidArgument, with the candidates, if histories are
+/// unrelated or have parted, or if the newest timeline has only partial checkpoints.
+Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice);
+
+}  // namespace walrus::backup

@@ -1,0 +1,36 @@
+#include "metadata/state/archive_claims.h"
+
+#include <algorithm>
+
+#include "metadata/state/archive.h"
+
+namespace walrus::metadata {
+
+std::uint64_t unique_random(io::Loop& loop) {
+  return (loop.random() ^ static_cast<std::uint64_t>(loop.now().time_since_epoch().count()) << 1U) | 1U;
+}
+
+ChangeArchive next_claim(const ArchiveState& state, std::uint64_t token) {
+  ChangeArchive change;
+  change.mutable_begin_claim()->set_timeline(state.timeline());
+  change.mutable_begin_claim()->set_previous(state.claim().token());
+  change.mutable_begin_claim()->set_token(token);
+  return change;
+}
+
+const NodeDirectory* directory_of_node(const View& view, NodeId node) {
+  const NodeInfo* const info = view.find_node(node);
+  for (const NodeDirectory& each : view.archive().state.directories()) {
+    if (info != nullptr && each.node_id() == node.value() && each.incarnation() == info->incarnation) return &each;
+  }
+  return nullptr;
+}
+
+bool runs_on_copies(const View& view) {
+  return std::ranges::all_of(view.nodes(), [&](const auto& node) {
+    const NodeDirectory* const directory = directory_of_node(view, node.first);
+    return !view.is_up(node.first) || (directory != nullptr && directory->copied());
+  });
+}
+
+}  // namespace walrus::metadata

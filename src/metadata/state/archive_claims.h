@@ -1,0 +1,31 @@
+// How a cluster proves that it is the only writer of its timeline, as far as the metadata goes
+// (docs/internals/adr/0042). archive/claim.h has the part in the bucket. Pure, but for unique_random().
+#pragma once
+
+#include <cstdint>
+
+#include "io/loop.h"
+#include "metadata.pb.h"
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+inline constexpr std::uint32_t kClaimLevel = 7;
+/// Of ArchiveState.copies.
+inline constexpr int kMaxUnconfirmedCopies = 256;
+
+/// The latest claim has begun and is not confirmed. No other can begin.
+inline bool claim_in_flight(const ArchiveState& state) { return state.claim().index() > state.confirmed(); }
+
+/// Not 0. It differs even between two processes that were resumed from one image of their memory.
+std::uint64_t unique_random(io::Loop& loop);
+
+/// The command that begins the claim after the latest one.
+ChangeArchive next_claim(const ArchiveState& state, std::uint64_t token);
+
+/// What the node, with its present disk, has reported; null if nothing.
+const NodeDirectory* directory_of_node(const View& view, NodeId node);
+/// All nodes that are up run on copies of their directories, so the original cluster may exist elsewhere.
+bool runs_on_copies(const View& view);
+
+}  // namespace walrus::metadata

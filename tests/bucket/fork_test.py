@@ -1,0 +1,124 @@
+"""Copies of disks, histories that have parted, and checkpoints on request, with real nodes."""
+
+import json
+import re
+import shutil
+
+from bucket_case import GOLDEN, OFTEN, BucketCase, http, kcat, put, slowly
+from nodes import Client
+
+SHORT = [*OFTEN, "--bucket-keep-s", "1"]
+
+
+class ForkTest(BucketCase):
+    def setUp(self):
+        super().setUp()
+        self.bucket = self.folder / "bucket"
+        self.bucket.mkdir()
+
+    def move_by_copying(self, node):
+        """The node goes on with a copy of its directory. Gives the original."""
+        self.stop(node)
+        path = self.folder / f"node_{node.number}"
+        original = path.rename(self.folder / f"original_{node.number}")
+        shutil.copytree(original, path)
+        return original
+
+    def tiered(self, node, topic):
+        self.cli(node, "topic", "create", topic, "segment_entries=1", "local.retention.ms=0")
+        put(node, topic, range(70))
+        slowly(lambda: '"only"' in self.cli(node, "topic", "describe", topic, "--json"), "an eviction")
+
+    def test_a_copy_that_starts_first_spares_what_the_stopped_original_needs(self):
+        node = self.start("--bucket", self.bucket, *SHORT)
+        self.tiered(node, "t")
+        timeline = self.backup(node)["timeline"]
+        original = self.move_by_copying(node)
+        self.again(node, "--bucket", self.bucket, *SHORT)
+        self.await_log(node, f"has left timeline {timeline}, since it runs on copies")
+        self.assertIn(f"Warning: This cluster has left timeline {timeline}", self.cli(node, "status", "--wait", "60"))
+        self.assertIn(timeline, json.loads(http(node, "/v1/cluster"))["backup"]["notices"][0])
+        self.assertRegex(http(node, "/metrics"), r"walrus_backup_fork_timestamp_seconds [1-9]")
+        self.cli(node, "topic", "delete", "t", "--yes")
+        own = self.bucket / self.backup(node)["timeline"]
+        self.await_checkpoint(node)
+        slowly(lambda: not (own / "data").exists() and not (self.bucket / timeline / "holds").exists(), "the copy has swept")
+
+        self.lose(node)
+        original.rename(self.folder / "node_1")
+        self.again(node, "--bucket", self.bucket, *SHORT)
+        self.assertIn(timeline, self.cli(node, "bucket", "checkpoint"))
+        self.assertEqual(kcat(node, "t"), [str(number) for number in range(70)])
+        self.assertIn(f"{own.name} has parted from {timeline}", self.cli(node, "bucket", "list", self.bucket))
+
+    def test_a_rollback_is_noticed_in_the_bucket_and_a_restore_asks(self):
+        node = self.start("--bucket", self.bucket, *SHORT)
+        self.cli(node, "topic", "create", "t")
+        put(node, "t", range(10))
+        self.await_checkpoint(node)
+        self.stop(node)
+        shutil.copytree(self.folder / "node_1", self.folder / "snapshot")
+        self.again(node, "--bucket", self.bucket, *SHORT)
+        put(node, "t", range(10, 20))
+        self.await_checkpoint(node)
+        timeline = self.backup(node)["timeline"]
+        self.stop(node)
+        for path in (self.folder / "node_1").iterdir():  # the directory itself stays, as on a volume that is rolled back
+            shutil.rmtree(path) if path.is_dir() else path.unlink()
+        shutil.copytree(self.folder / "snapshot", self.folder / "node_1", dirs_exist_ok=True)
+        self.again(node, "--bucket", self.bucket, *SHORT)
+        self.await_log(node, f"has left timeline {timeline}, which has another writer")
+        self.assertNotIn(timeline, self.cli(node, "bucket", "checkpoint"))
+        self.lose(node)
+        self.assertIn("choose with --timeline", self.refusal("--restore-from", self.bucket))
+        self.again(node, "--restore-from", self.bucket, "--timeline", timeline)
+        self.assertEqual(Client([node]).values("t"), list(range(20)))
+
+    def test_nodes_that_are_moved_one_at_a_time_keep_their_timeline_and_all_at_once_do_not(self):
+        flags = ["--bucket", self.bucket]
+        nodes = self.start_cluster(3, *flags)
+        timeline = re.search("timeline (\\w+)", self.cli(nodes[0], "bucket", "checkpoint"))[1]
+        for node in nodes:
+            shutil.rmtree(self.move_by_copying(node))
+            self.again(node, *flags)
+            self.assertIn(timeline, self.cli(node, "bucket", "checkpoint"))
+        for node in nodes:
+            self.move_by_copying(node)
+        for node in nodes[:2]:
+            self.launch(node, *flags)
+        self.await_log(nodes[1], f"has left timeline {timeline}")
+
+    def test_a_planned_move_through_any_node_loses_nothing(self):
+        nodes = self.start_cluster(3, "--bucket", self.bucket)
+        self.cli(nodes[0], "topic", "create", "t")
+        for turn, node in enumerate(nodes):
+            put(node, "t", range(10 * turn, 10 * turn + 10))
+            self.assertIn("The checkpoint is complete", self.cli(node, "bucket", "checkpoint"))
+        self.lose(*nodes)
+        self.again(nodes[0], "--restore-from", self.bucket, "--drill")
+        self.assertEqual(Client(nodes[:1]).values("t"), list(range(30)))
+        self.assertIn("this is a drill", self.try_cli(nodes[0], "bucket", "checkpoint").stderr)
+
+    def test_a_request_for_a_checkpoint_is_authorized_and_audited_and_names_why_it_fails(self):
+        node = self.start_secured()
+        self.assertIn("no --bucket", self.try_cli(node, "bucket", "checkpoint").stderr)
+        self.cli(node, "user", "add", "ann", stdin=(self.folder / "password").read_text())
+        self.again(node, "--bucket", self.bucket, *OFTEN)
+        ann = ["--user", "ann", "--password-file", self.folder / "password"]
+        self.assertIn("not allowed", self.try_cli(node, "bucket", "checkpoint", login=ann).stderr)
+        self.cli(node, "bucket", "checkpoint")
+        self.assertRegex(self.log(node), '"user":"ann".*"change":"CHECKPOINT","outcome":"not allowed')
+        self.assertRegex(self.log(node), '"user":"root".*"change":"CHECKPOINT","outcome":"OK"')
+        self.bucket.rename(self.folder / "unmounted")
+        self.await_error(node, "is not a directory")
+        failed = self.try_cli(node, "bucket", "checkpoint", "--wait", "1")
+        self.assertEqual(failed.returncode, 1)
+        self.assertRegex(failed.stderr, "not complete yet.*is not a directory")
+
+    def test_timelines_of_an_earlier_version_are_followed_until_they_part(self):
+        shutil.copytree(GOLDEN / "level_6_timelines", self.bucket, dirs_exist_ok=True)
+        self.assertRegex(self.refusal("--restore-from", self.bucket), "--timeline; 2dcebdfe7301ee1f [^;]*; db75dc901f202503 [^;]*$")
+        node = self.start("--restore-from", self.bucket, "--at", "2026-12-28T03:58:22Z")
+        self.assertEqual(Client([node]).values("t"), list(range(15)))
+        self.cli(node, "bucket", "checkpoint")
+        self.assertIn("can be restored", self.cli(node, "bucket", "check", self.bucket))
