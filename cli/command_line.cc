@@ -208,6 +208,8 @@ void add_offline_commands(CLI::App& app, CommandLine& line) {
   exporting->add_option("directory", line.exporting.directory, "a --data-dir of walrusd, or a node_<id> in it")
       ->required();
   exporting->add_option("--topic", line.exporting.topic, "only this topic")->check(reject_empty);
+  exporting->add_flag("--allow-missing", line.exporting.allow_missing,
+                      "exit with 0 although offsets are missing on this node; they are still named");
 }
 
 void add_backup_commands(CLI::App& app, CommandLine& line) {

@@ -4,6 +4,7 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
+#include <iostream>
 #include <map>
 #include <optional>
 #include <tuple>
@@ -12,6 +13,7 @@
 
 #include "base/text_encoding.h"
 #include "cli/console.h"
+#include "cli/missing_offsets.h"
 #include "cli/node_directory.h"
 #include "cli/one_off.h"
 #include "io/posix_disk.h"
@@ -143,7 +145,8 @@ std::vector<storage::SegmentKey> current_segments(std::vector<storage::SegmentKe
   return keys;
 }
 
-Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const std::string& only) {
+Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, const ExportOptions& options) {
+  const std::string& only = options.topic;
   if (is_running(disk, directory)) {
     return fail(ErrorCode::kLocked, directory + " is in use by a walrusd: stop it first");
   }
@@ -157,14 +160,19 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   bool whole = stored.has_value();
   const std::vector<storage::SegmentKey> keys = current_segments(reader.segments(), *view);
   StoredOutcomes outcomes(reader, keys);
+  MissingOffsets missing(view, owner_of(disk, directory).value_or(NodeId()));
+  const auto is_wanted = [&](const metadata::PartitionInfo* partition) {
+    return only.empty() || (partition != nullptr && (partition->name == only || partition->topic->name == only));
+  };
   for (const storage::SegmentKey key : keys) {
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
-    const bool wanted = only.empty() || (partition && (partition->name == only || partition->topic->name == only));
     const bool is_catalog = key.partition == PartitionId();  // of an embedded store
-    if (!wanted || is_catalog || view->deleted_partitions().contains(key.partition)) continue;
+    if (!is_wanted(partition.get()) || is_catalog || view->deleted_partitions().contains(key.partition)) continue;
     ExitStatus printed = ExitStatus::kOk;
     const Status read = reader.read(key, [&](const SharedBytes& batch) -> Status {
       WALRUS_ASSIGN(const std::string lines, exported_lines(batch, key, partition.get(), outcomes));
+      WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
+      missing.add(key, header);
       printed = print_text(lines);
       return printed == ExitStatus::kOk ? Status() : fail(ErrorCode::kIo);
     });
@@ -175,6 +183,13 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
     whole = whole && read;
   }
   for (const std::string& damage : reader.damage()) print_error("damaged, and passed over: " + damage);
+  const std::vector<std::string> gaps = missing.find(is_wanted);
+  for (const std::string& gap : gaps) print_error(gap);
+  if (const std::string doubt = missing.doubt(); !doubt.empty()) std::cerr << doubt << "\n";
+  if (!gaps.empty() && !options.allow_missing) {
+    print_error("the export is not complete; --allow-missing accepts that");
+    return ExitStatus::kRefused;
+  }
   return whole && reader.damage().empty() ? ExitStatus::kOk : ExitStatus::kRefused;
 }
 
@@ -188,7 +203,7 @@ ExitStatus run_export(const ExportOptions& options) {
         fmt::format("{} holds {} nodes: name one, such as {}", options.directory, nodes->size(), nodes->front()));
     return ExitStatus::kUsage;
   }
-  const Result<ExitStatus> status = nodes ? export_node(disk, nodes->front(), options.topic) : fail(nodes.error());
+  const Result<ExitStatus> status = nodes ? export_node(disk, nodes->front(), options) : fail(nodes.error());
   if (!status) print_error(status.error().detail);
   return status.value_or(ExitStatus::kUnreachable);
 }

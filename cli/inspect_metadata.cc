@@ -3,25 +3,13 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <optional>
-#include <sstream>
 
+#include "cli/node_directory.h"
 #include "metadata/service/stored_view.h"
 #include "metadata/state/known_end.h"
 
 namespace walrus::cli {
 namespace {
-
-/// The node that owns the directory, from the file `identity`; nothing without that file, as in an embedded store.
-std::optional<NodeId> owner_of(io::Disk& disk, const std::string& directory) {
-  const auto text = disk.read_file(directory + "/identity");
-  if (!text) return std::nullopt;
-  std::istringstream lines(text->substr(std::min(text->find('\n'), text->size())));
-  std::string word;
-  std::uint64_t number = 0;
-  if (!(lines >> word >> number) || word != "node") return std::nullopt;
-  return NodeId(number);
-}
 
 /// This node must have the segment's records up to here, as far as the metadata can tell.
 Offset expected_end(const metadata::View& view, const metadata::PartitionInfo& partition,

@@ -1,5 +1,8 @@
 #include "cli/node_directory.h"
 
+#include <algorithm>
+#include <sstream>
+
 namespace walrus::cli {
 
 Result<std::vector<std::string>> node_directories(io::Disk& disk, std::string directory) {
@@ -23,6 +26,16 @@ bool is_running(io::Disk& disk, const std::string& directory) {
   if (!exists || !*exists) return false;
   const auto lock = disk.lock(path);
   return !lock && lock.error().code == ErrorCode::kLocked;
+}
+
+std::optional<NodeId> owner_of(io::Disk& disk, const std::string& directory) {
+  const auto text = disk.read_file(directory + "/identity");
+  if (!text) return std::nullopt;
+  std::istringstream lines(text->substr(std::min(text->find('\n'), text->size())));
+  std::string word;
+  std::uint64_t number = 0;
+  if (!(lines >> word >> number) || word != "node") return std::nullopt;
+  return NodeId(number);
 }
 
 }  // namespace walrus::cli

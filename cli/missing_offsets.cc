@@ -1,0 +1,132 @@
+#include "cli/missing_offsets.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "metadata/state/known_end.h"
+#include "storage/segment/content_hash.h"
+
+namespace walrus::cli {
+namespace {
+
+/// The end of a gap whose length is not known.
+constexpr Offset kAnyEnd(UINT64_MAX);
+
+std::string missing_text(Offset from, Offset end) {
+  if (end == kAnyEnd) return fmt::format("any offsets from {} on are missing", from);
+  return fmt::format("offsets {} to {} are missing", from, end.value() - 1);
+}
+
+}  // namespace
+
+void MissingOffsets::add(storage::SegmentKey key, const storage::BatchHeader& batch) {
+  const metadata::PartitionPtr partition = view_->find_partition(key.partition);
+  const metadata::SegmentInfo* const segment = partition ? partition->find(key.segment) : nullptr;
+  if (segment != nullptr && segment->sealed() && batch.base_offset >= segment->end) return;
+  Read& read = read_[key];
+  read.hash = storage::extend_hash(read.hash, batch);
+  if (read.ranges.empty() || read.ranges.back().end != batch.base_offset) {
+    read.ranges.push_back({batch.base_offset, {}});
+  }
+  read.ranges.back().end = batch.end_offset();
+}
+
+std::string MissingOffsets::place_of(const metadata::SegmentInfo& segment) const {
+  if (segment.lost()) return "they are lost";
+  if (segment.remote()) return "only the bucket has them";
+  std::vector<std::string> others;
+  for (const NodeId holder : segment.replicas) {
+    if (holder != node_) others.push_back(fmt::format("node {}", holder));
+  }
+  if (segment.archived()) others.emplace_back("the bucket");
+  const char* const here = segment.has_replica(node_) ? "this node's replica lacks them" : "this node has no replica";
+  return others.empty() ? here : fmt::format("{}; try {}", here, fmt::join(others, " or "));
+}
+
+std::vector<MissingOffsets::Gap> MissingOffsets::gaps_of(const metadata::PartitionInfo& partition) const {
+  std::vector<Gap> gaps;
+  const auto add_gap = [&](Offset from, Offset end, const std::string& why) {
+    from = std::max(from, partition.start());
+    if (from >= end) return;
+    if (gaps.empty() || gaps.back().range.end != from || gaps.back().why != why || end == kAnyEnd) {
+      gaps.push_back({{from, end}, why});
+    }
+    gaps.back().range.end = end;
+  };
+  for (const metadata::SegmentInfo& segment : partition.segments) {
+    const std::string place = place_of(segment);
+    Offset next = segment.base;
+    // The files of the open segment, and of later ones that this node's metadata does not have yet.
+    const storage::SegmentKey last{partition.id,
+                                   segment.sealed() ? SegmentId(segment.id.value() + 1) : metadata::kFirstCleanedId};
+    for (auto at = read_.lower_bound({partition.id, segment.id}); at != read_.lower_bound(last); ++at) {
+      const std::vector<Range>& ranges = at->second.ranges;
+      const bool whole = ranges.size() == 1 && ranges[0].from == segment.base && ranges[0].end == segment.end;
+      if (segment.sealed() && whole && at->second.hash != segment.hash && !segment.remote()) {
+        add_gap(segment.base, segment.end, "what was exported for them is from a stale replica; " + place);
+      }
+      for (const Range& range : ranges) {
+        add_gap(next, range.from, place);
+        next = std::max(next, range.end);
+      }
+    }
+    if (segment.sealed()) {
+      add_gap(next, segment.end, place);
+      continue;
+    }
+    const Offset known =
+        std::max({metadata::known_end(*view_, partition), segment.transferred_end, segment.uploaded_end()});
+    add_gap(next, known, place);
+    if (!segment.has_replica(node_) || !view_->original(segment, node_)) add_gap(std::max(next, known), kAnyEnd, place);
+  }
+  return gaps;
+}
+
+std::vector<std::string> MissingOffsets::find(
+    const std::function<bool(const metadata::PartitionInfo*)>& is_wanted) const {
+  std::map<std::pair<std::string, std::uint32_t>, metadata::PartitionPtr> partitions;
+  for (const auto& bucket : view_->buckets()) {
+    for (const auto& [name, partition] : bucket.partitions) {
+      if (is_wanted(partition.get())) partitions[{partition->topic->name, partition->index}] = partition;
+    }
+  }
+  std::vector<std::string> lines;
+  for (const auto& [name, partition] : partitions) {
+    for (const Gap& gap : gaps_of(*partition)) {
+      lines.push_back(fmt::format("topic {} partition {}: {}: {}", name.first, name.second,
+                                  missing_text(gap.range.from, gap.range.end), gap.why));
+    }
+  }
+  // Without metadata, only the gaps between batches show.
+  if (node_ != NodeId() && view_->nodes().empty() && !read_.empty()) {
+    lines.emplace_back("the node's metadata is missing, so whole topics, or their first and last offsets, may be, too");
+  }
+  std::map<PartitionId, std::vector<Range>> unknown;
+  for (const auto& [key, read] : read_) {
+    if (!view_->find_partition(key.partition)) {
+      std::ranges::copy(read.ranges, std::back_inserter(unknown[key.partition]));
+    }
+  }
+  for (auto& [id, ranges] : unknown) {
+    std::ranges::sort(ranges, {}, &Range::from);
+    Offset next = ranges.front().from;
+    for (const Range& range : ranges) {
+      if (next < range.from) lines.push_back(fmt::format("topic with id {}: {}", id, missing_text(next, range.from)));
+      next = std::max(next, range.end);
+    }
+  }
+  return lines;
+}
+
+std::string MissingOffsets::doubt() const {
+  const auto nodes = std::ranges::count_if(
+      view_->nodes(), [](const auto& node) { return node.second.state != metadata::NodeState::kRemoved; });
+  if (nodes < 2) return {};
+  return fmt::format(
+      "This is one of {} nodes. It cannot know of records that the others stored while it lagged or was down.", nodes);
+}
+
+}  // namespace walrus::cli

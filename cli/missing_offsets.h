@@ -1,0 +1,53 @@
+// Compares the batches that an export has read with the partitions in the metadata. Batches cover all offsets of a
+// partition, also those of markers and of records that were aborted or compacted away, so every gap is a loss.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "metadata/state/view.h"
+#include "storage/record_batch.h"
+#include "storage/segment.h"
+
+namespace walrus::cli {
+
+class MissingOffsets {
+ public:
+  /// `view` and `node` are those of the directory; empty and 0 if it has none.
+  MissingOffsets(metadata::ViewPtr view, NodeId node) : view_(std::move(view)), node_(node) {}
+
+  /// The batches of a segment in their order.
+  void add(storage::SegmentKey key, const storage::BatchHeader& batch);
+
+  /// A sentence for each range, with where its records are.
+  std::vector<std::string> find(const std::function<bool(const metadata::PartitionInfo*)>& is_wanted) const;
+  /// What a single directory cannot show; empty if nothing.
+  std::string doubt() const;
+
+ private:
+  struct Range {
+    Offset from;
+    Offset end;
+  };
+  struct Read {
+    std::vector<Range> ranges;
+    std::uint64_t hash = 0;
+  };
+  struct Gap {
+    Range range;
+    std::string why;
+  };
+
+  std::vector<Gap> gaps_of(const metadata::PartitionInfo& partition) const;
+  std::string place_of(const metadata::SegmentInfo& segment) const;
+
+  const metadata::ViewPtr view_;
+  const NodeId node_;
+  std::map<storage::SegmentKey, Read> read_;
+};
+
+}  // namespace walrus::cli
