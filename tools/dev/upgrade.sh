@@ -3,6 +3,7 @@
 
 RELEASED=5a2a044
 RELEASED_WITH_KAFKA=b5de339
+RELEASED_WITH_TRANSACTIONS=55f43fe
 
 build_released() {
   local commit=$1 folder=$2
@@ -27,5 +28,9 @@ dev_upgrade() {
   before=$old/build/release/src/server/walrusd
   PYTHONPATH=$ROOT/tests/harness step "node by node from there" "$ROOT/tests/upgrade/rolling_test" "$before" "$new/src/server/walrusd"
   PYTHONPATH=$ROOT/tests/harness step "to transactions and compaction" "$ROOT/tests/upgrade/kafka_features_test" "$before" \
+    "$new/src/server/walrusd"
+  old=$(build_dir "released-$RELEASED_WITH_TRANSACTIONS")
+  build_released "$RELEASED_WITH_TRANSACTIONS" "$old"
+  PYTHONPATH=$ROOT/tests/harness step "node by node from there" "$ROOT/tests/upgrade/rolling_test" "$old/build/release/src/server/walrusd" \
     "$new/src/server/walrusd"
 }
