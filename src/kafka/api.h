@@ -26,7 +26,7 @@
 #include "kafka/produce_order.h"
 #include "kafka/responder.h"
 #include "kafka/share_session.h"
-#include "kafka/share_session_directory.h"
+#include "kafka/share_session_index.h"
 #include "metadata/metadata_client.h"
 #include "metadata/state/transactions.h"
 #include "net/client/connection_info.h"
@@ -97,8 +97,9 @@ struct Context {
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null
   /// The number of partitions in all fetch sessions of the shard.
   std::shared_ptr<std::size_t> session_partitions = std::make_shared<std::size_t>(0);
-  std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);           ///< likewise
-  std::shared_ptr<ShareSessionDirectory> share_sessions = std::make_shared<ShareSessionDirectory>();  ///< of the node
+  std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);  ///< likewise
+  std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
+  const io::ShardDirectory<const Context>* shards = nullptr;  ///< of the node; may be null
 };
 
 /// The client that sent a request.

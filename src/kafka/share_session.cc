@@ -17,10 +17,10 @@ constexpr std::size_t kMaxShareSessionPartitions = 100'000;  // of a shard; each
 
 }  // namespace
 
-ShareSession::ShareSession(const Context& context, ShareSessionDirectory::Name name)
+ShareSession::ShareSession(const Context& context, ShareSessionIndex::Name name)
     : context_(context),
       shard_partitions_(context.share_session_partitions),
-      directory_(context.share_sessions),
+      index_(context.share_sessions),
       name_(std::move(name)),
       holder_{.member = name_hash(name_.second) | 1U,
               .session = static_cast<std::uint32_t>(context.loop.random()) | 1U},
@@ -28,7 +28,7 @@ ShareSession::ShareSession(const Context& context, ShareSessionDirectory::Name n
 
 ShareSession::~ShareSession() {
   clear();
-  directory_->remove_expired(name_);
+  index_->remove_expired(name_);
 }
 
 KafkaError ShareSession::begin_request(std::int32_t epoch) {
@@ -123,7 +123,7 @@ void ShareSession::release_leases() {
 }
 
 ShareSessions::Found ShareSessions::begin_request(const Context& context, const access::Authorizer* authorizer,
-                                                  const ShareSessionDirectory::Name& name, std::int32_t epoch) {
+                                                  const ShareSessionIndex::Name& name, std::int32_t epoch) {
   std::erase_if(sessions_, [](const auto& entry) { return entry.second->ended(); });  // through another connection
   if (!sessions_.contains(name)) {
     if (epoch != kOpenShareSession) return {nullptr, KafkaError::kShareSessionNotFound};
@@ -132,7 +132,7 @@ ShareSessions::Found ShareSessions::begin_request(const Context& context, const 
   }
   std::shared_ptr<ShareSession> session = sessions_.at(name);
   if (const KafkaError error = session->begin_request(epoch); error != KafkaError::kNone) return {nullptr, error};
-  if (epoch == kOpenShareSession) context.share_sessions->add(name, {&context, authorizer, session});
+  if (epoch == kOpenShareSession) context.share_sessions->add(name, {authorizer, session});
   if (epoch == kCloseShareSession) sessions_.erase(name);
   return {std::move(session)};
 }

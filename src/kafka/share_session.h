@@ -1,5 +1,5 @@
 // A share session (KIP-932): the partitions from which one member of a share group fetches through one connection.
-// Acknowledgements may also come through others (share_session_directory.h).
+// Acknowledgements may also come through others (share_session_index.h).
 //
 // A partition is ready or watched. A fetch asks the ready ones for records, in turn. One that has no more is watched at
 // its leader, and costs later fetches nothing until it is ready again.
@@ -24,7 +24,7 @@
 #include "base/ids.h"
 #include "kafka/errors.h"
 #include "kafka/share_deliveries.h"
-#include "kafka/share_session_directory.h"
+#include "kafka/share_session_index.h"
 #include "kafka/share_turn.h"
 #include "metadata/state/groups.h"
 
@@ -36,7 +36,7 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
  public:
   using Key = ShareDeliveries::Key;
 
-  ShareSession(const Context& context, ShareSessionDirectory::Name name);
+  ShareSession(const Context& context, ShareSessionIndex::Name name);
   ShareSession(const ShareSession&) = delete;
   ShareSession& operator=(const ShareSession&) = delete;
   ~ShareSession();
@@ -84,8 +84,8 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
 
   const Context& context_;
   const std::shared_ptr<std::size_t> shard_partitions_;
-  const std::shared_ptr<ShareSessionDirectory> directory_;
-  const ShareSessionDirectory::Name name_;
+  const std::shared_ptr<ShareSessionIndex> index_;
+  const ShareSessionIndex::Name name_;
   const metadata::LeaseHolder holder_;
   std::int32_t next_epoch_ = 0;
   std::set<Key> partitions_;
@@ -109,12 +109,12 @@ class ShareSessions {
     KafkaError error = KafkaError::kNone;
   };
   /// Opens, continues or removes the member's session, as the epoch of its request says.
-  Found begin_request(const Context& context, const access::Authorizer* authorizer,
-                      const ShareSessionDirectory::Name& name, std::int32_t epoch);
+  Found begin_request(const Context& context, const access::Authorizer* authorizer, const ShareSessionIndex::Name& name,
+                      std::int32_t epoch);
   void on_disconnected();
 
  private:
-  std::map<ShareSessionDirectory::Name, std::shared_ptr<ShareSession>> sessions_;
+  std::map<ShareSessionIndex::Name, std::shared_ptr<ShareSession>> sessions_;
 };
 
 }  // namespace walrus::kafka

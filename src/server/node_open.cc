@@ -181,6 +181,7 @@ Status Node::open_bucket(const metadata::View* stored) {
 Status Node::open_shards() {
   shard_context_->directory.shards.resize(config_.shards);
   shard_context_->coordinators.shards.resize(config_.shards);
+  shard_context_->kafka_contexts.shards.resize(config_.shards);
   shard_context_->sessions.shards.resize(config_.shards);
   for (std::uint32_t number = 0; number < config_.shards; ++number) {
     shard_loops_.push_back(std::make_unique<io::AsioLoop>("shard " + std::to_string(number)));

@@ -111,7 +111,8 @@ void Shard::open_client_side(ShardContext& context) {
   kafka_ = std::make_unique<KafkaFront>(loop_, *metadata_, *transport_, *broker_, context.directory,
                                         context.coordinators, number_, config, context.kafka_listeners);
   kafka_->context.counters = counters_;
-  kafka_->context.share_sessions = context.share_sessions;
+  kafka_->context.shards = &context.kafka_contexts;
+  context.kafka_contexts.shards.at(number_) = {.loop = &loop_, .service = &kafka_->context};
   kafka_->context.query_quorum = [&context, this](kafka::QuorumDone done) { context.quorum(loop_, std::move(done)); };
   kafka_->context.disk_space = [directory = config.node_directory()] {
     const auto space = io::file_system_space(directory);

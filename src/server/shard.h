@@ -21,7 +21,6 @@
 #include "io/asio_loop.h"
 #include "io/flow.h"
 #include "kafka/connection.h"
-#include "kafka/share_session_directory.h"
 #include "metadata/service/metadata_service.h"
 #include "net/client/listener.h"
 #include "net/client/session_group.h"
@@ -43,9 +42,10 @@ struct ShardContext {
   net::PeerIdentity self;
   io::Disk& disk;
   metadata::MetadataService& metadata;
-  broker::ShardDirectory directory;                    ///< sized before the first shard is opened
-  consumer_groups::CoordinatorDirectory coordinators;  ///< likewise
-  io::ShardDirectory<net::SessionGroup> sessions;      ///< likewise
+  broker::ShardDirectory directory;                         ///< sized before the first shard is opened
+  consumer_groups::CoordinatorDirectory coordinators;       ///< likewise
+  io::ShardDirectory<const kafka::Context> kafka_contexts;  ///< likewise
+  io::ShardDirectory<net::SessionGroup> sessions;           ///< likewise
   std::shared_ptr<net::ConnectionCount> connections;
   const std::vector<KafkaListener>& kafka_listeners;
   controller::RepairCounters& repair_counters;
@@ -66,7 +66,6 @@ struct ShardContext {
   /// Any shard's thread.
   std::function<void(const net::PeerRefusal&)> on_refused;
   NodeBucket* bucket = nullptr;  ///< null without --bucket
-  std::shared_ptr<kafka::ShareSessionDirectory> share_sessions = std::make_shared<kafka::ShareSessionDirectory>();
 };
 
 class Shard {

@@ -378,21 +378,35 @@ KafkaError check_share_request(const Caller& caller, const ShareAcknowledgeReque
 
 ShareSessions::Found begin_share_request(const Context& context, const Caller& caller,
                                          const ShareAcknowledgeRequest& request) {
-  const ShareSessionDirectory::Name name(*request.group, *request.member);
+  const ShareSessionIndex::Name name(*request.group, *request.member);
   return caller.share_sessions->begin_request(context, caller.authorizer, name, request.session_epoch);
 }
 
-/// Executes the request on the loop of a session that another connection has opened.
-void acknowledge_at(const ShareSessionDirectory::Entry& at, const Caller& caller,
-                    Owned<ShareAcknowledgeRequest> request, PendingShare::Acknowledged done) {
-  auto user = caller.user ? std::make_shared<access::Caller>(*caller.user) : nullptr;
-  at.context->loop.post([at, user = std::move(user), request = std::move(request), done = std::move(done)]() mutable {
-    std::shared_ptr<ShareSession> session = at.session.lock();
-    const KafkaError error =
-        session ? session->begin_request(request->session_epoch) : KafkaError::kShareSessionNotFound;
-    if (error != KafkaError::kNone) return done({.error = error});
-    Caller there{.authorizer = at.authorizer, .user = std::move(user)};
-    std::make_shared<PendingShare>(*at.context, std::move(there), std::move(session))->start(*request, std::move(done));
+/// A ShareAcknowledge for a session that another connection has opened. It goes from shard to shard until it finds
+/// that.
+struct StrayAcknowledge {
+  Owned<ShareAcknowledgeRequest> request;
+  std::shared_ptr<access::Caller> user;  // a copy
+  PendingShare::Acknowledged done;
+  std::size_t next_shard = 0;
+  KafkaError error = KafkaError::kShareSessionNotFound;
+};
+
+void pass_on(const Context& from, StrayAcknowledge stray) {
+  if (from.shards == nullptr || stray.next_shard == from.shards->shards.size())
+    return stray.done({.error = stray.error});
+  const std::size_t shard = stray.next_shard++;
+  from.shards->post(shard, [stray = std::move(stray)](const Context& context) mutable {
+    const ShareAcknowledgeRequest& request = *stray.request;
+    const auto found = context.share_sessions->find(ShareSessionIndex::Name(*request.group, *request.member));
+    std::shared_ptr<ShareSession> session = found ? found->session.lock() : nullptr;
+    if (!session || session->ended()) return pass_on(context, std::move(stray));
+    stray.error = session->begin_request(request.session_epoch);
+    if (stray.error != KafkaError::kNone)
+      return pass_on(context, std::move(stray));  // another shard may have a newer one
+    Caller caller{.authorizer = found->authorizer, .user = std::move(stray.user)};
+    std::make_shared<PendingShare>(context, std::move(caller), std::move(session))
+        ->start(request, std::move(stray.done));
   });
 }
 
@@ -417,14 +431,13 @@ void handle_share_acknowledge(const Context& context, const Caller& caller, Owne
     return respond({.error = error});
   }
   auto [session, error] = begin_share_request(context, caller, *request);
-  if (session)
+  if (session) {
     return std::make_shared<PendingShare>(context, caller, std::move(session))->start(*request, std::move(respond));
-  const auto elsewhere =
-      error == KafkaError::kShareSessionNotFound
-          ? context.share_sessions->find(ShareSessionDirectory::Name(*request->group, *request->member))
-          : std::nullopt;
-  if (!elsewhere) return respond({.error = error});
-  acknowledge_at(*elsewhere, caller, std::move(request), io::on_loop(context.loop, std::move(respond)));
+  }
+  if (error != KafkaError::kShareSessionNotFound) return respond({.error = error});
+  pass_on(context, {.request = std::move(request),
+                    .user = caller.user ? std::make_shared<access::Caller>(*caller.user) : nullptr,
+                    .done = io::on_loop(context.loop, std::move(respond))});
 }
 
 }  // namespace walrus::kafka

@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <memory>
+
+#include "peer.pb.h"
 #include "storage/record_batch.h"
 
 namespace walrus::cursors {
@@ -56,6 +59,19 @@ TEST(GroupCall, OneRecordOutOfManyBatchesTravelsAlone) {
   const auto record = reader.next().value();
   ASSERT_TRUE(record);
   EXPECT_EQ(record->offset, Offset(1234));
+}
+
+TEST(GroupCall, TheUserAndWhatConcernsLastAttemptsReachTheOtherNode) {
+  const auto user = std::make_shared<const Principal>("ann", "::1", "CN=ann", true);
+  peer::Group message;
+  write_call({.verb = GroupCall::Verb::kEndTurn, .queue = {.busy = true, .user = user}}, message);
+  const auto call = read_call(message);
+  ASSERT_TRUE(call && call->queue.user);
+  EXPECT_EQ(*call->queue.user, *user);
+  EXPECT_TRUE(call->queue.busy);
+  EXPECT_TRUE(group_response_from(group_reply({.last_attempt = true})).value().last_attempt);
+  message.set_user("\xff");
+  EXPECT_FALSE(read_call(message));
 }
 
 TEST(GroupCall, ABatchThatIsWantedWholeTravelsAsItIs) {

@@ -50,7 +50,7 @@ class QueueUsers : public testing::Test {
   std::string set_by() { return configured_group(*restored(), "mail").dead_topic_set_by.value_or(Principal()).user; }
   bool is_added(std::uint32_t index) { return was_added_under(*restored(), *partition(index), "mail"); }
 
-  testing::FakeMetadata cluster_;
+  testing_fakes::FakeMetadata cluster_;
 };
 
 TEST_F(QueueUsers, AUserStaysWithTheDeadLetterTopicThatHeHasSetAndWithNoOther) {
