@@ -144,9 +144,12 @@ class Deliveries(QueueCase):
         self.assertEqual(member.take(), [(1, 1, 1)])
 
     def test_the_sessions_of_a_member_take_turns_with_last_attempts(self):
+        # Before the topic exists: a new node causes rolls, and a roll forgets the turn until it is renewed.
+        second = self.start(number=2, first=self.server)
+        until(lambda: Client([self.server]).ask("NODES").count(b'"up"') == 2, "both nodes are up")
         self.fill(2, 1, {"share.delivery.count.limit": "2", "share.record.lock.duration.ms": "3600000"})
-        here = self.member()
-        there = Member(self.client(self.start(number=2, first=self.server).kafka_port), joins=False)
+        here, there = Member(self.admin, joins=False), Member(self.client(second.kafka_port), joins=False)
+        until(lambda: any(session.beat(SubscribedTopicNames=["jobs"]) == 0 for session in (here, there)), "a coordinator")
         for partition, session in enumerate((here, there)):
             session.acknowledge(session.take(partition), RELEASE)
         self.assertEqual(here.take(0), [(0, 0, 2)])
