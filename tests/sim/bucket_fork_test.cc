@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "backup/choice.h"
+#include "metadata/service/stored_view.h"
 #include "metadata/state/archive_notices.h"
 #include "tests/sim/bucket_site.h"
 
@@ -50,7 +51,10 @@ void run_fork(std::uint64_t seed) {
   original.cluster.world().run_for(random.between(0ms, 1500ms));
   const backup::Timeline shared = original.timeline();
   const auto copy = original.snapshot();
-  const metadata::Version parted = original.view()->version();
+  metadata::Version parted = 0;  // the logs may have entries that no view shows yet
+  for (const NodeId node : copy->cluster.ids()) {
+    parted = std::max(parted, metadata::read_stored_view(copy->cluster.disk(node), "/node/raft").value()->version());
+  }
 
   original.cluster.world().run_for(random.chance(0.7) ? 0ms : random.between(0ms, 1500ms));
   copy->start();
@@ -68,8 +72,8 @@ void run_fork(std::uint64_t seed) {
   std::array<bool, 2> deleted{};
   for (const std::size_t i : {0U, 1U}) {
     // A cluster that has left no trace in the bucket is like a snapshot that was never started.
-    const BucketSite& other = *sites[1 - i];
-    deleted[i] = other.timeline() != shared || other.view()->archive().state.confirmed() > parted;
+    const metadata::ViewPtr other = sites[1 - i]->view();
+    deleted[i] = other->archive().state.has_fork() || other->archive().state.confirmed() > parted;
     sites[i]->await_checkpoint();
     if (deleted[i]) sites[i]->order(fmt::format("DELETE keep{}", 1 - i));
     outlive_window(*sites[i]);
