@@ -107,11 +107,8 @@ Result<std::string> check_group_config(std::string_view name, std::string_view t
   return value;
 }
 
-Status check_timing(const metadata::GroupConfigs& configs, std::string_view heartbeat, std::string_view session) {
-  if (metadata::number_in(configs, heartbeat).value_or(metadata::kGroupHeartbeatInterval.count()) <
-      metadata::number_in(configs, session).value_or(metadata::kGroupSessionTimeout.count())) {
-    return {};
-  }
+Status check_timing(const metadata::GroupTiming& timing, std::string_view heartbeat, std::string_view session) {
+  if (timing.heartbeat < timing.session) return {};
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be greater than {}", session, heartbeat));
 }
 
@@ -128,6 +125,17 @@ Status authorize_dead_topic(const Call& call, const metadata::View& view, std::s
     return fail(ErrorCode::kNotAllowed, "a dead-letter topic needs the right to read all topics of the group");
   }
   return {};
+}
+
+/// The value of a config that is not among `configs`.
+std::string default_beside(const metadata::GroupConfigs& configs, const KnownConfig& config) {
+  if (config.name == metadata::kConsumerHeartbeatConfig) {
+    return std::to_string(metadata::consumer_timing(configs).heartbeat.count());
+  }
+  if (config.name == metadata::kShareHeartbeatConfig) {
+    return std::to_string(metadata::share_timing(configs).heartbeat.count());
+  }
+  return std::string(config.value);
 }
 
 }  // namespace
@@ -157,11 +165,12 @@ Result<protocol::Position> share_start(std::string_view value, std::int64_t now_
 }
 
 std::vector<TopicConfig> all_group_configs(const metadata::View& view, std::string_view group) {
+  const metadata::GroupConfigs& configs = metadata::group_configs(view, group);
   std::vector<TopicConfig> all;
   for (const auto& [known, why_fixed] : known_group_configs()) {
-    const auto value = metadata::text_in(metadata::group_configs(view, group), known.name);
+    const auto value = metadata::text_in(configs, known.name);
     all.push_back({.name = std::string(known.name),
-                   .value = std::string(value.value_or(known.value)),
+                   .value = value ? std::string(*value) : default_beside(configs, known),
                    .is_default = !value,
                    .type = known.type});
   }
@@ -177,8 +186,10 @@ Result<metadata::GroupConfigs> changed_group_configs(metadata::GroupConfigs conf
   for (const auto& [name, value] : change.set) {
     WALRUS_ASSIGN(configs[name], check_group_config(name, value));
   }
-  WALRUS_TRY(check_timing(configs, metadata::kConsumerHeartbeatConfig, metadata::kConsumerSessionConfig));
-  WALRUS_TRY(check_timing(configs, metadata::kShareHeartbeatConfig, metadata::kShareSessionConfig));
+  WALRUS_TRY(check_timing(metadata::consumer_timing(configs), metadata::kConsumerHeartbeatConfig,
+                          metadata::kConsumerSessionConfig));
+  WALRUS_TRY(
+      check_timing(metadata::share_timing(configs), metadata::kShareHeartbeatConfig, metadata::kShareSessionConfig));
   return configs;
 }
 

@@ -105,7 +105,7 @@ struct MemberHeartbeat {
   std::string client_id = {};
   std::string client_host = {};
   io::Duration session_timeout{};
-  io::Duration interval{};  ///< between the heartbeats of a stable group
+  io::Duration interval{};  ///< between its heartbeats
   std::optional<io::Duration> rebalance_timeout = {};
   std::optional<std::string> rack = {};
   std::optional<TopicNames> topics = {};

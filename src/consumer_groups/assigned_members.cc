@@ -10,11 +10,6 @@
 namespace walrus::consumer_groups {
 namespace {
 
-// Members tend to come and go together, so heartbeats are quick for a while after each change.
-constexpr auto kQuickHeartbeat = 100ms;
-constexpr auto kQuickPeriod = 2s;
-constexpr auto kHeartbeatSpacing = 1ms;  // per member: bounds the load of a large group
-
 // The targets of a large group are computed at intervals, so that they take a small part of the loop's time.
 constexpr std::size_t kUnpacedWork = 5'000;
 constexpr auto kPausePerWork = 10us;
@@ -88,7 +83,7 @@ HeartbeatResult AssignedMembers::heartbeat(MemberHeartbeat request, const metada
   refresh_targets(view, now);
   const bool may_have_missed = request.epoch != member.epoch || request.is_full();
   const bool changed = reconcile(member, request, now);
-  HeartbeatResult result{.epoch = member.epoch, .interval = interval_for(member, request.interval, now)};
+  HeartbeatResult result{.epoch = member.epoch, .interval = request.interval};
   if (!changed && !may_have_missed && request.epoch != kJoinEpoch) return result;
   result.assignment = member.assignment();
   // Only a write shows that this coordinator was not replaced by one that has taken these partitions away.
@@ -156,7 +151,6 @@ void AssignedMembers::refresh_targets(const metadata::ViewPtr& view, io::TimePoi
   if (group_.assignment_epoch == group_.epoch || now < next_assignment_) return;
   const std::size_t work = group_.assign(*view);
   next_assignment_ = now + kPausePerWork * static_cast<std::int64_t>(work > kUnpacedWork ? work : 0);
-  quick_until_ = now + kQuickPeriod;
   count_partitions();
   ++revision_;
 }
@@ -192,12 +186,6 @@ bool AssignedMembers::reconcile(AssignedMember& member, const MemberHeartbeat& r
   }
   if (changed) ++revision_;
   return changed;
-}
-
-io::Duration AssignedMembers::interval_for(const AssignedMember& member, io::Duration usual, io::TimePoint now) const {
-  if (now >= quick_until_ && group_.is_settled(member) && group_.assignment_epoch == group_.epoch) return usual;
-  const io::Duration spaced = kHeartbeatSpacing * static_cast<std::int64_t>(group_.members.size());
-  return std::min(usual, std::max<io::Duration>(kQuickHeartbeat, spaced));
 }
 
 bool AssignedMembers::must_rejoin(const std::string& id, const metadata::ViewPtr& view, io::TimePoint now) {

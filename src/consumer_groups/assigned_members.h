@@ -53,7 +53,6 @@ class AssignedMembers {
   void refresh_targets(const metadata::ViewPtr& view, io::TimePoint now);
   /// True if the member's assignment has changed.
   bool reconcile(AssignedMember& member, const MemberHeartbeat& request, io::TimePoint now);
-  io::Duration interval_for(const AssignedMember& member, io::Duration usual, io::TimePoint now) const;
   void free_partitions(OwnedPartitions& partitions);
   void remove(const std::string& id);
   void begin_epoch();
@@ -67,7 +66,6 @@ class AssignedMembers {
   std::size_t partitions_ = 0;  // of all targets
   metadata::ViewPtr checked_;   // the group's topics were last compared with it
   io::TimePoint next_assignment_{};
-  io::TimePoint quick_until_{};
   std::optional<io::TimePoint> next_deadline_;
 };
 

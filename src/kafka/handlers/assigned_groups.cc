@@ -77,20 +77,16 @@ MemberHeartbeat heartbeat_from(const Context& context, const Caller& caller,
                                const ConsumerGroupHeartbeatRequest& request, GroupType type) {
   using std::chrono::milliseconds;
   const metadata::ViewPtr view = context.metadata.view();
-  const auto time = [&](std::string_view of_consumer, std::string_view of_share, milliseconds usual) {
-    const auto set = metadata::number_in(metadata::group_configs(*view, request.group),
-                                         type == GroupType::kShare ? of_share : of_consumer);
-    return set ? milliseconds(*set) : usual;
-  };
+  const metadata::GroupConfigs& configs = metadata::group_configs(*view, request.group);
+  const metadata::GroupTiming timing =
+      type == GroupType::kShare ? metadata::share_timing(configs) : metadata::consumer_timing(configs);
   MemberHeartbeat heartbeat{.type = type,
                             .member = member_name(request.member, request.instance),
                             .epoch = request.epoch,
                             .client_id = caller.client_id,
                             .client_host = '/' + caller.address,
-                            .session_timeout = time(metadata::kConsumerSessionConfig, metadata::kShareSessionConfig,
-                                                    metadata::kGroupSessionTimeout),
-                            .interval = time(metadata::kConsumerHeartbeatConfig, metadata::kShareHeartbeatConfig,
-                                             metadata::kGroupHeartbeatInterval),
+                            .session_timeout = timing.session,
+                            .interval = timing.heartbeat,
                             .rack = std::optional<std::string>(request.rack),
                             .pattern = std::optional<std::string>(request.pattern),
                             .assignor = std::optional<std::string>(request.assignor)};

@@ -7,6 +7,16 @@
 #include "metadata/state/consumer_groups.h"
 
 namespace walrus::metadata {
+namespace {
+
+GroupTiming timing_in(const GroupConfigs& configs, std::string_view session_config, std::string_view heartbeat_config) {
+  using std::chrono::milliseconds;
+  const milliseconds session(number_in(configs, session_config).value_or(kGroupSessionTimeout.count()));
+  const auto heartbeat = number_in(configs, heartbeat_config);
+  return {session, heartbeat ? milliseconds(*heartbeat) : std::min(kGroupHeartbeatInterval, session / 3)};
+}
+
+}  // namespace
 
 const ConfiguredGroup& configured_group(const View& view, std::string_view group) {
   static const ConfiguredGroup none;
@@ -26,6 +36,14 @@ std::optional<std::uint32_t> number_in(const GroupConfigs& configs, std::string_
   std::uint32_t number = 0;
   if (std::from_chars(text.data(), text.data() + text.size(), number).ec != std::errc()) return std::nullopt;
   return number;
+}
+
+GroupTiming consumer_timing(const GroupConfigs& configs) {
+  return timing_in(configs, kConsumerSessionConfig, kConsumerHeartbeatConfig);
+}
+
+GroupTiming share_timing(const GroupConfigs& configs) {
+  return timing_in(configs, kShareSessionConfig, kShareHeartbeatConfig);
 }
 
 QueueSettings effective_settings(const View& view, std::string_view topic, std::string_view group, QueueSettings own) {

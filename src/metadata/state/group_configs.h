@@ -27,7 +27,8 @@ inline constexpr std::string_view kShareRenewConfig = "share.renew.acknowledge.e
 inline constexpr std::string_view kDeadTopicConfig = "errors.deadletterqueue.topic.name";
 
 inline constexpr std::chrono::milliseconds kGroupSessionTimeout{45'000};
-inline constexpr std::chrono::milliseconds kGroupHeartbeatInterval{1'000};
+/// Kafka's. Clients rely on it: librdkafka gives up on a heartbeat after the interval (docs/internals/adr/0043).
+inline constexpr std::chrono::milliseconds kGroupHeartbeatInterval{5'000};
 
 /// The configs that are set. The result lives as long as the view.
 const ConfiguredGroup& configured_group(const View& view, std::string_view group);
@@ -36,6 +37,13 @@ inline const GroupConfigs& group_configs(const View& view, std::string_view grou
 }
 std::optional<std::string_view> text_in(const GroupConfigs& configs, std::string_view name);
 std::optional<std::uint32_t> number_in(const GroupConfigs& configs, std::string_view name);
+
+struct GroupTiming {
+  std::chrono::milliseconds session;
+  std::chrono::milliseconds heartbeat;  ///< unless it is set, at most a third of the session
+};
+GroupTiming consumer_timing(const GroupConfigs& configs);
+GroupTiming share_timing(const GroupConfigs& configs);
 
 /// Of a work queue that a share group creates: Kafka's defaults.
 inline QueueSettings share_queue_settings() { return {.max_attempts = 5, .in_flight = 2'000, .of_share_group = true}; }

@@ -18,6 +18,15 @@ TEST(GroupConfigs, ADurationCountsBackFromNow) {
   }
 }
 
+TEST(GroupConfigs, HeartbeatsAreKafkasUnlessTheyAreSetOrTheSessionIsShort) {
+  EXPECT_EQ(metadata::consumer_timing({}).heartbeat.count(), 5'000);
+  EXPECT_EQ(metadata::share_timing({{"share.heartbeat.interval.ms", "100"}}).heartbeat.count(), 100);
+  const metadata::GroupConfigs short_session{{"consumer.session.timeout.ms", "3000"}};
+  EXPECT_EQ(metadata::consumer_timing(short_session).heartbeat.count(), 1'000);
+  EXPECT_EQ(metadata::share_timing(short_session).heartbeat.count(), 5'000);
+  EXPECT_TRUE(changed_group_configs(short_session, {.set = {{"share.auto.offset.reset", "earliest"}}}));
+}
+
 TEST(GroupConfigs, ARefusalNamesItsCause) {
   const auto refusal = [](std::string name, std::string value) {
     const auto changed = changed_group_configs({}, {.set = {{std::move(name), std::move(value)}}});

@@ -132,7 +132,7 @@ TEST_F(AssignedTest, AMemberThatDoesNotRevokeInTimeIsRemoved) {
   beat("slow", false);
   pass(9s);
   beat("slow", false);
-  EXPECT_EQ(beat("new").interval, 100ms);
+  EXPECT_EQ(beat("new").interval, 1s) << "also while it waits for partitions";
   EXPECT_TRUE(consumers_["new"].owned.empty());
   pass(1s);
   EXPECT_EQ(beat("new").assignment->size(), 6U);
