@@ -10,12 +10,6 @@ namespace {
 
 constexpr std::size_t kMemberOverheadBytes = 768;
 
-std::size_t bytes_of_names(const TopicNames& names) {
-  std::size_t bytes = 0;
-  for (const std::string& name : names) bytes += sizeof(std::string) + name.size();
-  return bytes;
-}
-
 std::size_t bytes_of_text(const std::optional<std::string>& text) { return text ? text->size() : 0; }
 
 AssignedGroup::Topic topic_in(const metadata::View& view, std::string_view name) {
@@ -40,6 +34,12 @@ std::vector<SubscribedTopic> look_up_topics(const metadata::View& view, const st
 }
 
 }  // namespace
+
+std::size_t bytes_of_names(const TopicNames& names) {
+  std::size_t bytes = 0;
+  for (const std::string& name : names) bytes += sizeof(std::string) + name.size();
+  return bytes;
+}
 
 TopicNames Subscription::all_topics() const {
   TopicNames all;
@@ -68,6 +68,27 @@ std::size_t MemberHeartbeat::bytes() const {
          (topics ? bytes_of_names(*topics) : 0) + (matched ? bytes_of_names(*matched) : 0) + bytes_of(protocols);
 }
 
+std::size_t MemberHeartbeat::growth_of(const AssignedMember& known) const {
+  std::size_t before = 0;
+  std::size_t after = 0;
+  const auto replace = [&](const auto& from, const auto& to, const auto& size) {
+    before += size(from);
+    after += size(to);
+    return from != to;
+  };
+  const auto length = [](const std::string& text) { return text.size(); };
+  bool subscribes = false;
+  if (topics) subscribes |= replace(known.subscription.topics, *topics, bytes_of_names);
+  if (matched) subscribes |= replace(known.subscription.matched, *matched, bytes_of_names);
+  if (pattern) replace(known.subscription.pattern, *pattern, length);
+  if (rack) replace(known.rack, rack, bytes_of_text);
+  if (epoch == kJoinEpoch) {
+    replace(known.client_id, client_id, length);
+    replace(known.protocols, protocols, bytes_of);
+  }
+  return std::max<std::size_t>(after - std::min(after, before), subscribes ? 1 : 0);
+}
+
 bool AssignedGroup::is_settled(const AssignedMember& member) const {
   return member.epoch == assignment_epoch && member.revoking.empty() && member.assigned.size() == member.target.size();
 }
@@ -91,6 +112,12 @@ std::string_view AssignedGroup::assignor() const {
 const std::string* AssignedGroup::id_of(const std::string& instance) const {
   const auto found = std::ranges::find_if(members, [&](const auto& one) { return one.second.instance == instance; });
   return found == members.end() ? nullptr : &found->first;
+}
+
+const AssignedMember* AssignedGroup::find(const MemberName& member) const {
+  if (const auto found = members.find(member.id); found != members.end()) return &found->second;
+  const std::string* const id = member.instance ? id_of(*member.instance) : nullptr;
+  return id != nullptr ? &members.at(*id) : nullptr;
 }
 
 GroupError AssignedGroup::check(const MemberName& member) const {

@@ -27,6 +27,8 @@ inline constexpr std::int32_t kLeaveEpoch = -1;
 inline constexpr std::int32_t kAwayEpoch = -2;  ///< a static member has left, and its partitions wait for it
 
 using TopicNames = std::vector<std::string>;  ///< ascending, each once
+/// Approximate memory use.
+std::size_t bytes_of_names(const TopicNames& names);
 /// With the member epoch from which the member has had each.
 using OwnedPartitions = std::map<TopicPartition, std::int32_t>;
 
@@ -89,6 +91,8 @@ struct AssignedGroup {
   std::string_view assignor() const;
   /// Null when no member has this instance id.
   const std::string* id_of(const std::string& instance) const;
+  /// By its id, or else by its instance id. Null for a new member.
+  const AssignedMember* find(const MemberName& member) const;
   /// kNone if `member` is a current member, else the error for its request.
   GroupError check(const MemberName& member) const;
 
@@ -114,11 +118,14 @@ struct MemberHeartbeat {
   std::optional<std::string> assignor = {};
   std::optional<TopicPartitions> owned = {};
   std::vector<Protocol> protocols = {};  ///< only if it stands for a JoinGroup
+  Sender sender = {};
 
   /// It has all fields, as after an error.
   bool is_full() const;
   /// The most that it can add to the memory use of a group.
   std::size_t bytes() const;
+  /// What it adds to the bytes of its member. At least 1 if it changes the topics, since that may add partitions.
+  std::size_t growth_of(const AssignedMember& known) const;
 };
 
 struct HeartbeatResult {

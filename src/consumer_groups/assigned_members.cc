@@ -65,9 +65,11 @@ AssignedMembers::AssignedMembers(AssignedGroup group, io::TimePoint now) : group
 
 HeartbeatResult AssignedMembers::heartbeat(MemberHeartbeat request, const metadata::ViewPtr& view, io::TimePoint now) {
   if (request.epoch < kJoinEpoch) return depart(request);
-  const auto known = group_.members.find(request.member.id);
-  const bool grows = known == group_.members.end() || request.bytes() > known->second.bytes();
-  if (grows && member_bytes_ + request.bytes() > kMaxGroupBytes) return {.error = GroupError::kGroupMaxSizeReached};
+  const AssignedMember* const known = group_.find(request.member);
+  const std::size_t growth = known != nullptr ? request.growth_of(*known) : request.bytes();
+  if (growth > 0 && member_bytes_ + growth > (known != nullptr ? kMaxGrownGroupBytes : kMaxGroupBytes)) {
+    return {.error = GroupError::kGroupMaxSizeReached};
+  }
   if (const GroupError error = identify(request); error != GroupError::kNone) return {.error = error};
   AssignedMember& member = group_.members.at(request.member.id);
   member.session_timeout = request.session_timeout;

@@ -13,6 +13,9 @@ namespace walrus::consumer_groups {
 namespace {
 
 constexpr std::size_t kMaxQueuedBytes = 32 * limits::kMiB;
+// Small changes, such as the commits of other clients, have a reserve beyond that, which large ones cannot fill.
+constexpr std::size_t kSmallChangeBytes = 16 * limits::kKiB;
+constexpr std::size_t kReservedQueueBytes = 8 * limits::kMiB;
 // Larger changes are split. A command that exceeds kMaxBatchBytes by one change still fits the limit.
 constexpr std::size_t kMaxChangeBytes = 64 * limits::kKiB;
 constexpr std::size_t kMaxBatchBytes = 128 * limits::kKiB;
@@ -110,7 +113,8 @@ void ChangeWriter::write(Change change, Done done) {
 
 void ChangeWriter::enqueue(Change change, Done done) {
   const std::size_t bytes = change.ByteSizeLong();
-  if (queued_bytes_ + bytes > kMaxQueuedBytes) return done(GroupError::kCoordinatorNotAvailable);
+  const std::size_t limit = kMaxQueuedBytes + (bytes <= kSmallChangeBytes ? kReservedQueueBytes : 0);
+  if (queued_bytes_ + bytes > limit) return done(GroupError::kCoordinatorNotAvailable);
   queued_bytes_ += bytes;
   change.set_revision(++revision_);
   queue_.push_back({.change = std::move(change), .bytes = bytes, .done = std::move(done)});

@@ -1,9 +1,12 @@
 #include "consumer_groups/coordinator.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
 #include "base/limits.h"
+#include "base/refusal_log.h"
 #include "io/message.h"
 
 namespace walrus::consumer_groups {
@@ -12,6 +15,9 @@ namespace {
 constexpr std::uint32_t kMinLevel = 2;  // the metadata level that has the commands for consumer groups
 constexpr auto kSweepInterval = 60s;
 constexpr auto kIdleTime = 10min;
+constexpr auto kIdleTimeWhenFull = 1s;
+constexpr const char* kNoMemoryForMembers =
+    "the groups of this client hold their share of the coordinator's memory: close members, or subscribe to less";
 
 bool expels_member(GroupError error) {
   using enum GroupError;
@@ -30,6 +36,10 @@ void add_new_topics(const metadata::View& view, const AssignedGroup& group, Chan
   }
 }
 
+HeartbeatResult heartbeat_must_wait() {
+  return {.error = GroupError::kCoordinatorLoadInProgress, .message = kNoMemoryForMembers};
+}
+
 struct HeldResponse {
   std::uint64_t revision;  // of the members that must be recorded first
   Membership::PendingResponse send;
@@ -38,19 +48,21 @@ struct HeldResponse {
 }  // namespace
 
 struct Coordinator::Group {
+  Group(std::string group_name, GroupBudget& budget) : name(std::move(group_name)), charge(budget) {}
+
   std::string name;
-  Epoch epoch = {};  // none while it is being opened
-  Membership members = {};
-  std::optional<peer::GroupHandover> handed_over = {};  // until it is open
-  std::vector<Work> waiting = {};                       // likewise
-  std::optional<std::uint64_t> recorded = {};           // revision of the members stored in the metadata
-  bool recorded_too_early = false;                      // at a metadata level that stores no members
+  GroupBudget::Charge charge;
+  Epoch epoch;  // none while it is being opened
+  Membership members;
+  std::optional<peer::GroupHandover> handed_over;  // until it is open
+  std::vector<Work> waiting;                       // likewise
+  std::optional<std::uint64_t> recorded;           // revision of the members stored in the metadata
+  bool recorded_too_early = false;                 // at a metadata level that stores no members
   bool recording = false;
-  std::vector<HeldResponse> responses = {};
-  std::size_t counted_bytes = 0;  // this group's share of bytes_
-  io::TimePoint used = {};
-  io::Timer timer = {};
-  io::TimePoint timer_at = {};
+  std::vector<HeldResponse> responses;
+  io::TimePoint used;
+  io::Timer timer;
+  io::TimePoint timer_at;
 };
 
 Coordinator::Coordinator(io::Loop& loop, metadata::MetadataClient& metadata, io::Transport& transport, NodeId self,
@@ -123,8 +135,12 @@ void Coordinator::open_and_run(const std::string& name, Work work) {
 }
 
 Coordinator::Group* Coordinator::open(const std::string& name) {
+  if (groups_.size() >= kMaxOpenGroups && loop_.now() >= next_unloading_) {
+    next_unloading_ = loop_.now() + kIdleTimeWhenFull;
+    unload_idle(kIdleTimeWhenFull);
+  }
   if (groups_.size() >= kMaxOpenGroups) return nullptr;
-  Group& group = *groups_.emplace(name, std::make_unique<Group>(Group{.name = name})).first->second;
+  Group& group = *groups_.emplace(name, std::make_unique<Group>(name, budget_)).first->second;
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), group.name);
   const Epoch before = known == nullptr ? Epoch() : known->epoch;
   metadata::Command command;
@@ -169,7 +185,6 @@ void Coordinator::unload(const std::string& name) {
   if (found == groups_.end()) return;
   const std::unique_ptr<Group> group = std::move(found->second);
   groups_.erase(found);
-  bytes_ -= group->counted_bytes;
   group->members.fail_waiting(GroupError::kNotCoordinator);
   for (HeldResponse& response : group->responses) response.send(GroupError::kNotCoordinator);
   for (Membership::PendingResponse& send : group->members.take_responses()) send(GroupError::kNotCoordinator);
@@ -179,7 +194,7 @@ void Coordinator::unload(const std::string& name) {
 // Responses to members.
 
 void Coordinator::flush_responses(Group& group) {
-  bytes_ += group.members.bytes() - std::exchange(group.counted_bytes, group.members.bytes());
+  group.charge.resize(group.members.bytes() > 0 ? kOpenGroupBytes + group.members.bytes() : 0);
   for (auto& send : group.members.take_responses()) {
     group.responses.push_back({group.members.revision(), std::move(send)});
   }
@@ -244,28 +259,44 @@ void Coordinator::on_timer(const std::string& name) {
 
 // Requests.
 
+template <class Request>
+bool Coordinator::admit(Group* group, const Request& request) {
+  std::size_t growth = group != nullptr ? group->members.growth_by(request) : Membership().growth_by(request);
+  if (growth == 0) return true;
+  if (group == nullptr || group->members.bytes() == 0) growth += kOpenGroupBytes;
+  if (!budget_.fits(request.sender, growth)) {
+    log_refusal(
+        fmt::format("client {}: a member of a group must wait, since {}", request.sender.source, kNoMemoryForMembers));
+    return false;
+  }
+  if (group != nullptr) group->charge.transfer_to(request.sender);
+  return true;
+}
+
 void Coordinator::join(const std::string& group, JoinRequest request, JoinDone done) {
-  if (bytes_ + request.bytes() > kMaxShardGroupBytes) return done({.error = GroupError::kGroupMaxSizeReached});
   if (is_unknown(group)) {  // a rejected member must not create a group
     GroupError error = GroupMembers(0).validate_join(request);
     if (error != GroupError::kInvalidSessionTimeout && !request.member.id.empty()) error = GroupError::kUnknownMemberId;
+    if (error == GroupError::kNone && !admit(nullptr, request)) error = GroupError::kCoordinatorLoadInProgress;
     if (error != GroupError::kNone) return done({.error = error, .member = std::move(request.member.id)});
   }
   open_and_run(group,
                [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
-                 if (open == nullptr) return done({.error = error, .member = std::move(request.member.id)});
+                 if (open != nullptr && !admit(open, request)) error = GroupError::kCoordinatorLoadInProgress;
+                 if (open == nullptr || error != GroupError::kNone) {
+                   return done({.error = error, .member = std::move(request.member.id)});
+                 }
                  open->members.join(std::move(request), metadata_.view(), loop_.now(), std::move(done));
                  flush_responses(*open);
                });
 }
 
 void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone done) {
-  std::size_t bytes = 0;
-  for (const SyncRequest::Assignment& one : request.assignments) bytes += one.bytes.size();
-  if (bytes_ + bytes > kMaxShardGroupBytes) return done({.error = GroupError::kGroupMaxSizeReached});
   with_active_group(
       group, [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
         if (open == nullptr) return done({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
+        // The Java client gives up at kCoordinatorLoadInProgress here.
+        if (!admit(open, request)) return done({.error = GroupError::kRebalanceInProgress});
         open->members.sync(std::move(request), *metadata_.view(), loop_.now(), std::move(done));
         flush_responses(*open);
       });
@@ -285,14 +316,12 @@ void Coordinator::heartbeat(const std::string& group, MemberHeartbeat request, H
     return done({.error = GroupError::kCoordinatorNotAvailable, .message = "this needs the upgrade of all nodes"});
   }
   const bool joins = request.epoch == kJoinEpoch;
-  // Members repeat their subscriptions after an error, so they get more space than those that join.
-  if (request.bytes() > 0 && bytes_ + request.bytes() > kMaxShardGroupBytes * (joins ? 1 : 2)) {
-    return done({.error = GroupError::kGroupMaxSizeReached});
-  }
+  if (joins && is_unknown(group) && !admit(nullptr, request)) return done(heartbeat_must_wait());
   const auto execute = [this, group, joins,
                         request = std::make_shared<MemberHeartbeat>(std::move(request))](HeartbeatDone respond) {
     Work work = [this, request, respond = std::move(respond)](Group* open, GroupError error) mutable {
       if (open == nullptr) return respond({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
+      if (!admit(open, *request)) return respond(heartbeat_must_wait());
       open->members.heartbeat(*request, metadata_.view(), loop_.now(), std::move(respond));
       flush_responses(*open);
     };
@@ -411,14 +440,18 @@ void Coordinator::describe(const std::string& group, std::move_only_function<voi
 
 // Handover between coordinators.
 
-void Coordinator::sweep() {
-  sweep_ = loop_.after(kSweepInterval, [this] { sweep(); });
+void Coordinator::unload_idle(io::Duration unused_for) {
   std::vector<std::string> idle;
   for (const auto& [name, group] : groups_) {
-    const bool empty = group->members.size() == 0 && group->waiting.empty() && group->responses.empty();
-    if (empty && group->epoch != Epoch() && group->used + kIdleTime < loop_.now()) idle.push_back(name);
+    const bool empty = group->members.bytes() == 0 && group->waiting.empty() && group->responses.empty();
+    if (empty && group->epoch != Epoch() && group->used + unused_for < loop_.now()) idle.push_back(name);
   }
   for (const std::string& name : idle) unload(name);
+}
+
+void Coordinator::sweep() {
+  sweep_ = loop_.after(kSweepInterval, [this] { sweep(); });
+  unload_idle(kIdleTime);
   const metadata::ViewPtr view = metadata_.view();
   for (const auto& bucket : view->buckets()) {
     for (const auto& [name, group] : bucket.consumer_groups) {
@@ -432,9 +465,12 @@ void Coordinator::take_over(const peer::GroupHandover& handover, Done done) {
   const std::string& name = handover.group();
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), name);
   const bool in_time = known != nullptr && known->epoch == Epoch(handover.epoch()) && !stopping_;
-  Group* group = in_time ? find(name) : nullptr;
-  if (in_time && group == nullptr) group = open(name);
+  const std::size_t bytes = kOpenGroupBytes + handover.ByteSizeLong();
+  if (!in_time || !budget_.fits(Sender(), bytes)) return done(GroupError::kNotCoordinator);
+  Group* group = find(name);
+  if (group == nullptr) group = open(name);
   if (group == nullptr) return done(GroupError::kNotCoordinator);
+  if (group->epoch == Epoch()) group->charge.resize(bytes);
   group->handed_over = handover;
   group->waiting.emplace_back([done = std::move(done)](Group*, GroupError error) mutable { done(error); });
 }

@@ -9,7 +9,9 @@
 // with them even after a crash. On a clean stop the next coordinators open the groups immediately.
 //
 // Errors: kNotCoordinator, the client must find the coordinator again; also returned while this node is cut off from
-// the Raft leader · kCoordinatorNotAvailable, the client must retry · the errors of Membership and ChangeWriter.
+// the Raft leader · kCoordinatorNotAvailable, the client must retry · kCoordinatorLoadInProgress, or
+// kRebalanceInProgress for a sync: the request does not fit the GroupBudget, and the client retries · the errors of
+// Membership and ChangeWriter.
 //
 // Loop thread only; other loops use CoordinatorDirectory. Callbacks may run before the call returns.
 #pragma once
@@ -24,6 +26,7 @@
 #include <vector>
 
 #include "consumer_groups/change_writer.h"
+#include "consumer_groups/group_budget.h"
 #include "consumer_groups/membership.h"
 #include "io/callback_guard.h"
 #include "io/loop.h"
@@ -35,8 +38,10 @@
 
 namespace walrus::consumer_groups {
 
-inline constexpr std::size_t kMaxOpenGroups = 50'000;                       ///< per shard
-inline constexpr std::size_t kMaxShardGroupBytes = std::size_t{128} << 20;  ///< member data, per shard
+inline constexpr std::size_t kOpenGroupBytes = 4'096;  ///< charged for a group with members, besides theirs
+/// Per shard. More than the budget has space for, so that some are empty and can be unloaded.
+inline constexpr std::size_t kMaxOpenGroups = 75'000;
+static_assert(kMaxOpenGroups * kOpenGroupBytes > GroupBudget::kCapacity + GroupBudget::kReserve);
 inline constexpr std::size_t kMaxWaitingForOpen = 1'000;  ///< requests for a group that is being opened
 
 class Coordinator {
@@ -101,6 +106,10 @@ class Coordinator {
   /// Null when too many groups are open.
   Group* open(const std::string& name);
   void on_opened(const std::string& name, const Result<metadata::Applied>& applied);
+  /// Whether the request fits the budget. If it makes the group grow, its sender pays for the group from now on.
+  /// `group` is null for one that does not exist yet.
+  template <class Request>
+  bool admit(Group* group, const Request& request);
   /// Sends the pending responses, once the generation and the members that they refer to are recorded.
   void flush_responses(Group& group);
   void record(Group& group);
@@ -108,6 +117,8 @@ class Coordinator {
   void on_timer(const std::string& name);
   /// This node no longer coordinates the group: waiting requests get kNotCoordinator.
   void unload(const std::string& name);
+  /// Unloads the groups without members that have not been used for this long.
+  void unload_idle(io::Duration unused_for);
   /// Unloads idle groups, and opens those that have members in the metadata but are not open here.
   void sweep();
   void hand_over(const Group& group, std::shared_ptr<void> until_done);
@@ -117,8 +128,9 @@ class Coordinator {
   io::Transport& transport_;
   const NodeId self_;
   const Owns owns_;
+  GroupBudget budget_;
   std::unordered_map<std::string, std::unique_ptr<Group>> groups_;
-  std::size_t bytes_ = 0;  // of their members
+  io::TimePoint next_unloading_{};  // while groups_ is full
   bool stopping_ = false;
   ChangeWriter writer_;
   io::Timer sweep_;

@@ -110,6 +110,28 @@ const std::string* GroupMembers::id_of(const std::string& instance) const {
   return found == members_.end() ? nullptr : &found->first;
 }
 
+const MemberState* GroupMembers::find(const MemberName& member) const {
+  const std::string* const id = member.id.empty() && member.instance ? id_of(*member.instance) : &member.id;
+  const auto found = id != nullptr ? members_.find(*id) : members_.end();
+  return found == members_.end() ? nullptr : &found->second;
+}
+
+std::size_t GroupMembers::growth_by(const JoinRequest& request) const {
+  const MemberState* const known = find(request.member);
+  if (known == nullptr) return kEntryBytes + request.bytes();
+  const std::size_t after = bytes_of(request.protocols);
+  return after - std::min(after, bytes_of(known->protocols));
+}
+
+std::size_t GroupMembers::growth_by(const SyncRequest& request) const {
+  if (state_ != State::kCompleting || request.member.id != leader_) return 0;
+  std::size_t after = 0;
+  for (const SyncRequest::Assignment& one : request.assignments) after += one.bytes.size();
+  std::size_t before = 0;
+  for (const auto& [id, member] : members_) before += member.assignment.size();
+  return after - std::min(after, before);
+}
+
 GroupError GroupMembers::check(const MemberName& member) const {
   if (member.instance) {
     const std::string* id = id_of(*member.instance);
@@ -124,7 +146,9 @@ GroupError GroupMembers::validate_join(const JoinRequest& request) const {
     return GroupError::kInvalidSessionTimeout;
   }
   if (!supports(request)) return GroupError::kInconsistentGroupProtocol;
-  return bytes_ + request.bytes() > kMaxGroupBytes ? GroupError::kGroupMaxSizeReached : GroupError::kNone;
+  const std::size_t limit = find(request.member) != nullptr ? kMaxGrownGroupBytes : kMaxGroupBytes;
+  const std::size_t growth = growth_by(request);
+  return growth > 0 && bytes_ + growth > limit ? GroupError::kGroupMaxSizeReached : GroupError::kNone;
 }
 
 void GroupMembers::join(JoinRequest request, io::TimePoint now, JoinDone done) {
@@ -257,7 +281,7 @@ void GroupMembers::sync(SyncRequest request, io::TimePoint now, SyncDone done) {
   for (auto& [id, other] : members_) bytes_ -= std::exchange(other.assignment, {}).size();
   std::size_t bytes = bytes_;
   for (const SyncRequest::Assignment& one : request.assignments) bytes += one.bytes.size();
-  if (bytes > kMaxGroupBytes) {
+  if (bytes > kMaxGrownGroupBytes) {
     return respond(std::exchange(member.sync, {}), {.error = GroupError::kGroupMaxSizeReached});
   }
   for (SyncRequest::Assignment& one : request.assignments) {

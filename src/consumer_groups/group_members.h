@@ -29,7 +29,9 @@ using namespace std::chrono_literals;
 
 inline constexpr std::size_t kMaxMembers = 4'096;                     ///< per group
 inline constexpr std::size_t kMaxGroupBytes = std::size_t{16} << 20;  ///< member metadata and assignments
-inline constexpr std::size_t kMaxProtocols = 32;                      ///< per member; clients offer a few
+/// Members that are in a group may take it this far, so that new ones cannot use up the space for their next rebalance.
+inline constexpr std::size_t kMaxGrownGroupBytes = 2 * kMaxGroupBytes;
+inline constexpr std::size_t kMaxProtocols = 32;  ///< per member; clients offer a few
 inline constexpr std::size_t kMaxProtocolTypeBytes = 249;
 inline constexpr auto kMinSessionTimeout = 1s;
 inline constexpr auto kMaxSessionTimeout = 30min;
@@ -63,7 +65,7 @@ class GroupMembers {
       : generation_(generation), protocol_type_(std::move(protocol_type)) {}
 
   void join(JoinRequest request, io::TimePoint now, JoinDone done);
-  /// The checks of a join that do not depend on which member sends it.
+  /// The checks of a join other than that of the member's id.
   GroupError validate_join(const JoinRequest& request) const;
   void sync(SyncRequest request, io::TimePoint now, SyncDone done);
   GroupError heartbeat(const MemberName& member, std::int32_t generation, io::TimePoint now);
@@ -74,6 +76,9 @@ class GroupMembers {
   /// Expires sessions and rebalance phases that have timed out.
   void tick(io::TimePoint now);
   std::optional<io::TimePoint> next_deadline() const;
+  /// What the request would add to bytes().
+  std::size_t growth_by(const JoinRequest& request) const;
+  std::size_t growth_by(const SyncRequest& request) const;
 
   /// A response that is ready. Calling it with kNone sends it; any other error is sent instead.
   using PendingResponse = std::move_only_function<void(GroupError error)>;
@@ -93,7 +98,7 @@ class GroupMembers {
   const std::map<std::string, MemberState>& members() const { return members_; }
   GroupDescription describe() const;
   /// Approximate memory use.
-  std::size_t bytes() const { return bytes_ + 256 * (members_.size() + pending_ids_.size()); }
+  std::size_t bytes() const { return bytes_ + kEntryBytes * (members_.size() + pending_ids_.size()); }
 
   /// The state with which another coordinator continues a group. The members' session timeouts restart.
   struct Handover {
@@ -107,6 +112,8 @@ class GroupMembers {
   GroupMembers(Handover from, io::TimePoint now);
 
  private:
+  static constexpr std::size_t kEntryBytes = 256;
+
   void join_as_new(JoinRequest request, io::TimePoint now, JoinDone done);
   void join_again(JoinRequest request, io::TimePoint now, JoinDone done);
   /// Adds the member to the next generation, and starts a rebalance if none is running.
@@ -120,6 +127,8 @@ class GroupMembers {
   /// kNone if `member` is a current member, else the error for its request.
   GroupError check(const MemberName& member) const;
   const std::string* id_of(const std::string& instance) const;
+  /// By its id, or else by its instance id. Null for a new member.
+  const MemberState* find(const MemberName& member) const;
   bool supports(const JoinRequest& request) const;
   bool all_support(std::string_view protocol) const;
   std::string choose_protocol() const;

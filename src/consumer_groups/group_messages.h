@@ -16,8 +16,9 @@ namespace walrus::consumer_groups {
 /// The values are Kafka's error codes.
 enum class GroupError : std::int16_t {
   kNone = 0,
-  kCoordinatorNotAvailable = 15,  ///< try again
-  kNotCoordinator = 16,           ///< find the coordinator again
+  kCoordinatorLoadInProgress = 14,  ///< try again here, after a pause
+  kCoordinatorNotAvailable = 15,    ///< try again
+  kNotCoordinator = 16,             ///< find the coordinator again
   kIllegalGeneration = 22,
   kInconsistentGroupProtocol = 23,
   kInvalidGroupId = 24,
@@ -25,6 +26,7 @@ enum class GroupError : std::int16_t {
   kInvalidSessionTimeout = 26,
   kRebalanceInProgress = 27,
   kInvalidCommitOffsetSize = 28,
+  kUnsupportedVersion = 35,
   kInvalidRequest = 42,
   kInvalidProducerEpoch = 47,
   kInvalidTxnState = 48,
@@ -43,6 +45,12 @@ enum class GroupError : std::int16_t {
 struct MemberName {
   std::string id = {};                       ///< empty: it has none yet
   std::optional<std::string> instance = {};  ///< group.instance.id of a static member; outlives its id
+};
+
+/// Who pays for the memory that a request takes (group_budget.h).
+struct Sender {
+  std::string source = {};  ///< its user and address
+  std::uint64_t connection = 0;
 };
 
 /// An assignment strategy that a member supports, with the member's metadata for the group leader.
@@ -66,6 +74,7 @@ struct JoinRequest {
   std::vector<Protocol> protocols = {};  ///< in order of preference
   bool id_first = false;                 ///< a new member first gets its id, then joins with it
   bool can_skip_assignment = false;      ///< the client understands JoinResponse::skip_assignment
+  Sender sender = {};
 
   std::size_t bytes() const;
 };
@@ -96,6 +105,7 @@ struct SyncRequest {
   std::vector<Assignment> assignments = {};       ///< by the leader
   std::optional<std::string> protocol_type = {};  ///< from the join response; not all clients send it
   std::optional<std::string> protocol = {};
+  Sender sender = {};
 };
 
 struct SyncResponse {

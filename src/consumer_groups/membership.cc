@@ -152,6 +152,22 @@ std::optional<io::TimePoint> Membership::next_deadline() const {
 
 // Descriptions.
 
+std::size_t Membership::growth_by(const JoinRequest& request) const {
+  const AssignedMember* const known = assigned_ ? assigned()->find(request.member) : nullptr;
+  if (known == nullptr) return classic_.growth_by(request);
+  if (request.protocols == known->protocols) return 0;
+  const std::size_t after = bytes_of(request.protocols);
+  return 1 + after - std::min(after, bytes_of(known->protocols));  // it may subscribe to more partitions
+}
+
+std::size_t Membership::growth_by(const MemberHeartbeat& request) const {
+  if (request.epoch < kJoinEpoch) return 0;
+  if (const AssignedMember* const known = assigned_ ? assigned()->find(request.member) : nullptr) {
+    return request.growth_of(*known);
+  }
+  return request.epoch == kJoinEpoch ? request.bytes() : 0;
+}
+
 std::optional<std::set<std::string>> Membership::subscribed_topics() const {
   std::set<std::string> topics;
   for (const auto& [id, member] : classic_.members()) {

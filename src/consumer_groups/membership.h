@@ -56,6 +56,10 @@ class Membership {
     return revisions_before_ + (assigned_ ? assigned_->revision() : classic_.revision());
   }
   std::size_t bytes() const { return assigned_ ? assigned_->bytes() : classic_.bytes(); }
+  /// About what the request would add to bytes(), without partitions. 0 for a member that repeats what the group has.
+  std::size_t growth_by(const JoinRequest& request) const;
+  std::size_t growth_by(const SyncRequest& request) const { return classic_.growth_by(request); }
+  std::size_t growth_by(const MemberHeartbeat& request) const;
   std::string protocol_type() const { return assigned_ ? name_of(type()) : classic_.protocol_type(); }
   const char* state_name() const { return assigned_ ? assigned_->group().state_name() : classic_.state_name(); }
   /// Another coordinator can continue without a rebalance.

@@ -89,7 +89,8 @@ MemberHeartbeat heartbeat_from(const Context& context, const Caller& caller,
                             .interval = timing.heartbeat,
                             .rack = std::optional<std::string>(request.rack),
                             .pattern = std::optional<std::string>(request.pattern),
-                            .assignor = std::optional<std::string>(request.assignor)};
+                            .assignor = std::optional<std::string>(request.assignor),
+                            .sender = sender_of(caller)};
   if (request.member.empty()) heartbeat.member.id = Uuid(context.loop.random(), context.loop.random()).hex();
   if (request.rebalance_timeout_ms >= 0) heartbeat.rebalance_timeout = milliseconds(request.rebalance_timeout_ms);
   if (request.epoch == consumer_groups::kJoinEpoch) {  // a static member inherits no subscription

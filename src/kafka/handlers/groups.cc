@@ -98,6 +98,11 @@ GroupError plan_deletion(const consumer_groups::Membership& members, consumer_gr
 
 }  // namespace
 
+consumer_groups::Sender sender_of(const Caller& caller) {
+  return {.source = caller.user ? caller.address + " (user " + caller.user->user + ")" : caller.address,
+          .connection = caller.origin->connection};
+}
+
 void inspect_group(const Context& context, const std::string& group, Coordinator::InspectDone done, bool confirmed) {
   context.coordinators.post_to_owner(group,
                                      [group, confirmed, done = std::move(done)](Coordinator& coordinator) mutable {
@@ -136,7 +141,8 @@ void handle_join_group(const Context& context, const Caller& caller, const JoinG
                                                              : std::chrono::milliseconds(request.rebalance_timeout_ms),
                                     .protocol_type = std::string(request.protocol_type),
                                     .id_first = responder.version() >= 4,
-                                    .can_skip_assignment = responder.version() >= 9};
+                                    .can_skip_assignment = responder.version() >= 9,
+                                    .sender = sender_of(caller)};
   const std::string_view prefix = request.instance.value_or(caller.client_id);
   join.fresh_id = std::string(prefix.substr(0, 255)) + '-' + Uuid(context.loop.random(), context.loop.random()).hex();
   for (const JoinGroupRequest::Protocol& protocol : request.protocols) {
@@ -164,7 +170,8 @@ void handle_sync_group(const Context& context, const Caller& caller, const SyncG
   consumer_groups::SyncRequest sync{.member = member_name(request.member, request.instance),
                                     .generation = request.generation,
                                     .protocol_type = std::optional<std::string>(request.protocol_type),
-                                    .protocol = std::optional<std::string>(request.protocol)};
+                                    .protocol = std::optional<std::string>(request.protocol),
+                                    .sender = sender_of(caller)};
   for (const SyncGroupRequest::Assignment& one : request.assignments) {
     sync.assignments.push_back({.member = std::string(one.member), .bytes = std::string(one.bytes.view)});
   }

@@ -28,6 +28,8 @@ inline consumer_groups::MemberName member_name(std::string_view id, std::optiona
   return name;
 }
 
+consumer_groups::Sender sender_of(const Caller& caller);
+
 /// As Coordinator::inspect(); `done` runs on the coordinator's loop.
 void inspect_group(const Context& context, const std::string& group, consumer_groups::Coordinator::InspectDone done,
                    bool confirmed = false);

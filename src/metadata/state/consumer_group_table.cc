@@ -56,6 +56,13 @@ void add_piece(const MembersPiece& piece, std::size_t budget, ConsumerGroup& gro
   group.stored = std::make_shared<const StoredMembers>(std::move(stored));
 }
 
+/// The bytes that the members of `group` may occupy, if they have `size`.
+std::size_t space_for_members(const Draft& draft, const ConsumerGroup& group, std::size_t size) {
+  const bool has_reserve = draft.level() >= kStoredReserveLevel && size <= kSmallStoredGroupBytes;
+  const std::size_t limit = kMaxStoredMembersBytes + (has_reserve ? kStoredReserveBytes : 0);
+  return limit - std::min(limit, draft.stored_members_bytes - group.stored_bytes());
+}
+
 void write_pieces(const StoredMembers& stored, Snapshot::ConsumerGroup& to) {
   std::size_t offset = 0;
   for (const SharedBytes& bytes : stored.pieces) {
@@ -220,8 +227,8 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
     if (!change.protocol_type().empty()) after->protocol_type = change.protocol_type();
   }
   if (change.has_members_piece()) {
-    add_piece(change.members_piece(), kMaxStoredMembersBytes - (draft.stored_members_bytes - before->stored_bytes()),
-              *after);
+    const MembersPiece& piece = change.members_piece();
+    add_piece(piece, space_for_members(draft, *before, piece.total_bytes()), *after);
   }
   return put_consumer_group(draft, change.group(), std::move(after));
 }
@@ -341,7 +348,7 @@ Status restore_consumer_groups(Draft& draft, const Snapshot& from) {
       WALRUS_TRY(restore_positions(read.name(), one.positions(), group->pending.back().positions));
     }
     for (const MembersPiece& piece : read.members_pieces()) {
-      add_piece(piece, kMaxStoredMembersBytes - draft.stored_members_bytes, *group);
+      add_piece(piece, kMaxStoredMembersBytes + kStoredReserveBytes - draft.stored_members_bytes, *group);
     }
     if (find_consumer_group(draft, read.name()) != nullptr) {
       return fail(ErrorCode::kCorrupt, fmt::format("snapshot: consumer group {} is there twice", read.name()));

@@ -29,6 +29,10 @@ inline constexpr std::uint32_t kStoredMembersLevel = 4;
 // Members beyond these limits are not stored: they join again when their coordinator crashes.
 inline constexpr std::size_t kMaxStoredGroupBytes = std::size_t{4} << 20;
 inline constexpr std::size_t kMaxStoredMembersBytes = std::size_t{32} << 20;  ///< of all groups
+/// From this level on small groups have a reserve beyond that, which large ones cannot fill.
+inline constexpr std::uint32_t kStoredReserveLevel = 7;
+inline constexpr std::size_t kStoredReserveBytes = std::size_t{8} << 20;
+inline constexpr std::size_t kSmallStoredGroupBytes = std::size_t{64} << 10;
 
 /// A group's committed offset in one partition.
 struct ConsumerPosition {

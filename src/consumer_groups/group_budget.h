@@ -1,0 +1,50 @@
+// Shares the memory for the members of a shard's groups among clients, so that one client cannot take all of it.
+//
+// A group is charged to the client that last made it grow. A request fits if the bytes of all groups, plus those of its
+// source once more, plus those of its connection once more, stay within the capacity. So a source can fill half of what
+// the others leave, and a connection a third (docs/internals/adr/0043). Pure; one thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+
+#include "consumer_groups/group_messages.h"
+
+namespace walrus::consumer_groups {
+
+class GroupBudget {
+ public:
+  static constexpr std::size_t kCapacity = std::size_t{256} << 20;
+  /// Beyond the capacity, for small requests: large ones do not shut out the other programs of their own source.
+  static constexpr std::size_t kReserve = std::size_t{32} << 20;
+  static constexpr std::size_t kSmallGrowth = std::size_t{32} << 10;
+
+  /// The bytes of one group. They are freed with it; the budget outlives it.
+  class Charge {
+   public:
+    explicit Charge(GroupBudget& budget) : budget_(budget) {}
+    Charge(const Charge&) = delete;
+    Charge& operator=(const Charge&) = delete;
+    ~Charge() { resize(0); }
+
+    void resize(std::size_t bytes);
+    void transfer_to(const Sender& sender);
+
+   private:
+    GroupBudget& budget_;
+    Sender sender_;  // at first nobody: groups from other coordinators share one allowance
+    std::size_t bytes_ = 0;
+  };
+
+  bool fits(const Sender& sender, std::size_t growth) const;
+
+ private:
+  std::size_t total_ = 0;
+  // Only those that hold something.
+  std::map<std::string, std::size_t> by_source_;
+  std::map<std::uint64_t, std::size_t> by_connection_;
+};
+
+}  // namespace walrus::consumer_groups
