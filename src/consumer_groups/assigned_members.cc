@@ -1,6 +1,7 @@
 #include "consumer_groups/assigned_members.h"
 
 #include <algorithm>
+#include <iterator>
 #include <ranges>
 #include <utility>
 #include <vector>
@@ -81,6 +82,7 @@ HeartbeatResult AssignedMembers::heartbeat(MemberHeartbeat request, const metada
   } else if (needs_match(member, *view, now)) {
     return {.pattern_to_match = member.subscription.pattern};
   }
+  if (request.matched) share_new_topics(member, request, *view);
   update(member, request);
   refresh_targets(view, now);
   const bool may_have_missed = request.epoch != member.epoch || request.is_full();
@@ -144,6 +146,26 @@ void AssignedMembers::update(AssignedMember& member, MemberHeartbeat& request) {
   }
   member_bytes_ += member.bytes();
   if (moves) begin_epoch();
+}
+
+void AssignedMembers::share_new_topics(const AssignedMember& finder, const MemberHeartbeat& request,
+                                       const metadata::View& view) {
+  TopicNames found;
+  std::ranges::set_difference(*request.matched, finder.subscription.matched, std::back_inserter(found));
+  std::erase_if(found, [this](const std::string& name) { return group_.topics.contains(name); });
+  if (found.empty()) return;
+  const std::string& pattern = request.pattern ? *request.pattern : finder.subscription.pattern;
+  const std::size_t bytes = bytes_of_names(found);
+  for (auto& [id, other] : group_.members) {
+    const bool is_current = other.matched_at && other.topics_at_match == view.topic_count();
+    if (&other == &finder || other.subscription.pattern != pattern || is_current) continue;
+    if (member_bytes_ + request.bytes() + bytes > kMaxGroupBytes) return;
+    TopicNames matched;
+    std::ranges::set_union(other.subscription.matched, found, std::back_inserter(matched));
+    member_bytes_ += bytes_of_names(matched) - bytes_of_names(other.subscription.matched);
+    other.subscription.matched = std::move(matched);
+    other.matched_at.reset();
+  }
 }
 
 void AssignedMembers::refresh_targets(const metadata::ViewPtr& view, io::TimePoint now) {

@@ -50,6 +50,9 @@ class AssignedMembers {
   GroupError identify(const MemberHeartbeat& request);
   HeartbeatResult depart(const MemberHeartbeat& request);
   void update(AssignedMember& member, MemberHeartbeat& request);
+  /// Topics that a member's pattern finds first count for all members with that pattern, so that they are assigned
+  /// once. Each of these matches with its own ACLs before it is told anything.
+  void share_new_topics(const AssignedMember& finder, const MemberHeartbeat& request, const metadata::View& view);
   void refresh_targets(const metadata::ViewPtr& view, io::TimePoint now);
   /// True if the member's assignment has changed.
   bool reconcile(AssignedMember& member, const MemberHeartbeat& request, io::TimePoint now);

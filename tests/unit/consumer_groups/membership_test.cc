@@ -175,6 +175,30 @@ TEST_F(AssignedTest, APatternIsMatchedAgainWhenTopicsComeAndByTheNextCoordinator
   EXPECT_EQ(send(full("a")).pattern_to_match, "u.*");
 }
 
+TEST_F(AssignedTest, ANewTopicOfAPatternIsSharedAtOnceButOnlyWithMembersThatMaySeeIt) {
+  const auto match = [&](const std::string& id, TopicNames found) {
+    MemberHeartbeat request = full(id);
+    request.topics.emplace();
+    request.pattern = "u.*";
+    request.matched = std::move(found);
+    const HeartbeatResult result = send(request);
+    consumers_[id].epoch = result.epoch;
+    consumers_[id].owned = result.assignment.value();
+    return consumers_[id].owned.size();
+  };
+  for (const std::string id : {"a", "b", "denied"}) match(id, {});
+  set_partitions("u1", 6);
+  EXPECT_EQ(match("a", {"u1"}), 2U);
+  const TopicPartitions first = consumers_["a"].owned;
+  const HeartbeatResult unmatched = send({.member = {"denied"}, .epoch = consumers_["denied"].epoch});
+  EXPECT_EQ(unmatched.pattern_to_match, "u.*");
+  EXPECT_FALSE(unmatched.assignment);
+  EXPECT_EQ(match("denied", {}), 0U);
+  EXPECT_EQ(match("b", {"u1"}), 3U);
+  EXPECT_EQ(match("a", {"u1"}), 3U);
+  EXPECT_TRUE(std::ranges::includes(consumers_["a"].owned, first));
+}
+
 TEST_F(AssignedTest, TheTargetsOfALargeGroupAreComputedAtIntervals) {
   MemberHeartbeat join = full("a");
   for (int i = 10'000; i < 15'000; ++i) join.topics->push_back("u" + std::to_string(i));
