@@ -361,9 +361,12 @@ void Coordinator::leave(const std::string& group, std::vector<MemberName> member
 }
 
 void Coordinator::commit(const std::string& group, MemberName member, std::int32_t generation,
-                         ChangeWriter::Change change, Done done) {
-  Work commit = [this, member = std::move(member), generation, change = std::move(change), done = std::move(done)](
-                    Group* open, GroupError error) mutable {
+                         ChangeWriter::Change change, Done done, bool classic_only) {
+  Work commit = [this, member = std::move(member), generation, classic_only, change = std::move(change),
+                 done = std::move(done)](Group* open, GroupError error) mutable {
+    if (open != nullptr && classic_only && open->members.has_member_epoch(member.id)) {
+      return done(GroupError::kUnsupportedVersion);
+    }
     if (open != nullptr) error = open->members.may_commit(member, generation, change, *metadata_.view(), loop_.now());
     if (error != GroupError::kNone) return done(error);
     change.set_group(open->name);

@@ -64,9 +64,10 @@ class Coordinator {
   using LeaveDone = std::move_only_function<void(GroupError, std::vector<GroupError>)>;
   void leave(const std::string& group, std::vector<MemberName> members, LeaveDone done);
 
-  /// Commits the change's positions; its group is filled in here.
+  /// Commits the change's positions; its group is filled in here. `classic_only`: the request's version is older than
+  /// the errors about member epochs, so a member of KIP-848 gets kUnsupportedVersion.
   void commit(const std::string& group, MemberName member, std::int32_t generation, ChangeWriter::Change change,
-              Done done);
+              Done done, bool classic_only = false);
   /// Receives a view with all offsets of the group that were acknowledged before the call.
   using ReadDone = std::move_only_function<void(GroupError, metadata::ViewPtr)>;
   /// `confirmed`: even if this node was replaced as the coordinator a moment ago, at the cost of a barrier.

@@ -168,6 +168,11 @@ std::size_t Membership::growth_by(const MemberHeartbeat& request) const {
   return request.epoch == kJoinEpoch ? request.bytes() : 0;
 }
 
+bool Membership::has_member_epoch(const std::string& id) const {
+  const AssignedMember* const member = type() == GroupType::kConsumer ? assigned()->find({.id = id}) : nullptr;
+  return member != nullptr && !member->is_classic();
+}
+
 std::optional<std::set<std::string>> Membership::subscribed_topics() const {
   std::set<std::string> topics;
   for (const auto& [id, member] : classic_.members()) {

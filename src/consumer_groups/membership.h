@@ -62,6 +62,8 @@ class Membership {
   std::size_t growth_by(const MemberHeartbeat& request) const;
   std::string protocol_type() const { return assigned_ ? name_of(type()) : classic_.protocol_type(); }
   const char* state_name() const { return assigned_ ? assigned_->group().state_name() : classic_.state_name(); }
+  /// It is a member of a consumer group, and speaks the protocol of KIP-848.
+  bool has_member_epoch(const std::string& id) const;
   /// Another coordinator can continue without a rebalance.
   bool can_hand_over() const { return assigned_ ? size() > 0 : classic_.state() == GroupMembers::State::kStable; }
 

@@ -161,6 +161,7 @@ struct CommitRules {
   bool by_id = false;
   bool knows_group_not_found = false;
   bool knows_abortable = false;
+  bool classic_only = false;
   ChangeWriter::Change transaction = {};  ///< its fields in the change
 
   KafkaError error_for(GroupError error) const {
@@ -200,6 +201,7 @@ void commit_offsets(const Context& context, const Caller& caller, const auto& re
   if (!needs_coordinator) return responder.send(response);
   ChangeWriter::Change change = change_with(std::move(positions));
   change.MergeFrom(rules.transaction);
+  const bool classic_only = rules.classic_only;
   auto done = io::on_loop(context.loop, [responder = std::move(responder), response = std::move(response),
                                          rules = std::move(rules)](GroupError error) mutable {
     set_errors(response.topics, rules.error_for(error));
@@ -207,9 +209,9 @@ void commit_offsets(const Context& context, const Caller& caller, const auto& re
   });
   context.coordinators.post_to_owner(
       request.group, [group = std::string(request.group), member = member_name(request.member, request.instance),
-                      generation = request.generation, change = std::move(change),
+                      generation = request.generation, classic_only, change = std::move(change),
                       done = std::move(done)](Coordinator& coordinator) mutable {
-        coordinator.commit(group, std::move(member), generation, std::move(change), std::move(done));
+        coordinator.commit(group, std::move(member), generation, std::move(change), std::move(done), classic_only);
       });
 }
 
@@ -233,7 +235,8 @@ void withhold_unstable(const metadata::View& view, OffsetFetchResponse::Group& r
 void handle_offset_commit(const Context& context, const Caller& caller, const OffsetCommitRequest& request,
                           Responder responder) {
   CommitRules rules{.by_id = responder.version() >= kOffsetsByIdSince,
-                    .knows_group_not_found = responder.version() >= 9};
+                    .knows_group_not_found = responder.version() >= 9,
+                    .classic_only = responder.version() < 9};
   commit_offsets<OffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
 }
 
