@@ -133,7 +133,12 @@ std::int32_t Caller::allowed_operations(metadata::Resource resource, std::string
     }
   };
   add({kDescribe, kDescribeConfigs, kAlterConfigs});
-  if (resource == metadata::Resource::kTopic) add({kRead, kWrite, kCreate, kDelete, kAlter});
+  if (resource == metadata::Resource::kTopic) {
+    add({kRead, kWrite, kDelete, kAlter});
+    // may() also accepts an ACL on the cluster, which Kafka does not list among the operations of a topic.
+    const metadata::Access* const access = authorizer != nullptr ? authorizer->access().get() : nullptr;
+    if (access == nullptr || access->allows(user->client(), kCreate, resource, name)) add({kCreate});
+  }
   if (resource == metadata::Resource::kGroup) add({kRead, kDelete});
   if (resource == metadata::Resource::kCluster) add({kCreate, kAlter, kClusterAction, kIdempotentWrite});
   return bits;
