@@ -119,7 +119,8 @@ struct Caller {
   net::RecentTopics* recent_topics = nullptr;  ///< of the connection; may be null
   std::shared_ptr<ProduceOrder> produce_order = std::make_shared<ProduceOrder>();
   std::shared_ptr<metadata::RequestOrigin> origin =
-      std::make_shared<metadata::RequestOrigin>();  ///< of the latest request
+      std::make_shared<metadata::RequestOrigin>();         ///< of the latest request
+  const Responder::ThrottleTime* throttle_time = nullptr;  ///< of the connection, for requests that carry records
 
   /// Only during the call of a handler.
   void note_topic(Direction direction, std::string_view topic) const {

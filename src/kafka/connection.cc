@@ -31,6 +31,13 @@ constexpr std::int16_t kShareAcknowledgeKey = 79;
 
 bool returns_records(std::int16_t key) { return key == kFetchKey || key == kShareFetchKey; }
 
+/// Whether the frame that `input` begins with is known to be a request that writes or reads records.
+bool carries_records(std::string_view input) {
+  if (input.size() < kLengthBytes + sizeof(std::int16_t)) return false;
+  const auto key = static_cast<std::int16_t>(load_big<std::uint16_t>(input.data() + kLengthBytes));
+  return key == kProduceKey || returns_records(key);
+}
+
 /// The length of the frame that `input` begins with, including the length prefix.
 std::size_t whole_frame(std::string_view input) { return kLengthBytes + load_big<std::uint32_t>(input.data()); }
 
@@ -53,8 +60,10 @@ Connection::Connection(net::ClientSession& session, const RequestHandler& handle
     : session_(session),
       handle_request_(handle_request),
       user_(access, session),
-      self_(session.shared_from_this(), this) {
+      self_(session.shared_from_this(), this),
+      throttle_time_([&session](std::size_t bytes) { return session.throttle().pause_after(bytes); }) {
   session.set_max_write_bytes(kSocketWriteBytes);
+  session.throttle().set_exempt(true);
   caller_.authorizer = user_.authorizer();
   caller_.user = user_.caller();
   caller_.login = user_.login();
@@ -98,6 +107,7 @@ Connection::Taken Connection::take(std::string_view& input) {
                                    : "its request is too long, or not one of Kafka's");
       return Taken::kBroken;
     }
+    if (!bare_login_ && carries_records(input) && session_.enforce_quota()) return Taken::kBlocked;
     if (input.size() < whole) return reserve_for_frame(whole) ? Taken::kAll : Taken::kBlocked;
     if (!take_request(input.substr(kLengthBytes, whole - kLengthBytes))) return Taken::kBlocked;
     input.remove_prefix(whole);
@@ -110,6 +120,8 @@ Connection::Taken Connection::take(std::string_view& input) {
   }
   return Taken::kAll;
 }
+
+bool Connection::may_resume() const { return !session_.throttle().pausing() && (!next_key_ || may_begin(*next_key_)); }
 
 std::size_t Connection::missing(std::string_view rest) const {
   return (rest.size() < kLengthBytes ? kLengthBytes : whole_frame(rest)) - rest.size();
@@ -152,6 +164,7 @@ bool Connection::take_request(std::string_view request) {
   key_ = header->key;
   session_.responses().timer().record_in(durations_of(key_, session_.counters()));
   caller_.max_reply_bytes = response_bytes;
+  caller_.throttle_time = key_ == kProduceKey || returns_records(key_) ? &throttle_time_ : nullptr;
   if (caller_.client_id != header->client_id) caller_.client_id = header->client_id;
   if (key_ != kFetchKey) session_.owe_outcome();
   bare_login_ = key_ == kSaslHandshakeKey && header->version == 0;

@@ -4,6 +4,9 @@
 // Order: one request at a time, as in Kafka, except that Produce requests run concurrently. A Fetch also waits until
 // most earlier responses have been sent. Of requests that complete immediately, only one is handled per loop iteration.
 //
+// Quota: as in Kafka, the quota of a user pauses only connections that have carried records, and their responses tell
+// for how long. Clients send heartbeats and commits on a connection of their own, so those are never held up.
+//
 // Failure: a frame that is too long, truncated or malformed, or an unsupported request, closes the connection after all
 // earlier responses. Clients reconnect and retry the requests that got no response.
 //
@@ -43,7 +46,7 @@ class Connection final : public net::ClientProtocol {
   Taken take(std::string_view& input) override;
   std::size_t missing(std::string_view rest) const override;
   bool skipping() const override { return false; }
-  bool may_resume() const override { return !next_key_ || may_begin(*next_key_); }
+  bool may_resume() const override;
   void begin_taken() override {}
   void refuse(const Error&) override {}  // Kafka clients only see the connection close
   void on_closed() override;
@@ -65,6 +68,7 @@ class Connection final : public net::ClientProtocol {
   net::ClientUser user_;
   bool bare_login_ = false;
   std::shared_ptr<Connection> self_;  // what responders get; owns the session, until on_closed()
+  const Responder::ThrottleTime throttle_time_;
   Caller caller_;
   std::shared_ptr<const bool> open_ = std::make_shared<const bool>(true);  // gone with the connection
   std::int16_t key_ = 0;                                                   // of the requests in flight

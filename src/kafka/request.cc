@@ -62,6 +62,7 @@ void handle_request(const Context& context, const Caller& caller, const RequestH
   Responder responder(header.correlation, header.version, flexible, flexible && header.key != kApiVersions,
                       std::move(done), std::move(wait));
   responder.count_errors_in(*context.counters);
+  responder.report_throttle_time(caller.throttle_time);
   Reader reader(body, header.version, flexible);
   if (flexible) reader.skip_tags();
   api->handle(context, caller, reader, std::move(responder));

@@ -197,8 +197,16 @@ void ClientSession::charge(std::size_t bytes) {
   if (closed() || !throttle_.charge(bytes)) return;
   throttle_.pause([self = shared_from_this()] {
     self->last_read_ = self->group_.sweep_number();
+    if (self->blocked_) self->schedule_turn();
     self->end_turn();
   });
+}
+
+bool ClientSession::enforce_quota() {
+  if (!throttle_.exempt()) return false;
+  throttle_.set_exempt(false);
+  charge(0);
+  return throttle_.pausing();
 }
 
 // Writing, and the end of a turn.

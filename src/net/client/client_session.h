@@ -110,6 +110,9 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   void charge_to(std::shared_ptr<UserRate> user, std::function<std::uint64_t()> bytes_per_second) {
     throttle_.charge_to(std::move(user), std::move(bytes_per_second));
   }
+  ReadThrottle& throttle() { return throttle_; }
+  /// Ends the throttle's exemption. True if that begins a pause, which the next request has to wait for.
+  bool enforce_quota();
   std::string client_address() const { return socket_.other_address(); }
   /// From now on the client has reply_timeout() to read some of its responses.
   void restart_reply_clock();

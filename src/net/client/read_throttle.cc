@@ -10,6 +10,8 @@ namespace {
 constexpr std::uint64_t kReadsPerSecond = 8;
 constexpr std::size_t kSmallestRead = 512;
 
+io::TimePoint steady_now() { return io::TimePoint(std::chrono::steady_clock::now().time_since_epoch()); }
+
 }  // namespace
 
 ReadThrottle::ReadThrottle(boost::asio::io_context& context, std::uint64_t bytes_per_second)
@@ -28,10 +30,19 @@ std::size_t ReadThrottle::read_size(std::size_t max_size) const {
 bool ReadThrottle::charge_limits(std::size_t bytes) {
   const std::uint64_t users = user_ ? user_bytes_per_second_() : 0;
   if (bytes_per_second_ == 0 && users == 0) return false;
-  const io::TimePoint now(std::chrono::steady_clock::now().time_since_epoch());
+  const io::TimePoint now = steady_now();
   wait_ = rate_.charge(bytes, now);
-  if (users != 0) wait_ = std::max(wait_, user_->charge(bytes, users, now));
+  const io::Duration of_user = users != 0 ? user_->charge(bytes, users, now) : io::Duration(0);
+  if (!exempt_) wait_ = std::max(wait_, of_user);
   return wait_ > io::Duration(0) && !pausing();
+}
+
+io::Duration ReadThrottle::pause_after(std::size_t bytes) const {
+  const std::uint64_t users = user_ && !exempt_ ? user_bytes_per_second_() : 0;
+  if (bytes_per_second_ == 0 && users == 0) return io::Duration(0);
+  const io::TimePoint now = steady_now();
+  const io::Duration own = io::RateLimit(rate_).charge(bytes, now);
+  return users != 0 ? std::max(own, user_->wait_after(bytes, users, now)) : own;
 }
 
 void ReadThrottle::pause(std::function<void()> resume) {

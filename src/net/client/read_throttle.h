@@ -25,10 +25,16 @@ class ReadThrottle {
   /// limit.
   void charge_to(std::shared_ptr<UserRate> user, std::function<std::uint64_t()> bytes_per_second);
 
+  /// A connection that is exempt counts for its user, but does not pause for the user's quota.
+  void set_exempt(bool exempt) { exempt_ = exempt; }
+  bool exempt() const { return exempt_; }
+
   /// How much of `max_size` to read at once, so that a slow connection is read from often.
   std::size_t read_size(std::size_t max_size) const;
   /// `bytes` were read or written. True when a pause has to begin.
   bool charge(std::size_t bytes) { return (bytes_per_second_ != 0 || user_) && charge_limits(bytes); }
+  /// The pause that charging `bytes` now would cause.
+  io::Duration pause_after(std::size_t bytes) const;
   /// `resume` runs once, when the pause is over, unless cancel() comes first.
   void pause(std::function<void()> resume);
   bool pausing() const { return pause_ != nullptr; }
@@ -42,6 +48,7 @@ class ReadThrottle {
   io::RateLimit rate_;
   std::shared_ptr<UserRate> user_;  // null: nobody's
   std::function<std::uint64_t()> user_bytes_per_second_;
+  bool exempt_ = false;
   io::Duration wait_{};  // what the last charge asks for
   std::unique_ptr<boost::asio::steady_timer> pause_;
 };

@@ -19,7 +19,7 @@ class UserRate {
  public:
   /// `bytes` were transferred. How long to wait before the next ones.
   io::Duration charge(std::size_t bytes, std::uint64_t bytes_per_second, io::TimePoint now) {
-    const auto cost = static_cast<std::int64_t>(bytes * 1e9 / static_cast<double>(bytes_per_second));
+    const std::int64_t cost = nanoseconds_for(bytes, bytes_per_second);
     const std::int64_t since = now.time_since_epoch().count();
     std::int64_t before = free_at_.load(std::memory_order_relaxed);
     std::int64_t after = 0;
@@ -28,8 +28,17 @@ class UserRate {
     } while (!free_at_.compare_exchange_weak(before, after, std::memory_order_relaxed));
     return io::Duration(after - since);
   }
+  /// What charge() would return.
+  io::Duration wait_after(std::size_t bytes, std::uint64_t bytes_per_second, io::TimePoint now) const {
+    const std::int64_t owed = free_at_.load(std::memory_order_relaxed) - now.time_since_epoch().count();
+    return io::Duration(std::max<std::int64_t>(owed, 0) + nanoseconds_for(bytes, bytes_per_second));
+  }
 
  private:
+  static std::int64_t nanoseconds_for(std::size_t bytes, std::uint64_t bytes_per_second) {
+    return static_cast<std::int64_t>(bytes * 1e9 / static_cast<double>(bytes_per_second));
+  }
+
   std::atomic<std::int64_t> free_at_ = 0;
 };
 
