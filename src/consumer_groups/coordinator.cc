@@ -17,7 +17,7 @@ constexpr auto kSweepInterval = 60s;
 constexpr auto kIdleTime = 10min;
 constexpr auto kIdleTimeWhenFull = 1s;
 constexpr const char* kNoMemoryForMembers =
-    "the groups of this client hold their share of the coordinator's memory: close members, or subscribe to less";
+    "this client has its share of the coordinator's memory for groups: close members, or subscribe to less";
 
 bool expels_member(GroupError error) {
   using enum GroupError;
@@ -34,10 +34,6 @@ void add_new_topics(const metadata::View& view, const AssignedGroup& group, Chan
     if (change.subscribed_topics_size() == kMaxNewTopics) return;
     if (topic.partitions > 0 && !known->subscribes_to(topic.id)) change.add_subscribed_topics(topic.id.value());
   }
-}
-
-HeartbeatResult heartbeat_must_wait() {
-  return {.error = GroupError::kCoordinatorLoadInProgress, .message = kNoMemoryForMembers};
 }
 
 struct HeldResponse {
@@ -260,29 +256,31 @@ void Coordinator::on_timer(const std::string& name) {
 // Requests.
 
 template <class Request>
-bool Coordinator::admit(Group* group, const Request& request) {
+GroupError Coordinator::admit(Group* group, const Request& request) {
   std::size_t growth = group != nullptr ? group->members.growth_by(request) : Membership().growth_by(request);
-  if (growth == 0) return true;
+  if (growth == 0) return GroupError::kNone;
   if (group == nullptr || group->members.bytes() == 0) growth += kOpenGroupBytes;
-  if (!budget_.fits(request.sender, growth)) {
-    log_refusal(
-        fmt::format("client {}: a member of a group must wait, since {}", request.sender.source, kNoMemoryForMembers));
-    return false;
+  if (budget_.fits(request.sender, growth)) {
+    if (group != nullptr) group->charge.transfer_to(request.sender);
+    return GroupError::kNone;
   }
-  if (group != nullptr) group->charge.transfer_to(request.sender);
-  return true;
+  log_refusal(fmt::format("client {}: a member of a group is refused: {}", request.sender.source, kNoMemoryForMembers));
+  // Clients retry the second error in silence, which is right only if others may make space.
+  return budget_.is_own_excess(request.sender, growth, group != nullptr ? &group->charge : nullptr)
+             ? GroupError::kGroupMaxSizeReached
+             : GroupError::kCoordinatorLoadInProgress;
 }
 
 void Coordinator::join(const std::string& group, JoinRequest request, JoinDone done) {
   if (is_unknown(group)) {  // a rejected member must not create a group
     GroupError error = GroupMembers(0).validate_join(request);
     if (error != GroupError::kInvalidSessionTimeout && !request.member.id.empty()) error = GroupError::kUnknownMemberId;
-    if (error == GroupError::kNone && !admit(nullptr, request)) error = GroupError::kCoordinatorLoadInProgress;
+    if (error == GroupError::kNone) error = admit(nullptr, request);
     if (error != GroupError::kNone) return done({.error = error, .member = std::move(request.member.id)});
   }
   open_and_run(group,
                [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
-                 if (open != nullptr && !admit(open, request)) error = GroupError::kCoordinatorLoadInProgress;
+                 if (open != nullptr) error = admit(open, request);
                  if (open == nullptr || error != GroupError::kNone) {
                    return done({.error = error, .member = std::move(request.member.id)});
                  }
@@ -295,8 +293,10 @@ void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone d
   with_active_group(
       group, [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
         if (open == nullptr) return done({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
-        // The Java client gives up at kCoordinatorLoadInProgress here.
-        if (!admit(open, request)) return done({.error = GroupError::kRebalanceInProgress});
+        error = admit(open, request);
+        // The Java client would give up at the first of these in a sync.
+        if (error == GroupError::kCoordinatorLoadInProgress) error = GroupError::kRebalanceInProgress;
+        if (error != GroupError::kNone) return done({.error = error});
         open->members.sync(std::move(request), *metadata_.view(), loop_.now(), std::move(done));
         flush_responses(*open);
       });
@@ -316,12 +316,14 @@ void Coordinator::heartbeat(const std::string& group, MemberHeartbeat request, H
     return done({.error = GroupError::kCoordinatorNotAvailable, .message = "this needs the upgrade of all nodes"});
   }
   const bool joins = request.epoch == kJoinEpoch;
-  if (joins && is_unknown(group) && !admit(nullptr, request)) return done(heartbeat_must_wait());
+  const GroupError refusal = joins && is_unknown(group) ? admit(nullptr, request) : GroupError::kNone;
+  if (refusal != GroupError::kNone) return done({.error = refusal, .message = kNoMemoryForMembers});
   const auto execute = [this, group, joins,
                         request = std::make_shared<MemberHeartbeat>(std::move(request))](HeartbeatDone respond) {
     Work work = [this, request, respond = std::move(respond)](Group* open, GroupError error) mutable {
       if (open == nullptr) return respond({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
-      if (!admit(open, *request)) return respond(heartbeat_must_wait());
+      error = admit(open, *request);
+      if (error != GroupError::kNone) return respond({.error = error, .message = kNoMemoryForMembers});
       open->members.heartbeat(*request, metadata_.view(), loop_.now(), std::move(respond));
       flush_responses(*open);
     };

@@ -9,9 +9,9 @@
 // with them even after a crash. On a clean stop the next coordinators open the groups immediately.
 //
 // Errors: kNotCoordinator, the client must find the coordinator again; also returned while this node is cut off from
-// the Raft leader · kCoordinatorNotAvailable, the client must retry · kCoordinatorLoadInProgress, or
-// kRebalanceInProgress for a sync: the request does not fit the GroupBudget, and the client retries · the errors of
-// Membership and ChangeWriter.
+// the Raft leader · kCoordinatorNotAvailable, the client must retry · for a request that does not fit the GroupBudget,
+// kCoordinatorLoadInProgress (kRebalanceInProgress in a sync), which clients retry, or kGroupMaxSizeReached if other
+// groups of its own connection are the cause · the errors of Membership and ChangeWriter.
 //
 // Loop thread only; other loops use CoordinatorDirectory. Callbacks may run before the call returns.
 #pragma once
@@ -107,10 +107,10 @@ class Coordinator {
   /// Null when too many groups are open.
   Group* open(const std::string& name);
   void on_opened(const std::string& name, const Result<metadata::Applied>& applied);
-  /// Whether the request fits the budget. If it makes the group grow, its sender pays for the group from now on.
+  /// kNone if the request fits the budget. If it makes the group grow, its sender pays for the group from now on.
   /// `group` is null for one that does not exist yet.
   template <class Request>
-  bool admit(Group* group, const Request& request);
+  GroupError admit(Group* group, const Request& request);
   /// Sends the pending responses, once the generation and the members that they refer to are recorded.
   void flush_responses(Group& group);
   void record(Group& group);

@@ -1,6 +1,14 @@
 #include "consumer_groups/group_budget.h"
 
 namespace walrus::consumer_groups {
+namespace {
+
+std::size_t held_by(const auto& held, const auto& holder) {
+  const auto found = held.find(holder);
+  return found == held.end() ? 0 : found->second;
+}
+
+}  // namespace
 
 void GroupBudget::Charge::resize(std::size_t bytes) {
   if (bytes == bytes_) return;
@@ -20,14 +28,14 @@ void GroupBudget::Charge::transfer_to(const Sender& sender) {
   resize(bytes);
 }
 
-bool GroupBudget::fits(const Sender& sender, std::size_t growth) const {
-  const auto with_growth = [growth](const auto& held, const auto& key) {
-    const auto found = held.find(key);
-    return growth + (found == held.end() ? 0 : found->second);
-  };
-  const std::size_t counted =
-      total_ + growth + with_growth(by_source_, sender.source) + with_growth(by_connection_, sender.connection);
-  return counted <= kCapacity + (growth <= kSmallGrowth ? kReserve : 0);
+bool GroupBudget::is_own_excess(const Sender& sender, std::size_t growth, const Charge* group) const {
+  const bool holds_group = group != nullptr && group->sender_.connection == sender.connection;
+  return fits_without(held_by(by_connection_, sender.connection) - (holds_group ? group->bytes_ : 0), sender, growth);
+}
+
+bool GroupBudget::fits_without(std::size_t forgiven, const Sender& sender, std::size_t growth) const {
+  const std::size_t counted = total_ + held_by(by_source_, sender.source) + held_by(by_connection_, sender.connection);
+  return counted - forgiven + 3 * growth <= kCapacity + (growth <= kSmallGrowth ? kReserve : 0);
 }
 
 }  // namespace walrus::consumer_groups

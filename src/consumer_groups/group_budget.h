@@ -33,14 +33,21 @@ class GroupBudget {
     void transfer_to(const Sender& sender);
 
    private:
+    friend GroupBudget;
     GroupBudget& budget_;
     Sender sender_;  // at first nobody: groups from other coordinators share one allowance
     std::size_t bytes_ = 0;
   };
 
-  bool fits(const Sender& sender, std::size_t growth) const;
+  bool fits(const Sender& sender, std::size_t growth) const { return fits_without(0, sender, growth); }
+  /// For a request that does not fit: it would, if its connection did not hold groups other than `group`, which may be
+  /// null.
+  bool is_own_excess(const Sender& sender, std::size_t growth, const Charge* group) const;
 
  private:
+  /// As if the connection's own count were less by `forgiven`.
+  bool fits_without(std::size_t forgiven, const Sender& sender, std::size_t growth) const;
+
   std::size_t total_ = 0;
   // Only those that hold something.
   std::map<std::string, std::size_t> by_source_;

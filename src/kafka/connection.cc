@@ -121,7 +121,7 @@ Connection::Taken Connection::take(std::string_view& input) {
   return Taken::kAll;
 }
 
-bool Connection::may_resume() const { return !session_.throttle().pausing() && (!next_key_ || may_begin(*next_key_)); }
+bool Connection::may_resume() const { return next_key_ ? may_begin(*next_key_) : !session_.throttle().pausing(); }
 
 std::size_t Connection::missing(std::string_view rest) const {
   return (rest.size() < kLengthBytes ? kLengthBytes : whole_frame(rest)) - rest.size();

@@ -221,6 +221,40 @@ TEST_F(CoordinatorTest, MembersThatAreTooLargeToBeStoredJoinAgainAfterACrash) {
   EXPECT_EQ(committed(), 10);
 }
 
+TEST_F(CoordinatorTest, LargeGroupsDoNotKeepTheMembersOfASmallOneFromBeingStored) {
+  for (std::size_t i = 0; i < metadata::kMaxStoredMembersBytes / metadata::kMaxStoredGroupBytes; ++i) {
+    const std::string name = "large" + std::to_string(i);
+    Command open;
+    open.mutable_open_consumer_group()->set_group(name);
+    open.mutable_open_consumer_group()->set_node_id(1);
+    apply(open);
+    Command store;
+    ChangeWriter::Change& change = *store.mutable_commit_offsets()->add_changes();
+    change.set_group(name);
+    change.set_epoch(metadata::find_consumer_group(*state_.view(), name)->epoch.value());
+    change.mutable_members_piece()->set_total_bytes(metadata::kMaxStoredGroupBytes);
+    change.mutable_members_piece()->set_bytes("the first piece");
+    apply(store);
+    ASSERT_EQ(metadata::find_consumer_group(*state_.view(), name)->stored_bytes(), metadata::kMaxStoredGroupBytes);
+  }
+  const JoinResponse member = join_and_sync();
+  crash(where());
+  EXPECT_EQ(heartbeat(member), GroupError::kNone);
+}
+
+TEST_F(CoordinatorTest, LargeChangesLeaveSpaceInTheQueueForASmallOne) {
+  Node& node = *nodes_.at(where());
+  ChangeWriter writer(node.loop, node.metadata);
+  const auto refused = std::make_shared<int>(0);
+  const auto count = [refused](GroupError) { ++*refused; };  // the loop never runs
+  for (const std::size_t size : {std::size_t{60'000}, std::size_t{20'000}}) {
+    for (*refused = 0; *refused == 0;) writer.write_with_members({}, std::string(size, 's'), count);
+  }
+  *refused = 0;
+  for (int i = 0; i < 1'000; ++i) writer.write_with_members({}, std::string(1'000, 's'), count);
+  EXPECT_EQ(*refused, 0);
+}
+
 TEST_F(CoordinatorTest, ACoordinatorThatWasReplacedCannotCommit) {
   const JoinResponse member = join_and_sync();
   const NodeId old = where();

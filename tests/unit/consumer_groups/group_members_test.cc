@@ -213,6 +213,21 @@ TEST_F(GroupMembersTest, RefuseWhatDoesNotFitTheGroup) {
   EXPECT_EQ(group_.state(), State::kStable);
 }
 
+TEST_F(GroupMembersTest, KeepTheirPlacesInAGroupThatIsFull) {
+  JoinRequest large = request("");
+  large.protocols[0].metadata = std::string(kMaxGroupBytes - 1'000, 'x');
+  const auto first = join(large);
+  pass(1s);
+  JoinRequest late = request("");
+  late.protocols[0].metadata = std::string(2'000, 'x');
+  EXPECT_EQ((*join(late))->error, GroupError::kGroupMaxSizeReached);
+  large.member.id = (*first)->member;
+  EXPECT_EQ(group_.growth_by(large), 0U);
+  large.protocols[0].metadata += late.protocols[0].metadata;
+  EXPECT_EQ(group_.growth_by(large), 2'000U);
+  EXPECT_EQ((*join(large))->error, GroupError::kNone);
+}
+
 /// Members that join, sync, heartbeat, crash and come back at random moments.
 class RandomMembers : public GroupMembersTest {
  protected:

@@ -190,7 +190,8 @@ TEST_F(AssignedTest, ANewTopicOfAPatternIsSharedAtOnceButOnlyWithMembersThatMayS
   set_partitions("u1", 6);
   EXPECT_EQ(match("a", {"u1"}), 2U);
   const TopicPartitions first = consumers_["a"].owned;
-  const HeartbeatResult unmatched = send({.member = {"denied"}, .epoch = consumers_["denied"].epoch});
+  const HeartbeatResult unmatched =
+      send({.member = {"denied"}, .epoch = consumers_["denied"].epoch, .session_timeout = 45s});
   EXPECT_EQ(unmatched.pattern_to_match, "u.*");
   EXPECT_FALSE(unmatched.assignment);
   EXPECT_EQ(match("denied", {}), 0U);
@@ -215,6 +216,20 @@ TEST_F(AssignedTest, ASubscriptionThatIsTooLargeLeavesNoTrace) {
   join.topics = TopicNames{std::string(kMaxGroupBytes, 'x')};
   EXPECT_EQ(send(join).error, GroupError::kGroupMaxSizeReached);
   EXPECT_EQ(group_.revision() + group_.bytes(), 0U);
+}
+
+TEST_F(AssignedTest, OnlyWhatChangesCountsAsGrowth) {
+  EXPECT_GT(group_.growth_by(full("a")), 0U);
+  beat("a");
+  MemberHeartbeat request = full("a");
+  EXPECT_EQ(group_.growth_by(request), 0U);
+  request.topics = TopicNames{"u"};
+  EXPECT_EQ(group_.growth_by(request), 1U) << "it may have more partitions";
+  request.topics = TopicNames{"t"};
+  request.rack = "north";
+  EXPECT_EQ(group_.growth_by(request), 5U);
+  request.epoch = kLeaveEpoch;
+  EXPECT_EQ(group_.growth_by(request), 0U);
 }
 
 TEST_F(AssignedTest, WhatACooperativeClassicMemberIsGivingUpStaysItsOwnAfterTheConversion) {
