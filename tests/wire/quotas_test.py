@@ -28,7 +28,7 @@ class Quotas(VersionsCase):
         self.assertGreater(throttle_ms, 900_000)
         member, reader = self.logged_in(), self.logged_in()
         reader.send("Fetch", 18, {"Topics": [{"TopicId": topic["TopicId"], "Partitions": [{"PartitionMaxBytes": 1}]}]})
-        request = {"GroupId": "audit", "MemberId": "a", "RebalanceTimeoutMs": 60000, "SubscribedTopicNames": ["logs"], "TopicPartitions": []}
+        request = {"GroupId": "g", "MemberId": "a", "RebalanceTimeoutMs": 60000, "SubscribedTopicNames": ["logs"], "TopicPartitions": []}
         for _ in range(3):
             until(lambda: member.ask("ConsumerGroupHeartbeat", 1, request)["ErrorCode"] == 0, "a heartbeat")
         self.assertEqual(select.select([reader.socket], [], [], 0)[0], [], "a new connection does not evade the quota")

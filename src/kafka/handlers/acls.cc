@@ -36,7 +36,11 @@ bool name_matches(const AclFilter& filter, const Acl& acl) {
   return acl.prefixed ? filter.name->starts_with(acl.name) : acl.name == metadata::kAny;
 }
 
-bool matches(const AclFilter& filter, const Acl& acl) {
+bool matches(const AclFilter& filter, const metadata::AccessPtr& access, const Acl& acl) {
+  // Kafka keeps a cluster open by a setting, which no filter finds. So tools take every ACL that they find for one that
+  // somebody has made, and delete it with its topic or because they do not manage it.
+  const bool is_named = filter.principal && (!filter.name || *filter.name == acl.name);
+  if (!is_named && metadata::is_implicit(access, acl)) return false;
   const auto number_matches = [](std::int8_t wanted, auto number) {
     return wanted == kAnyNumber || wanted == static_cast<std::int8_t>(number);
   };
@@ -112,8 +116,9 @@ void handle_describe_acls(const Context& context, const Caller& caller, const De
     refuse(response, allowed.error());
     return responder.send(response);
   }
-  for (const Acl& acl : admin::acls_of(*context.metadata.view())) {
-    if (!matches(request.filter, acl)) continue;
+  const metadata::ViewPtr view = context.metadata.view();
+  for (const Acl& acl : admin::acls_of(*view)) {
+    if (!matches(request.filter, view->access(), acl)) continue;
     const auto type = static_cast<std::int8_t>(acl.resource);
     const bool same = !response.resources.empty() && response.resources.back().type == type &&
                       response.resources.back().name == acl.name &&
@@ -155,10 +160,11 @@ void handle_delete_acls(const Context& context, const Caller& caller, Owned<Dele
       return pending->responder.send(pending->response);
     }
     // An ACL that several filters match is listed with the first one.
-    auto find = [request, pending, left = admin::acls_of(**view)](std::size_t i, Steps&) mutable {
+    auto find = [request, pending, access = (*view)->access(), left = admin::acls_of(**view)](std::size_t i,
+                                                                                              Steps&) mutable {
       pending->response.results.emplace_back();
       std::erase_if(left, [&](const Acl& acl) {
-        if (!matches(request->filters[i], acl)) return false;
+        if (!matches(request->filters[i], access, acl)) return false;
         pending->acls.push_back(acl);
         pending->results.push_back(i);
         return true;

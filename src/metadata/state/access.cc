@@ -147,4 +147,9 @@ std::set<Acl> all_acls(std::string_view user) {
   return acls;
 }
 
+bool is_implicit(const AccessPtr& access, const Acl& acl) {
+  return acl.user == kAnonymous && all_acls(kAnonymous).contains(acl) &&
+         !(access && access->granted_to_anonymous.contains(acl));
+}
+
 }  // namespace walrus::metadata

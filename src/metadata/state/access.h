@@ -66,7 +66,8 @@ class Access {
  public:
   std::map<std::string, UserInfo, std::less<>> users;
   std::set<Acl> acls;
-  std::string secret;  ///< random; seeds the decoy credentials of users that do not exist
+  std::set<Acl> granted_to_anonymous;  ///< those of all_acls(kAnonymous) that somebody has added on purpose
+  std::string secret;                  ///< random; seeds the decoy credentials of users that do not exist
 
   struct Client {
     std::string_view user;
@@ -92,5 +93,8 @@ bool is_open_to_all(const AccessPtr& access);
 
 /// The ACLs that allow the user everything.
 std::set<Acl> all_acls(std::string_view user);
+
+/// The ACL only keeps the cluster open to unauthenticated clients, and nobody has added it. `access` may be null.
+bool is_implicit(const AccessPtr& access, const Acl& acl);
 
 }  // namespace walrus::metadata

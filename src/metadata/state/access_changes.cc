@@ -12,6 +12,7 @@ namespace walrus::metadata {
 namespace {
 
 constexpr std::size_t kMaxNameBytes = 1'024;  // in an ACL; topics, groups and users have shorter ones
+constexpr std::uint32_t kGrantsToAnonymousLevel = 7;
 
 std::optional<security::ScramHash> known_hash(std::uint32_t number) {
   for (const security::ScramHash hash : security::kScramHashes) {
@@ -100,14 +101,16 @@ Result<AccessPtr> delete_user(const AccessPtr& before, const DeleteUser& command
   return after;
 }
 
-Result<AccessPtr> change_acls(const AccessPtr& before, const ChangeRights& command) {
+Result<AccessPtr> change_acls(const AccessPtr& before, const ChangeRights& command, std::uint32_t level) {
   auto after = next_of(before);
   for (const Right& removed : command.remove()) {
     WALRUS_ASSIGN(const Acl acl, read_acl(removed));
     after->acls.erase(acl);
+    after->granted_to_anonymous.erase(acl);
   }
   for (const Right& added : command.add()) {
     WALRUS_ASSIGN(Acl acl, read_acl(added));
+    if (level >= kGrantsToAnonymousLevel && is_implicit(after, acl)) after->granted_to_anonymous.insert(acl);
     after->acls.insert(std::move(acl));
   }
   WALRUS_TRY(check_bounds(*after));
@@ -163,6 +166,7 @@ void write_access(const Access& from, Snapshot::Access& to) {
     }
   }
   for (const Acl& acl : from.acls) write_acl(acl, *to.add_rights());
+  for (const Acl& acl : from.granted_to_anonymous) write_acl(acl, *to.add_granted_to_anonymous());
   to.set_secret(from.secret);
 }
 
@@ -181,6 +185,11 @@ Result<AccessPtr> read_access(const Snapshot::Access& from) {
     if (!acl || !access->acls.insert(*std::move(acl)).second) {
       return fail(ErrorCode::kCorrupt, "snapshot: a right of user " + read.user());
     }
+  }
+  for (const Right& read : from.granted_to_anonymous()) {
+    auto acl = read_acl(read);
+    if (!acl || !access->acls.contains(*acl)) return fail(ErrorCode::kCorrupt, "snapshot: a right of ANONYMOUS");
+    access->granted_to_anonymous.insert(*std::move(acl));
   }
   return access;
 }

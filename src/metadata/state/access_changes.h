@@ -4,6 +4,8 @@
 // administer the cluster any more, or at the limit of users or ACLs. Nothing has changed then.
 #pragma once
 
+#include <cstdint>
+
 #include "base/result.h"
 #include "metadata.pb.h"
 #include "metadata/state/access.h"
@@ -13,7 +15,7 @@ namespace walrus::metadata {
 /// `before` may be null. `in_use`: the cluster has topics.
 Result<AccessPtr> set_user(const AccessPtr& before, const SetUser& command, bool in_use);
 Result<AccessPtr> delete_user(const AccessPtr& before, const DeleteUser& command);
-Result<AccessPtr> change_acls(const AccessPtr& before, const ChangeRights& command);
+Result<AccessPtr> change_acls(const AccessPtr& before, const ChangeRights& command, std::uint32_t level);
 
 void write_acl(const Acl& from, Right& to);
 Result<Acl> read_acl(const Right& from);

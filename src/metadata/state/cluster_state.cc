@@ -119,7 +119,7 @@ Status ClusterState::apply(Version index, const Command& command) {
       return put_access(draft_, delete_user(draft_.access(), command.delete_user()));
     case Command::kChangeRights:
       WALRUS_TRY(check_resources(draft_, command.change_rights()));
-      return put_access(draft_, change_acls(draft_.access(), command.change_rights()));
+      return put_access(draft_, change_acls(draft_.access(), command.change_rights(), draft_.level()));
     case Command::kChangeArchive:
       return apply_to_archive(index, command.change_archive());
     case Command::kBeginCleaning:

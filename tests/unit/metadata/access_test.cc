@@ -73,6 +73,22 @@ TEST_F(ClusterAccess, LetsClientsGoOnWhenAClusterInUseGetsItsFirstUser) {
   EXPECT_FALSE(may_write(kAnonymous));
 }
 
+TEST(ImplicitAcls, BecomeExplicitByAGrantFromLevel7OnAndStaySoInASnapshot) {
+  const Acl acl = *all_acls(kAnonymous).begin();
+  ChangeRights grant;
+  write_acl(acl, *grant.add_add());
+  EXPECT_TRUE(is_implicit(nullptr, acl));
+  EXPECT_TRUE(is_implicit(change_acls(nullptr, grant, 6).value(), acl));
+  Snapshot::Access snapshot;
+  write_access(*change_acls(nullptr, grant, 7).value(), snapshot);
+  const AccessPtr restored = read_access(snapshot).value();
+  EXPECT_FALSE(is_implicit(restored, acl));
+  EXPECT_TRUE(is_implicit(restored, *all_acls(kAnonymous).rbegin()));
+  ChangeRights revoke;
+  write_acl(acl, *revoke.add_remove());
+  EXPECT_TRUE(change_acls(restored, revoke, 7).value()->granted_to_anonymous.empty());
+}
+
 TEST_F(ClusterAccess, ClosesAnEmptyClusterWithItsFirstAdministrator) {
   ASSERT_TRUE(apply(user("root", true, SetUser::BE_FIRST)));
   EXPECT_TRUE(may_write("root"));
