@@ -68,7 +68,7 @@ func secondsToBalance(topic, group string) float64 {
 	return time.Since(began).Seconds()
 }
 
-// balance measures with the server's defaults, and with the heartbeat and assignment intervals that are walrusd's.
+// balance measures with the server's defaults, and with a heartbeat each second and no pause between assignments.
 func balance(admin *kadm.Client) map[string]float64 {
 	const topic = "balanced"
 	admin.SetTimeoutMillis(int32(patience.Milliseconds()))
