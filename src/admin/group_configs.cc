@@ -119,8 +119,9 @@ Status authorize_dead_topic(const Call& call, const metadata::View& view, std::s
   for (const metadata::PartitionPtr& partition : metadata::share_partitions(view, call.group)) {
     const std::string& topic = partition->topic->name;
     if (topic == dead ||
-        call.authorizer->may(*call.caller, metadata::Operation::kRead, metadata::Resource::kTopic, topic))
+        call.authorizer->may(*call.caller, metadata::Operation::kRead, metadata::Resource::kTopic, topic)) {
       continue;
+    }
     // The caller may not be allowed to know the name of that topic.
     return fail(ErrorCode::kNotAllowed, "a dead-letter topic needs the right to read all topics of the group");
   }

@@ -92,10 +92,12 @@ Result<GroupCall> read_call(const peer::Group& from) {
   if (from.has_dead_topic()) call.queue.dead_topic = from.dead_topic();
   call.queue.busy = from.busy();
   metadata::PrincipalMessage user;
-  if (!user.ParseFromString(from.user()))
+  if (!user.ParseFromString(from.user())) {
     return fail(ErrorCode::kCorrupt, "a request about a group has a malformed user");
-  if (const auto principal = metadata::principal_from(user))
+  }
+  if (const auto principal = metadata::principal_from(user)) {
     call.queue.user = std::make_shared<const Principal>(*principal);
+  }
   call.share = {.holder = {.member = from.member(), .session = from.session()}, .whole_batches = from.whole_batches()};
   for (int i = 0; i + 2 < from.acknowledgements_size(); i += 3) {
     call.share.acknowledgements.push_back({.first = Offset(from.acknowledgements(i)),

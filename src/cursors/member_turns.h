@@ -22,8 +22,9 @@ class MemberTurns {
     std::erase_if(turns_, [now](const auto& entry) { return entry.second.until <= now; });
     const auto found = turns_.find(holder.member);
     if (found != turns_.end() && found->second.session != holder.session) return false;
-    if (found != turns_.end() || turns_.size() < limits::kMaxLeases)
+    if (found != turns_.end() || turns_.size() < limits::kMaxLeases) {
       turns_[holder.member] = {holder.session, now + kTurnTime};
+    }
     return true;
   }
   void end(metadata::LeaseHolder holder) {

@@ -393,8 +393,9 @@ struct StrayAcknowledge {
 };
 
 void pass_on(const Context& from, StrayAcknowledge stray) {
-  if (from.shards == nullptr || stray.next_shard == from.shards->shards.size())
+  if (from.shards == nullptr || stray.next_shard == from.shards->shards.size()) {
     return stray.done({.error = stray.error});
+  }
   const std::size_t shard = stray.next_shard++;
   from.shards->post(shard, [stray = std::move(stray)](const Context& context) mutable {
     const ShareAcknowledgeRequest& request = *stray.request;
@@ -402,8 +403,9 @@ void pass_on(const Context& from, StrayAcknowledge stray) {
     std::shared_ptr<ShareSession> session = found ? found->session.lock() : nullptr;
     if (!session || session->ended()) return pass_on(context, std::move(stray));
     stray.error = session->begin_request(request.session_epoch);
-    if (stray.error != KafkaError::kNone)
+    if (stray.error != KafkaError::kNone) {
       return pass_on(context, std::move(stray));  // another shard may have a newer one
+    }
     Caller caller{.authorizer = found->authorizer, .user = std::move(stray.user)};
     std::make_shared<PendingShare>(context, std::move(caller), std::move(session))
         ->start(request, std::move(stray.done));
