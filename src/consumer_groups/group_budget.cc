@@ -13,7 +13,8 @@ std::size_t held_by(const auto& held, const auto& holder) {
 void GroupBudget::Charge::resize(std::size_t bytes) {
   if (bytes == bytes_) return;
   const auto update = [&](auto& held, const auto& key) {
-    if ((held[key] += bytes - bytes_) == 0) held.erase(key);
+    held[key] += bytes - bytes_;
+    if (held[key] == 0) held.erase(key);
   };
   update(budget_.by_source_, sender_.source);
   update(budget_.by_connection_, sender_.connection);
