@@ -39,8 +39,8 @@ constexpr Resume decide_resume(const ResumeFacts& facts) {
   if (facts.replicated && (facts.from_before || facts.differs)) return Resume::kSealHere;
   // Records that were never synced are missing, or may be. Without a seal, groups and Kafka's consumers past the end
   // would not see the next records at those offsets.
-  if (!facts.replicated && (facts.read_past_end || (facts.may_have_lost && facts.from_before)))
-    return Resume::kSealHere;
+  const bool unsynced_records_missing = facts.read_past_end || (facts.may_have_lost && facts.from_before);
+  if (!facts.replicated && unsynced_records_missing) return Resume::kSealHere;
   return Resume::kLead;
 }
 
