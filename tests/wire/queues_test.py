@@ -5,6 +5,8 @@ import json
 import urllib.error
 import urllib.request
 
+from kafka.record.default_records import DefaultRecordBatchBuilder
+
 from kafka_versions import VersionsCase
 from node_case import ROOT_PASSWORD
 from nodes import Client, until
@@ -214,6 +216,20 @@ class Deliveries(QueueCase):
             self.http("POST", "topics/other/groups/mail/redrive?offsets=0")
         self.http("POST", "topics/jobs/groups/mail/redrive?offsets=0")
         self.assertEqual(sorted(len(record["headers"]) for record in self.records("jobs")), [1, 2])
+
+    def test_the_dead_letter_of_a_record_at_the_limits_can_be_read(self):
+        for request in "REGISTER jobs", "QUEUE jobs mail tries=1 dead=dead":
+            self.text.ask(request)
+        kafka, largest = self.kafka(self.server), b"x" * (16 << 20)
+        for offset, (value, headers) in enumerate(((b"job", [("h", b"")] * 65535), (largest, []))):
+            builder = DefaultRecordBatchBuilder(2, 0, False, -1, -1, -1, 1 << 30)
+            builder.append(0, 1000, None, value, headers)
+            self.assertEqual(kafka.produce("jobs", bytes(builder.build())), (0, offset))
+            self.text.ask("LEASE jobs mail")
+            self.text.ask(f"NACK jobs mail {offset}")
+            self.await_figures(dead=offset + 1)
+        self.assertIn(b"Its last 6 headers are left out.", self.text.once("FETCH dead 0"))
+        self.assertTrue(self.text.once("FETCH dead 1").endswith(largest))
 
     def test_a_topic_can_refuse_dead_letters(self):
         self.fill(1, 1, {DEAD: "dead"})
