@@ -63,9 +63,10 @@ def verifiable_share_consumers() -> None:
 
     prepare("shared", 3, ",share.record.lock.duration.ms=15000")
     producer = start_producer("shared")
+    # With renewals, commitSync() can leave the client hanging (docs/clients/groups.md).
     consumers = [Program(f"share-{number}", "VerifiableShareConsumer", "shared", "--group-id", "shared", "--verbose",
                          "--acknowledgement-mode", *how)
-                 for number, how in enumerate((["async"], ["sync", "--ack-pattern", "accept,reject,renew"]))]
+                 for number, how in enumerate((["sync"], ["async", "--ack-pattern", "accept,reject,renew"]))]
     eventually(lambda: all(named(consumer.events(), "record_data") for consumer in consumers), True, PATIENCE)
     same(len(table(tool("kafka-share-groups --describe --group shared --members"))), 2)
     for node in range(1, len(BOOTSTRAP.split(",")) + 1):
