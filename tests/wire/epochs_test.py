@@ -94,7 +94,7 @@ class EpochsTest(VersionsCase):
         self.assertEqual(set(epochs(client, topic, 8)), {current_epoch(client)})
 
     def test_a_fetch_that_waits_through_a_possible_truncation_is_fenced(self):
-        nodes = self.start_cluster(3, "--fsync", "never")
+        nodes = self.start_cluster(3, "--fsync", "never", "--shards", "1")
         topic = self.client(nodes[0].kafka_port).create("logs")
         leader = nodes[self.client(nodes[0].kafka_port).partitions("logs")[0]["LeaderId"] - 1]
         other = next(node for node in nodes if node is not leader)
@@ -102,6 +102,8 @@ class EpochsTest(VersionsCase):
         self.write(client, topic, 1)
         asked = {"Partition": 0, "FetchOffset": 1, "CurrentLeaderEpoch": current_epoch(client), "PartitionMaxBytes": 1 << 20}
         waiting.send("Fetch", 15, {"MaxWaitMs": 30_000, "MinBytes": 1, "Topics": [{"TopicId": topic["TopicId"], "Partitions": [asked]}]})
+        # The one shard asks the leader in order. So when a later Fetch has had its answer, the first one is waiting.
+        self.assertEqual(client.fetch(topic, 1, MaxWaitMs=200)[0]["ErrorCode"], 0)
         kill(leader)
         self.write(client, topic, 1)
         fetched = waiting.receive()["Responses"][0]["Partitions"][0]
