@@ -2,6 +2,7 @@
 // the next quickly.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -31,6 +32,7 @@ struct EngineOptions {
   std::size_t wal_max_queued_bytes = limits::kWalMaxQueuedBytes;
   std::size_t wal_bypass_bytes = limits::kWalBypassBytes;  ///< after ShardStore::enable_wal_bypass()
   std::size_t wal_spare_files = limits::kWalSpareFiles;
+  std::chrono::seconds wal_quiet_delay = limits::kWalQuietDelay;
   std::uint64_t wal_kept_bytes = 16 * limits::kDirectAlignment;  ///< WAL space reserved for Segment::set_vital()
   LoopWrites loop_writes = LoopWrites::kNone;
   bool fenced = true;  ///< leaders fence segments; otherwise lost promises do not matter

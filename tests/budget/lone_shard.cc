@@ -37,6 +37,8 @@ Result<std::unique_ptr<LoneShard>> LoneShard::open(io::AsioLoop& loop, io::Disk&
   WALRUS_TRY(disk.make_directories(directory));
   storage::EngineOptions engine;
   engine.wal_file_bytes = kWalFileBytes;
+  // On a slow machine, the flush of what readers read would be counted as their cost.
+  engine.wal_quiet_delay = std::chrono::hours(1);
   engine.wal_write_times = &self->wal_write_times_;
   WALRUS_ASSIGN(self->store_, storage::open_shard_store(disk, loop, {.directory = directory, .engine = engine}));
   self->directory_.shards.resize(1);

@@ -6,8 +6,12 @@
 
 namespace walrus::storage {
 
-IdleWatch::IdleWatch(io::Loop& loop, Wal wal, io::Task write_mark, io::Task on_quiet)
-    : loop_(loop), wal_(wal), write_mark_(std::move(write_mark)), on_quiet_(std::move(on_quiet)) {}
+IdleWatch::IdleWatch(io::Loop& loop, Wal wal, io::Duration quiet_delay, io::Task write_mark, io::Task on_quiet)
+    : loop_(loop),
+      wal_(wal),
+      quiet_delay_(quiet_delay),
+      write_mark_(std::move(write_mark)),
+      on_quiet_(std::move(on_quiet)) {}
 
 void IdleWatch::stop() {
   stopped_ = true;
@@ -25,7 +29,7 @@ void IdleWatch::start_mark_timer() {
 }
 
 void IdleWatch::start_quiet_timer() {
-  quiet_timer_ = loop_.after(limits::kWalQuietDelay, [this, last = wal_.window.last_taken().group] {
+  quiet_timer_ = loop_.after(quiet_delay_, [this, last = wal_.window.last_taken().group] {
     if (last != wal_.window.last_taken().group || !wal_.window.empty()) return watch_quiet();
     on_quiet_();
   });

@@ -1,7 +1,7 @@
 // What the WAL does when nothing is written to it any more.
 //
 // After kWalMarkDelay it writes a mark: an empty group, which says that all groups before it are durable. So recovery
-// can tell damage in the last acknowledged batch from a torn write. After kWalQuietDelay `on_quiet` runs, once per idle
+// can tell damage in the last acknowledged batch from a torn write. After `quiet_delay` `on_quiet` runs, once per idle
 // period. Loop thread only.
 #pragma once
 
@@ -20,7 +20,7 @@ class IdleWatch {
     const WriteWindow& window;
     const WalFiles& files;
   };
-  IdleWatch(io::Loop& loop, Wal wal, io::Task write_mark, io::Task on_quiet);
+  IdleWatch(io::Loop& loop, Wal wal, io::Duration quiet_delay, io::Task write_mark, io::Task on_quiet);
 
   /// Whether the disk lacks a group that says what is known now: which groups are durable, and which files needed.
   void set_unmarked(bool unmarked) { unmarked_ = unmarked; }
@@ -40,6 +40,7 @@ class IdleWatch {
 
   io::Loop& loop_;
   const Wal wal_;
+  const io::Duration quiet_delay_;
   io::Task write_mark_;
   io::Task on_quiet_;
   bool unmarked_ = false;

@@ -25,6 +25,7 @@ WalFiles::WalFiles(io::Disk& disk, io::Loop& loop, std::string directory, const 
       directory_(std::move(directory)),
       file_bytes_(options.wal_file_bytes),
       spare_files_(options.wal_spare_files),
+      quiet_delay_(options.wal_quiet_delay),
       direct_sync_(options.sync.always()),
       volume_(options.volume),
       ready_(std::move(ready)) {
@@ -129,7 +130,7 @@ void WalFiles::announced(std::uint64_t first_live_file) {
 
 void WalFiles::trim_when_quiet() {
   if (spare_.size() <= spare_files_ || trim_timer_.armed()) return;
-  trim_timer_ = loop_.after(limits::kWalQuietDelay, [this, begun = next_number_] {
+  trim_timer_ = loop_.after(quiet_delay_, [this, begun = next_number_] {
     if (begun != next_number_) return trim_when_quiet();
     for (; spare_.size() > spare_files_; spare_.pop_back()) discard(spare_.back());
   });

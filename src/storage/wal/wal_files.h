@@ -7,7 +7,7 @@
 // Happy path: take() returns the location of the next group. When the current file is full the WAL continues in a spare
 // one. release_below() says which files are not needed any more. Once a durable group says so too (announced()), they
 // are spare again, or deleted when there are enough: kWalBusySpareFiles while the WAL moves on, wal_spare_files once it
-// has begun no new file for kWalQuietDelay.
+// has begun no new file for EngineOptions::wal_quiet_delay.
 //
 // Failure: when no space can be made (ENOSPC, or the file cannot be created) take() returns nothing, and status() says
 // why. retry() checks for space again. While a group waits for space, `ready` also runs every kStorageRetryInterval.
@@ -106,6 +106,7 @@ class WalFiles {
   const std::string directory_;
   const std::uint64_t file_bytes_;
   const std::size_t spare_files_;
+  const io::Duration quiet_delay_;
   const bool direct_sync_;
   const std::shared_ptr<Volume> volume_;  // may be null
   io::Task ready_;

@@ -37,7 +37,8 @@ WalWriter::WalWriter(io::Disk& disk, io::Loop& loop, std::string directory, cons
           loop, [this] { return !writable_tasks_.empty() && (window_.writes() > 0 || waits_for_file_); },
           [this] { post_start(); }),
       idle_(
-          loop, {pending_, window_, files_}, [this] { start_write(); }, [this] { listener_.on_quiet(); }),
+          loop, {pending_, window_, files_}, options.wal_quiet_delay, [this] { start_write(); },
+          [this] { listener_.on_quiet(); }),
       loop_writes_(options.loop_writes) {}
 
 Status WalWriter::open() {

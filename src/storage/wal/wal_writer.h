@@ -56,7 +56,7 @@ class WalListener {
   virtual void on_failed(std::vector<WalEntry>& entries, const Error& error) = 0;
   /// No group will be added to file number `file`; all its groups have been reported.
   virtual void on_file_complete(std::uint64_t file) = 0;
-  /// Nothing was written for kWalQuietDelay. Called once per idle period. May release files.
+  /// Nothing was written for EngineOptions::wal_quiet_delay. Called once per idle period. May release files.
   virtual void on_quiet() = 0;
 };
 
