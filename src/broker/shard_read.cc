@@ -252,8 +252,8 @@ void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& part
     bytes_read_ += batch.size();
     entry.bytes -= std::min(entry.bytes, batch.size());
     part->batches.push_back(std::move(batch));
-    part->epochs.push_back(partition.leader_epoch(segment));
   }
+  part->epochs.resize(part->batches.size(), partition.leader_epoch(segment));
   // One read stays within a segment, and within kSegmentReadBytes. The client may have asked for more.
   const bool wants_more = std::min(bytes_read_ - read_before, entry.bytes) >= limits::kSegmentReadBytes / 2;
   if (wants_more || (segment.sealed() && entry.next >= segment.end)) to_poll_.push_front(index);
