@@ -94,6 +94,11 @@ std::vector<RecordHeader> headers_of(const RecordView& record) {
   return headers;
 }
 
+bool has_stated_length(std::string_view bytes) {
+  return bytes.size() >= kLengthEnd &&
+         load_big<std::uint32_t>(bytes.data() + kBatchLength) == bytes.size() - kLengthEnd;
+}
+
 Result<BatchHeader> parse_batch_header(std::string_view bytes) {
   if (bytes.size() < kBatchHeaderBytes) return corrupt("shorter than its header");
   const char* at = bytes.data();

@@ -80,6 +80,9 @@ std::optional<ProducerStamp> producer_of(const BatchHeader& header);
 /// Decodes the header of the batch at the front of `bytes`; more may follow it. kCorrupt when there is no batch.
 Result<BatchHeader> parse_batch_header(std::string_view bytes);
 
+/// Whether `bytes` are as long as the length at their front says. Checks nothing else.
+bool has_stated_length(std::string_view bytes);
+
 /// REQUIRES: `batch` has a whole header, which ends with that number.
 inline std::uint32_t record_count(std::string_view batch) {
   return load_big<std::uint32_t>(batch.data() + kBatchHeaderBytes - sizeof(std::uint32_t));

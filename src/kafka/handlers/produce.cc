@@ -52,10 +52,7 @@ KafkaError check_error(ErrorCode code, std::string_view records) {
 
 /// Whether Kafka tells the log start offset with this refusal: only for one whole batch with the right checksum.
 bool has_start_offset(KafkaError error, std::string_view records) {
-  constexpr std::size_t kLengthAt = 8;
-  constexpr std::size_t kLengthEnd = 12;
-  return error != KafkaError::kCorruptMessage && records.size() >= kLengthEnd &&
-         load_big<std::uint32_t>(records.data() + kLengthAt) == records.size() - kLengthEnd;
+  return error != KafkaError::kCorruptMessage && storage::has_stated_length(records);
 }
 
 /// Why a batch cannot join its transaction. It was not written, so the client may retry after any transient error.
