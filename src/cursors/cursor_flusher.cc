@@ -11,10 +11,13 @@ constexpr auto kRetryDelay = std::chrono::milliseconds(20);
 // with the longest names of a group, a topic and two users.
 static_assert(limits::kMaxGroupBytesPerProposal + kMaxQueueBytes + 7 * limits::kKiB <= limits::kMaxCommandBytes);
 
-void clear_users(metadata::QueueState::Settings& settings) {
-  settings.clear_dead_topic_set_by();
-  settings.clear_subscriber();
-  settings.clear_subscriber_wrote();
+/// What nodes below metadata::kQueueUsersLevel would not store.
+void clear_newer_fields(metadata::QueueState& queue) {
+  queue.mutable_settings()->clear_dead_topic_set_by();
+  queue.mutable_settings()->clear_subscriber();
+  queue.mutable_settings()->clear_subscriber_wrote();
+  for (auto& failure : *queue.mutable_failures()) failure.clear_before_last();
+  for (auto& lease : *queue.mutable_leases()) lease.clear_before_last();
 }
 }  // namespace
 
@@ -54,7 +57,7 @@ CursorFlusher::Batch CursorFlusher::take_batch(metadata::CommitCursors& commit) 
     group->write(position);
     if (metadata_.view()->level() < metadata::kReadingGroupsLevel) position.clear_reads();
     if (metadata_.view()->level() < metadata::kQueueUsersLevel && position.has_queue()) {
-      clear_users(*position.mutable_queue()->mutable_settings());
+      clear_newer_fields(*position.mutable_queue());
     }
     bytes += position.ByteSizeLong();
     batch.push_back(std::move(group));

@@ -14,14 +14,19 @@ WorkQueue::WorkQueue(const metadata::QueueInfo& stored, Offset offset)
     : settings_(stored.settings), offset_(offset), next_(offset) {
   for (const metadata::OffsetRange& range : stored.done) done_[range.begin] = range.end;
   for (const metadata::QueueFailure& failure : stored.failures) {
-    failures_[failure.offset] = {.due_ms = failure.due_ms, .attempts = failure.attempts, .rejected = failure.rejected};
+    failures_[failure.offset] = {.due_ms = failure.due_ms,
+                                 .attempts = failure.attempts,
+                                 .rejected = failure.rejected,
+                                 .before_last = failure.before_last};
   }
   for (const metadata::QueueLease& lease : stored.leases) {
     for (Offset record = lease.first; record < lease.first + lease.count; record += 1) {
       if (done(record)) continue;
       failures_.erase(record);
-      leases_[record] = {
-          .until_ms = stored.handed_over_ms + lease.left_ms, .attempts = lease.attempts, .holder = lease.holder};
+      leases_[record] = {.until_ms = stored.handed_over_ms + lease.left_ms,
+                         .attempts = lease.attempts,
+                         .holder = lease.holder,
+                         .before_last = lease.before_last};
     }
   }
 }
@@ -32,9 +37,14 @@ std::vector<metadata::QueueLease> WorkQueue::leases(std::int64_t now_ms) const {
     const auto left_ms = static_cast<std::uint32_t>(std::max<std::int64_t>(lease.until_ms - now_ms, 0));
     const metadata::QueueLease* const last = runs.empty() ? nullptr : &runs.back();
     const bool continues = last != nullptr && last->first + last->count == offset && last->attempts == lease.attempts &&
-                           last->left_ms == left_ms && last->holder == lease.holder;
+                           last->left_ms == left_ms && last->holder == lease.holder &&
+                           last->before_last == lease.before_last;
     if (!continues) {
-      runs.push_back({.first = offset, .attempts = lease.attempts, .left_ms = left_ms, .holder = lease.holder});
+      runs.push_back({.first = offset,
+                      .attempts = lease.attempts,
+                      .left_ms = left_ms,
+                      .holder = lease.holder,
+                      .before_last = lease.before_last});
     }
     ++runs.back().count;
   }
@@ -47,11 +57,14 @@ metadata::QueueInfo WorkQueue::state() const {
   // A record that failed before and is on lease now keeps its attempts.
   auto failures = failures_;
   for (const auto& [offset, lease] : leases_) {
-    if (lease.attempts > 1) failures[offset] = {.due_ms = 0, .attempts = lease.attempts - 1};
+    if (lease.attempts > 1) failures[offset] = {.due_ms = 0, .attempts = lease.attempts - 1, .before_last = true};
   }
   for (const auto& [offset, failure] : failures) {
-    state.failures.push_back(
-        {.offset = offset, .attempts = failure.attempts, .due_ms = failure.due_ms, .rejected = failure.rejected});
+    state.failures.push_back({.offset = offset,
+                              .attempts = failure.attempts,
+                              .due_ms = failure.due_ms,
+                              .rejected = failure.rejected,
+                              .before_last = failure.before_last});
   }
   return state;
 }
@@ -141,7 +154,8 @@ std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, meta
     const Offset offset = run.first + i;
     attempts.push_back(next_attempt(offset));
     failures_.erase(offset);
-    leases_.emplace_hint(leases_.end(), offset, Lease{until_ms, attempts.back(), holder});
+    leases_.emplace_hint(leases_.end(), offset,
+                         Lease{until_ms, attempts.back(), holder, !settings_.is_last(attempts.back())});
   }
   if (next_ == run.first) next_ += run.count;
   while (leases_.contains(next_) || failures_.contains(next_) || done(next_)) next_ = next_after(next_);
@@ -189,13 +203,13 @@ void WorkQueue::mark_done(Offset begin, Offset end) {
 bool WorkQueue::nack(Offset offset, std::uint32_t attempts, std::int64_t due_ms) {
   const auto lease = leases_.find(offset);
   if (lease == leases_.end() || (attempts != 0 && lease->second.attempts != attempts)) return false;
-  fail(offset, lease->second.attempts, due_ms);
+  fail(offset, due_ms);
   return true;
 }
 
-void WorkQueue::fail(Offset offset, std::uint32_t attempts, std::int64_t due_ms) {
-  leases_.erase(offset);
-  failures_[offset] = {.due_ms = due_ms, .attempts = attempts};
+void WorkQueue::fail(Offset offset, std::int64_t due_ms) {
+  const Lease lease = leases_.extract(offset).mapped();
+  failures_[offset] = {.due_ms = due_ms, .attempts = lease.attempts, .before_last = lease.before_last};
   none_due_before_ = std::min(none_due_before_, due_ms);
 }
 
@@ -208,7 +222,7 @@ bool WorkQueue::extend(Offset offset, std::uint32_t attempts, std::int64_t until
 }
 
 void WorkQueue::reject(Offset offset) {
-  if (nack(offset, 0, 0)) failures_[offset].rejected = true;
+  if (nack(offset, 0, 0)) failures_[offset] = {.attempts = failures_[offset].attempts, .rejected = true};
 }
 
 bool WorkQueue::holds(std::uint64_t member, Offset begin, Offset end) const {
@@ -230,15 +244,15 @@ bool WorkQueue::release(metadata::LeaseHolder holder, std::int64_t due_ms) {
 bool WorkQueue::expire(std::int64_t now_ms) {
   if (now_ms < none_expires_before_) return false;
   none_expires_before_ = std::numeric_limits<std::int64_t>::max();
-  std::vector<std::pair<Offset, std::uint32_t>> late;
+  std::vector<Offset> late;
   for (const auto& [offset, lease] : leases_) {
     if (lease.until_ms <= now_ms) {
-      late.emplace_back(offset, lease.attempts);
+      late.push_back(offset);
     } else {
       none_expires_before_ = std::min(none_expires_before_, lease.until_ms);
     }
   }
-  for (const auto& [offset, attempts] : late) fail(offset, attempts, now_ms + settings_.retry_delay_ms);
+  for (const Offset offset : late) fail(offset, now_ms + settings_.retry_delay_ms);
   return !late.empty();
 }
 

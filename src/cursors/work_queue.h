@@ -51,7 +51,8 @@ class WorkQueue {
   std::optional<Run> next_run(std::int64_t now_ms, std::uint32_t max, Offset end, std::uint32_t joined = 0);
   /// The record has failed before, and is given up if its next delivery fails.
   bool at_last_attempt(Offset offset) const {
-    return settings_.max_attempts > 1 && next_attempt(offset) == settings_.max_attempts;
+    const std::uint32_t attempt = next_attempt(offset);
+    return attempt > 1 && settings_.is_last(attempt);
   }
   /// Puts a run on lease; how often each record has been delivered, this time included. REQUIRES: next_run() has
   /// returned it, and the queue has not changed since.
@@ -91,20 +92,23 @@ class WorkQueue {
     std::int64_t until_ms = 0;
     std::uint32_t attempts = 0;
     metadata::LeaseHolder holder = {};
+    bool before_last = false;
   };
   struct Failure {
     std::int64_t due_ms = 0;
     std::uint32_t attempts = 0;
     bool rejected = false;
+    bool before_last = false;  // as in metadata::QueueFailure
   };
   bool done(Offset offset) const;
   Offset next_after(Offset offset) const;
-  bool dead(const Failure& failure) const { return settings_.gives_up(failure.attempts, failure.rejected); }
+  bool dead(const Failure& failure) const { return settings_.gives_up(failure); }
   std::uint32_t next_attempt(Offset offset) const;
   std::uint32_t max_delivery(std::uint32_t attempt) const;
   bool may_give(Offset offset, std::int64_t now_ms) const;
   std::optional<Offset> first_due(std::int64_t now_ms, Offset end);
-  void fail(Offset offset, std::uint32_t attempts, std::int64_t due_ms);
+  /// REQUIRES: the record is on lease.
+  void fail(Offset offset, std::int64_t due_ms);
   void mark_done(Offset begin, Offset end);
 
   metadata::QueueSettings settings_;

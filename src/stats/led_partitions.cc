@@ -28,9 +28,8 @@ std::uint64_t count_dead(const metadata::View& view, const metadata::PartitionIn
                          const metadata::QueueInfo& queue) {
   if (queue.failures.empty()) return 0;
   const auto settings = metadata::effective_settings(view, partition.topic->name, name, queue.settings);
-  return static_cast<std::uint64_t>(std::ranges::count_if(queue.failures, [&](const metadata::QueueFailure& one) {
-    return settings.gives_up(one.attempts, one.rejected);
-  }));
+  return static_cast<std::uint64_t>(
+      std::ranges::count_if(queue.failures, [&](const metadata::QueueFailure& one) { return settings.gives_up(one); }));
 }
 
 }  // namespace

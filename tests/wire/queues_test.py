@@ -123,6 +123,25 @@ class Deliveries(QueueCase):
             self.assertEqual([len(offsets) for offsets in poisoned], [200, 16, 4, 1])
             self.assertEqual(sorted(done), [offset for offset in range(200) if offset != 100])
 
+    def test_a_limit_that_is_set_later_gives_up_only_records_that_fail_alone(self):
+        self.text.ask("REGISTER jobs")
+        for number in range(20):
+            self.text.ask(f"PUT jobs {number}")
+        for _ in range(3):
+            for offset, _ in self.text.records("LEASE jobs mail max=500"):
+                self.text.ask(f"NACK jobs mail {offset}")
+        self.assertEqual(len(self.text.records("LEASE jobs mail max=5 visible=3600000")), 5)
+        self.text.ask("QUEUE jobs mail tries=2")
+        self.server.process.terminate()
+        self.server.process.wait()
+        self.await_log(self.launch(self.server), "Kafka clients can connect")
+        for offset in range(5):
+            self.text.ask(f"NACK jobs mail {offset}")
+        for offset in range(20):
+            self.assertEqual([leased for leased, _ in self.text.records("LEASE jobs mail max=500")], [offset])
+            self.text.ask(f"{'ACK' if offset else 'NACK'} jobs mail {offset}")
+        self.await_figures(dropped=1, lag_records=0)
+
     def test_a_busy_worker_gets_no_last_attempt(self):
         for request in "REGISTER jobs", "PUT jobs 0", "QUEUE jobs mail tries=2", "LEASE jobs mail busy=1", "NACK jobs mail 0":
             self.text.ask(request)

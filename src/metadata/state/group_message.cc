@@ -44,6 +44,7 @@ QueueState to_message(const QueueInfo& queue) {
     written.set_tries(failure.attempts);
     written.set_due_ms(failure.due_ms);
     written.set_rejected(failure.rejected);
+    written.set_before_last(failure.before_last);
   }
   for (const QueueLease& lease : queue.leases) {
     QueueState::Lease& written = *message.add_leases();
@@ -53,6 +54,7 @@ QueueState to_message(const QueueInfo& queue) {
     written.set_left_ms(lease.left_ms);
     written.set_member(lease.holder.member);
     written.set_session(lease.holder.session);
+    written.set_before_last(lease.before_last);
   }
   message.set_handed_over_ms(queue.handed_over_ms);
   return message;
@@ -87,7 +89,8 @@ Result<QueueInfo> queue_from(const QueueState& message, Offset offset) {
     queue.failures.push_back({.offset = Offset(read.offset()),
                               .attempts = read.tries(),
                               .due_ms = read.due_ms(),
-                              .rejected = read.rejected()});
+                              .rejected = read.rejected(),
+                              .before_last = read.before_last()});
   }
   std::uint64_t leased = 0;
   for (const QueueState::Lease& read : message.leases()) {
@@ -97,7 +100,8 @@ Result<QueueInfo> queue_from(const QueueState& message, Offset offset) {
                             .count = read.count(),
                             .attempts = read.tries(),
                             .left_ms = read.left_ms(),
-                            .holder = {.member = read.member(), .session = read.session()}});
+                            .holder = {.member = read.member(), .session = read.session()},
+                            .before_last = read.before_last()});
   }
   return queue;
 }

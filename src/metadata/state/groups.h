@@ -36,10 +36,11 @@ struct QueueSettings {
   std::optional<Principal> subscriber = {};  ///< has brought the queue into its share group
   bool subscriber_wrote = false;             ///< and was allowed to write to the queue's topic then
 
-  /// A record that has failed so is a dead letter.
-  bool gives_up(std::uint32_t attempts, bool rejected) const {
-    return rejected || (max_attempts != 0 && attempts >= max_attempts);
+  /// Whether a QueueFailure makes its record a dead letter.
+  bool gives_up(const auto& failure) const {
+    return failure.rejected || (!failure.before_last && is_last(failure.attempts));
   }
+  bool is_last(std::uint32_t attempt) const { return max_attempts != 0 && attempt >= max_attempts; }
   friend bool operator==(const QueueSettings&, const QueueSettings&) = default;
 };
 
@@ -55,6 +56,9 @@ struct QueueFailure {
   std::uint32_t attempts = 0;  ///< so far
   std::int64_t due_ms = 0;     ///< earliest redelivery, in milliseconds since 1970
   bool rejected = false;       ///< it is a dead letter, whatever its attempts
+  /// The attempt was not the last by the limit of its time, so it may have failed with another record. Even under a
+  /// lower limit the record gets one more, alone. Not stored before kQueueUsersLevel.
+  bool before_last = false;
   friend bool operator==(const QueueFailure&, const QueueFailure&) = default;
 };
 
@@ -75,6 +79,7 @@ struct QueueLease {
   std::uint32_t attempts = 0;  ///< with this one
   std::uint32_t left_ms = 0;   ///< from QueueInfo::handed_over_ms on
   LeaseHolder holder = {};
+  bool before_last = false;  ///< as in QueueFailure
   friend bool operator==(const QueueLease&, const QueueLease&) = default;
 };
 
