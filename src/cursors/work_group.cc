@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/partition_id.h"
 #include "cursors/group.h"
 #include "cursors/record_run.h"
 #include "cursors/share_leases.h"
@@ -37,6 +38,15 @@ metadata::QueueSettings changed_by(const protocol::QueueArguments& change, metad
   settings.in_flight = change.in_flight.value_or(settings.in_flight);
   settings.dead_topic = change.dead_topic.value_or(settings.dead_topic);
   return settings;
+}
+
+/// An added partition is treated like the topic's first one, so that its records are not dropped by default settings.
+metadata::QueueSettings settings_of_new_share_queue(const Group& group) {
+  const metadata::ViewPtr view = group.context().view();
+  const metadata::PartitionPtr first = view->find_partition(group.context().topic);
+  const bool is_added = first && created_at(first->id) != created_at(group.context().partition);
+  if (!is_added || !metadata::has_share_queue(*view, *first, group.name())) return metadata::share_queue_settings();
+  return metadata::find_queue(*view, *first, group.name())->queue->settings;
 }
 
 }  // namespace
@@ -93,9 +103,9 @@ void WorkGroup::follow_configs() {
 }
 
 void WorkGroup::share(bool is_new, const Principal* user, GroupDone done) {
-  metadata::QueueSettings own = is_new ? metadata::share_queue_settings() : own_settings_;
+  metadata::QueueSettings own = is_new ? settings_of_new_share_queue(group_) : own_settings_;
   own.of_share_group = true;
-  if (user != nullptr && (!of_share_group() || own.subscriber)) {
+  if (user != nullptr) {
     const GroupContext& context = group_.context();
     own.subscriber_wrote = (own.subscriber_wrote && own.subscriber && own.subscriber->user == user->user) ||
                            metadata::principal_may(*context.view(), *user, metadata::Operation::kWrite, context.topic);

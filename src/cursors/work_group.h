@@ -38,7 +38,8 @@ class WorkGroup {
   void acknowledge(const std::vector<protocol::OffsetSpan>& records, GroupDone done);
   void give_up(const protocol::QueueArguments& lease, GroupDone done);
   void extend(const protocol::QueueArguments& lease, GroupDone done);
-  /// `is_new`: the queue gets Kafka's default settings. `user` becomes its subscriber; it may be null.
+  /// `is_new`: the queue gets Kafka's default settings, or in an added partition those of the topic's first one. `user`
+  /// becomes its subscriber; it may be null.
   void share(bool is_new, const Principal* user, GroupDone done);
   void acknowledge(const ShareArguments& share, GroupDone done);
   void release(metadata::LeaseHolder holder, GroupDone done);

@@ -207,6 +207,16 @@ class Deliveries(QueueCase):
         self.await_figures(lag_records=2)
         self.assertEqual(member.poll(), [])
 
+    def test_an_added_partition_gets_the_dead_letter_topic_of_the_first(self):
+        self.fill(1, 0, {})
+        member = self.member()
+        member.poll()
+        self.http("PUT", "topics/jobs/groups/mail?dead=dead")
+        self.add_partition(1)
+        member.acknowledge(member.take(1), REJECT)
+        self.await_figures(dead=1, dropped=0)
+        self.assertEqual(len(self.records("dead")), 1)
+
     def test_a_share_group_starts_at_the_end_of_all_partitions_once_its_offsets_are_deleted(self):
         self.text.ask("REGISTER jobs")
         self.member().beat(MemberEpoch=-1)
