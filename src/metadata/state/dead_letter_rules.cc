@@ -65,7 +65,9 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
 bool should_replace_subscriber(const View& view, const PartitionInfo& partition, std::string_view group,
                                const Principal& member) {
   const GroupInfo* const found = view.access() ? find_queue(view, partition, group) : nullptr;
-  if (found == nullptr || found->queue->failures.empty()) return false;
+  if (found == nullptr) return false;
+  if (!found->queue->settings.subscriber) return view.level() >= kQueueUsersLevel && !member.user.empty();
+  if (found->queue->failures.empty()) return false;
   const std::string& topic = partition.topic->name;
   const QueueSettings settings = effective_settings(view, topic, group, found->queue->settings);
   return settings.subscriber && settings.subscriber->user != member.user && settings.dead_topic_set_by &&

@@ -24,7 +24,8 @@ Status check_takes_dead_letters(const View& view, std::string_view dead_topic);
 /// not say who has set the dead-letter topic pass.
 Status check_dead_letters(const View& view, std::string_view topic, const QueueSettings& settings);
 
-/// The subscriber of the share group's queue holds its dead letters back, and `member` would not.
+/// The share group's queue has no subscriber, being older than ACLs or than kQueueUsersLevel. Or its subscriber holds
+/// its dead letters back, and `member` would not.
 bool should_replace_subscriber(const View& view, const PartitionInfo& partition, std::string_view group,
                                const Principal& member);
 

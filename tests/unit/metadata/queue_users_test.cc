@@ -47,13 +47,27 @@ class QueueUsers : public testing::Test {
     EXPECT_EQ(state.broken_invariant(), "");
     return state.view();
   }
+  /// To partition 0, as a version before kQueueUsersLevel makes it.
+  void add_queue() {
+    Command command;
+    CommitCursors::Position& position = *command.mutable_commit_cursors()->add_positions();
+    position.set_topic_id(partition(0)->id.value());
+    position.set_epoch(partition(0)->last().epoch.value());
+    position.set_group("mail");
+    position.set_revision(1);
+    position.set_generation(cluster_.view()->version());
+    QueueInfo queue{.settings = share_queue_settings()};
+    queue.settings.of_share_group = true;
+    *position.mutable_queue() = to_message(queue);
+    apply(command);
+  }
   std::string set_by() { return configured_group(*restored(), "mail").dead_topic_set_by.value_or(Principal()).user; }
   bool is_added(std::uint32_t index) { return was_added_under(*restored(), *partition(index), "mail"); }
 
   testing_fakes::FakeMetadata cluster_;
 };
 
-TEST_F(QueueUsers, AUserStaysWithTheDeadLetterTopicThatHeHasSetAndWithNoOther) {
+TEST_F(QueueUsers, AUserStaysWithTheDeadLetterTopicThatItHasSetAndWithNoOther) {
   const std::string dead(kDeadTopicConfig);
   configure({{dead, "dead"}}, "ann");
   configure({{dead, "dead"}, {"other", "1"}});
@@ -77,6 +91,15 @@ TEST_F(QueueUsers, SettingsOfAnEarlierLevelNeedNoAcl) {
   EXPECT_FALSE(check_dead_letters(*cluster_.view(), "jobs", queue.settings));
   EXPECT_EQ(queue_from(to_message(queue), Offset(0)).value(), queue);
   EXPECT_FALSE(allowed_at(kQueueUsersLevel - 1, to_message(queue)));
+}
+
+TEST_F(QueueUsers, TheNextMemberBecomesTheSubscriberOfAQueueFromAnEarlierLevel) {
+  add_queue();
+  Command command;
+  Right& right = *command.mutable_change_rights()->add_remove();
+  write_acl({.resource = Resource::kTopic, .name = "*", .user = "ANONYMOUS"}, right);
+  apply(command);
+  EXPECT_TRUE(should_replace_subscriber(*cluster_.view(), *partition(0), "mail", {.user = "bob"}));
 }
 
 TEST_F(QueueUsers, APartitionIsNewToAGroupThatSubscribedBeforeItWasAdded) {
@@ -103,15 +126,7 @@ TEST_F(QueueUsers, APartitionIsNewToAGroupThatSubscribedBeforeItWasAdded) {
 
 TEST_F(QueueUsers, WithoutASubscriptionTheOldestQueueTellsWhichPartitionsAreNew) {
   set_partitions(2);
-  Command command;
-  CommitCursors::Position& position = *command.mutable_commit_cursors()->add_positions();
-  position.set_topic_id(partition(0)->id.value());
-  position.set_epoch(partition(0)->last().epoch.value());
-  position.set_group("mail");
-  position.set_revision(1);
-  position.set_generation(cluster_.view()->version());
-  *position.mutable_queue() = to_message(QueueInfo{.settings = share_queue_settings()});
-  apply(command);
+  add_queue();
   set_partitions(3);
   EXPECT_FALSE(is_added(1));
   EXPECT_TRUE(is_added(2));
