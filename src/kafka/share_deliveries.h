@@ -29,6 +29,10 @@ class ShareDeliveries {
 
   bool any(io::TimePoint now);
   bool has_last_attempt(io::TimePoint now) const;
+  /// REQUIRES: has_last_attempt().
+  Range last_attempt() const {
+    return {ranges_.begin()->first.first, ranges_.begin()->first.second, ranges_.begin()->second.last};
+  }
 
  private:
   using Start = std::pair<Key, Offset>;

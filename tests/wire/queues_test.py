@@ -177,6 +177,9 @@ class Deliveries(QueueCase):
         self.assertEqual(there.poll(1) + there.poll(1), [])
         here.acknowledge([(0, 0, 2)], ACCEPT)
         self.assertEqual(there.take(1), [(1, 0, 2)])
+        here.acknowledge([(1, 0, 2)], ACCEPT)
+        self.put("jobs", partition=1)
+        self.assertEqual(there.take(1), [(1, 1, 1)], "a last attempt may be acknowledged through another node")
 
     def test_a_member_acknowledges_and_closes_through_other_connections(self):
         self.fill(1, 3, {"share.record.lock.duration.ms": "3600000"})

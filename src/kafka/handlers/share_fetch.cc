@@ -201,6 +201,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     // An ACL may have been revoked while the request waited.
     const bool allowed = caller_.may(metadata::Operation::kRead, metadata::Resource::kGroup, session_->group());
     if (!allowed || session_->size() == 0) return false;
+    if (session_->has_last_attempt()) forget_last_attempt_if_over();
     if (session_->has_last_attempt()) return wait_for_member(wait);
     if (session_->awaits_last_attempt()) return acquire_last_attempt(wait);
     if (is_late && unasked_ == 0) return false;
@@ -213,6 +214,17 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     session_->await_ready([self = shared_from_this()] { self->advance(); });
     timer_ = context_.loop.after(wait, [this] { shared_from_this()->advance(); });
     return true;
+  }
+
+  /// The member may have acknowledged it through another node.
+  void forget_last_attempt_if_over() {
+    const ShareDeliveries::Range record = session_->deliveries().last_attempt();
+    const FoundPartition partition = find(record.partition);
+    const metadata::ViewPtr view = context_.metadata.view();
+    const metadata::GroupInfo* const queue = partition ? find_queue(*view, *partition, session_->group()) : nullptr;
+    if (queue == nullptr || metadata::lag_of(*queue, record.first, record.last + 1) > 0) return;
+    session_->deliveries().finish(record);
+    session_->turn().end();
   }
 
   bool acquire_last_attempt(io::Duration wait) {
