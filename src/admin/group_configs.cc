@@ -112,10 +112,9 @@ Status check_timing(const metadata::GroupTiming& timing, std::string_view heartb
   return fail(ErrorCode::kInvalidArgument, fmt::format("{} must be greater than {}", session, heartbeat));
 }
 
-Status authorize_dead_topic(const Call& call, const metadata::View& view, std::string_view dead) {
-  if (call.authorizer == nullptr) return check_dead_topic(view, dead);
-  WALRUS_TRY(call.authorizer->check(*call.caller, access::Action::kWriteDeadLetters, dead));
-  WALRUS_TRY(check_dead_topic(view, dead));
+/// For a change that can make copies of the group's records appear in `dead`.
+Status authorize_reading(const Call& call, const metadata::View& view, std::string_view dead) {
+  if (call.authorizer == nullptr) return {};
   for (const metadata::PartitionPtr& partition : metadata::share_partitions(view, call.group)) {
     const std::string& topic = partition->topic->name;
     if (topic == dead ||
@@ -123,9 +122,24 @@ Status authorize_dead_topic(const Call& call, const metadata::View& view, std::s
       continue;
     }
     // The caller may not be allowed to know the name of that topic.
-    return fail(ErrorCode::kNotAllowed, "a dead-letter topic needs the right to read all topics of the group");
+    return fail(ErrorCode::kNotAllowed,
+                "a change of what becomes a dead letter needs the right to read all topics of the group");
   }
   return {};
+}
+
+Status authorize_dead_topic(const Call& call, const metadata::View& view, std::string_view dead) {
+  if (call.authorizer != nullptr)
+    WALRUS_TRY(call.authorizer->check(*call.caller, access::Action::kWriteDeadLetters, dead));
+  WALRUS_TRY(check_dead_topic(view, dead));
+  return authorize_reading(call, view, dead);
+}
+
+bool has_dead_topic(const metadata::View& view, std::string_view group) {
+  return std::ranges::any_of(metadata::share_partitions(view, group), [&](const metadata::PartitionPtr& partition) {
+    const metadata::QueueSettings& own = metadata::find_queue(view, *partition, group)->queue->settings;
+    return !metadata::effective_settings(view, partition->topic->name, group, own).dead_topic.empty();
+  });
 }
 
 /// The value of a config that is not among `configs`.
@@ -210,6 +224,14 @@ void alter_group_configs(const Call& call, ConfigChange change, io::Done done) {
       if (allowed && call.caller && view.level() >= metadata::kQueueUsersLevel) {
         *set.mutable_dead_topic_set_by() = metadata::to_message(call.caller->principal());
       }
+    }
+    const auto changes = [&](std::string_view name) {
+      return metadata::text_in(before, name) != metadata::text_in(after, name);
+    };
+    // A short lock and a low limit turn healthy records into dead letters.
+    if ((changes(metadata::kShareLeaseConfig) || changes(metadata::kShareAttemptsConfig)) &&
+        has_dead_topic(view, call.group)) {
+      WALRUS_TRY(authorize_reading(call, view, dead));
     }
     set.set_group(call.group);
     *set.mutable_configs() = metadata::to_config_list(after);

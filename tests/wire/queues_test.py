@@ -313,13 +313,13 @@ class DeadLetterAcls(QueueCase):
         self.await_figures(topic, dead_waiting=0, dead=1)
         self.assertEqual(len(self.records("dead")), 1)
 
-    def test_a_worker_needs_no_acl_for_the_dead_letters_of_a_topic_that_he_only_reads(self):
+    def test_a_worker_needs_no_acl_for_the_dead_letters_of_a_topic_that_it_only_reads(self):
         self.add_user("worker", "read topic jobs", "read group mail")
         self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)
         self.reject_one(self.log_in("worker"))
         self.await_moved()
 
-    def test_a_worker_cannot_write_through_a_topic_of_his_own(self):
+    def test_a_worker_cannot_write_through_a_topic_of_its_own(self):
         self.add_user("worker", "read,write topic scratch", "read group mail")
         self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)
         member = self.reject_one(self.log_in("worker"), "scratch")
@@ -348,6 +348,23 @@ class DeadLetterAcls(QueueCase):
         self.await_held("user tuner, who has set the dead-letter topic, has no right to read topic jobs")
         self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)
         self.await_moved()
+
+    def test_who_may_configure_a_group_cannot_make_its_records_dead_letters(self):
+        self.add_user("tuner", "alter_configs group mail", "read topic dead")
+        tuner = self.log_in("tuner")
+        Member(self.root).poll()
+        self.assertEqual(configure(tuner, {"share.delivery.count.limit": "4"}), 0)
+        self.assertEqual(configure(self.root, {DEAD: "dead"}), 0)
+        for change in {"share.delivery.count.limit": "1"}, {"share.record.lock.duration.ms": "100"}:
+            self.assertNotEqual(configure(tuner, change), 0)
+        self.assertEqual(configure(tuner, {"share.delivery.count.limit": "4", START: "latest"}), 0)
+
+    def test_a_member_cannot_bring_in_a_topic_that_the_dead_letters_user_may_not_read(self):
+        self.add_user("owner", "alter_configs group mail", "read topic jobs", "write topic dead")
+        self.add_user("worker", "read topic scratch", "read group mail")
+        self.assertEqual(configure(self.log_in("owner"), {DEAD: "dead"}), 0)
+        self.reject_one(self.log_in("worker"), "scratch")
+        self.await_held("has no right to read topic scratch", "scratch")
 
     def fail_one(self):
         self.put("jobs")
