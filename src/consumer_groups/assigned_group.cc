@@ -133,6 +133,13 @@ bool AssignedGroup::topics_differ_in(const metadata::View& view) const {
   return std::ranges::any_of(topics, [&](const auto& one) { return one.second != topic_in(view, one.first); });
 }
 
+std::size_t AssignedGroup::partitions_added_in(const metadata::View& view) const {
+  std::size_t added = 0;
+  for (const auto& [name, topic] : topics)
+    added += std::max(topic_in(view, name).partitions, topic.partitions) - topic.partitions;
+  return added;
+}
+
 std::size_t AssignedGroup::assign(const metadata::View& view) {
   // Static members come first, by instance id: they keep their ranges when they restart with other member ids.
   std::vector<AssignedMember*> order;

@@ -97,6 +97,7 @@ struct AssignedGroup {
   GroupError check(const MemberName& member) const;
 
   bool topics_differ_in(const metadata::View& view) const;
+  std::size_t partitions_added_in(const metadata::View& view) const;
   /// Computes the targets for the current epoch. Returns a measure of the work: partitions and subscriptions.
   std::size_t assign(const metadata::View& view);
 };

@@ -168,6 +168,11 @@ void AssignedMembers::share_new_topics(const AssignedMember& finder, const Membe
   }
 }
 
+std::size_t AssignedMembers::growth_in(const metadata::View& view) const {
+  const bool is_current = group_.assignment_epoch == group_.epoch && checked_ && checked_->same_partitions(view);
+  return is_current ? 0 : kPartitionBytes * group_.partitions_added_in(view);
+}
+
 void AssignedMembers::refresh_targets(const metadata::ViewPtr& view, io::TimePoint now) {
   const bool checked = checked_ == view || (checked_ && checked_->same_partitions(*view));
   checked_ = view;

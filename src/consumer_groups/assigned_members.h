@@ -40,6 +40,8 @@ class AssignedMembers {
   std::uint64_t revision() const { return revision_; }
   /// Approximate memory use.
   std::size_t bytes() const { return member_bytes_ + kPartitionBytes * partitions_; }
+  /// The bytes that the next assignment adds for partitions which the topics have got since the last one.
+  std::size_t growth_in(const metadata::View& view) const;
   /// All members are classic ones that know the group's epoch and have nothing to give up.
   bool can_become_classic() const;
 

@@ -255,20 +255,25 @@ void Coordinator::on_timer(const std::string& name) {
 
 // Requests.
 
-template <class Request>
-GroupError Coordinator::admit(Group* group, const Request& request) {
-  std::size_t growth = group != nullptr ? group->members.growth_by(request) : Membership().growth_by(request);
+GroupError Coordinator::admit(Group* group, const Sender& sender, std::size_t growth) {
+  if (group != nullptr) growth += group->members.growth_in(*metadata_.view());
   if (growth == 0) return GroupError::kNone;
   if (group == nullptr || group->members.bytes() == 0) growth += kOpenGroupBytes;
-  if (budget_.fits(request.sender, growth)) {
-    if (group != nullptr) group->charge.transfer_to(request.sender);
+  if (budget_.fits(sender, growth)) {
+    if (group != nullptr) group->charge.transfer_to(sender);
     return GroupError::kNone;
   }
-  log_refusal(fmt::format("client {}: a member of a group is refused: {}", request.sender.source, kNoMemoryForMembers));
+  log_refusal(fmt::format("client {}: a member of a group is refused: {}", sender.source, kNoMemoryForMembers));
   // Clients retry the second error in silence, which is right only if others may make space.
-  return budget_.is_own_excess(request.sender, growth, group != nullptr ? &group->charge : nullptr)
+  return budget_.is_own_excess(sender, growth, group != nullptr ? &group->charge : nullptr)
              ? GroupError::kGroupMaxSizeReached
              : GroupError::kCoordinatorLoadInProgress;
+}
+
+template <class Request>
+GroupError Coordinator::admit(Group* group, const Request& request) {
+  return admit(group, request.sender,
+               group != nullptr ? group->members.growth_by(request) : Membership().growth_by(request));
 }
 
 void Coordinator::join(const std::string& group, JoinRequest request, JoinDone done) {
@@ -305,6 +310,8 @@ void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone d
 void Coordinator::heartbeat(const std::string& group, const MemberName& member, std::int32_t generation, Done done) {
   with_active_group(group, [this, member, generation, done = std::move(done)](Group* open, GroupError error) mutable {
     if (open == nullptr) return done(error == GroupError::kNone ? GroupError::kUnknownMemberId : error);
+    // It may be a member of a mixed group, whose heartbeat assigns added partitions. Both refusals would be fatal here.
+    if (admit(open, open->charge.sender(), 0) != GroupError::kNone) return done(GroupError::kRebalanceInProgress);
     error = open->members.heartbeat(member, generation, metadata_.view(), loop_.now());
     if (open->members.type() != GroupType::kClassic) flush_responses(*open);
     done(error);
@@ -322,7 +329,7 @@ void Coordinator::heartbeat(const std::string& group, MemberHeartbeat request, H
                         request = std::make_shared<MemberHeartbeat>(std::move(request))](HeartbeatDone respond) {
     Work work = [this, request, respond = std::move(respond)](Group* open, GroupError error) mutable {
       if (open == nullptr) return respond({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
-      error = admit(open, *request);
+      if (request->epoch >= kJoinEpoch) error = admit(open, *request);  // a member can always leave
       if (error != GroupError::kNone) return respond({.error = error, .message = kNoMemoryForMembers});
       open->members.heartbeat(*request, metadata_.view(), loop_.now(), std::move(respond));
       flush_responses(*open);

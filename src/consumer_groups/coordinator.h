@@ -111,6 +111,7 @@ class Coordinator {
   /// `group` is null for one that does not exist yet.
   template <class Request>
   GroupError admit(Group* group, const Request& request);
+  GroupError admit(Group* group, const Sender& sender, std::size_t growth);
   /// Sends the pending responses, once the generation and the members that they refer to are recorded.
   void flush_responses(Group& group);
   void record(Group& group);

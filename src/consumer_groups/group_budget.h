@@ -31,6 +31,7 @@ class GroupBudget {
 
     void resize(std::size_t bytes);
     void transfer_to(const Sender& sender);
+    const Sender& sender() const { return sender_; }
 
    private:
     friend GroupBudget;

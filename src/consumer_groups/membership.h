@@ -60,6 +60,8 @@ class Membership {
   std::size_t growth_by(const JoinRequest& request) const;
   std::size_t growth_by(const SyncRequest& request) const { return classic_.growth_by(request); }
   std::size_t growth_by(const MemberHeartbeat& request) const;
+  /// The same for any request, if the topics of the group have grown.
+  std::size_t growth_in(const metadata::View& view) const { return assigned_ ? assigned_->growth_in(view) : 0; }
   std::string protocol_type() const { return assigned_ ? name_of(type()) : classic_.protocol_type(); }
   const char* state_name() const { return assigned_ ? assigned_->group().state_name() : classic_.state_name(); }
   /// It is a member of a consumer group, and speaks the protocol of KIP-848.

@@ -68,6 +68,18 @@ class Members(VersionsCase):
         greedy.ask("LeaveGroup", 0, {"GroupId": "greedy-0", "MemberId": groups[0]["MemberId"]})
         self.assertEqual(greedy.ask("ConsumerGroupHeartbeat", 1, wide)["ErrorCode"], 0)
 
+    def test_topics_that_grow_under_many_groups_hold_up_only_their_own_connection(self):
+        greedy, groups = self.client(self.one.kafka_port), [{"GroupId": f"greedy-{number}", "MemberId": "a"} for number in range(400)]
+        for group in groups:
+            joined = greedy.ask("ConsumerGroupHeartbeat", 1, NEW_MEMBER | group | {"SubscribedTopicNames": ["wide"]})
+            group["MemberEpoch"] = joined["MemberEpoch"]
+        self.shop.create("wide", partitions=2000)
+        errors = [greedy.ask("ConsumerGroupHeartbeat", 1, group | {"SubscribedTopicNames": None, "TopicPartitions": None})["ErrorCode"]
+                  for group in groups]
+        self.assertEqual((errors[0], errors[-1]), (0, MAX_SIZE_REACHED))
+        self.assertEqual(greedy.ask("ConsumerGroupHeartbeat", 1, groups[-1] | {"MemberEpoch": -1})["ErrorCode"], 0)
+        self.assertEqual(self.beat("audit")["ErrorCode"], 0)
+
     def test_a_client_that_finds_the_memory_taken_by_others_is_told_to_retry(self):
         member, groups = join(self.shop, "shop", 100), []
         while (joined := join(self.client(self.one.kafka_port), f"large-{len(groups)}", 15 << 20))["ErrorCode"] == 0:
