@@ -90,6 +90,9 @@ class ClusterTest(VersionsCase):
         self.assertEqual((read["PreferredReadReplica"], read["HighWatermark"]), (-1, 4))
         self.assertEqual(read["Records"], clients[leader].fetch(topic, 0)[0]["Records"][:len(read["Records"])])
         self.assertTrue(read["Records"])
+        # Clients reset an offset only when the leader refuses it, and follow a preferred replica before that.
+        refusals = [clients[number].fetch(topic, 1000, RackId=rack)[0] for number in (near, leader)]
+        self.assertEqual([(one["ErrorCode"], one["PreferredReadReplica"]) for one in refusals], [(1, leader), (1, -1)])
 
     def test_copies_and_votes_are_spread_over_racks_also_when_a_rack_comes_late(self):
         nodes = self.start_in_racks("aaabb", "--max-segment-entries", "2")

@@ -154,6 +154,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     for (std::size_t i = 0; i < parts.size(); ++i) {
       if (!parts[i]) {
         refuse(*partition_responses_[i], fetch_error(parts[i].error().code));
+        redirect_after_error(*partition_responses_[i], reads_[i]);
         continue;
       }
       for (const SharedBytes& batch : parts[i]->batches) bytes += batch.size();
@@ -170,6 +171,17 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
     waited_ = true;
     responder_.wait();
     read({.min_bytes = min_bytes_, .max_bytes = max_bytes_, .max_wait = wait});
+  }
+
+  /// librdkafka and franz-go follow a preferred replica before they look at the error, and reset an offset only if the
+  /// leader has refused it. So an error sends nobody away from the leader, and a follower's refusal leads back to it.
+  void redirect_after_error(FetchResponse::Partition& partition_response,
+                            const PartitionReader::PartitionRead& read) const {
+    const bool to_leader = read.own_replica && partition_response.error == KafkaError::kOffsetOutOfRange;
+    const metadata::PartitionPtr partition =
+        to_leader ? context_.metadata.view()->find_partition(read.partition) : nullptr;
+    const bool is_other = partition && partition->last().leader != context_.self;
+    partition_response.preferred_replica = is_other ? broker_id(partition->last().leader) : -1;
   }
 
   void count_sent(const std::vector<Result<PartitionReader::Part>>& parts) const {
