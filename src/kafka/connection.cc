@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/bytes.h"
@@ -28,6 +29,8 @@ constexpr std::int16_t kTxnOffsetCommitKey = 28;
 constexpr std::int16_t kSaslAuthenticateKey = 36;
 constexpr std::int16_t kShareFetchKey = 78;
 constexpr std::int16_t kShareAcknowledgeKey = 79;
+
+constexpr auto kMaxUntoldPause = std::chrono::seconds(10);  // a third of the usual request timeout
 
 bool returns_records(std::int16_t key) { return key == kFetchKey || key == kShareFetchKey; }
 
@@ -61,9 +64,9 @@ Connection::Connection(net::ClientSession& session, const RequestHandler& handle
       handle_request_(handle_request),
       user_(access, session),
       self_(session.shared_from_this(), this),
-      throttle_time_([&session](std::size_t bytes) { return session.throttle().pause_after(bytes); }) {
+      throttle_time_([this](std::size_t bytes) { return told_pause_ = session_.throttle().pause_after(bytes); }) {
   session.set_max_write_bytes(kSocketWriteBytes);
-  session.throttle().set_exempt(true);
+  session.throttle().set_exempt();
   caller_.authorizer = user_.authorizer();
   caller_.user = user_.caller();
   caller_.login = user_.login();
@@ -107,10 +110,11 @@ Connection::Taken Connection::take(std::string_view& input) {
                                    : "its request is too long, or not one of Kafka's");
       return Taken::kBroken;
     }
-    if (!bare_login_ && carries_records(input) && session_.enforce_quota()) return Taken::kBlocked;
+    if (!bare_login_ && carries_records(input) && waits_for_quota()) return Taken::kBlocked;
     if (input.size() < whole) return reserve_for_frame(whole) ? Taken::kAll : Taken::kBlocked;
     if (!take_request(input.substr(kLengthBytes, whole - kLengthBytes))) return Taken::kBlocked;
     input.remove_prefix(whole);
+    has_waited_ = false;
     if (!session_.open()) return Taken::kBroken;
     if (whole > limits::kMaxFrameBytes) session_.large_frame().on_taken();
     if (key_ != kProduceKey && session_.responses().empty() && !input.empty()) {
@@ -119,6 +123,14 @@ Connection::Taken Connection::take(std::string_view& input) {
     }
   }
   return Taken::kAll;
+}
+
+/// A request waits once, before it is read. Clients time out in a pause that no response has told them of.
+bool Connection::waits_for_quota() {
+  if (has_waited_) return false;
+  if (session_.throttle().pausing()) return true;
+  has_waited_ = true;
+  return session_.enforce_quota(std::exchange(told_pause_, {}) + kMaxUntoldPause);
 }
 
 bool Connection::may_resume() const { return next_key_ ? may_begin(*next_key_) : !session_.throttle().pausing(); }
@@ -163,7 +175,9 @@ bool Connection::take_request(std::string_view request) {
   }
   key_ = header->key;
   session_.responses().timer().record_in(durations_of(key_, session_.counters()));
-  caller_.max_reply_bytes = response_bytes;
+  // A response of more than a second's quota would hold up the user's producers, too.
+  const std::uint64_t quota = returns_records(key_) ? session_.throttle().user_bytes_per_second() : 0;
+  caller_.max_reply_bytes = quota != 0 ? std::min<std::size_t>(response_bytes, quota) : response_bytes;
   caller_.throttle_time = key_ == kProduceKey || returns_records(key_) ? &throttle_time_ : nullptr;
   if (caller_.client_id != header->client_id) caller_.client_id = header->client_id;
   if (key_ != kFetchKey) session_.owe_outcome();

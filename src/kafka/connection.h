@@ -53,6 +53,7 @@ class Connection final : public net::ClientProtocol {
   bool drops_waiting() const override { return true; }
 
  private:
+  bool waits_for_quota();
   bool reserve_for_frame(std::size_t whole);
   bool may_begin(std::int16_t key) const;
   /// False when the request must wait for earlier responses, or a Fetch for the response budget.
@@ -69,6 +70,8 @@ class Connection final : public net::ClientProtocol {
   bool bare_login_ = false;
   std::shared_ptr<Connection> self_;  // what responders get; owns the session, until on_closed()
   const Responder::ThrottleTime throttle_time_;
+  io::Duration told_pause_{};  // by the last response
+  bool has_waited_ = false;    // the next request, for the quota
   Caller caller_;
   std::shared_ptr<const bool> open_ = std::make_shared<const bool>(true);  // gone with the connection
   std::int16_t key_ = 0;                                                   // of the requests in flight

@@ -39,3 +39,17 @@ class Quotas(VersionsCase):
         self.assertEqual(len(self.logged_in().fetch(topic, 0)[0]["Records"]), 1)
         self.assertGreaterEqual(throttle_ms, 2_000)
         self.assertGreater(time.monotonic() - began, 2)
+
+    def test_a_large_request_is_answered_before_the_pause_that_it_causes(self):
+        """A client that is not told of a pause times out, and begins again."""
+        topic, _ = self.overdraw(1, 1_000)
+        for writer in self.logged_in(), self.logged_in():  # the second finds a debt of a quarter of an hour
+            self.assertEqual(writer.produce(topic, int(time.time() * 1000), size=900_000)[0], 0)
+
+    def test_a_fetch_has_about_a_seconds_quota(self):
+        topic, _ = self.overdraw(1, 0)
+        client = self.logged_in()
+        for _ in range(20):
+            client.write(topic, int(time.time() * 1000), size=20_000)
+        self.cli(self.one, "user", "rate", "root", "50000")
+        self.assertIn(len(client.fetch(topic, 1)[0]["Records"]), (2, 3))

@@ -194,7 +194,10 @@ void ClientSession::take_requests(std::string_view& input) {
 }
 
 void ClientSession::charge(std::size_t bytes) {
-  if (closed() || !throttle_.charge(bytes)) return;
+  if (!closed() && throttle_.charge(bytes)) pause();
+}
+
+void ClientSession::pause() {
   throttle_.pause([self = shared_from_this()] {
     self->last_read_ = self->group_.sweep_number();
     if (self->blocked_) self->schedule_turn();
@@ -202,10 +205,8 @@ void ClientSession::charge(std::size_t bytes) {
   });
 }
 
-bool ClientSession::enforce_quota() {
-  if (!throttle_.exempt()) return false;
-  throttle_.set_exempt(false);
-  charge(0);
+bool ClientSession::enforce_quota(io::Duration at_most) {
+  if (throttle_.must_wait(at_most)) pause();
   return throttle_.pausing();
 }
 

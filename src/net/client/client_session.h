@@ -111,8 +111,8 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
     throttle_.charge_to(std::move(user), std::move(bytes_per_second));
   }
   ReadThrottle& throttle() { return throttle_; }
-  /// Ends the throttle's exemption. True if that begins a pause, which the next request has to wait for.
-  bool enforce_quota();
+  /// For an exempt connection that is not pausing. True if a pause begins, which the next request has to wait for.
+  bool enforce_quota(io::Duration at_most);
   std::string client_address() const { return socket_.other_address(); }
   /// From now on the client has reply_timeout() to read some of its responses.
   void restart_reply_clock();
@@ -150,6 +150,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   bool mid_frame() const { return !input_.empty() || protocol_->skipping(); }
   /// Counts `bytes` against the rate limit, and pauses reading if it is exceeded.
   void charge(std::size_t bytes);
+  void pause();
 
   void schedule();
   void write_output();

@@ -28,7 +28,7 @@ std::size_t ReadThrottle::read_size(std::size_t max_size) const {
 }
 
 bool ReadThrottle::charge_limits(std::size_t bytes) {
-  const std::uint64_t users = user_ ? user_bytes_per_second_() : 0;
+  const std::uint64_t users = user_bytes_per_second();
   if (bytes_per_second_ == 0 && users == 0) return false;
   const io::TimePoint now = steady_now();
   wait_ = rate_.charge(bytes, now);
@@ -38,11 +38,16 @@ bool ReadThrottle::charge_limits(std::size_t bytes) {
 }
 
 io::Duration ReadThrottle::pause_after(std::size_t bytes) const {
-  const std::uint64_t users = user_ && !exempt_ ? user_bytes_per_second_() : 0;
+  const std::uint64_t users = user_bytes_per_second();
   if (bytes_per_second_ == 0 && users == 0) return io::Duration(0);
   const io::TimePoint now = steady_now();
   const io::Duration own = io::RateLimit(rate_).charge(bytes, now);
   return users != 0 ? std::max(own, user_->wait_after(bytes, users, now)) : own;
+}
+
+bool ReadThrottle::must_wait(io::Duration at_most) {
+  wait_ = std::min(pause_after(0), at_most);
+  return wait_ > io::Duration(0);
 }
 
 void ReadThrottle::pause(std::function<void()> resume) {

@@ -25,16 +25,19 @@ class ReadThrottle {
   /// limit.
   void charge_to(std::shared_ptr<UserRate> user, std::function<std::uint64_t()> bytes_per_second);
 
-  /// A connection that is exempt counts for its user, but does not pause for the user's quota.
-  void set_exempt(bool exempt) { exempt_ = exempt; }
-  bool exempt() const { return exempt_; }
+  /// From now on the connection counts for its user, but pauses for the user's quota only through must_wait().
+  void set_exempt() { exempt_ = true; }
+  /// 0: no limit.
+  std::uint64_t user_bytes_per_second() const { return user_ ? user_bytes_per_second_() : 0; }
 
   /// How much of `max_size` to read at once, so that a slow connection is read from often.
   std::size_t read_size(std::size_t max_size) const;
   /// `bytes` were read or written. True when a pause has to begin.
   bool charge(std::size_t bytes) { return (bytes_per_second_ != 0 || user_) && charge_limits(bytes); }
-  /// The pause that charging `bytes` now would cause.
+  /// The pause that would be due if `bytes` were charged now.
   io::Duration pause_after(std::size_t bytes) const;
+  /// True when a pause has to begin for what was charged so far. It lasts `at_most`.
+  bool must_wait(io::Duration at_most);
   /// `resume` runs once, when the pause is over, unless cancel() comes first.
   void pause(std::function<void()> resume);
   bool pausing() const { return pause_ != nullptr; }
