@@ -109,6 +109,18 @@ class EpochsTest(VersionsCase):
         fetched = waiting.receive()["Responses"][0]["Partitions"][0]
         self.assertEqual((fetched["ErrorCode"], fetched["Records"]), (FENCED_LEADER_EPOCH, b""))
 
+    def test_a_topic_that_is_created_again_ends_the_epochs_of_the_deleted_one(self):
+        client = self.client(self.start("--max-segment-entries", "2").kafka_port)
+        topic = client.create("logs")
+        self.write(client, topic, 5)
+        read_in = epochs(client, topic, 5)[-1]
+        client.ask("DeleteTopics", 5, {"TopicNames": ["logs"], "TimeoutMs": 60000})
+        topic = client.create("logs")
+        self.assertGreater(current_epoch(client), read_in, "librdkafka ignores a leader with a lower epoch")
+        self.write(client, topic, 7)
+        self.assertEqual(client.fetch(topic, 5, epoch=read_in)[0]["ErrorCode"], FENCED_LEADER_EPOCH)
+        self.assertEqual(epoch_end(client, read_in), 0)
+
     def test_a_clean_restart_is_no_truncation(self):
         node = self.start("--fsync", "never")
         client = self.client(node.kafka_port)

@@ -13,6 +13,7 @@
 #include "metadata/state/cursor_table.h"
 #include "metadata/state/group_config_table.h"
 #include "metadata/state/holder_table.h"
+#include "metadata/state/leader_epochs.h"
 #include "metadata/state/node_table.h"
 #include "metadata/state/producer_table.h"
 #include "metadata/state/restored_topic.h"
@@ -204,6 +205,7 @@ std::string ClusterState::snapshot_with(std::span<const PartitionInfo* const> pa
   if (draft_.archive().state.ByteSizeLong() > 0) *to.mutable_archive() = draft_.archive().state;
   write_partitions(draft_, partitions, to);
   write_deleted_partitions(draft_, to);
+  write_former_topics(draft_, to);
   write_producers(draft_, to);
   write_consumer_groups(draft_, to);
   write_group_configs(draft_, to);
@@ -230,6 +232,7 @@ Status ClusterState::restore(std::string_view bytes) {
   WALRUS_TRY(restore_nodes(fresh.draft_, from));
   if (from.has_archive()) fresh.draft_.archive_for_writing().state = from.archive();
   WALRUS_TRY(restore_topics(fresh.draft_, from));
+  restore_former_topics(fresh.draft_, from);
   WALRUS_TRY(restore_producers(fresh.draft_, from));
   WALRUS_TRY(restore_consumer_groups(fresh.draft_, from));
   WALRUS_TRY(restore_group_configs(fresh.draft_, from));

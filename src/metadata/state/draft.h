@@ -3,10 +3,12 @@
 #pragma once
 
 #include <bitset>
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <string_view>
 #include <unordered_set>
+#include <vector>
 
 #include "base/result.h"
 #include "metadata.pb.h"
@@ -50,6 +52,13 @@ class Draft : public View {
     return const_cast<Part&>(*part);
   }
   std::uint64_t& lost_segments_for_writing() { return lost_segments_; }
+
+  /// A deleted topic whose leader epochs have risen (leader_epochs.h).
+  struct FormerTopic {
+    std::uint64_t name_hash = 0;
+    std::uint64_t next_epoch = 0;
+  };
+  std::vector<FormerTopic> former_topics;  ///< the oldest first; in snapshots, but not in views
 
   // What views and snapshots do not have.
   std::uint32_t known_level;  ///< the highest metadata level that this program can apply

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/name_hash.h"
 #include "metadata/state/draft.h"
 
 namespace walrus::metadata {
@@ -13,6 +14,7 @@ namespace {
 
 /// Of a partition. Before the oldest of them, each segment's end counts as one.
 constexpr std::size_t kMaxTruncations = 16;
+constexpr std::size_t kMaxFormerTopics = 1'000;
 
 /// A segment that was merged into a cleaned one ends with that. A lower end would rewind the client.
 Offset end_of_segment(const PartitionInfo& partition, SegmentId number) {
@@ -67,6 +69,39 @@ void end_all_epochs(Snapshot::Topic& partition, Offset end, std::int64_t now_ms)
       std::max(partition.epoch_shift() + partition.segments().rbegin()->id() + kUnknownRolls, by_time));
   partition.set_restored_end(end.value());
   partition.clear_truncations();
+}
+
+void remember_epochs(Draft& draft, const TopicInfo& deleted) {
+  if (draft.level() < kTruncationsLevel) return;
+  std::uint64_t highest = 0;
+  for (std::uint32_t number = 0; number < deleted.partitions; ++number) {
+    const PartitionPtr partition = draft.find_partition(deleted, number);
+    highest = std::max(highest, partition->leader_epoch(partition->last()).value());
+  }
+  const std::uint64_t hash = name_hash(deleted.name);
+  std::erase_if(draft.former_topics, [hash](const Draft::FormerTopic& one) { return one.name_hash == hash; });
+  if (highest == 0) return;  // clients then see what they would with Kafka
+  draft.former_topics.push_back({.name_hash = hash, .next_epoch = highest + 1});
+  if (draft.former_topics.size() > kMaxFormerTopics) draft.former_topics.erase(draft.former_topics.begin());
+}
+
+std::uint64_t first_epoch_of(const Draft& draft, std::string_view topic) {
+  const auto found = std::ranges::find(draft.former_topics, name_hash(topic), &Draft::FormerTopic::name_hash);
+  return found == draft.former_topics.end() ? 0 : found->next_epoch;
+}
+
+void write_former_topics(const Draft& draft, Snapshot& to) {
+  for (const Draft::FormerTopic& topic : draft.former_topics) {
+    Snapshot::FormerTopic& written = *to.add_former_topics();
+    written.set_name_hash(topic.name_hash);
+    written.set_next_epoch(topic.next_epoch);
+  }
+}
+
+void restore_former_topics(Draft& draft, const Snapshot& from) {
+  for (const Snapshot::FormerTopic& read : from.former_topics()) {
+    draft.former_topics.push_back({.name_hash = read.name_hash(), .next_epoch = read.next_epoch()});
+  }
 }
 
 void write_truncations(const PartitionInfo& from, Snapshot::Topic& to) {

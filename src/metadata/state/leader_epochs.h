@@ -7,6 +7,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "base/result.h"
 #include "metadata.pb.h"
@@ -33,6 +34,13 @@ void begin_recording_truncations(Draft& draft);
 /// ones are higher. With kNoEpochEnd, they end where the open segment is sealed.
 void end_all_epochs(Snapshot::Topic& partition, Offset end, std::int64_t now_ms);
 
+/// librdkafka ignores a leader whose epoch is lower than the one that it knows for that name, even with another topic
+/// id. So a topic that is created again continues the epochs of the deleted one, all of which end at offset 0.
+void remember_epochs(Draft& draft, const TopicInfo& deleted);
+std::uint64_t first_epoch_of(const Draft& draft, std::string_view topic);
+
+void write_former_topics(const Draft& draft, Snapshot& to);
+void restore_former_topics(Draft& draft, const Snapshot& from);
 void write_truncations(const PartitionInfo& from, Snapshot::Topic& to);
 void restore_truncations(PartitionInfo& partition, const Snapshot::Topic& from);
 

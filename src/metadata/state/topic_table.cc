@@ -71,16 +71,17 @@ Status check_count(const Draft& draft, const TopicInfo& topic, std::uint32_t cou
 Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t count) {
   const std::uint32_t before = std::exchange(changed.partitions, count);
   const auto topic = std::make_shared<const TopicInfo>(std::move(changed));
+  const std::uint64_t first_epoch = first_epoch_of(draft, topic->name);
   // The nodes stay the same meanwhile, so only the first new partition can be refused, before anything has changed.
   for (std::uint32_t number = before; number < count; ++number) {
     WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted));
     ++draft.segments_led_for_writing()[first.leader];
-    draft.put_partition(
-        std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
-                                                            .name = partition_name(topic->name, number),
-                                                            .topic = topic,
-                                                            .index = number,
-                                                            .segments = SegmentList({std::move(first)})}));
+    draft.put_partition(std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
+                                                                            .name = partition_name(topic->name, number),
+                                                                            .topic = topic,
+                                                                            .index = number,
+                                                                            .segments = SegmentList({std::move(first)}),
+                                                                            .epoch_shift = first_epoch}));
   }
   for (std::uint32_t number = 0; number < before; ++number) {
     auto partition = std::make_shared<PartitionInfo>(*draft.find_partition(*topic, number));
@@ -226,6 +227,7 @@ Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& com
 Status delete_topic(Draft& draft, const DeleteTopic& command) {
   WALRUS_ASSIGN(const TopicPtr topic, whole_topic(draft.find_partition(PartitionId(command.topic_id()))));
   if (topic == nullptr) return {};
+  remember_epochs(draft, *topic);
   for (std::uint32_t number = 0; number < topic->partitions; ++number) {
     delete_partition(draft, *draft.find_partition(*topic, number));
   }

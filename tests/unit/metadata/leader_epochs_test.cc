@@ -72,6 +72,26 @@ TEST_F(LeaderEpochs, OfAnIntactLogHaveNoEnd) {
   EXPECT_EQ(topic()->first_intact_epoch(), SegmentId(0));
 }
 
+TEST_F(LeaderEpochs, OfADeletedTopicEndWhereItsSuccessorBegins) {
+  raise_level();
+  const auto create_again = [this] {
+    Command command;
+    command.mutable_delete_topic()->set_topic_id(topic()->id.value());
+    ASSERT_TRUE(apply(command));
+    ASSERT_TRUE(state_.restore(state_.snapshot()));
+    create(3);
+  };
+  create(3);
+  create_again();
+  EXPECT_EQ(epoch_at(0), 0U);
+  roll_at(10);
+  create_again();
+  create_again();
+  EXPECT_EQ(epoch_at(0), 3U);
+  for (std::uint64_t epoch = 0; epoch < 3; ++epoch) EXPECT_EQ(end_of(epoch), Offset(0));
+  EXPECT_EQ(end_of(3), kNoEpochEnd);
+}
+
 TEST_F(LeaderEpochs, EndAtTheNextTruncation) {
   raise_level();
   create(3);
