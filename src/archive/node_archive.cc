@@ -39,14 +39,14 @@ io::Flow<bool> report_bucket(metadata::MetadataClient& metadata, NodeId self, me
   co_return false;
 }
 
-/// Also when another node's directory is a copy and this one is not: that shows the other to be a moved node.
+/// A witness reports again whenever another node's directory is a copy, or new.
 io::Flow<> report_directory(const Context& context) {
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::NodeInfo* const node = view->find_node(context.options.self);
   if (node == nullptr || view->level() < metadata::kClaimLevel) co_return;
   const metadata::NodeDirectory* const own = metadata::directory_of_node(*view, node->id);
   if (own != nullptr && own->born_ns() == context.options.directory_born_ns &&
-      (own->copied() || std::ranges::none_of(view->archive().state.directories(), &metadata::NodeDirectory::copied))) {
+      (!metadata::is_witness(*own) || std::ranges::none_of(view->archive().state.directories(), metadata::is_in_doubt))) {
     co_return;
   }
   metadata::ChangeArchive change;
@@ -54,13 +54,6 @@ io::Flow<> report_directory(const Context& context) {
   change.mutable_directory()->set_incarnation(node->incarnation);
   change.mutable_directory()->set_born_ns(context.options.directory_born_ns);
   (void)co_await context.propose(change);
-}
-
-/// It does not know yet whether the whole cluster runs on copies of its directories, or knows that it does.
-bool may_be_copy(const Context& context, const metadata::View& view) {
-  const metadata::NodeDirectory* const own = metadata::directory_of_node(view, context.options.self);
-  return view.level() >= metadata::kClaimLevel &&
-         (own == nullptr || own->born_ns() != context.options.directory_born_ns || own->copied());
 }
 
 io::Flow<> respond(io::Flow<Result<std::string>> work, NodeArchive::TextDone done) { done(co_await work); }
@@ -92,7 +85,7 @@ bool NodeArchive::coordinates(const metadata::View& view) const {
 
 bool NodeArchive::may_write(const metadata::View& view) const {
   return coordinates(view) && metadata::bucket_is_usable(view) && view.archive().state.timeline() != contested_ &&
-         !may_be_copy(context_, view);
+         !metadata::may_run_on_copies(view, context_.options.self, context_.options.directory_born_ns);
 }
 
 void NodeArchive::note(const std::string& work, backup::Timeline timeline, const Status& outcome) {

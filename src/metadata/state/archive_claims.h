@@ -25,7 +25,15 @@ ChangeArchive next_claim(const ArchiveState& state, std::uint64_t token);
 
 /// What the node, with its present disk, has reported; null if nothing.
 const NodeDirectory* directory_of_node(const View& view, NodeId node);
-/// All nodes that are up run on copies of their directories, so the original cluster may exist elsewhere.
+/// While it has this birth time, its cluster is the original one.
+inline bool is_witness(const NodeDirectory& directory) {
+  return directory.known() && !directory.copied() && directory.born_ns() != 0;
+}
+/// Only a witness can settle it.
+inline bool is_in_doubt(const NodeDirectory& directory) { return directory.copied() || !directory.known(); }
+/// A node runs on a copy of its directory, and no witness is up. So the original cluster may exist elsewhere.
 bool runs_on_copies(const View& view);
+/// As far as the node with this birth time of its directory can tell yet, the cluster may run on copies.
+bool may_run_on_copies(const View& view, NodeId node, std::int64_t born_ns);
 
 }  // namespace walrus::metadata

@@ -53,6 +53,14 @@ void forget_held_uploads(Draft& draft) {
   }
 }
 
+/// The cluster is the original one of its timeline, with the directories that it has now.
+void accept_directories(ArchiveState& state) {
+  for (NodeDirectory& directory : *state.mutable_directories()) {
+    directory.clear_copied();
+    directory.set_known(true);
+  }
+}
+
 Status begin_timeline(Draft& draft, const ChangeArchive::BeginTimeline& command) {
   const ArchiveState before = draft.archive().state;
   const bool agreed = command.location().empty() || all_nodes_name(draft, command.location());
@@ -71,7 +79,7 @@ Status begin_timeline(Draft& draft, const ChangeArchive::BeginTimeline& command)
   archive.state.clear_last_complete();
   archive.state.clear_fork();
   if (command.has_fork()) *archive.state.mutable_fork() = command.fork();
-  for (NodeDirectory& directory : *archive.state.mutable_directories()) directory.clear_copied();
+  accept_directories(archive.state);
   if (before.timeline() == 0) return {};
   auto& ancestors = *archive.state.mutable_ancestors();
   if (ancestors.size() >= kMaxAncestors) ancestors.erase(ancestors.begin());
@@ -204,23 +212,28 @@ Status confirm_claim(Draft& draft, Version index, std::uint64_t token) {
   return {};
 }
 
-/// A node that is still in its place shows that this is the original cluster, and that the others were only moved.
+/// A witness that is still in its place shows that this is the original cluster: the others were only moved, or added.
 Status report_directory(Draft& draft, const NodeDirectory& report) {
   const NodeInfo* const node = draft.find_node(NodeId(report.node_id()));
   if (node == nullptr || node->incarnation != report.incarnation()) {
     return fail(ErrorCode::kConflict, "another disk by now");
   }
-  auto& all = *draft.archive_for_writing().state.mutable_directories();
+  ArchiveState& state = draft.archive_for_writing().state;
+  auto& all = *state.mutable_directories();
+  const bool is_first =
+      std::ranges::none_of(all, [](const NodeDirectory& each) { return is_witness(each) || each.copied(); });
   const auto found = std::find_if(all.begin(), all.end(),
                                   [&](const NodeDirectory& each) { return each.node_id() == report.node_id(); });
   NodeDirectory& own = found != all.end() ? *found : *all.Add();
   if (own.node_id() == 0 || own.incarnation() != report.incarnation()) {
     own = report;
+    own.set_known(is_first);
   } else if (own.born_ns() != report.born_ns()) {
     own.set_copied(own.copied() || (own.born_ns() != 0 && report.born_ns() != 0));
+    own.set_known(is_first);
     own.set_born_ns(report.born_ns());
-  } else if (!own.copied()) {
-    for (NodeDirectory& each : all) each.clear_copied();
+  } else if (is_witness(own)) {
+    accept_directories(state);
   }
   return {};
 }
