@@ -55,6 +55,11 @@ class BucketCase(NodeCase):
         slowly(lambda: (self.backup(node).get("recovery_point_ms") or 0) > since, "a checkpoint")
         return str(int(time.time() * 1000))
 
+    def tiered(self, node, topic):
+        self.cli(node, "topic", "create", topic, "segment_entries=1", "local.retention.ms=0")
+        put(node, topic, range(70))
+        slowly(lambda: '"only"' in self.cli(node, "topic", "describe", topic, "--json"), "an eviction")
+
     def await_error(self, node, words):
         slowly(lambda: words in (self.backup(node).get("error") or ""), words)
 
