@@ -68,8 +68,8 @@ class ForkTest(BucketCase):
 
     def test_timelines_of_an_earlier_version_are_followed_until_they_part(self):
         shutil.copytree(GOLDEN / "level_6_timelines", self.bucket, dirs_exist_ok=True)
-        self.assertRegex(self.refusal("--restore-from", self.bucket), "--timeline; 2dcebdfe7301ee1f [^;]*; db75dc901f202503 [^;]*$")
-        node = self.start("--restore-from", self.bucket, "--at", "2026-12-28T03:58:22Z")
+        self.assertRegex(self.refusal("--restore-from", self.bucket), "--timeline; b48324698b3fc05d [^;]*; dd9caf4dcbf1cf4d [^;]*$")
+        node = self.start("--restore-from", self.bucket, "--at", "2026-12-28T07:32:33Z")
         self.assertEqual(Client([node]).values("t"), list(range(15)))
         self.cli(node, "bucket", "checkpoint")
         self.assertIn("can be restored", self.cli(node, "bucket", "check", self.bucket))
