@@ -50,7 +50,8 @@ io::Flow<Status> begin_timeline(const Context& context, backup::Timeline timelin
     }
   }
   const metadata::ArchiveState& state = view->archive().state;
-  WALRUS_CO_TRY(co_await backup::create_timeline(context.bucket, timeline, state, state.last_begun(), needed));
+  const backup::Origin origin{state.last_begun(), context.loop.wall_ms()};
+  WALRUS_CO_TRY(co_await backup::create_timeline(context.bucket, timeline, state, origin, needed));
   WALRUS_CO_TRY(co_await context.propose(timeline_change(context, timeline, state.timeline())));
   log::info("bucket: timeline {} begins in {}", backup::timeline_name(timeline), context.options.location);
   co_return Status();
@@ -67,9 +68,11 @@ io::Flow<Status> fork_timeline(const Context& context, backup::Timeline timeline
   }
   std::set<backup::Timeline> needed{fork.left()};
   for (const metadata::Upload* upload : only_copies(*view)) needed.insert(upload->timeline());
-  // The Raft indexes of a writer that has been seen say nothing about ours.
-  const metadata::Version shared = fork.copied() ? state.last_begun() : 0;
-  WALRUS_CO_TRY(co_await backup::create_timeline(context.bucket, timeline, state, shared, needed));
+  // The Raft indexes of a writer that has been seen say nothing about ours, and it may have run since our last
+  // checkpoint.
+  const backup::Origin origin =
+      fork.copied() ? backup::Origin{state.last_begun(), fork.time_ms()} : backup::Origin{0, state.recovery_point_ms()};
+  WALRUS_CO_TRY(co_await backup::create_timeline(context.bucket, timeline, state, origin, needed));
   metadata::ChangeArchive change = timeline_change(context, timeline, fork.left());
   if (view->level() >= metadata::kClaimLevel) *change.mutable_begin_timeline()->mutable_fork() = fork;
   WALRUS_CO_TRY(co_await context.propose(change));

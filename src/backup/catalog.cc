@@ -14,6 +14,16 @@ namespace {
 constexpr std::string_view kCheckpointMagic = "WALRUSC1";
 constexpr std::size_t kCheckpointHeadBytes = 12;
 constexpr std::string_view kSharedWords = "shares checkpoints up to ";
+constexpr std::string_view kBeganWords = "its own history since ";
+constexpr std::string_view kPartialLine = "restored from a partial checkpoint";
+
+/// 0 unless the text is a number.
+template <class Number>
+Number number_in(std::string_view text) {
+  Number number = 0;
+  const auto [end, error] = std::from_chars(text.begin(), text.end(), number);
+  return error == std::errc() && end == text.end() ? number : 0;
+}
 
 }  // namespace
 
@@ -75,10 +85,9 @@ TimelineListing parse_marker(std::string_view text) {
   for (const auto part : std::views::split(text, '\n')) {
     const std::string_view line(part);
     if (const auto ancestor = parse_timeline(line)) listing.ancestors.push_back(*ancestor);
-    if (!line.starts_with(kSharedWords)) continue;
-    std::uint64_t shared = 0;
-    const auto [end, error] = std::from_chars(line.begin() + kSharedWords.size(), line.end(), shared);
-    listing.shared = error == std::errc() && end == line.end() ? shared : 0;
+    if (line.starts_with(kSharedWords)) listing.shared = number_in<std::uint64_t>(line.substr(kSharedWords.size()));
+    if (line.starts_with(kBeganWords)) listing.began_ms = number_in<std::int64_t>(line.substr(kBeganWords.size()));
+    if (line == kPartialLine) listing.from_partial = true;
   }
   return listing;
 }
@@ -97,12 +106,14 @@ io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket) {
 }
 
 io::Flow<Status> create_timeline(bucket::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
-                                 std::uint64_t shared, std::set<Timeline> needed) {
+                                 Origin origin, std::set<Timeline> needed) {
   for (const Timeline held : needed) WALRUS_CO_TRY(co_await bucket.put(hold_key(held, timeline), "walrus hold 1\n"));
   std::string text = "walrus timeline 1\n";
   if (before.timeline() != 0) before.add_ancestors(before.timeline());
   for (const Timeline ancestor : before.ancestors()) text += timeline_name(ancestor) + "\n";
-  if (before.timeline() != 0) text += fmt::format("{}{}\n", kSharedWords, shared);
+  if (before.timeline() != 0) text += fmt::format("{}{}\n", kSharedWords, origin.shared);
+  text += fmt::format("{}{}\n", kBeganWords, origin.began_ms);
+  if (origin.from_partial) text += fmt::format("{}\n", kPartialLine);
   co_return co_await bucket.put(marker_key(timeline), text);
 }
 

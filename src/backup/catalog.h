@@ -24,17 +24,26 @@ struct TimelineListing {
   std::vector<CheckpointName> checkpoints = {};  ///< oldest first
   /// Its history includes the parent's checkpoints up to this Raft index. Nothing: its marker does not say.
   std::optional<std::uint64_t> shared = {};
+  /// From this time on it may have had records that its parent lacks. INT64_MAX: its marker does not say.
+  std::int64_t began_ms = INT64_MAX;
+  /// It was restored from a partial checkpoint, so it may lack records of any ancestor.
+  bool from_partial = false;
 };
-/// Fills in `ancestors` and `shared`. Safe with any text.
+/// Fills in all but `checkpoints`. Safe with any text.
 TimelineListing parse_marker(std::string_view text);
 using Catalog = std::map<Timeline, TimelineListing>;
 
 io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(bucket::Bucket& bucket, Timeline timeline);
 io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket);
 
-/// Writes a hold into each timeline that is `needed`, and then the marker of the one that follows `before`. For
-/// `shared` see TimelineListing.
+/// See TimelineListing.
+struct Origin {
+  std::uint64_t shared = 0;
+  std::int64_t began_ms = 0;
+  bool from_partial = false;
+};
+/// Writes a hold into each timeline that is `needed`, and then the marker of the one that follows `before`.
 io::Flow<Status> create_timeline(bucket::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
-                                 std::uint64_t shared, std::set<Timeline> needed);
+                                 Origin origin, std::set<Timeline> needed);
 
 }  // namespace walrus::backup

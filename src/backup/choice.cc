@@ -13,22 +13,29 @@
 namespace walrus::backup {
 namespace {
 
-/// Whether the timeline of `first` began after `last` of its parent. A change of the bucket keeps the cluster id and
-/// skips no Raft index. A restore gives its node an incarnation that follows from the checkpoint.
-io::Flow<Result<bool>> began_after(bucket::Bucket& bucket, CheckpointName first, CheckpointName last) {
+/// Sets what a marker of an earlier version lacks. A change of the bucket keeps the cluster id and skips no Raft index.
+/// A restore gives its node an incarnation that follows from the checkpoint.
+io::Flow<Status> derive_origin(bucket::Bucket& bucket, TimelineListing& listing, CheckpointName last) {
+  const CheckpointName first = listing.checkpoints.front();
   WALRUS_CO_ASSIGN(const auto child, co_await read_checkpoint(bucket, first));
   WALRUS_CO_ASSIGN(const auto parent, co_await read_checkpoint(bucket, last));
+  bool began_after = false;
   if (child.state().cluster_id() == parent.state().cluster_id()) {
-    co_return first.version > last.version&& first.version - last.version <
-        metadata::kSkippedIndexes&& first.passed_ms >= last.passed_ms;
+    began_after = last.version < first.version && first.version - last.version < metadata::kSkippedIndexes &&
+                  last.passed_ms <= first.passed_ms;
+    listing.from_partial = false;
+  } else {
+    WALRUS_CO_ASSIGN(const metadata::Snapshot restored, restored_state(parent, 0));
+    began_after = std::ranges::any_of(child.state().nodes(), [&](const metadata::Snapshot::Node& node) {
+      return node.incarnation() == restored.version() + metadata::kSkippedIndexes;
+    });
+    if (began_after) listing.from_partial = !last.complete;
   }
-  WALRUS_CO_ASSIGN(const metadata::Snapshot restored, restored_state(parent, 0));
-  co_return std::ranges::any_of(child.state().nodes(), [&](const metadata::Snapshot::Node& node) {
-    return node.incarnation() == restored.version() + metadata::kSkippedIndexes;
-  });
+  if (began_after) listing.shared = last.version;
+  co_return Status();
 }
 
-using Candidates = std::map<Timeline, std::vector<CheckpointName>>;  // none is empty
+using Candidates = std::map<Timeline, std::vector<CheckpointName>>;  // their checkpoints up to the time
 
 bool has_complete(const std::vector<CheckpointName>& names) {
   return std::ranges::any_of(names, &CheckpointName::complete);
@@ -47,10 +54,14 @@ Result<CheckpointName> newest_of(const std::vector<CheckpointName>& names, std::
 std::string candidates_text(const Catalog& catalog, const Candidates& candidates) {
   std::string text;
   for (const auto& [timeline, names] : candidates) {
-    text += fmt::format("; {} until {}", timeline_name(timeline), time_text(names.back().time_ms));
-    const std::vector<Timeline>& ancestors = catalog.at(timeline).ancestors;
-    if (!ancestors.empty()) text += ", begun from " + timeline_name(ancestors.back());
-    if (!has_complete(names)) text += ", with only partial checkpoints";
+    const TimelineListing& listing = catalog.at(timeline);
+    text += fmt::format("; {} {} {}", timeline_name(timeline), names.empty() ? "only from" : "until",
+                        time_text(names.empty() ? listing.checkpoints.front().time_ms : names.back().time_ms));
+    if (!listing.ancestors.empty()) {
+      text += fmt::format(", begun from {}{}", listing.from_partial ? "a partial checkpoint of " : "",
+                          timeline_name(listing.ancestors.back()));
+    }
+    if (!names.empty() && !has_complete(names)) text += ", with only partial checkpoints";
   }
   return text;
 }
@@ -64,10 +75,10 @@ io::Flow<Result<Catalog>> read_histories(bucket::Bucket& bucket) {
     listing.shared = 0;
     const auto parent = catalog.find(listing.ancestors.back());
     if (parent == catalog.end() || parent->second.checkpoints.empty() || listing.checkpoints.empty()) continue;
-    const CheckpointName last = parent->second.checkpoints.back();
-    const auto proven = co_await began_after(bucket, listing.checkpoints.front(), last);
-    if (!proven && proven.error().code == ErrorCode::kUnavailable) co_return fail(proven.error());
-    if (proven.value_or(false)) listing.shared = last.version;
+    const std::vector<CheckpointName>& theirs = parent->second.checkpoints;
+    listing.from_partial = !std::ranges::all_of(theirs, &CheckpointName::complete);  // until there is a proof
+    const Status derived = co_await derive_origin(bucket, listing, theirs.back());
+    if (!derived && derived.error().code == ErrorCode::kUnavailable) co_return fail(derived.error());
   }
   co_return catalog;
 }
@@ -75,6 +86,7 @@ io::Flow<Result<Catalog>> read_histories(bucket::Bucket& bucket) {
 bool includes(const Catalog& catalog, Timeline timeline, const CheckpointName& checkpoint) {
   auto at = catalog.find(timeline);
   for (std::size_t steps = 0; steps < catalog.size() && at != catalog.end() && !at->second.ancestors.empty(); ++steps) {
+    if (at->second.from_partial) break;
     const Timeline parent = at->second.ancestors.back();
     if (parent == checkpoint.timeline) return checkpoint.version <= at->second.shared.value_or(0);
     at = catalog.find(parent);
@@ -101,10 +113,19 @@ Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& c
   }
   Candidates left;
   for (const auto& each : all) {
-    const bool superseded = std::ranges::any_of(all, [&](const auto& other) {
-      return has_complete(other.second) && includes(catalog, other.first, each.second.back());
-    });
+    // A later checkpoint shows that it was a history of its own at that time, too.
+    const CheckpointName& last = catalog.at(each.first).checkpoints.back();
+    const bool superseded = std::ranges::any_of(
+        all, [&](const auto& other) { return has_complete(other.second) && includes(catalog, other.first, last); });
     if (!superseded) left.insert(each);
+  }
+  if (left.size() == 1) {
+    const CheckpointName newest = left.begin()->second.back();
+    // Those that had parted by then, but had no checkpoint of their own yet.
+    for (const auto& [timeline, listing] : catalog) {
+      if (choice.timeline != 0 || all.contains(timeline) || listing.checkpoints.empty()) continue;
+      if (listing.began_ms <= choice.at_ms && !includes(catalog, timeline, newest)) left.try_emplace(timeline);
+    }
   }
   if (left.size() == 1) return newest_of(left.begin()->second, choice.at_ms);
   return fail(ErrorCode::kInvalidArgument, "no timeline has all that the others have: choose with --timeline" +

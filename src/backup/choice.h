@@ -7,8 +7,8 @@
 
 namespace walrus::backup {
 
-/// The catalog, with `shared` for each timeline. Where an earlier version has written the marker, it is derived from
-/// the checkpoints; without a proof it is 0.
+/// The catalog, with `shared` and `from_partial` for each timeline. Where an earlier version has written the marker,
+/// they are derived from the checkpoints; without a proof, the timeline includes no more than is certain.
 io::Flow<Result<Catalog>> read_histories(bucket::Bucket& bucket);
 
 /// The history of `timeline` is known to include this checkpoint of an ancestor.
@@ -19,7 +19,7 @@ struct Choice {
   Timeline timeline = 0;  ///< 0: the one that continues all others
 };
 /// The newest one that was written at or before the time. kInvalidArgument, with the candidates, if histories are
-/// unrelated or have parted, or if the newest timeline has only partial checkpoints.
+/// unrelated or had parted by then, or if the newest timeline has only partial checkpoints or began from one.
 Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice);
 
 }  // namespace walrus::backup

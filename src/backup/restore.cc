@@ -56,8 +56,8 @@ io::Flow<Result<Restored>> restore_cluster(bucket::Bucket& bucket, RestoreOption
   if (options.drill) co_return restored;
   std::set<Timeline> needed;
   for (const metadata::Upload* upload : uploads_in(restored.state)) needed.insert(upload->timeline());
-  WALRUS_CO_TRY(
-      co_await create_timeline(bucket, options.random, checkpoint.state().archive(), restored.name.version, needed));
+  const Origin origin{restored.name.version, options.now_ms, !restored.name.complete};
+  WALRUS_CO_TRY(co_await create_timeline(bucket, options.random, checkpoint.state().archive(), origin, needed));
   WALRUS_CO_TRY(co_await read_checkpoint(bucket, restored.name));
   co_return restored;
 }

@@ -37,6 +37,22 @@ class ForkTest(BucketCase):
         self.again(node, "--restore-from", self.bucket, "--timeline", timeline)
         self.assertEqual(Client([node]).values("t"), list(range(20)))
 
+    def test_a_timeline_from_a_partial_checkpoint_is_not_taken_for_its_ancestors(self):
+        node = self.start("--bucket", self.bucket)
+        self.cli(node, "topic", "create", "t")
+        put(node, "t", range(10))
+        self.cli(node, "bucket", "checkpoint")
+        self.lose(node)
+        for path in self.bucket.glob("*/checkpoints/*"):
+            path.rename(f"{path}-partial")
+        self.again(node, "--restore-from", self.bucket)
+        self.cli(node, "bucket", "checkpoint")
+        self.lose(node)
+        self.assertIn("begun from a partial checkpoint of", self.refusal("--restore-from", self.bucket))
+        listed = self.cli(node, "bucket", "list", self.bucket)
+        self.assertIn("restored from a partial checkpoint", listed)
+        self.assertNotIn("continues", listed)
+
     def test_a_planned_move_through_any_node_loses_nothing(self):
         nodes = self.start_cluster(3, "--bucket", self.bucket)
         self.cli(nodes[0], "topic", "create", "t")
