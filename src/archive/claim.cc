@@ -79,6 +79,15 @@ io::Flow<Status> claim_timeline(const Context& context, backup::Timeline timelin
   co_return fail(ErrorCode::kConflict);
 }
 
+io::Flow<Status> expect_own_claims(const Context& context, backup::Timeline timeline) {
+  WALRUS_CO_ASSIGN(const auto keys, co_await context.bucket.list(backup::claims_of(timeline)));
+  std::vector<backup::ClaimName> names;
+  for (const std::string& key : keys) {
+    if (const auto name = backup::ClaimName::parse(key)) names.push_back(*name);
+  }
+  co_return co_await expect_own(context, timeline, std::move(names), is_foreign_claim);
+}
+
 io::Flow<Status> expect_own_checkpoints(const Context& context, backup::Timeline timeline,
                                         std::vector<backup::CheckpointName> listed) {
   co_return co_await expect_own(context, timeline, std::move(listed), is_foreign_checkpoint);

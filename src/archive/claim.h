@@ -17,6 +17,9 @@ namespace walrus::archive {
 /// Does nothing below metadata::kClaimLevel.
 io::Flow<Status> claim_timeline(const Context& context, backup::Timeline timeline, metadata::Version version);
 
+/// kFenced if the bucket has a rival's claim. It writes nothing, so a rival does not learn of this cluster.
+io::Flow<Status> expect_own_claims(const Context& context, backup::Timeline timeline);
+
 /// Versions before that level write no claims, so only their checkpoints show them. kFenced if this cluster cannot have
 /// begun one of `listed`.
 io::Flow<Status> expect_own_checkpoints(const Context& context, backup::Timeline timeline,

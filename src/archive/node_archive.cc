@@ -46,7 +46,8 @@ io::Flow<> report_directory(const Context& context) {
   if (node == nullptr || view->level() < metadata::kClaimLevel) co_return;
   const metadata::NodeDirectory* const own = metadata::directory_of_node(*view, node->id);
   if (own != nullptr && own->born_ns() == context.options.directory_born_ns &&
-      (!metadata::is_witness(*own) || std::ranges::none_of(view->archive().state.directories(), metadata::is_in_doubt))) {
+      (!metadata::is_witness(*own) ||
+       std::ranges::none_of(view->archive().state.directories(), metadata::is_in_doubt))) {
     co_return;
   }
   metadata::ChangeArchive change;
@@ -142,7 +143,7 @@ io::Flow<> NodeArchive::keep_reporting() {
   }
 }
 
-/// Begins a timeline when one is needed, and completes the claims that evictions and copies wait for.
+/// Begins a timeline when one is needed, completes the claims that evictions and copies wait for, and looks for rivals.
 io::Flow<> NodeArchive::keep_timeline() {
   for (;;) {
     co_await io::delay(context_.loop, kNodePoll);
@@ -158,6 +159,10 @@ io::Flow<> NodeArchive::keep_timeline() {
     } else if (may_write(*view) && !state.copies().empty()) {
       co_await io::delay(context_.loop, kCopyClaimPause);  // one claim for many
       outcome = co_await claim_timeline(context_, state.timeline(), context_.metadata.view()->version());
+    }
+    if (may_write(*view) && !must_leave) {
+      const Status looked = co_await watch_.look(state.timeline());
+      if (!looked && (outcome || looked.error().code == ErrorCode::kFenced)) outcome = looked;
     }
     note(kTimelineWork, state.timeline(), outcome);
     if (!outcome && outcome.error().code != ErrorCode::kFenced) {
@@ -219,7 +224,9 @@ io::Flow<> NodeArchive::keep_sweeping() {
       continue;
     }
     const backup::Timeline timeline = context_.metadata.view()->archive().state.timeline();
-    const Status swept = co_await sweep(context_);
+    Status swept = co_await watch_.await_rivals(timeline);
+    if (swept && !may_write(*context_.metadata.view())) continue;
+    if (swept) swept = co_await sweep(context_);
     note("sweep", timeline, swept);
     if (swept) co_await io::delay(context_.loop, std::min(context_.options.keep / kSweepsPerWindow, kMaxSweepPause));
   }

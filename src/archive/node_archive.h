@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "archive/context.h"
+#include "archive/rival_watch.h"
 #include "archive/topic_restore.h"
 #include "backup/layout.h"
 
@@ -45,6 +46,7 @@ class NodeArchive {
   io::Flow<Status> next_timeline(metadata::ViewPtr view);
 
   const Context context_;
+  RivalWatch watch_{context_};
   std::map<std::string, std::string> errors_;  // by the kind of work
   std::vector<std::string> notices_;           // that were logged
   backup::Timeline next_timeline_ = 0;         // kept over failed attempts, which may have written its marker

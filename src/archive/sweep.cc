@@ -10,6 +10,7 @@
 #include "backup/catalog.h"
 #include "backup/upload_index.h"
 #include "base/log.h"
+#include "metadata/state/archive_claims.h"
 
 namespace walrus::archive {
 namespace {
@@ -60,7 +61,7 @@ class Sweep {
     metadata::ChangeArchive change;
     change.set_expire_before(oldest->version);
     WALRUS_CO_ASSIGN(const metadata::Version expired, co_await context_.propose(change));
-    WALRUS_CO_TRY(co_await claim_timeline(context_, timeline_, expired));
+    WALRUS_CO_TRY(co_await claim(expired));
     view_ = context_.metadata.view();  // has the pins of all restores from expired checkpoints
     const metadata::ArchiveState& state = view_->archive().state;
     if (state.timeline() != timeline_ || state.kept_from() != oldest->version) co_return fail(ErrorCode::kConflict);
@@ -70,6 +71,17 @@ class Sweep {
     });
     WALRUS_CO_TRY(co_await remove(std::move(keys)));
     co_return true;
+  }
+
+  /// A full bucket takes no claim until a sweep has made room. Each of its checkpoints followed a confirmed claim, so
+  /// what one proves dead is dead to whoever continues the timeline.
+  io::Flow<Status> claim(metadata::Version expired) {
+    const metadata::ArchiveState& before = view_->archive().state;
+    if (!metadata::claim_is_stuck(before)) co_return co_await claim_timeline(context_, timeline_, expired);
+    WALRUS_CO_TRY(co_await expect_own_claims(context_, timeline_));
+    // Otherwise the listed checkpoints may include one that no rival has had the time to notice.
+    if (context_.metadata.view()->archive().state.confirmed() == before.confirmed()) co_return Status();
+    co_return fail(ErrorCode::kConflict);
   }
 
   void note_needs() {

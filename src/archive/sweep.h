@@ -1,7 +1,8 @@
 // Expires checkpoints, and deletes the objects that the oldest kept one proves dead: it does not need them, and their
 // upload can never be recorded after it. Dead objects stay dead, so a late or repeated deletion does no harm. Keys that
 // Walrus does not write are left alone, and so is everything while another timeline has a hold. It deletes only
-// after a claim (claim.h), so its proof holds for whoever continues the timeline.
+// after a claim (claim.h), so its proof holds for whoever continues the timeline; while none can be written, after a
+// listing of the claims.
 //
 // It also notices missing objects: their segments are uploaded again if a node has them.
 //

@@ -248,7 +248,8 @@ void Controller::evict(const metadata::View& view) {
   // Disks that were rolled back list uploads which may be gone, so only a claim from now on counts. The view may still
   // be replaying the log, so "now" is the index of a proposal.
   const metadata::ArchiveState& archive = view.archive().state;
-  const bool claimed = eviction_due_since_ && archive.confirmed() >= *eviction_due_since_;
+  const bool claimed =
+      eviction_due_since_ && std::max(archive.confirmed(), archive.unrivalled()) >= *eviction_due_since_;
   if (commands.empty() || view.level() < metadata::kClaimLevel || claimed) {
     eviction_due_since_.reset();
     for (metadata::Command& command : commands) propose(std::move(command));

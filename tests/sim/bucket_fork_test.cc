@@ -193,6 +193,77 @@ TEST(SimulatedFork, WithoutAClaimNoCheckpointIsWrittenOrDeleted) {
   EXPECT_THAT(metadata::bucket_error(*site.view()), HasSubstr("simulated fault"));
 }
 
+void refuse_writes(BucketSite& site) {
+  site.bucket.refuses = [](const auto& request) { return request.kind == bucket::Request::Kind::kPut; };
+}
+
+TEST(SimulatedFork, AFullBucketIsSweptAndItsUploadsAreEvicted) {
+  BucketSite site(12, 3, 20s);
+  for (const std::string topic : {"t", "gone"}) {
+    site.order("REGISTER " + topic + " segment_entries=1");
+    site.fill(topic, kTieredRecords);
+  }
+  site.await_checkpoint();
+  const std::string gone =
+      fmt::format("{}{}/", backup::data_of(site.timeline()), site.view()->find_partition("gone")->id);
+  const auto has_gone = [&] {
+    return std::ranges::any_of(site.bucket.objects, [&](const auto& each) { return each.first.starts_with(gone); });
+  };
+  site.order("DELETE gone");
+  site.await_checkpoint();
+  refuse_writes(site);
+  ASSERT_TRUE(has_gone());
+  site.order("ALTER t local.retention.ms=0");
+  site.await_eviction("t");
+  site.until([&] { return !has_gone(); }, "the sweep makes room");
+  EXPECT_THAT(metadata::bucket_notices(*site.view()), Contains(HasSubstr("--bucket-keep-s")));
+  site.expect_sound_bucket();
+  site.bucket.refuses = {};
+  site.await_checkpoint();
+  EXPECT_THAT(metadata::bucket_notices(*site.view()), ::testing::IsEmpty());
+  site.expect_written("t");
+}
+
+TEST(SimulatedFork, AFullBucketIsNotSweptByOneWhoHasARivalThere) {
+  BucketSite later(13, 1, 10s);
+  later.order("REGISTER t segment_entries=1");
+  later.fill("t", kTieredRecords);
+  for (int i = 0; i < 3; ++i) later.await_checkpoint();
+  const auto site = later.snapshot();
+  later.await_checkpoint();
+  refuse_writes(later);
+  const auto before = later.bucket.objects;
+  site->start();
+  site->cluster.world().run_for(5s);
+  site->order("ALTER t local.retention.ms=0");
+  site->cluster.world().run_for(30s);
+  EXPECT_TRUE(std::ranges::equal(std::views::keys(before), std::views::keys(site->bucket.objects))) << "S6";
+  EXPECT_FALSE(site->view()->find_partition("t")->segments.front().evicted) << "S6";
+}
+
+TEST(SimulatedFork, ACopyWithAShortWindowWaitsUntilTheRunningOriginalHasLooked) {
+  BucketSite original(14, 1, 72h, 1h);
+  original.order("REGISTER t segment_entries=1 local.retention.ms=0");
+  original.fill("t", kTieredRecords);
+  original.await_eviction("t");
+  ASSERT_EQ(original.request_checkpoint(NodeId(1), 60s), "OK");
+  const auto copy = original.snapshot(0s, 1s);
+  copy->start();
+  copy->await_checkpoint();
+  copy->order("DELETE t");
+  const NodeId node(1);
+  for (int second = 0; second < 100; ++second) {
+    for (BucketSite* site : {copy.get(), &original}) site->cluster.world().run_for(1s);
+    if (second != 10) continue;
+    copy->cluster.cut_power(node, io::CrashModel::kLoseUnsynced);  // another start does not shorten the wait
+    copy->cluster.restart(node);
+  }
+  EXPECT_TRUE(original.view()->archive().state.has_fork());
+  copy->cluster.world().run_for(120s);
+  original.expect_sound_bucket();
+  original.expect_written("t");
+}
+
 TEST(SimulatedFork, NoUploadIsEvictedBeforeALaterClaim) {
   BucketSite site(10, 1, kWindow);
   site.bucket.refuses = [](const auto& request) { return request.key.contains("/data/"); };

@@ -45,8 +45,14 @@ std::multiset<std::string> numbers_in(const BucketSite::Scan& scan) {
 
 }  // namespace
 
-BucketSite::BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep)
-    : options{.seed = seed, .nodes = nodes, .shards = 1, .bucket = &bucket, .bucket_keep = keep}, cluster(options) {
+BucketSite::BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep, io::Duration interval)
+    : options{.seed = seed,
+              .nodes = nodes,
+              .shards = 1,
+              .bucket = &bucket,
+              .bucket_keep = keep,
+              .backup_interval = interval},
+      cluster(options) {
   EXPECT_TRUE(cluster.form());
   until([this] { return metadata::bucket_is_usable(*view()); }, "the bucket is in use");
 }
@@ -76,8 +82,11 @@ BucketSite::BucketSite(const BucketSite& other, const backup::CheckpointName& ch
 BucketSite::BucketSite(std::shared_ptr<bucket::SimBucket> shared, const SimClusterOptions& same)
     : shared_bucket(std::move(shared)), options(same), cluster(options) {}
 
-std::unique_ptr<BucketSite> BucketSite::snapshot() {
-  std::unique_ptr<BucketSite> copy(new BucketSite(shared_bucket, options));
+std::unique_ptr<BucketSite> BucketSite::snapshot(io::Duration keep, io::Duration interval) {
+  SimClusterOptions changed = options;
+  changed.bucket_keep = keep;
+  changed.backup_interval = interval;
+  std::unique_ptr<BucketSite> copy(new BucketSite(shared_bucket, changed));
   io::SimWorld& world = copy->cluster.world();
   world.run_for(cluster.world().now() - world.now());
   for (const NodeId node : cluster.ids()) {

@@ -25,12 +25,14 @@ class BucketSite {
     std::uint64_t end = 0;
   };
 
-  BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep = std::chrono::seconds(6));
+  BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep = std::chrono::seconds(6),
+             io::Duration interval = std::chrono::seconds(1));
   /// One node, from a copy of the other site's bucket.
   BucketSite(const BucketSite& other, const backup::CheckpointName& checkpoint);
   /// A site with the same bucket, and copies of the disks as they are now. Each has its own virtual time, so one stands
   /// still while the other runs.
-  std::unique_ptr<BucketSite> snapshot();
+  std::unique_ptr<BucketSite> snapshot() { return snapshot(options.bucket_keep, options.backup_interval); }
+  std::unique_ptr<BucketSite> snapshot(io::Duration keep, io::Duration interval);
   /// Of a snapshot; it waits for nothing.
   void start();
 

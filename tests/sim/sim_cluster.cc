@@ -39,7 +39,8 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .newer_version = newer_.contains(id),
                          .clock_ahead = clocks_ahead_.contains(id) ? clocks_ahead_.at(id) : io::Duration(0),
                          .bucket = options_.bucket,
-                         .bucket_keep = options_.bucket_keep};
+                         .bucket_keep = options_.bucket_keep,
+                         .backup_interval = options_.backup_interval};
   if (wiped != wipes_.end()) {  // joins like a new one, wherever it is let in
     for (const NodeId other : ids()) {
       if (other != id) options.join.push_back(address_of(other));

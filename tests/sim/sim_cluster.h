@@ -19,6 +19,7 @@ struct SimClusterOptions {
   SyncPolicy fsync = {};
   bucket::SimBucket* bucket = nullptr;
   io::Duration bucket_keep{0};
+  io::Duration backup_interval = std::chrono::seconds(1);
 };
 
 class SimCluster {

@@ -186,7 +186,7 @@ Status SimNode::open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint
 void SimNode::open_archive(bucket::Bucket& bucket) {
   const archive::Options options{.self = options_.id,
                                  .location = "/bucket",
-                                 .interval = std::chrono::seconds(1),
+                                 .interval = options_.backup_interval,
                                  .keep = options_.bucket_keep,
                                  .cache_bytes = kSimCacheBytes};
   archive_ = std::make_unique<archive::NodeArchive>(

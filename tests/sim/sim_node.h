@@ -49,6 +49,7 @@ struct SimNodeOptions {
   io::Duration clock_ahead{0};  ///< of the system clock
   bucket::SimBucket* bucket = nullptr;
   io::Duration bucket_keep{0};
+  io::Duration backup_interval = std::chrono::seconds(1);
 };
 
 std::string address_of(NodeId node);

@@ -16,6 +16,10 @@ inline constexpr int kMaxUnconfirmedCopies = 256;
 
 /// The latest claim has begun and is not confirmed. No other can begin.
 inline bool claim_in_flight(const ArchiveState& state) { return state.claim().index() > state.confirmed(); }
+/// The bucket has refused it for a while, but can be listed: it may be full. Listings then stand in for claims.
+inline bool claim_is_stuck(const ArchiveState& state) {
+  return claim_in_flight(state) && state.unrivalled() >= state.claim().index();
+}
 
 /// Not 0. It differs even between two processes that were resumed from one image of their memory.
 std::uint64_t unique_random(io::Loop& loop);

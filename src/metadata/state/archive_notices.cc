@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include "metadata/state/archive.h"
+#include "metadata/state/archive_claims.h"
 
 namespace walrus::metadata {
 
@@ -20,6 +21,11 @@ std::vector<std::string> bucket_notices(const View& view) {
   const ArchiveState& state = view.archive().state;
   std::vector<std::string> notices;
   if (state.has_fork()) notices.push_back(fork_notice(state.fork(), state.timeline()));
+  if (claim_is_stuck(state) && bucket_is_usable(view)) {
+    notices.emplace_back(
+        "The bucket can be read but takes no writes, so nothing new is backed up. If it is full, give it more room, or "
+        "lower --bucket-keep-s on all nodes to delete old checkpoints.");
+  }
   for (const std::string& hold : state.holds()) {
     notices.push_back(
         fmt::format("Nothing is deleted from the bucket while {:016x}/holds/{} exists. If the copy or restored cluster "

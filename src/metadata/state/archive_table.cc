@@ -277,6 +277,13 @@ Status change_archive(Draft& draft, Version index, const ChangeArchive& command)
     case ChangeArchive::kRequestCheckpoint:
       draft.archive_for_writing().state.set_last_requested(index);
       return {};
+    case ChangeArchive::kWatchMs:
+      draft.archive_for_writing().state.set_watch_ms(command.watch_ms());
+      return {};
+    case ChangeArchive::kUnrivalled:
+      draft.archive_for_writing().state.set_unrivalled(
+          std::max(draft.archive().state.unrivalled(), command.unrivalled()));
+      return {};
     case ChangeArchive::kRestore:
     case ChangeArchive::KIND_NOT_SET:
       break;
