@@ -2,26 +2,23 @@
 
 #include <fmt/core.h>
 
+#include "archive/missing_uploads.h"
 #include "backup/layout.h"
 
 namespace walrus::archive {
 namespace {
 
 constexpr auto kRequestPoll = std::chrono::milliseconds(50);
+constexpr auto kSearchPause = std::chrono::seconds(1);
 /// Longer than the pause between two probes, so that the report of an outage that has ended does not count.
 constexpr auto kOutageTimeout = std::chrono::seconds(15);
 
-}  // namespace
-
-io::Flow<Result<std::string>> request_checkpoint(const Context& context, io::Duration timeout) {
-  if (context.metadata.view()->archive().state.drill()) {
-    co_return fail(ErrorCode::kRefused, "this is a drill, which never writes to the bucket");
-  }
-  const io::TimePoint began = context.loop.now();
+io::Flow<Result<std::string>> await_checkpoint(const Context& context, io::TimePoint deadline) {
   metadata::ChangeArchive change;
   change.set_request_checkpoint(true);
+  io::TimePoint reached = context.loop.now();
   WALRUS_CO_ASSIGN(const metadata::Version requested, co_await context.propose(change));
-  for (io::TimePoint reached = began;; co_await io::delay(context.loop, kRequestPoll)) {
+  for (;; co_await io::delay(context.loop, kRequestPoll)) {
     const metadata::ViewPtr view = context.metadata.view();
     const metadata::ArchiveState& state = view->archive().state;
     if (state.last_complete() > requested) {
@@ -34,11 +31,29 @@ io::Flow<Result<std::string>> request_checkpoint(const Context& context, io::Dur
     if (now - reached >= kOutageTimeout) {
       co_return fail(ErrorCode::kUnavailable, "no checkpoint can be taken: " + error);
     }
-    if (now - began < timeout) continue;
+    if (now < deadline) continue;
     const char* const otherwise = !context.metadata.in_contact() ? "this node has lost contact with the cluster"
                                   : state.in_flight() != 0       ? "its uploads go on; ask again, with a longer wait"
                                                                  : "it has not begun; ask again, with a longer wait";
     co_return fail(ErrorCode::kTimedOut, "the checkpoint is not complete yet: " + (error.empty() ? otherwise : error));
+  }
+}
+
+}  // namespace
+
+io::Flow<Result<std::string>> request_checkpoint(const Context& context, io::Duration timeout) {
+  if (context.metadata.view()->archive().state.drill()) {
+    co_return fail(ErrorCode::kRefused, "this is a drill, which never writes to the bucket");
+  }
+  const io::TimePoint deadline = context.loop.now() + timeout;
+  for (;; co_await io::delay(context.loop, kSearchPause)) {
+    WALRUS_CO_ASSIGN(std::string text, co_await await_checkpoint(context, deadline));
+    const Status found = co_await expect_all_uploads(context, deadline);
+    if (found) co_return text;
+    if (found.error().code == ErrorCode::kRefused) co_return fail(found.error());
+    if (context.loop.now() + kSearchPause >= deadline) {
+      co_return fail(ErrorCode::kTimedOut, "the checkpoint is not known to be complete: " + found.error().detail);
+    }
   }
 }
 

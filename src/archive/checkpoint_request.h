@@ -1,7 +1,8 @@
-// Has the cluster take a checkpoint now, and waits until one that began after the call is complete. Works on any node.
+// Has the cluster take a checkpoint now, and waits until one that began after the call is complete and the bucket
+// lists all its objects. Works on any node.
 //
-// Failure: kRefused if the cluster takes no checkpoints; kUnavailable if the bucket stays out of reach; kTimedOut. The
-// last two name the cause, and the cluster keeps trying. Loop thread only.
+// Failure: kRefused if the cluster takes no checkpoints, or if evicted records are gone; kUnavailable if the bucket
+// stays out of reach; kTimedOut. The last two name the cause, and the cluster keeps trying. Loop thread only.
 #pragma once
 
 #include <string>

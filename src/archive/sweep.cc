@@ -7,9 +7,9 @@
 #include <set>
 
 #include "archive/claim.h"
+#include "archive/missing_uploads.h"
 #include "backup/catalog.h"
 #include "backup/upload_index.h"
-#include "base/log.h"
 #include "metadata/state/archive_claims.h"
 
 namespace walrus::archive {
@@ -165,16 +165,7 @@ class Sweep {
             fail(ErrorCode::kNotFound, fmt::format("objects are missing in {}, and no node has their records", folder));
         continue;
       }
-      metadata::ChangeArchive change;
-      metadata::Upload& nothing = *change.mutable_upload();
-      nothing.set_timeline(timeline_);
-      nothing.set_partition(segment->upload->partition());
-      nothing.set_segment(segment->id.value());
-      nothing.set_version(view_->version());
-      nothing.set_end(segment->base.value());
-      if (co_await context_.propose(change)) {
-        log::warn("bucket: objects are missing in {}; the segment is uploaded again", folder);
-      }
+      (void)co_await upload_again(context_, *view_, *segment);  // or the next sweep does
     }
     co_return outcome;
   }

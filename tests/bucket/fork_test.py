@@ -53,6 +53,17 @@ class ForkTest(BucketCase):
         self.assertIn("restored from a partial checkpoint", listed)
         self.assertNotIn("continues", listed)
 
+    def test_a_request_for_a_checkpoint_fails_while_evicted_records_are_gone(self):
+        node = self.start("--bucket", self.bucket)
+        self.tiered(node, "t")
+        self.cli(node, "bucket", "checkpoint")
+        next(self.bucket.glob("*/data/*/0/*.1")).unlink()
+        failed = self.try_cli(node, "bucket", "checkpoint")
+        self.assertEqual((failed.returncode, failed.stdout), (1, ""))
+        self.assertIn("topic t partition 0 before offset 1.", failed.stderr)
+        Client([node]).ask("TRIM t 1")
+        self.cli(node, "bucket", "checkpoint")
+
     def test_a_planned_move_through_any_node_loses_nothing(self):
         nodes = self.start_cluster(3, "--bucket", self.bucket)
         self.cli(nodes[0], "topic", "create", "t")

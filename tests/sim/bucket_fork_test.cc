@@ -264,6 +264,16 @@ TEST(SimulatedFork, ACopyWithAShortWindowWaitsUntilTheRunningOriginalHasLooked) 
   original.expect_written("t");
 }
 
+TEST(SimulatedFork, ARequestedCheckpointHasWhatTheBucketHadLostUploadedAgain) {
+  BucketSite site(15, 1, 72h, 1h);
+  site.order("REGISTER t segment_entries=2");
+  site.fill("t", 5);
+  ASSERT_EQ(site.request_checkpoint(NodeId(1), 60s), "OK");
+  ASSERT_GT(std::erase_if(site.bucket.objects, [](const auto& each) { return each.first.ends_with(".1"); }), 0U);
+  ASSERT_EQ(site.request_checkpoint(NodeId(1), 60s), "OK");
+  BucketSite(site, site.kept_checkpoints().back()).expect_numbered("t", 0, 5);
+}
+
 TEST(SimulatedFork, NoUploadIsEvictedBeforeALaterClaim) {
   BucketSite site(10, 1, kWindow);
   site.bucket.refuses = [](const auto& request) { return request.key.contains("/data/"); };
