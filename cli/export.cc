@@ -16,6 +16,7 @@
 #include "cli/missing_offsets.h"
 #include "cli/node_directory.h"
 #include "cli/one_off.h"
+#include "cli/store_catalog.h"
 #include "io/posix_disk.h"
 #include "metadata/service/stored_view.h"
 #include "metadata/state/transactions.h"
@@ -157,10 +158,12 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
     return fail(ErrorCode::kNotFound, directory + " has no topic " + only);
   }
   WALRUS_ASSIGN(storage::OfflineReader reader, storage::OfflineReader::open(disk, directory));
-  bool whole = stored.has_value();
+  const auto catalog = read_store_catalog(reader);
+  if (!catalog) print_error("the store's catalog cannot be read: " + catalog.error().message());
+  bool whole = stored && catalog;
   const std::vector<storage::SegmentKey> keys = current_segments(reader.segments(), *view);
   StoredOutcomes outcomes(reader, keys);
-  MissingOffsets missing(view, owner_of(disk, directory).value_or(NodeId()));
+  MissingOffsets missing(view, owner_of(disk, directory).value_or(NodeId()), catalog.value_or(std::nullopt));
   const auto is_wanted = [&](const metadata::PartitionInfo* partition) {
     return only.empty() || (partition != nullptr && (partition->name == only || partition->topic->name == only));
   };

@@ -85,8 +85,38 @@ std::vector<MissingOffsets::Gap> MissingOffsets::gaps_of(const metadata::Partiti
   return gaps;
 }
 
+std::vector<MissingOffsets::Range> MissingOffsets::gaps_of(PartitionId id, const embed::Catalog::Topic& topic) const {
+  std::vector<Range> gaps;
+  Offset next = topic.start;
+  for (std::size_t i = 0; i < topic.segments.size(); ++i) {
+    const auto read = read_.find({id, topic.segments[i].id});
+    if (read == read_.end()) continue;
+    const Offset end = i + 1 < topic.segments.size() ? topic.segments[i + 1].base : kAnyEnd;
+    for (const Range& range : read->second.ranges) {
+      if (range.from >= end) break;
+      if (next < range.from) gaps.push_back({next, range.from});
+      next = std::max(next, std::min(range.end, end));
+    }
+  }
+  Offset known = topic.segments.empty() ? next : topic.segments.back().base;
+  for (const auto& [name, position] : topic.cursors) known = std::max(known, position);
+  if (next < known) gaps.push_back({next, known});
+  return gaps;
+}
+
+std::vector<std::string> MissingOffsets::find_in_store(const embed::Catalog& catalog) const {
+  std::vector<std::string> lines;
+  for (const auto& [id, topic] : catalog.topics()) {
+    for (const Range& gap : gaps_of(id, topic)) {
+      lines.push_back(fmt::format("topic {} with id {}: {}", topic.name, id, missing_text(gap.from, gap.end)));
+    }
+  }
+  return lines;
+}
+
 std::vector<std::string> MissingOffsets::find(
     const std::function<bool(const metadata::PartitionInfo*)>& is_wanted) const {
+  if (catalog_) return find_in_store(*catalog_);
   std::map<std::pair<std::string, std::uint32_t>, metadata::PartitionPtr> partitions;
   for (const auto& bucket : view_->buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
@@ -101,8 +131,9 @@ std::vector<std::string> MissingOffsets::find(
     }
   }
   // Without metadata, only the gaps between batches show.
-  if (node_ != NodeId() && view_->nodes().empty() && !read_.empty()) {
-    lines.emplace_back("the node's metadata is missing, so whole topics, or their first and last offsets, may be, too");
+  if (view_->nodes().empty() && !read_.empty()) {
+    lines.push_back(fmt::format("the {} is missing, so whole topics, or their first and last offsets, may be, too",
+                                node_ != NodeId() ? "node's metadata" : "store's catalog"));
   }
   std::map<PartitionId, std::vector<Range>> unknown;
   for (const auto& [key, read] : read_) {
@@ -122,6 +153,14 @@ std::vector<std::string> MissingOffsets::find(
 }
 
 std::string MissingOffsets::doubt() const {
+  if (catalog_) {
+    for (const auto& [id, topic] : catalog_->topics()) {
+      if (topic.segments.empty() || read_.contains({id, topic.segments.back().id})) continue;
+      return fmt::format(
+          "An open segment without records, as that of topic {} from offset {}, is either empty or has lost its file.",
+          topic.name, topic.segments.back().base);
+    }
+  }
   const auto nodes = std::ranges::count_if(
       view_->nodes(), [](const auto& node) { return node.second.state != metadata::NodeState::kRemoved; });
   if (nodes < 2) return {};

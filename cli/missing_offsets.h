@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,13 +13,15 @@
 #include "metadata/state/view.h"
 #include "storage/record_batch.h"
 #include "storage/segment.h"
+#include "store/catalog.h"
 
 namespace walrus::cli {
 
 class MissingOffsets {
  public:
-  /// `view` and `node` are those of the directory; empty and 0 if it has none.
-  MissingOffsets(metadata::ViewPtr view, NodeId node) : view_(std::move(view)), node_(node) {}
+  /// `view` and `node` are those of the directory; empty and 0 if it has none. An embedded store has a `catalog`.
+  MissingOffsets(metadata::ViewPtr view, NodeId node, std::optional<embed::Catalog> catalog)
+      : view_(std::move(view)), node_(node), catalog_(std::move(catalog)) {}
 
   /// The batches of a segment in their order.
   void add(storage::SegmentKey key, const storage::BatchHeader& batch);
@@ -43,10 +46,13 @@ class MissingOffsets {
   };
 
   std::vector<Gap> gaps_of(const metadata::PartitionInfo& partition) const;
+  std::vector<Range> gaps_of(PartitionId id, const embed::Catalog::Topic& topic) const;
+  std::vector<std::string> find_in_store(const embed::Catalog& catalog) const;
   std::string place_of(const metadata::SegmentInfo& segment) const;
 
   const metadata::ViewPtr view_;
   const NodeId node_;
+  const std::optional<embed::Catalog> catalog_;
   std::map<storage::SegmentKey, Read> read_;
 };
 

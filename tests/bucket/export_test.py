@@ -1,8 +1,10 @@
 """walrus-cli export names every offset that a directory lacks, and no other."""
 
 import json
+import os
 import re
 import shutil
+import subprocess
 
 import confluent_kafka
 
@@ -80,6 +82,26 @@ class ExportTest(BucketCase):
         self.assertEqual(self.expect_accounted(node, 35, "offsets 30 to 34")[-5:], list(range(30, 35)))
         shutil.rmtree(self.folder / "node_1" / "raft")
         self.assertRegex(self.export(node).stderr, r"metadata is missing.*\n.*topic with id \d+: offsets 14 to 19 are missing")
+
+    def test_missing_files_of_an_embedded_store_are_named(self):
+        """It has offsets 30 to 249 in segments of 100, and a cursor at 120."""
+        for mode in ("stopped", "killed"):
+            subprocess.run([os.environ["STORE_PROGRAM"], self.folder / mode, mode], timeout=60)
+            done = self.try_cli(self.node(1), "export", self.folder / mode / "default")
+            self.assertEqual((done.returncode, done.stderr, json.loads(done.stdout.splitlines()[-1])["offset"]), (0, "", 249))
+        for files, words in (("1/0.*", "topic orders with id 1: offsets 30 to 99 are"), ("1/[12].*", "offsets 100 to 199 are"),
+                             ("1/*", "offsets 30 to 199 are"), ("0/*", "catalog is missing")):
+            store = shutil.copytree(self.folder / "stopped" / "default", self.folder / "store")
+            for path in store.glob(f"topics/{files}"):
+                path.unlink()
+            done = self.try_cli(self.node(1), "export", store)
+            self.assertEqual(done.returncode, 1, files)
+            self.assertIn(words, done.stderr)
+            self.assertEqual(self.try_cli(self.node(1), "export", store, "--allow-missing").returncode, 0)
+            shutil.rmtree(store)
+        for path in self.folder.glob("stopped/default/topics/1/2.*"):
+            path.unlink()
+        self.assertIn("from offset 200, is either empty or", self.try_cli(self.node(1), "export", self.folder / "stopped" / "default").stderr)
 
     def test_a_replica_with_other_records_is_named(self):
         node = self.start()
