@@ -101,7 +101,8 @@ class ExportTest(BucketCase):
             shutil.rmtree(store)
         for path in self.folder.glob("stopped/default/topics/1/2.*"):
             path.unlink()
-        self.assertIn("from offset 200, is either empty or", self.try_cli(self.node(1), "export", self.folder / "stopped" / "default").stderr)
+        done = self.try_cli(self.node(1), "export", self.folder / "stopped" / "default")
+        self.assertIn("from offset 200, is either empty or", done.stderr)
 
     def test_a_replica_with_other_records_is_named(self):
         node = self.start()
