@@ -74,7 +74,10 @@ io::Flow<Status> claim_timeline(const Context& context, backup::Timeline timelin
                !begun) {
       step = fail(begun.error());
     }
-    if (!step && step.error().code != ErrorCode::kConflict) co_return step;
+    if (step || step.error().code == ErrorCode::kConflict) continue;
+    // Two flows that write one claim to a directory can disturb each other. It is enough that one succeeds.
+    const bool overtaken = context.metadata.view()->archive().state.confirmed() > state.confirmed();
+    if (!overtaken || step.error().code == ErrorCode::kFenced) co_return step;
   }
   co_return fail(ErrorCode::kConflict);
 }
