@@ -13,7 +13,7 @@ Result<std::optional<embed::Catalog>> read_store_catalog(storage::OfflineReader&
   // Each segment begins with the whole catalog, so the last one that has records counts.
   for (const storage::SegmentKey key : keys | std::views::reverse) {
     if (key.partition != PartitionId() || catalog) continue;
-    WALRUS_TRY(reader.read(key, [&](const SharedBytes& batch) -> Status {
+    const Status read = reader.read(key, [&](const SharedBytes& batch) -> Status {
       if (!catalog) catalog.emplace();
       for (storage::BatchReader records(batch.view());;) {
         WALRUS_ASSIGN(const auto record, records.next());
@@ -21,7 +21,8 @@ Result<std::optional<embed::Catalog>> read_store_catalog(storage::OfflineReader&
         WALRUS_ASSIGN(const embed::catalog::Record decoded, embed::catalog::decode(record->value));
         WALRUS_TRY(catalog->apply(decoded));
       }
-    }));
+    });
+    WALRUS_TRY(read);
   }
   return catalog;
 }
