@@ -75,7 +75,8 @@ class Acquisition {
   void grant(WorkQueue::Run run) {
     std::vector<AcquiredRange>& acquired = response_.acquired;
     Offset offset = run.first;
-    for (const std::uint32_t attempts : queue_.grant(run, now_ms_ + queue_.settings().lease_ms, call_.share.holder)) {
+    const std::int64_t until_ms = now_ms_ + queue_.settings().lease_ms;
+    for (const std::uint32_t attempts : queue_.grant(run, until_ms, call_.share.holder, call_.queue.busy)) {
       if (acquired.empty() || acquired.back().last + 1 != offset || acquired.back().attempts != attempts) {
         acquired.push_back({.first = offset, .last = offset, .attempts = attempts});
       }

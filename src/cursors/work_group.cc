@@ -241,7 +241,7 @@ void WorkGroup::grant(WorkQueue::Run run, PendingRead lease, storage::Batches ba
                          .next = run.first + run.count,
                          .end = readable_end(),
                          .batches = std::move(batches),
-                         .attempts = queue_.grant(run, until)};
+                         .attempts = queue_.grant(run, until, {}, lease.call.queue.busy)};
   group_.context().call_at(time_of(until));
   lease.done(std::move(response));
 }

@@ -146,7 +146,8 @@ std::optional<WorkQueue::Run> WorkQueue::next_run(std::int64_t now_ms, std::uint
   return run.count > 0 ? std::optional(run) : std::nullopt;
 }
 
-std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder) {
+std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder, bool busy) {
+  const bool alone = run.count == 1 && !busy;  // then a lower limit may make it the last
   none_expires_before_ = std::min(none_expires_before_, until_ms);
   std::vector<std::uint32_t> attempts;
   attempts.reserve(run.count);
@@ -155,7 +156,7 @@ std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, meta
     attempts.push_back(next_attempt(offset));
     failures_.erase(offset);
     leases_.emplace_hint(leases_.end(), offset,
-                         Lease{until_ms, attempts.back(), holder, !settings_.is_last(attempts.back())});
+                         Lease{until_ms, attempts.back(), holder, !alone && !settings_.is_last(attempts.back())});
   }
   if (next_ == run.first) next_ += run.count;
   while (leases_.contains(next_) || failures_.contains(next_) || done(next_)) next_ = next_after(next_);

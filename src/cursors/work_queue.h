@@ -55,8 +55,9 @@ class WorkQueue {
     return attempt > 1 && settings_.is_last(attempt);
   }
   /// Puts a run on lease; how often each record has been delivered, this time included. REQUIRES: next_run() has
-  /// returned it, and the queue has not changed since.
-  std::vector<std::uint32_t> grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder = {});
+  /// returned it, and the queue has not changed since. `busy`: the worker may have other records, too.
+  std::vector<std::uint32_t> grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder = {},
+                                   bool busy = false);
 
   /// False for a record that was never delivered while too many others are done out of order.
   bool can_ack(Offset offset) const;
