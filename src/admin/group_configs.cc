@@ -129,8 +129,9 @@ Status authorize_reading(const Call& call, const metadata::View& view, std::stri
 }
 
 Status authorize_dead_topic(const Call& call, const metadata::View& view, std::string_view dead) {
-  if (call.authorizer != nullptr)
+  if (call.authorizer != nullptr) {
     WALRUS_TRY(call.authorizer->check(*call.caller, access::Action::kWriteDeadLetters, dead));
+  }
   WALRUS_TRY(check_dead_topic(view, dead));
   return authorize_reading(call, view, dead);
 }

@@ -135,8 +135,9 @@ bool AssignedGroup::topics_differ_in(const metadata::View& view) const {
 
 std::size_t AssignedGroup::partitions_added_in(const metadata::View& view) const {
   std::size_t added = 0;
-  for (const auto& [name, topic] : topics)
+  for (const auto& [name, topic] : topics) {
     added += std::max(topic_in(view, name).partitions, topic.partitions) - topic.partitions;
+  }
   return added;
 }
 
