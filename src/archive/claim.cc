@@ -23,7 +23,7 @@ io::Flow<Status> expect_own(const Context& context, backup::Timeline timeline, s
     const auto foreign = std::ranges::find_if(names, [&](const Name& name) { return is_foreign(name, state); });
     if (foreign == names.end()) co_return Status();
     if (current) co_return fail(ErrorCode::kFenced, "another cluster has written " + foreign->key());
-    WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context.metadata.barrier(std::move(done)); }));
+    WALRUS_CO_TRY(co_await context.barrier());
   }
 }
 

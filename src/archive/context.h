@@ -48,6 +48,10 @@ struct Context {
     WALRUS_CO_TRY(metadata::outcome_of(applied));
     co_return applied->version;
   }
+  /// Afterwards the view has all that was committed before the call.
+  io::Flow<Status> barrier() const {
+    co_return co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); });
+  }
 };
 
 /// Gets the outcome of each attempt at one kind of work, for `status`.

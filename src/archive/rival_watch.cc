@@ -34,7 +34,7 @@ io::Flow<Status> RivalWatch::look(backup::Timeline timeline) {
   const io::TimePoint now = context_.loop.now();
   if (context_.metadata.view()->level() < metadata::kClaimLevel || now < next_look_) co_return Status();
   // The view may still be replaying the log.
-  WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context_.metadata.barrier(std::move(done)); }));
+  WALRUS_CO_TRY(co_await context_.barrier());
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::ArchiveState& state = view->archive().state;
   if (state.watch_ms() < own_watch_ms()) WALRUS_CO_TRY(co_await store_own_watch());
@@ -51,7 +51,7 @@ io::Flow<Status> RivalWatch::look(backup::Timeline timeline) {
 
 io::Flow<Status> RivalWatch::await_rivals(backup::Timeline timeline) {
   if (awaited_ || context_.metadata.view()->level() < metadata::kClaimLevel) co_return Status();
-  WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context_.metadata.barrier(std::move(done)); }));
+  WALRUS_CO_TRY(co_await context_.barrier());
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::ArchiveState& state = view->archive().state;
   if (metadata::claim_is_stuck(state)) co_return Status();

@@ -60,7 +60,7 @@ io::Flow<Status> begin_timeline(const Context& context, backup::Timeline timelin
 /// It does not wait for objects that are missing: they will not come back, and the other records need a backup.
 io::Flow<Status> fork_timeline(const Context& context, backup::Timeline timeline, metadata::Fork fork) {
   // On a node that lags, the holds would be for a timeline that never begins.
-  WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context.metadata.barrier(std::move(done)); }));
+  WALRUS_CO_TRY(co_await context.barrier());
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::ArchiveState& state = view->archive().state;
   if (state.timeline() != fork.left() || (fork.copied() && !metadata::runs_on_copies(*view))) {

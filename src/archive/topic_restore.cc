@@ -107,7 +107,7 @@ io::Flow<Status> propose_in_pieces(const Context& context, std::string bytes) {
 }  // namespace
 
 io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request) {
-  WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context.metadata.barrier(std::move(done)); }));
+  WALRUS_CO_TRY(co_await context.barrier());
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::ArchiveState& state = view->archive().state;
   if (state.location() != context.options.location) {
