@@ -9,19 +9,7 @@ namespace {
 
 class BucketDirectories : public SegmentsFixture {
  protected:
-  BucketDirectories() {
-    for (std::uint64_t node = 1; node <= 5; ++node) {
-      Command command;
-      command.mutable_upsert_node()->set_node_id(node);
-      command.mutable_upsert_node()->set_disk_id(uuid_bytes(Uuid(node, node)));
-      command.mutable_upsert_node()->set_raft_id(100 + node);
-      command.mutable_upsert_node()->set_level(kClaimLevel);
-      EXPECT_TRUE(apply(command));
-    }
-    Command command;
-    command.mutable_raise_level()->set_level(kClaimLevel);
-    EXPECT_TRUE(apply(command));
-  }
+  BucketDirectories() { upgrade_to(kClaimLevel); }
 
   void report(std::uint64_t node, std::int64_t born_ns) {
     Command command;

@@ -17,20 +17,6 @@ namespace {
 
 class LeaderEpochs : public SegmentsFixture {
  protected:
-  void raise_level() {
-    for (std::uint64_t node = 1; node <= 5; ++node) {
-      Command command;
-      auto& upsert = *command.mutable_upsert_node();
-      upsert.set_node_id(node);
-      upsert.set_disk_id(uuid_bytes(Uuid(node, node)));
-      upsert.set_raft_id(100 + node);
-      upsert.set_level(kKnownLevel);
-      ASSERT_TRUE(apply(command));
-    }
-    Command command;
-    command.mutable_raise_level()->set_level(kKnownLevel);
-    ASSERT_TRUE(apply(command));
-  }
   std::uint64_t leader() { return topic()->last().leader.value(); }
   void roll_at(std::uint64_t end) { ASSERT_TRUE(roll(end, {leader()}, {})); }
   void begin_failover() { ASSERT_TRUE(begin_seal(topic()->last().epoch, leader())); }
@@ -62,7 +48,7 @@ class LeaderEpochs : public SegmentsFixture {
 };
 
 TEST_F(LeaderEpochs, OfAnIntactLogHaveNoEnd) {
-  raise_level();
+  upgrade_to(kKnownLevel);
   create(3);
   roll_at(10);
   fail_over(20, false);
@@ -73,7 +59,7 @@ TEST_F(LeaderEpochs, OfAnIntactLogHaveNoEnd) {
 }
 
 TEST_F(LeaderEpochs, OfADeletedTopicEndWhereItsSuccessorBegins) {
-  raise_level();
+  upgrade_to(kKnownLevel);
   const auto create_again = [this] {
     Command command;
     command.mutable_delete_topic()->set_topic_id(topic()->id.value());
@@ -93,7 +79,7 @@ TEST_F(LeaderEpochs, OfADeletedTopicEndWhereItsSuccessorBegins) {
 }
 
 TEST_F(LeaderEpochs, EndAtTheNextTruncation) {
-  raise_level();
+  upgrade_to(kKnownLevel);
   create(3);
   roll_at(10);
   fail_over(15, true);
@@ -109,7 +95,7 @@ TEST_F(LeaderEpochs, EndAtTheNextTruncation) {
 }
 
 TEST_F(LeaderEpochs, HaveNoAnswerWhileTheEndIsBeingFound) {
-  raise_level();
+  upgrade_to(kKnownLevel);
   create(3);
   begin_failover();
   EXPECT_EQ(end_of(0).error().code, ErrorCode::kUnavailable);
@@ -121,7 +107,7 @@ TEST_F(LeaderEpochs, OfAnOlderVersionEndWithTheirSegments) {
   fail_over(15, true);
   EXPECT_TRUE(topic()->truncations.empty()) << "older programs would have another state";
   for (const bool raised : {false, true}) {
-    if (raised) raise_level();
+    if (raised) upgrade_to(kKnownLevel);
     EXPECT_EQ(end_of(0), Offset(10));
     EXPECT_EQ(end_of(1), Offset(15));
     EXPECT_EQ(end_of(2), kNoEpochEnd);
@@ -131,7 +117,7 @@ TEST_F(LeaderEpochs, OfAnOlderVersionEndWithTheirSegments) {
 }
 
 TEST_F(LeaderEpochs, OfALostStateEndWhereTheOpenSegmentIsSealed) {
-  raise_level();
+  upgrade_to(kKnownLevel);
   create(3);
   fail_over(5, true);
   Snapshot snapshot;
@@ -154,7 +140,7 @@ TEST_F(LeaderEpochs, TellAConsumerOfATruncationExactlyIfItHasReadPastOne) {
     bool outlived_truncation = false;
   };
   std::mt19937_64 random(test_seed());
-  raise_level();
+  upgrade_to(kKnownLevel);
   create(3);
   std::vector<Consumer> consumers;
   for (int step = 0; step < 200; ++step) {

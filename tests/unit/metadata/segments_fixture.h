@@ -19,17 +19,25 @@ inline std::vector<NodeId> ids(std::initializer_list<std::uint64_t> numbers) {
 
 class SegmentsFixture : public testing::Test {
  protected:
-  SegmentsFixture() {
+  SegmentsFixture() { upsert_nodes(0); }
+
+  void upsert_nodes(std::uint32_t level) {
     for (std::uint64_t node = 1; node <= 5; ++node) {
       Command command;
       auto& upsert = *command.mutable_upsert_node();
       upsert.set_node_id(node);
       upsert.set_disk_id(uuid_bytes(Uuid(node, node)));
       upsert.set_raft_id(100 + node);
+      upsert.set_level(level);
       EXPECT_TRUE(apply(command));
     }
   }
-
+  void upgrade_to(std::uint32_t level) {
+    upsert_nodes(level);
+    Command command;
+    command.mutable_raise_level()->set_level(level);
+    ASSERT_TRUE(apply(command));
+  }
   Status apply(const Command& command) {
     Status status = state_.apply(++index_, command);
     EXPECT_EQ(state_.broken_invariant(), "");
