@@ -24,7 +24,7 @@ include(WalrusPackage)
 
 set(parts src/base)
 if(store IN_LIST WALRUS_COMPONENTS)
-  list(APPEND parts src/io src/storage src/store)
+  list(APPEND parts src/io src/storage src/embedded)
 endif()
 if(client IN_LIST WALRUS_COMPONENTS)
   list(APPEND parts src/security src/protocol client)

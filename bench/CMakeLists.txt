@@ -1,4 +1,4 @@
-walrus_module(bench COLD PUBLIC walrus_client walrus_protocol PRIVATE walrus_base walrus_security walrus_store Threads::Threads CLI11::CLI11
+walrus_module(bench COLD PUBLIC walrus_client walrus_protocol PRIVATE walrus_base walrus_security walrus_embedded Threads::Threads CLI11::CLI11
   nlohmann_json::nlohmann_json PkgConfig::URING)
 get_target_property(sources walrus_bench SOURCES)
 list(FILTER sources EXCLUDE REGEX "/(micro|kafka)/")  # programs of their own

@@ -85,7 +85,8 @@ std::vector<MissingOffsets::Gap> MissingOffsets::gaps_of(const metadata::Partiti
   return gaps;
 }
 
-std::vector<MissingOffsets::Range> MissingOffsets::gaps_of(PartitionId id, const embed::Catalog::Topic& topic) const {
+std::vector<MissingOffsets::Range> MissingOffsets::gaps_of(PartitionId id,
+                                                           const embedded::Catalog::Topic& topic) const {
   std::vector<Range> gaps;
   Offset next = topic.start;
   for (std::size_t i = 0; i < topic.segments.size(); ++i) {
@@ -104,7 +105,7 @@ std::vector<MissingOffsets::Range> MissingOffsets::gaps_of(PartitionId id, const
   return gaps;
 }
 
-std::vector<std::string> MissingOffsets::find_in_store(const embed::Catalog& catalog) const {
+std::vector<std::string> MissingOffsets::find_in_store(const embedded::Catalog& catalog) const {
   std::vector<std::string> lines;
   for (const auto& [id, topic] : catalog.topics()) {
     for (const Range& gap : gaps_of(id, topic)) {

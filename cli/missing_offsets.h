@@ -10,17 +10,17 @@
 #include <utility>
 #include <vector>
 
+#include "embedded/catalog.h"
 #include "metadata/state/view.h"
 #include "storage/record_batch.h"
 #include "storage/segment.h"
-#include "store/catalog.h"
 
 namespace walrus::cli {
 
 class MissingOffsets {
  public:
   /// `view` and `node` are those of the directory; empty and 0 if it has none. An embedded store has a `catalog`.
-  MissingOffsets(metadata::ViewPtr view, NodeId node, std::optional<embed::Catalog> catalog)
+  MissingOffsets(metadata::ViewPtr view, NodeId node, std::optional<embedded::Catalog> catalog)
       : view_(std::move(view)), node_(node), catalog_(std::move(catalog)) {}
 
   /// The batches of a segment in their order.
@@ -46,13 +46,13 @@ class MissingOffsets {
   };
 
   std::vector<Gap> gaps_of(const metadata::PartitionInfo& partition) const;
-  std::vector<Range> gaps_of(PartitionId id, const embed::Catalog::Topic& topic) const;
-  std::vector<std::string> find_in_store(const embed::Catalog& catalog) const;
+  std::vector<Range> gaps_of(PartitionId id, const embedded::Catalog::Topic& topic) const;
+  std::vector<std::string> find_in_store(const embedded::Catalog& catalog) const;
   std::string place_of(const metadata::SegmentInfo& segment) const;
 
   const metadata::ViewPtr view_;
   const NodeId node_;
-  const std::optional<embed::Catalog> catalog_;
+  const std::optional<embedded::Catalog> catalog_;
   std::map<storage::SegmentKey, Read> read_;
 };
 

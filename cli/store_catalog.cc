@@ -7,9 +7,9 @@
 
 namespace walrus::cli {
 
-Result<std::optional<embed::Catalog>> read_store_catalog(storage::OfflineReader& reader) {
+Result<std::optional<embedded::Catalog>> read_store_catalog(storage::OfflineReader& reader) {
   const std::vector<storage::SegmentKey> keys = reader.segments();
-  std::optional<embed::Catalog> catalog;
+  std::optional<embedded::Catalog> catalog;
   // Each segment begins with the whole catalog, so the last one that has records counts.
   for (const storage::SegmentKey key : keys | std::views::reverse) {
     if (key.partition != PartitionId() || catalog) continue;
@@ -18,7 +18,7 @@ Result<std::optional<embed::Catalog>> read_store_catalog(storage::OfflineReader&
       for (storage::BatchReader records(batch.view());;) {
         WALRUS_ASSIGN(const auto record, records.next());
         if (!record) return {};
-        WALRUS_ASSIGN(const embed::catalog::Record decoded, embed::catalog::decode(record->value));
+        WALRUS_ASSIGN(const embedded::catalog::Record decoded, embedded::catalog::decode(record->value));
         WALRUS_TRY(catalog->apply(decoded));
       }
     });

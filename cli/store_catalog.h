@@ -3,12 +3,12 @@
 
 #include <optional>
 
+#include "embedded/catalog.h"
 #include "storage/offline_reader.h"
-#include "store/catalog.h"
 
 namespace walrus::cli {
 
 /// Nothing if the directory has none, as that of a node.
-Result<std::optional<embed::Catalog>> read_store_catalog(storage::OfflineReader& reader);
+Result<std::optional<embedded::Catalog>> read_store_catalog(storage::OfflineReader& reader);
 
 }  // namespace walrus::cli

@@ -13,12 +13,12 @@
 
 #include "walrus/result.h"
 
-namespace walrus::embed {
+namespace walrus::embedded {
 class Engine;
 class Topic;
 struct ReadBatches;
 class ReadAhead;
-}  // namespace walrus::embed
+}  // namespace walrus::embedded
 
 namespace walrus::store {
 
@@ -54,7 +54,7 @@ class Records {
     friend class Records;
     void next_batch();
 
-    const embed::ReadBatches* records_ = nullptr;  // null: at the end
+    const embedded::ReadBatches* records_ = nullptr;  // null: at the end
     std::size_t next_batch_ = 0;
     std::string_view rest_;   // of the batch
     std::uint64_t left_ = 0;  // records in it
@@ -64,7 +64,7 @@ class Records {
   };
 
   Records() = default;
-  explicit Records(std::shared_ptr<const embed::ReadBatches> batches) : batches_(std::move(batches)) {}
+  explicit Records(std::shared_ptr<const embedded::ReadBatches> batches) : batches_(std::move(batches)) {}
 
   Iterator begin() const;
   std::default_sentinel_t end() const { return {}; }
@@ -78,7 +78,7 @@ class Records {
   std::size_t bytes() const;         ///< of the batches, as stored
 
  private:
-  std::shared_ptr<const embed::ReadBatches> batches_;
+  std::shared_ptr<const embedded::ReadBatches> batches_;
 };
 
 /// One record with its own copy of the bytes.
@@ -111,8 +111,8 @@ class Reader {
 
  private:
   friend class Topic;
-  explicit Reader(std::unique_ptr<embed::ReadAhead> ahead);
-  std::unique_ptr<embed::ReadAhead> ahead_;
+  explicit Reader(std::unique_ptr<embedded::ReadAhead> ahead);
+  std::unique_ptr<embedded::ReadAhead> ahead_;
 };
 
 }  // namespace walrus::store

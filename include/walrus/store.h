@@ -43,12 +43,12 @@
 #include "walrus/records.h"
 #include "walrus/result.h"
 
-namespace walrus::embed {
+namespace walrus::embedded {
 class Engine;
 class Topic;
 class CursorState;
 struct Opener;
-}  // namespace walrus::embed
+}  // namespace walrus::embedded
 
 namespace walrus::store {
 
@@ -100,11 +100,11 @@ class Cursor {
 
  private:
   friend class Topic;
-  Cursor(std::shared_ptr<embed::Engine> engine, std::shared_ptr<embed::Topic> topic,
-         std::shared_ptr<embed::CursorState> state);
-  std::shared_ptr<embed::Engine> engine_;
-  std::shared_ptr<embed::Topic> topic_;
-  std::shared_ptr<embed::CursorState> state_;
+  Cursor(std::shared_ptr<embedded::Engine> engine, std::shared_ptr<embedded::Topic> topic,
+         std::shared_ptr<embedded::CursorState> state);
+  std::shared_ptr<embedded::Engine> engine_;
+  std::shared_ptr<embedded::Topic> topic_;
+  std::shared_ptr<embedded::CursorState> state_;
 };
 
 /// One topic. Cheap to copy. After remove_topic() its calls return kNotFound, after close() kClosed.
@@ -150,9 +150,9 @@ class Topic {
 
  private:
   friend class Store;
-  Topic(std::shared_ptr<embed::Engine> engine, std::shared_ptr<embed::Topic> topic);
-  std::shared_ptr<embed::Engine> engine_;
-  std::shared_ptr<embed::Topic> topic_;
+  Topic(std::shared_ptr<embedded::Engine> engine, std::shared_ptr<embedded::Topic> topic);
+  std::shared_ptr<embedded::Engine> engine_;
+  std::shared_ptr<embedded::Topic> topic_;
 };
 
 /// A directory of topics. Move only; the destructor closes.
@@ -184,9 +184,9 @@ class Store {
   Status close();
 
  private:
-  friend struct embed::Opener;
-  explicit Store(std::shared_ptr<embed::Engine> engine);
-  std::shared_ptr<embed::Engine> engine_;
+  friend struct embedded::Opener;
+  explicit Store(std::shared_ptr<embedded::Engine> engine);
+  std::shared_ptr<embedded::Engine> engine_;
 };
 
 enum class LogLevel : std::uint8_t { kInfo, kWarning, kError };

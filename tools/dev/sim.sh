@@ -20,11 +20,11 @@ sim_on_all_cores() {
   return $status
 }
 
-# The program of tests/unit/store/power_cuts.h, with the power cut at every change.
+# The program of tests/unit/embedded/power_cuts.h, with the power cut at every change.
 cut_embedded_store() {
   build dev store_power_cut_test
   say "power cuts of the embedded store, at every change: about ten minutes for each program"
-  WALRUS_POWER_CUT_RUNS=${WALRUS_POWER_CUT_RUNS:-1} "$(build_dir dev)/tests/unit/store/store_power_cut_test" \
+  WALRUS_POWER_CUT_RUNS=${WALRUS_POWER_CUT_RUNS:-1} "$(build_dir dev)/tests/unit/embedded/store_power_cut_test" \
     --gtest_filter='*NothingThatWasAcknowledged*'
 }
 

@@ -1,0 +1,48 @@
+// An event that happens once. Any number of threads may wait for it, and one system call wakes them all. For tens of
+// threads that takes about as long as a write to a fast disk, and is worth it: the threads that wake first have added
+// their next record by then, and it goes with the next write. No thread takes a lock on its way, since that would make
+// them go one after the other.
+//
+// Whatever happened before set() is visible after wait(). Any thread.
+#pragma once
+
+#include <linux/futex.h>
+#include <sys/syscall.h>
+
+#include <atomic>
+#include <climits>
+#include <cstdint>
+#include <unistd.h>
+
+namespace walrus::embedded {
+
+class OneShotEvent {
+ public:
+  void wait() const {
+    std::uint32_t state = state_.load(std::memory_order_acquire);
+    if (state == kSet) return;
+    while (state != kSet) {
+      // Says that a thread waits. Without that, set() needs no system call.
+      if (state == kNotSet && !state_.compare_exchange_weak(state, kAwaited, std::memory_order_acquire)) continue;
+      ::syscall(SYS_futex, &state_, FUTEX_WAIT_PRIVATE, kAwaited, nullptr, nullptr, 0);
+      state = state_.load(std::memory_order_acquire);
+    }
+  }
+
+  bool is_set() const { return state_.load(std::memory_order_acquire) == kSet; }
+
+  void set() {
+    if (state_.exchange(kSet, std::memory_order_acq_rel) != kAwaited) return;
+    ::syscall(SYS_futex, &state_, FUTEX_WAKE_PRIVATE, INT_MAX, nullptr, nullptr, 0);
+  }
+
+  /// For another use. REQUIRES: no thread is in wait() or set().
+  void reset() { state_.store(kNotSet, std::memory_order_relaxed); }
+
+ private:
+  enum : std::uint32_t { kNotSet, kAwaited, kSet };
+  mutable std::atomic<std::uint32_t> state_{kNotSet};
+  static_assert(sizeof(state_) == sizeof(std::uint32_t));
+};
+
+}  // namespace walrus::embedded

@@ -1,1 +1,0 @@
-walrus_fuzz(fuzz_catalog SOURCES catalog_fuzz.cc LIBS walrus_store CORPUS corpus/catalog)
