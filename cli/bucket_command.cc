@@ -12,7 +12,7 @@
 namespace walrus::cli {
 namespace {
 
-io::Flow<Result<ExitStatus>> print_checkpoints(bucket::Bucket& bucket) {
+io::Flow<Result<ExitStatus>> print_checkpoints(object_store::Bucket& bucket) {
   WALRUS_CO_ASSIGN(const backup::Catalog catalog, co_await backup::read_histories(bucket));
   std::vector<TableRow> rows{{"TIMELINE", "CHECKPOINT", "STATE"}};
   std::string notes;
@@ -38,7 +38,7 @@ io::Flow<Result<ExitStatus>> print_checkpoints(bucket::Bucket& bucket) {
   co_return print_text(table_text(rows) + printable(notes));
 }
 
-io::Flow<Result<ExitStatus>> print_check(bucket::Bucket& bucket, backup::CheckOptions options) {
+io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::CheckOptions options) {
   WALRUS_CO_ASSIGN(const backup::CheckReport report, co_await backup::check_bucket(bucket, options));
   std::string text = fmt::format("{} checkpoints need {} objects; {} bytes of records were read.\n", report.checkpoints,
                                  report.objects, report.bytes_read);
@@ -55,15 +55,15 @@ io::Flow<Result<ExitStatus>> print_check(bucket::Bucket& bucket, backup::CheckOp
 }  // namespace
 
 ExitStatus run_bucket(BucketCommandOptions options) {
-  const auto location = bucket::canonical_location(options.bucket.location);
+  const auto location = object_store::canonical_location(options.bucket.location);
   options.bucket.location = location.value_or("");
-  const auto backend = location ? bucket::open_backend(options.bucket) : fail(location.error());
+  const auto backend = location ? object_store::open_backend(options.bucket) : fail(location.error());
   if (!backend) {
     print_error(backend.error().detail);
     return ExitStatus::kUsage;
   }
-  bucket::BlockingBucket bucket(**backend);
-  const auto status = bucket::BlockingBucket::run(
+  object_store::BlockingBucket bucket(**backend);
+  const auto status = object_store::BlockingBucket::run(
       options.check ? print_check(bucket, {options.newest_only, options.quick}) : print_checkpoints(bucket));
   if (!status) print_error("the bucket cannot be read: " + status.error().detail);
   return status.value_or(ExitStatus::kUnreachable);

@@ -4,15 +4,15 @@
 
 #include <cstdint>
 
-#include "bucket/open.h"
 #include "cli/exit_status.h"
+#include "object_store/open.h"
 #include "protocol/text.h"
 #include "walrus/client/connection.h"
 
 namespace walrus::cli {
 
 struct BucketCommandOptions {
-  bucket::Settings bucket{};
+  object_store::Settings bucket{};
   bool check = false;
   bool newest_only = false;
   bool quick = false;

@@ -6,9 +6,9 @@
 #include <functional>
 #include <string>
 
-#include "bucket/bucket.h"
 #include "metadata/metadata_client.h"
 #include "metadata/state/archive.h"
+#include "object_store/bucket.h"
 
 namespace walrus::archive {
 
@@ -35,7 +35,7 @@ struct BucketCounters {
 struct Context {
   io::Loop& loop;
   metadata::MetadataClient& metadata;
-  bucket::Bucket& bucket;
+  object_store::Bucket& bucket;
   BucketCounters& counters;
   Options options;
 

@@ -50,14 +50,14 @@ class UploadSearch {
   };
 
   io::Flow<Status> search(backup::Timeline timeline) {
-    bucket::Response page;
+    object_store::Response page;
     std::string folder;
     std::set<std::string> keys;
     do {
       WALRUS_CO_TRY(in_time());
-      WALRUS_CO_ASSIGN(
-          page, co_await context_.bucket.call(
-                    {.kind = bucket::Request::Kind::kList, .key = backup::data_of(timeline), .after = page.next}));
+      WALRUS_CO_ASSIGN(page, co_await context_.bucket.call({.kind = object_store::Request::Kind::kList,
+                                                            .key = backup::data_of(timeline),
+                                                            .after = page.next}));
       for (const std::string& key : page.keys) {
         const auto name = DataName::parse(key);
         if (!name || name->key() != key) continue;

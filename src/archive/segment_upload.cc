@@ -128,8 +128,8 @@ Status SegmentUpload::add(std::string_view batch) {
 io::Flow<Status> SegmentUpload::put(std::uint32_t number, std::string bytes) {
   backup::DataName name = backup::DataName::index_of(upload_);
   name.number = number;
-  const bucket::Request request{
-      .kind = bucket::Request::Kind::kPut, .key = name.key(), .body = SharedBytes(std::move(bytes))};
+  const object_store::Request request{
+      .kind = object_store::Request::Kind::kPut, .key = name.key(), .body = SharedBytes(std::move(bytes))};
   for (int attempts = 1;; ++attempts) {
     const auto written = co_await context_.bucket.call(request);
     if (written) break;

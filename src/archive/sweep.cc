@@ -103,13 +103,13 @@ class Sweep {
   }
 
   io::Flow<Status> sweep_data() {
-    bucket::Response page;
+    object_store::Response page;
     std::string folder;
     std::vector<std::string> keys;
     do {
-      WALRUS_CO_ASSIGN(
-          page, co_await context_.bucket.call(
-                    {.kind = bucket::Request::Kind::kList, .key = backup::data_of(timeline_), .after = page.next}));
+      WALRUS_CO_ASSIGN(page, co_await context_.bucket.call({.kind = object_store::Request::Kind::kList,
+                                                            .key = backup::data_of(timeline_),
+                                                            .after = page.next}));
       for (const std::string& key : page.keys) {
         const auto name = DataName::parse(key);
         if (!name || name->timeline != timeline_) continue;

@@ -1,1 +1,1 @@
-walrus_module(backup COLD PUBLIC walrus_bucket walrus_metadata walrus_storage)
+walrus_module(backup COLD PUBLIC walrus_object_store walrus_metadata walrus_storage)

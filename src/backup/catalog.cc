@@ -51,7 +51,7 @@ Result<metadata::StoredCheckpoint> decode_checkpoint(std::string_view bytes) {
   return checkpoint;
 }
 
-io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(bucket::Bucket& bucket, CheckpointName name) {
+io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(object_store::Bucket& bucket, CheckpointName name) {
   WALRUS_CO_ASSIGN(const SharedBytes bytes, co_await bucket.get(name.key()));
   auto checkpoint = decode_checkpoint(bytes.view());
   if (!checkpoint) co_return fail(checkpoint.error().code, name.key() + ": " + checkpoint.error().detail);
@@ -71,7 +71,7 @@ std::vector<const metadata::Upload*> uploads_in(const metadata::Snapshot& snapsh
   return uploads;
 }
 
-io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(bucket::Bucket& bucket, Timeline timeline) {
+io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(object_store::Bucket& bucket, Timeline timeline) {
   WALRUS_CO_ASSIGN(const auto keys, co_await bucket.list(checkpoints_of(timeline)));
   std::vector<CheckpointName> names;
   for (const std::string& key : keys) {
@@ -92,7 +92,7 @@ TimelineListing parse_marker(std::string_view text) {
   return listing;
 }
 
-io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket) {
+io::Flow<Result<Catalog>> read_catalog(object_store::Bucket& bucket) {
   Catalog catalog;
   WALRUS_CO_ASSIGN(const auto markers, co_await bucket.list(kMarkers));
   for (const std::string& key : markers) {
@@ -105,7 +105,7 @@ io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket) {
   co_return catalog;
 }
 
-io::Flow<Status> create_timeline(bucket::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
+io::Flow<Status> create_timeline(object_store::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
                                  Origin origin, std::set<Timeline> needed) {
   for (const Timeline held : needed) WALRUS_CO_TRY(co_await bucket.put(hold_key(held, timeline), "walrus hold 1\n"));
   std::string text = "walrus timeline 1\n";

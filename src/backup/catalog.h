@@ -7,14 +7,14 @@
 #include <vector>
 
 #include "backup/layout.h"
-#include "bucket/bucket.h"
+#include "object_store/bucket.h"
 
 namespace walrus::backup {
 
 std::string encode_checkpoint(const metadata::StoredCheckpoint& checkpoint);
 /// Safe with any bytes. kCorrupt, or kUnsupported when a newer version has written it.
 Result<metadata::StoredCheckpoint> decode_checkpoint(std::string_view bytes);
-io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(bucket::Bucket& bucket, CheckpointName name);
+io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(object_store::Bucket& bucket, CheckpointName name);
 
 /// All that have objects.
 std::vector<const metadata::Upload*> uploads_in(const metadata::Snapshot& snapshot);
@@ -33,8 +33,8 @@ struct TimelineListing {
 TimelineListing parse_marker(std::string_view text);
 using Catalog = std::map<Timeline, TimelineListing>;
 
-io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(bucket::Bucket& bucket, Timeline timeline);
-io::Flow<Result<Catalog>> read_catalog(bucket::Bucket& bucket);
+io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(object_store::Bucket& bucket, Timeline timeline);
+io::Flow<Result<Catalog>> read_catalog(object_store::Bucket& bucket);
 
 /// See TimelineListing.
 struct Origin {
@@ -43,7 +43,7 @@ struct Origin {
   bool from_partial = false;
 };
 /// Writes a hold into each timeline that is `needed`, and then the marker of the one that follows `before`.
-io::Flow<Status> create_timeline(bucket::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
+io::Flow<Status> create_timeline(object_store::Bucket& bucket, Timeline timeline, metadata::ArchiveState before,
                                  Origin origin, std::set<Timeline> needed);
 
 }  // namespace walrus::backup

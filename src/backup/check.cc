@@ -33,7 +33,7 @@ Status check_block(const SharedBytes& bytes, const Block& before, const Block& b
 
 class BucketCheck {
  public:
-  BucketCheck(bucket::Bucket& bucket, CheckOptions options) : bucket_(bucket), options_(options) {}
+  BucketCheck(object_store::Bucket& bucket, CheckOptions options) : bucket_(bucket), options_(options) {}
 
   io::Flow<Result<CheckReport>> run() {
     WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_catalog(bucket_));
@@ -54,10 +54,10 @@ class BucketCheck {
 
  private:
   io::Flow<Status> list_all() {
-    bucket::Response page;
+    object_store::Response page;
     do {
-      WALRUS_CO_ASSIGN(page,
-                       co_await bucket_.call({.kind = bucket::Request::Kind::kList, .key = "", .after = page.next}));
+      WALRUS_CO_ASSIGN(
+          page, co_await bucket_.call({.kind = object_store::Request::Kind::kList, .key = "", .after = page.next}));
       for (const std::string& key : page.keys) {
         const Timeline timeline = parse_timeline(key.substr(0, key.find('/'))).value_or(0);
         const bool known = key.starts_with(kMarkers) || key.starts_with(holds_of(timeline)) ||
@@ -121,7 +121,7 @@ class BucketCheck {
     co_return Status();
   }
 
-  bucket::Bucket& bucket_;
+  object_store::Bucket& bucket_;
   const CheckOptions options_;
   CheckReport report_;
   std::map<std::string, bool> objects_;                      // of uploads; true once a checkpoint needs it
@@ -130,7 +130,7 @@ class BucketCheck {
 
 }  // namespace
 
-io::Flow<Result<CheckReport>> check_bucket(bucket::Bucket& bucket, CheckOptions options) {
+io::Flow<Result<CheckReport>> check_bucket(object_store::Bucket& bucket, CheckOptions options) {
   BucketCheck check(bucket, options);
   co_return co_await check.run();
 }

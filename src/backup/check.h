@@ -24,6 +24,6 @@ struct CheckReport {
 };
 
 /// Fails if the bucket cannot be read; what is wrong with its content is in the report.
-io::Flow<Result<CheckReport>> check_bucket(bucket::Bucket& bucket, CheckOptions options);
+io::Flow<Result<CheckReport>> check_bucket(object_store::Bucket& bucket, CheckOptions options);
 
 }  // namespace walrus::backup

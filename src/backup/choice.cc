@@ -15,7 +15,7 @@ namespace {
 
 /// Sets what a marker of an earlier version lacks. A change of the bucket keeps the cluster id and skips no Raft index.
 /// A restore gives its node an incarnation that follows from the checkpoint.
-io::Flow<Status> derive_origin(bucket::Bucket& bucket, TimelineListing& listing, CheckpointName last) {
+io::Flow<Status> derive_origin(object_store::Bucket& bucket, TimelineListing& listing, CheckpointName last) {
   const CheckpointName first = listing.checkpoints.front();
   WALRUS_CO_ASSIGN(const auto child, co_await read_checkpoint(bucket, first));
   WALRUS_CO_ASSIGN(const auto parent, co_await read_checkpoint(bucket, last));
@@ -68,7 +68,7 @@ std::string candidates_text(const Catalog& catalog, const Candidates& candidates
 
 }  // namespace
 
-io::Flow<Result<Catalog>> read_histories(bucket::Bucket& bucket) {
+io::Flow<Result<Catalog>> read_histories(object_store::Bucket& bucket) {
   WALRUS_CO_ASSIGN(Catalog catalog, co_await read_catalog(bucket));
   for (auto& [timeline, listing] : catalog) {
     if (listing.shared || listing.ancestors.empty()) continue;

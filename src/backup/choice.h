@@ -9,7 +9,7 @@ namespace walrus::backup {
 
 /// The catalog, with `shared` and `from_partial` for each timeline. Where an earlier version has written the marker,
 /// they are derived from the checkpoints; without a proof, the timeline includes no more than is certain.
-io::Flow<Result<Catalog>> read_histories(bucket::Bucket& bucket);
+io::Flow<Result<Catalog>> read_histories(object_store::Bucket& bucket);
 
 /// The history of `timeline` is known to include this checkpoint of an ancestor.
 bool includes(const Catalog& catalog, Timeline timeline, const CheckpointName& checkpoint);

@@ -39,7 +39,7 @@ Result<metadata::Snapshot> restored_cluster(const metadata::StoredCheckpoint& ch
   return state;
 }
 
-io::Flow<Result<Restored>> restore_cluster(bucket::Bucket& bucket, RestoreOptions options) {
+io::Flow<Result<Restored>> restore_cluster(object_store::Bucket& bucket, RestoreOptions options) {
   WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_histories(bucket));
   Restored restored;
   WALRUS_CO_ASSIGN(restored.name, choose_checkpoint(catalog, options.choice));

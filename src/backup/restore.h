@@ -33,6 +33,6 @@ struct Restored {
   std::int64_t recovery_point_ms = 0;
   std::vector<std::string> behind = {};  ///< partitions that end earlier
 };
-io::Flow<Result<Restored>> restore_cluster(bucket::Bucket& bucket, RestoreOptions options);
+io::Flow<Result<Restored>> restore_cluster(object_store::Bucket& bucket, RestoreOptions options);
 
 }  // namespace walrus::backup

@@ -26,7 +26,7 @@ Extent Block::extent(const metadata::Upload& upload) const {
           size, crc};
 }
 
-io::Flow<Result<SharedBytes>> download(bucket::Bucket& bucket, Extent extent) {
+io::Flow<Result<SharedBytes>> download(object_store::Bucket& bucket, Extent extent) {
   WALRUS_CO_ASSIGN(SharedBytes bytes, co_await bucket.get(extent.key, extent.position, extent.size));
   if (bytes.size() == extent.size && crc32c(bytes.view()) == extent.crc) co_return bytes;
   co_return fail(ErrorCode::kCorrupt, fmt::format("{}: wrong checksum from byte {} on", extent.key, extent.position));
@@ -73,7 +73,7 @@ std::set<std::string> UploadIndex::keys(const metadata::Upload& upload) const {
   return keys;
 }
 
-io::Flow<Result<UploadIndex>> download_index(bucket::Bucket& bucket, metadata::Upload upload) {
+io::Flow<Result<UploadIndex>> download_index(object_store::Bucket& bucket, metadata::Upload upload) {
   const Extent extent = Extent::index_of(upload);
   WALRUS_CO_ASSIGN(SharedBytes bytes, co_await download(bucket, extent));
   UploadIndex index(std::move(bytes));

@@ -9,7 +9,7 @@
 
 #include "backup/layout.h"
 #include "base/ids.h"
-#include "bucket/bucket.h"
+#include "object_store/bucket.h"
 #include "storage/segment.h"
 
 namespace walrus::backup {
@@ -27,7 +27,7 @@ struct Extent {
 };
 
 /// kCorrupt for other bytes.
-io::Flow<Result<SharedBytes>> download(bucket::Bucket& bucket, Extent extent);
+io::Flow<Result<SharedBytes>> download(object_store::Bucket& bucket, Extent extent);
 
 struct Block {
   Offset end;
@@ -62,7 +62,7 @@ class UploadIndex {
 };
 
 /// kCorrupt unless it is an index that reaches the upload's end.
-io::Flow<Result<UploadIndex>> download_index(bucket::Bucket& bucket, metadata::Upload upload);
+io::Flow<Result<UploadIndex>> download_index(object_store::Bucket& bucket, metadata::Upload upload);
 
 /// The block's batches with records in [from, limit), up to about `max_bytes`. kCorrupt unless they are consecutive and
 /// the first one covers `from`.

@@ -217,7 +217,7 @@ Status check_kafka(const Config& config) {
 
 Status read_restore_flags(const CommandLine& line, Config& config) {
   const auto wrong = [](std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); };
-  const auto location = bucket::canonical_location(*line.restore_from);
+  const auto location = object_store::canonical_location(*line.restore_from);
   if (!location) return wrong("--restore-from: " + location.error().detail);
   if (!config.bucket.location.empty() && config.bucket.location != *location) {
     return wrong("--restore-from and --bucket differ: a restored cluster reads its records from its bucket");
@@ -327,7 +327,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   WALRUS_TRY(check_kafka(config));
   WALRUS_TRY(check_security(config));
   if (line.restore_from) WALRUS_TRY(read_restore_flags(line, config));
-  WALRUS_TRY(bucket::open_backend(config.bucket));  // only checks the settings
+  WALRUS_TRY(object_store::open_backend(config.bucket));  // only checks the settings
   return config;
 }
 

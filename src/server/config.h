@@ -19,8 +19,8 @@
 #include "base/log.h"
 #include "base/result.h"
 #include "base/sync_policy.h"
-#include "bucket/open.h"
 #include "http/api_mode.h"
+#include "object_store/open.h"
 
 namespace walrus::server {
 
@@ -107,7 +107,7 @@ struct Config {
   bool reset_admin = false;
   bool require_login = false;
   std::string audit_file;
-  bucket::Settings bucket;
+  object_store::Settings bucket;
   std::chrono::seconds backup_interval{300};
   std::chrono::seconds bucket_keep = std::chrono::hours(72);
   std::uint64_t bucket_bytes_per_second = 128 * limits::kMiB;

@@ -18,7 +18,7 @@ std::int64_t birth_time_ns(const std::string& path) {
 
 }  // namespace
 
-NodeBucket::NodeBucket(const Config& config, std::unique_ptr<bucket::Backend> backend, io::Loop& loop,
+NodeBucket::NodeBucket(const Config& config, std::unique_ptr<object_store::Backend> backend, io::Loop& loop,
                        metadata::MetadataService& metadata)
     : options_{.self = config.node_id,
                .location = config.bucket.location,

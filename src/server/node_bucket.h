@@ -6,8 +6,8 @@
 
 #include "archive/node_archive.h"
 #include "archive/shard_archive.h"
-#include "bucket/threads.h"
 #include "metadata/service/metadata_service.h"
+#include "object_store/threads.h"
 #include "server/config.h"
 #include "stats/backup.h"
 
@@ -15,7 +15,7 @@ namespace walrus::server {
 
 class NodeBucket {
  public:
-  NodeBucket(const Config& config, std::unique_ptr<bucket::Backend> backend, io::Loop& loop,
+  NodeBucket(const Config& config, std::unique_ptr<object_store::Backend> backend, io::Loop& loop,
              metadata::MetadataService& metadata);
 
   std::unique_ptr<archive::ShardArchive> open_shard(std::uint32_t number, io::Loop& loop,
@@ -29,7 +29,7 @@ class NodeBucket {
   const archive::Options options_;
   io::Loop& loop_;
   archive::BucketCounters counters_;
-  bucket::BucketThreads threads_;
+  object_store::BucketThreads threads_;
   const std::unique_ptr<metadata::MetadataClient> metadata_;
   archive::NodeArchive archive_;
 };

@@ -24,9 +24,10 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
                                        .peer_address = net::join_address(config.advertised_host(), config.raft_port),
                                        .random = source.random() | 1,
                                        .now_ms = source.wall_ms()};
-  WALRUS_ASSIGN(const auto backend, bucket::open_backend(config.bucket));
-  bucket::BlockingBucket bucket(*backend);
-  WALRUS_ASSIGN(const backup::Restored restored, bucket::BlockingBucket::run(backup::restore_cluster(bucket, options)));
+  WALRUS_ASSIGN(const auto backend, object_store::open_backend(config.bucket));
+  object_store::BlockingBucket bucket(*backend);
+  WALRUS_ASSIGN(const backup::Restored restored,
+                object_store::BlockingBucket::run(backup::restore_cluster(bucket, options)));
   WALRUS_TRY(metadata::found_cluster(disk, directory + "/raft", restored.state));
   log::info("restored {} partitions as of {}, from timeline {}", restored.state.topics_size(),
             backup::time_text(restored.recovery_point_ms), backup::timeline_name(restored.name.timeline));

@@ -246,7 +246,7 @@ std::vector<Setting> cleaner_settings() {
   };
 }
 
-Assign bucket_text(std::string bucket::Settings::* member) {
+Assign bucket_text(std::string object_store::Settings::* member) {
   return [=](Config& config, const std::string& value) -> Status {
     config.bucket.*member = value;
     return {};
@@ -255,12 +255,12 @@ Assign bucket_text(std::string bucket::Settings::* member) {
 
 Status assign_bucket(Config& config, const std::string& value) {
   if (value.empty()) return {};
-  WALRUS_ASSIGN(config.bucket.location, bucket::canonical_location(value));
+  WALRUS_ASSIGN(config.bucket.location, object_store::canonical_location(value));
   return {};
 }
 
 std::vector<Setting> bucket_settings() {
-  using bucket::Settings;
+  using object_store::Settings;
   using std::to_string;
   const Config defaults;
   return {

@@ -8,11 +8,11 @@
 #include <memory>
 #include <string>
 
-#include "bucket/bucket.h"
 #include "io/shard_directory.h"
 #include "io/sim/sim_loop.h"
+#include "object_store/bucket.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 class SimBucket : public Backend {
  public:
@@ -86,4 +86,4 @@ class SimBucket : public Backend {
   std::list<Client> clients_;
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -36,8 +36,8 @@ void outlive_window(BucketSite& site) {
 }
 
 Result<backup::CheckpointName> chosen(BucketSite& site, backup::Choice choice = {}) {
-  bucket::BlockingBucket blocking(site.bucket);
-  return backup::choose_checkpoint(bucket::BlockingBucket::run(backup::read_histories(blocking)).value(), choice);
+  object_store::BlockingBucket blocking(site.bucket);
+  return backup::choose_checkpoint(object_store::BlockingBucket::run(backup::read_histories(blocking)).value(), choice);
 }
 
 /// Both write, upload and evict at once, from a snapshot at any moment. Then each runs alone for longer than the
@@ -171,7 +171,7 @@ TEST(SimulatedFork, AnOnlyCopyIsNotReplacedByAnUploadThatTheOtherWriterSweeps) {
   // The original has lost the timeline, and stops before it has noticed.
   const auto uploads = [&] { return original.cluster.node(NodeId(1))->bucket_counters().uploaded_bytes.load(); };
   const std::uint64_t before = uploads();
-  original.bucket.refuses = [](const auto& request) { return request.kind == bucket::Request::Kind::kList; };
+  original.bucket.refuses = [](const auto& request) { return request.kind == object_store::Request::Kind::kList; };
   original.cluster.world().run_for(1s);
   original.bucket.refuses = {};
   ASSERT_GT(uploads(), before);
@@ -194,7 +194,7 @@ TEST(SimulatedFork, WithoutAClaimNoCheckpointIsWrittenOrDeleted) {
 }
 
 void refuse_writes(BucketSite& site) {
-  site.bucket.refuses = [](const auto& request) { return request.kind == bucket::Request::Kind::kPut; };
+  site.bucket.refuses = [](const auto& request) { return request.kind == object_store::Request::Kind::kPut; };
 }
 
 TEST(SimulatedFork, AFullBucketIsSweptAndItsUploadsAreEvicted) {

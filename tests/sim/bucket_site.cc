@@ -62,8 +62,8 @@ BucketSite::BucketSite(const BucketSite& other, const backup::CheckpointName& ch
       cluster(options) {
   const NodeId node(1);
   bucket.objects = other.bucket.objects;
-  bucket::BlockingBucket blocking(bucket);
-  const auto restored = bucket::BlockingBucket::run(
+  object_store::BlockingBucket blocking(bucket);
+  const auto restored = object_store::BlockingBucket::run(
       backup::restore_cluster(blocking, {.choice = {checkpoint.time_ms, checkpoint.timeline},
                                          .location = "/bucket",
                                          .node = node,
@@ -79,7 +79,7 @@ BucketSite::BucketSite(const BucketSite& other, const backup::CheckpointName& ch
   until([this] { return metadata::bucket_is_usable(*view()); }, "the bucket is in use");
 }
 
-BucketSite::BucketSite(std::shared_ptr<bucket::SimBucket> shared, const SimClusterOptions& same)
+BucketSite::BucketSite(std::shared_ptr<object_store::SimBucket> shared, const SimClusterOptions& same)
     : shared_bucket(std::move(shared)), options(same), cluster(options) {}
 
 std::unique_ptr<BucketSite> BucketSite::snapshot(io::Duration keep, io::Duration interval) {
@@ -329,22 +329,22 @@ std::vector<backup::CheckpointName> BucketSite::kept_checkpoints() const {
 }
 
 backup::CheckReport BucketSite::expect_sound_bucket() {
-  bucket::SimBucket kept;
+  object_store::SimBucket kept;
   kept.objects = bucket.objects;
   std::erase_if(kept.objects, [](const auto& object) { return object.first.contains("/checkpoints/"); });
   for (const auto& name : kept_checkpoints()) kept.objects[name.key()] = bucket.objects[name.key()];
-  bucket::BlockingBucket blocking(kept);
+  object_store::BlockingBucket blocking(kept);
   for (const metadata::PartitionPtr& partition : archive::all_partitions(*view())) {
     for (const metadata::SegmentInfo& segment : partition->segments) {
       EXPECT_TRUE(!segment.evicted || segment.evictable()) << "S1";
       if (segment.uploaded_end() == segment.base) continue;
-      const auto index = bucket::BlockingBucket::run(backup::download_index(blocking, *segment.upload));
+      const auto index = object_store::BlockingBucket::run(backup::download_index(blocking, *segment.upload));
       for (const std::string& key : index.value_or(backup::UploadIndex({})).keys(*segment.upload)) {
         EXPECT_TRUE(kept.objects.contains(key)) << "S1: " << key;
       }
     }
   }
-  const auto report = bucket::BlockingBucket::run(backup::check_bucket(blocking, {})).value();
+  const auto report = object_store::BlockingBucket::run(backup::check_bucket(blocking, {})).value();
   if (report.checkpoints > 0) EXPECT_THAT(report.faults, ::testing::IsEmpty()) << "S2";
   return report;
 }

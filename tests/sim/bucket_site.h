@@ -71,14 +71,14 @@ class BucketSite {
   /// B1: `restored` has a consistent cut, with all that was acknowledged here before `since_ms`.
   void expect_cut(BucketSite& restored, std::int64_t since_ms, const std::string& suffix = "");
 
-  const std::shared_ptr<bucket::SimBucket> shared_bucket = std::make_shared<bucket::SimBucket>();
-  bucket::SimBucket& bucket = *shared_bucket;
+  const std::shared_ptr<object_store::SimBucket> shared_bucket = std::make_shared<object_store::SimBucket>();
+  object_store::SimBucket& bucket = *shared_bucket;
   const SimClusterOptions options;
   SimCluster cluster;
   std::int64_t recovery_point_ms = 0;  ///< of a site that was restored from a complete checkpoint
 
  private:
-  BucketSite(std::shared_ptr<bucket::SimBucket> shared, const SimClusterOptions& same);
+  BucketSite(std::shared_ptr<object_store::SimBucket> shared, const SimClusterOptions& same);
   template <class T>
   io::Flow<Result<T>> call(auto ask);
   io::Flow<Result<Offset>> write(std::string topic, broker::FinishedBatch batch);

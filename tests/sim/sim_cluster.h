@@ -17,7 +17,7 @@ struct SimClusterOptions {
   std::uint32_t replication_factor = 3;
   std::uint64_t segment_entries = 50;
   SyncPolicy fsync = {};
-  bucket::SimBucket* bucket = nullptr;
+  object_store::SimBucket* bucket = nullptr;
   io::Duration bucket_keep{0};
   io::Duration backup_interval = std::chrono::seconds(1);
 };

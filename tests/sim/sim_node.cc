@@ -183,7 +183,7 @@ Status SimNode::open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint
   return {};
 }
 
-void SimNode::open_archive(bucket::Bucket& bucket) {
+void SimNode::open_archive(object_store::Bucket& bucket) {
   const archive::Options options{.self = options_.id,
                                  .location = "/bucket",
                                  .interval = options_.backup_interval,

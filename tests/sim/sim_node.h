@@ -47,7 +47,7 @@ struct SimNodeOptions {
   bool may_be_damaged = false;
   bool newer_version = false;
   io::Duration clock_ahead{0};  ///< of the system clock
-  bucket::SimBucket* bucket = nullptr;
+  object_store::SimBucket* bucket = nullptr;
   io::Duration bucket_keep{0};
   io::Duration backup_interval = std::chrono::seconds(1);
 };
@@ -146,7 +146,7 @@ class SimNode {
   Status open_metadata(io::SimDisk& disk);
   Status open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint32_t number);
   void open_repair(Shard& shard, std::uint32_t number);
-  void open_archive(bucket::Bucket& bucket);
+  void open_archive(object_store::Bucket& bucket);
 
   io::SimLoop& loop_;
   const SimNodeOptions options_;

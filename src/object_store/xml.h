@@ -9,7 +9,7 @@
 
 #include "base/result.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 class Xml {
  public:
@@ -25,4 +25,4 @@ class Xml {
   std::multimap<std::string, std::string> texts_;
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -13,9 +13,9 @@
 #include <thread>
 #include <vector>
 
-#include "bucket/bucket.h"
+#include "object_store/bucket.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 class BucketThreads {
  public:
@@ -57,4 +57,4 @@ class BucketThreads {
   bool stopping_ = false;
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

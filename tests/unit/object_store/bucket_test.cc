@@ -6,13 +6,13 @@
 #include <fstream>
 
 #include "backup/choice.h"
-#include "bucket/directory.h"
-#include "bucket/open.h"
-#include "bucket/s3.h"
+#include "object_store/directory.h"
+#include "object_store/open.h"
+#include "object_store/s3.h"
 #include "tests/fakes/sim_bucket.h"
 #include "tests/harness/temp_dir.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 using ::testing::ElementsAre;
@@ -175,4 +175,4 @@ TEST(BucketFormat, MarkersAndClaimsKeepTheirBytes) {
 
 }  // namespace
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -1,4 +1,4 @@
-#include "bucket/threads.h"
+#include "object_store/threads.h"
 
 #include <sys/resource.h>
 
@@ -7,7 +7,7 @@
 
 #include "io/shard_directory.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 constexpr std::size_t kMaxLaneThreads = 32;
@@ -59,4 +59,4 @@ void BucketThreads::work(Lane& lane, bool writes) {
   }
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -4,9 +4,9 @@
 #include <ctime>
 #include <string>
 
-#include "bucket/http_client.h"
+#include "object_store/http_client.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 struct Keys {
   std::string id;  ///< empty: requests are not signed
@@ -20,4 +20,4 @@ std::string sha256_hex(std::string_view bytes);
 /// Adds the date, the token and the signature of all headers. REQUIRES: `host` and `x-amz-content-sha256` are set.
 void sign(HttpRequest& request, const Keys& keys, const std::string& region, std::time_t now);
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -15,7 +15,7 @@
 #include "base/result.h"
 #include "security/tls_context.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 struct Url {
   bool tls = false;
@@ -71,4 +71,4 @@ class HttpClient {
   std::vector<std::unique_ptr<Connection>> idle_;
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

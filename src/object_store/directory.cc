@@ -1,9 +1,9 @@
-#include "bucket/directory.h"
+#include "object_store/directory.h"
 
 #include <algorithm>
 #include <filesystem>
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 std::string parent_of(const std::string& path) { return path.substr(0, path.rfind('/')); }
@@ -87,4 +87,4 @@ Status DirectoryBackend::list(const std::string& prefix, const std::string& afte
   return {};
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -15,7 +15,7 @@
 #include "io/flow.h"
 #include "io/loop.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 inline constexpr std::size_t kMaxObjectBytes = std::size_t{1} << 30;
 inline constexpr std::size_t kKeysPerPage = 1'000;
@@ -84,4 +84,4 @@ class BlockingBucket : public Bucket {
   Backend& backend_;
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -5,17 +5,18 @@
 #include "backup/restore.h"
 #include "backup/upload_index.h"
 #include "base/assert.h"
-#include "bucket/open.h"
-#include "bucket/s3.h"
 #include "cli/import.h"
+#include "object_store/open.h"
+#include "object_store/s3.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace walrus;
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
-  if (const auto page = bucket::parse_listing(bytes, "p/")) WALRUS_ASSERT(page->keys.size() < size);
-  if (const auto keys = bucket::parse_keys(bytes)) WALRUS_ASSERT(!keys->id.empty() && !keys->secret.empty());
-  if (const auto url = bucket::Url::parse(bytes)) WALRUS_ASSERT(!url->authority.contains('@'));
-  if (const auto location = bucket::canonical_location(std::string(bytes))) WALRUS_ASSERT(!location->ends_with('/'));
+  if (const auto page = object_store::parse_listing(bytes, "p/")) WALRUS_ASSERT(page->keys.size() < size);
+  if (const auto keys = object_store::parse_keys(bytes)) WALRUS_ASSERT(!keys->id.empty() && !keys->secret.empty());
+  if (const auto url = object_store::Url::parse(bytes)) WALRUS_ASSERT(!url->authority.contains('@'));
+  if (const auto location = object_store::canonical_location(std::string(bytes)))
+    WALRUS_ASSERT(!location->ends_with('/'));
   if (const auto name = backup::DataName::parse(bytes)) WALRUS_ASSERT(bytes.starts_with(name->folder()));
   if (const auto name = backup::CheckpointName::parse(bytes)) WALRUS_ASSERT(name->key() == bytes);
   if (const auto name = backup::ClaimName::parse(bytes)) WALRUS_ASSERT(bytes.starts_with(name->key()));

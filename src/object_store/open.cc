@@ -1,12 +1,12 @@
-#include "bucket/open.h"
+#include "object_store/open.h"
 
 #include <filesystem>
 
 #include "base/text_encoding.h"
-#include "bucket/directory.h"
-#include "bucket/s3.h"
+#include "object_store/directory.h"
+#include "object_store/s3.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 constexpr std::string_view kS3Scheme = "s3://";
@@ -75,4 +75,4 @@ Result<std::unique_ptr<Backend>> open_backend(const Settings& settings) {
   return std::make_unique<S3Backend>(std::move(parts));
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

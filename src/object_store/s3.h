@@ -5,10 +5,10 @@
 #include <memory>
 #include <string>
 
-#include "bucket/bucket.h"
-#include "bucket/credentials.h"
+#include "object_store/bucket.h"
+#include "object_store/credentials.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 /// A page of a listing, without `prefix` in its keys. Safe with any bytes. kUnavailable unless the page is complete.
 Result<Response> parse_listing(std::string_view text, const std::string& prefix);
@@ -36,4 +36,4 @@ class S3Backend : public Backend {
   const Parts parts_;
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

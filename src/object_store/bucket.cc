@@ -1,8 +1,8 @@
-#include "bucket/bucket.h"
+#include "object_store/bucket.h"
 
 #include <algorithm>
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 io::Flow<Result<Response>> Bucket::call(Request request) {
   co_return co_await io::completion<Result<Response>>([&](auto done) { submit(std::move(request), std::move(done)); });
@@ -47,4 +47,4 @@ io::Flow<Result<std::vector<std::string>>> Bucket::list(std::string prefix) {
   co_return fail(ErrorCode::kTooLarge, "too many objects below " + prefix);
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

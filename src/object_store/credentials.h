@@ -10,9 +10,9 @@
 #include <mutex>
 #include <string>
 
-#include "bucket/signer.h"
+#include "object_store/signer.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 /// From Amazon's credentials file (the profile `default`, or the only one), a file of variables, or JSON. Safe with any
 /// bytes.
@@ -45,4 +45,4 @@ class Credentials {
   std::chrono::steady_clock::time_point renew_;
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

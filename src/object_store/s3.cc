@@ -1,4 +1,4 @@
-#include "bucket/s3.h"
+#include "object_store/s3.h"
 
 #include <fmt/core.h>
 
@@ -7,11 +7,11 @@
 #include <thread>
 
 #include "base/text_encoding.h"
-#include "bucket/xml.h"
+#include "object_store/xml.h"
 #include "security/base64.h"
 #include "security/digest.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 constexpr unsigned kS3Attempts = 4;
@@ -124,4 +124,4 @@ Error S3Backend::error_of(const HttpResponse& response) const {
   return {passes ? ErrorCode::kUnavailable : ErrorCode::kRefused, text};
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -1,9 +1,9 @@
-#include "bucket/xml.h"
+#include "object_store/xml.h"
 
 #include <charconv>
 #include <utility>
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 constexpr std::size_t kMaxXmlPathBytes = 256;
@@ -71,4 +71,4 @@ std::string Xml::first(const std::string& path) const {
   return texts_.contains(path) ? texts_.lower_bound(path)->second : "";
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -1,4 +1,4 @@
-#include "bucket/http_client.h"
+#include "object_store/http_client.h"
 
 #include <boost/beast/http/parser.hpp>
 #include <boost/beast/http/string_body.hpp>
@@ -18,7 +18,7 @@
 #include "base/text_encoding.h"
 #include "security/tls_session.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 using HttpClock = std::chrono::steady_clock;
@@ -262,4 +262,4 @@ Result<HttpResponse> HttpClient::send(HttpRequest request) {
   return response;
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -1,4 +1,4 @@
-#include "bucket/credentials.h"
+#include "object_store/credentials.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
@@ -9,9 +9,9 @@
 
 #include "base/text_encoding.h"
 #include "base/text_file.h"
-#include "bucket/xml.h"
+#include "object_store/xml.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 constexpr std::chrono::seconds kMinRenewal(1);
@@ -174,4 +174,4 @@ Result<std::string> Credentials::ask(HttpRequest request) {
               fmt::format("{} responds with status {}", server_->url().authority, response.status));
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -4,10 +4,10 @@
 
 #include <string>
 
-#include "bucket/bucket.h"
 #include "io/posix_disk.h"
+#include "object_store/bucket.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 class DirectoryBackend : public Backend {
  public:
@@ -24,4 +24,4 @@ class DirectoryBackend : public Backend {
   io::PosixDisk disk_{{.use_io_uring = false}};
 };
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -1,4 +1,4 @@
-#include "bucket/signer.h"
+#include "object_store/signer.h"
 
 #include <fmt/core.h>
 
@@ -6,7 +6,7 @@
 
 #include "security/digest.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 namespace {
 
 std::string hex_text(std::string_view bytes) {
@@ -47,4 +47,4 @@ void sign(HttpRequest& request, const Keys& keys, const std::string& region, std
                                                  keys.id, scope, names, hex_text(signature));
 }
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "bucket/bucket.h"
+#include "object_store/bucket.h"
 
-namespace walrus::bucket {
+namespace walrus::object_store {
 
 struct Settings {
   std::string location;  ///< from canonical_location(); empty: no bucket
@@ -24,4 +24,4 @@ Result<std::string> canonical_location(std::string text);
 
 Result<std::unique_ptr<Backend>> open_backend(const Settings& settings);
 
-}  // namespace walrus::bucket
+}  // namespace walrus::object_store

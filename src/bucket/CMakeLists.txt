@@ -1,1 +1,0 @@
-walrus_module(bucket COLD PUBLIC walrus_io PRIVATE walrus_security Boost::headers nlohmann_json::nlohmann_json)
