@@ -3,8 +3,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "backup/check.h"
-#include "backup/choice.h"
+#include "backup/format/check.h"
+#include "backup/format/choice.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"

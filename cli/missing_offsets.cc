@@ -41,7 +41,7 @@ std::string MissingOffsets::place_of(const metadata::SegmentInfo& segment) const
   for (const NodeId holder : segment.replicas) {
     if (holder != node_) others.push_back(fmt::format("node {}", holder));
   }
-  if (segment.archived()) others.emplace_back("the bucket");
+  if (segment.fully_uploaded()) others.emplace_back("the bucket");
   const char* const here = segment.has_replica(node_) ? "this node's replica lacks them" : "this node has no replica";
   return others.empty() ? here : fmt::format("{}; try {}", here, fmt::join(others, " or "));
 }

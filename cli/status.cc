@@ -11,7 +11,7 @@
 #include <thread>
 #include <utility>
 
-#include "backup/layout.h"
+#include "backup/format/layout.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
 

@@ -103,7 +103,7 @@ Json segment_json(const metadata::SegmentInfo& segment) {
   }
   if (segment.cleaned()) json["cleaned_id"] = segment.id.value();
   if (segment.lost()) json["lost"] = true;
-  if (segment.archived() || segment.evicted) json["bucket"] = segment.remote() ? "only" : "also";
+  if (segment.fully_uploaded() || segment.evicted) json["bucket"] = segment.remote() ? "only" : "also";
   return json;
 }
 

@@ -8,7 +8,7 @@
 
 #include "admin/topic_configs.h"
 #include "base/limits.h"
-#include "metadata/state/archive.h"
+#include "metadata/state/backup.h"
 #include "metadata/state/sealing.h"
 #include "metadata/state/topic_settings.h"
 

@@ -9,7 +9,7 @@
 #include "cleaner/batch_rewriter.h"
 #include "cleaner/segment_input.h"
 #include "cleaner/segment_output.h"
-#include "metadata/state/archive.h"
+#include "metadata/state/backup.h"
 #include "metadata/state/compaction.h"
 #include "metadata/state/placement.h"
 
@@ -188,11 +188,11 @@ io::Flow<> Pass::await_copies(std::uint64_t bytes) {
 
 /// For the checkpoint in flight only, which ends in time also when the bucket fails.
 io::Flow<> Pass::await_uploads(Offset end) {
-  const metadata::Version checkpoint = context_.metadata.view()->archive().state.in_flight();
+  const metadata::Version checkpoint = context_.metadata.view()->backup().state.in_flight();
   for (;;) {
     const metadata::ViewPtr view = context_.metadata.view();
     const metadata::PartitionPtr partition = view->find_partition(partition_->id);
-    const bool same = view->archive().state.in_flight() == checkpoint && metadata::bucket_is_usable(*view);
+    const bool same = view->backup().state.in_flight() == checkpoint && metadata::bucket_is_usable(*view);
     if (!same || !partition || !metadata::checkpoint_awaits(*view, *partition, end)) co_return;
     co_await io::delay(context_.loop, kCopyPollInterval);
   }

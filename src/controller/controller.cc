@@ -20,8 +20,8 @@
 #include "controller/repair/held_bytes.h"
 #include "controller/repair/repair_plan.h"
 #include "io/message.h"
-#include "metadata/state/archive.h"
-#include "metadata/state/archive_claims.h"
+#include "metadata/state/backup.h"
+#include "metadata/state/backup_claims.h"
 #include "peer.pb.h"
 
 namespace walrus::controller {
@@ -247,15 +247,14 @@ void Controller::evict(const metadata::View& view) {
   }
   // Disks that were rolled back list uploads which may be gone, so only a claim from now on counts. The view may still
   // be replaying the log, so "now" is the index of a proposal.
-  const metadata::ArchiveState& archive = view.archive().state;
-  const bool claimed =
-      eviction_due_since_ && std::max(archive.confirmed(), archive.unrivalled()) >= *eviction_due_since_;
+  const metadata::BackupState& backup = view.backup().state;
+  const bool claimed = eviction_due_since_ && std::max(backup.confirmed(), backup.unrivalled()) >= *eviction_due_since_;
   if (commands.empty() || view.level() < metadata::kClaimLevel || claimed) {
     eviction_due_since_.reset();
     for (metadata::Command& command : commands) propose(std::move(command));
-  } else if (!eviction_due_since_ || !metadata::claim_in_flight(archive)) {
+  } else if (!eviction_due_since_ || !metadata::claim_in_flight(backup)) {
     metadata::Command claim;
-    *claim.mutable_change_archive() = metadata::next_claim(archive, metadata::unique_random(loop_));
+    *claim.mutable_change_backup() = metadata::next_claim(backup, metadata::unique_random(loop_));
     metadata_.propose(std::move(claim), guard_.wrap([this](const Result<metadata::Applied>& applied) {
       if (applied && !eviction_due_since_) eviction_due_since_ = applied->version;
     }));

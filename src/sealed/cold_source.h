@@ -1,6 +1,6 @@
-// Where a SealedReader gets the segments that no node holds; archive/cold_reader.h reads them from the bucket.
+// Where a SealedReader gets the segments that no node holds; backup/service/cold_reader.h reads them from the bucket.
 //
-// REQUIRES: the segment is archived(). Every failure is kUnavailable. Loop thread only.
+// REQUIRES: the segment is fully_uploaded(). Every failure is kUnavailable. Loop thread only.
 #pragma once
 
 #include "metadata/state/segments.h"

@@ -24,7 +24,7 @@ std::unexpected<Error> no_bucket() {
 }  // namespace
 
 bool SealedReader::is_cold(const metadata::SegmentInfo& segment) const {
-  if (cold_ == nullptr || !segment.archived()) return segment.remote();
+  if (cold_ == nullptr || !segment.fully_uploaded()) return segment.remote();
   const metadata::ViewPtr view = metadata_.view();
   return std::ranges::none_of(segment.replicas, [&](NodeId node) { return node == self_ || view->is_up(node); });
 }
@@ -34,7 +34,8 @@ void SealedReader::read_sealed(const metadata::PartitionInfo& partition, const m
   if (is_cold(segment)) {
     return cold_ != nullptr ? cold_->read(partition.id, segment, from, max_bytes, std::move(done)) : done(no_bucket());
   }
-  if (cold_ == nullptr || !segment.archived()) return read_held(partition, segment, from, max_bytes, std::move(done));
+  if (cold_ == nullptr || !segment.fully_uploaded())
+    return read_held(partition, segment, from, max_bytes, std::move(done));
   read_held(partition, segment, from, max_bytes,
             [this, id = partition.id, segment, from, max_bytes,
              done = std::move(done)](Result<storage::Batches> batches) mutable {

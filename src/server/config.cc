@@ -11,7 +11,7 @@
 #include <sstream>
 #include <utility>
 
-#include "backup/layout.h"
+#include "backup/format/layout.h"
 #include "base/text_encoding.h"
 #include "base/text_file.h"
 #include "net/tcp_acceptor.h"

@@ -18,7 +18,7 @@ std::string losses_of(const metadata::View& view, const metadata::PartitionInfo&
   for (const metadata::SegmentInfo& segment : partition.segments) {
     const Offset end = found.end_of({partition.id, segment.id}, segment.base);
     if (segment.sealed()) {
-      if (end >= segment.end || segment.archived()) continue;
+      if (end >= segment.end || segment.fully_uploaded()) continue;
       text += fmt::format("topic {}: offsets {} to {} are missing{}\n", partition.name, segment.base,
                           segment.end.value() - 1,
                           end > segment.base ? fmt::format("; walrus-cli export reads those before {}", end) : "");

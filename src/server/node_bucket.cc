@@ -30,24 +30,24 @@ NodeBucket::NodeBucket(const Config& config, std::unique_ptr<object_store::Backe
       loop_(loop),
       threads_(std::move(backend)),
       metadata_(metadata.client_for(loop)),
-      archive_({loop, *metadata_, threads_.bucket_for(loop), counters_, options_}) {}
+      backup_({loop, *metadata_, threads_.bucket_for(loop), counters_, options_}) {}
 
-std::unique_ptr<archive::ShardArchive> NodeBucket::open_shard(std::uint32_t number, io::Loop& loop,
-                                                              metadata::MetadataClient& metadata,
-                                                              archive::ShardParts parts) {
-  return std::make_unique<archive::ShardArchive>(
-      archive::Context{loop, metadata, threads_.bucket_for(loop), counters_, options_}, std::move(parts),
-      archive_.reporter_for(number));
+std::unique_ptr<backup::ShardBackup> NodeBucket::open_shard(std::uint32_t number, io::Loop& loop,
+                                                            metadata::MetadataClient& metadata,
+                                                            backup::ShardParts parts) {
+  return std::make_unique<backup::ShardBackup>(
+      backup::Context{loop, metadata, threads_.bucket_for(loop), counters_, options_}, std::move(parts),
+      backup_.reporter_for(number));
 }
 
-void NodeBucket::restore(archive::TopicRestore request, archive::NodeArchive::TextDone done) {
+void NodeBucket::restore(backup::TopicRestore request, backup::NodeBackup::TextDone done) {
   loop_.post([this, request = std::move(request), done = std::move(done)]() mutable {
-    archive_.restore(std::move(request), std::move(done));
+    backup_.restore(std::move(request), std::move(done));
   });
 }
 
-void NodeBucket::checkpoint(io::Duration timeout, archive::NodeArchive::TextDone done) {
-  loop_.post([this, timeout, done = std::move(done)]() mutable { archive_.checkpoint(timeout, std::move(done)); });
+void NodeBucket::checkpoint(io::Duration timeout, backup::NodeBackup::TextDone done) {
+  loop_.post([this, timeout, done = std::move(done)]() mutable { backup_.checkpoint(timeout, std::move(done)); });
 }
 
 std::uint64_t excess_bytes(const Config& config) {

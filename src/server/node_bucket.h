@@ -4,8 +4,8 @@
 
 #include <memory>
 
-#include "archive/node_archive.h"
-#include "archive/shard_archive.h"
+#include "backup/service/node_backup.h"
+#include "backup/service/shard_backup.h"
 #include "metadata/service/metadata_service.h"
 #include "object_store/threads.h"
 #include "server/config.h"
@@ -18,20 +18,20 @@ class NodeBucket {
   NodeBucket(const Config& config, std::unique_ptr<object_store::Backend> backend, io::Loop& loop,
              metadata::MetadataService& metadata);
 
-  std::unique_ptr<archive::ShardArchive> open_shard(std::uint32_t number, io::Loop& loop,
-                                                    metadata::MetadataClient& metadata, archive::ShardParts parts);
+  std::unique_ptr<backup::ShardBackup> open_shard(std::uint32_t number, io::Loop& loop,
+                                                  metadata::MetadataClient& metadata, backup::ShardParts parts);
   /// Any thread; `done` runs on the admin loop.
-  void restore(archive::TopicRestore request, archive::NodeArchive::TextDone done);
-  void checkpoint(io::Duration timeout, archive::NodeArchive::TextDone done);
-  const archive::BucketCounters& counters() const { return counters_; }
+  void restore(backup::TopicRestore request, backup::NodeBackup::TextDone done);
+  void checkpoint(io::Duration timeout, backup::NodeBackup::TextDone done);
+  const backup::BucketCounters& counters() const { return counters_; }
 
  private:
-  const archive::Options options_;
+  const backup::Options options_;
   io::Loop& loop_;
-  archive::BucketCounters counters_;
+  backup::BucketCounters counters_;
   object_store::BucketThreads threads_;
   const std::unique_ptr<metadata::MetadataClient> metadata_;
-  archive::NodeArchive archive_;
+  backup::NodeBackup backup_;
 };
 
 /// By how much the node's disk is fuller than --evict-above-percent.

@@ -166,8 +166,8 @@ Status Node::open_metadata() {
 
 Status Node::open_bucket(const metadata::View* stored) {
   if (config_.bucket.location.empty()) {
-    if (stored != nullptr && stored->archive().state.nodes_size() > 0) {
-      no_bucket_.start(archive::report_no_bucket(loop_, metadata_->client(), config_.node_id));
+    if (stored != nullptr && stored->backup().state.nodes_size() > 0) {
+      no_bucket_.start(backup::report_no_bucket(loop_, metadata_->client(), config_.node_id));
     }
     return {};
   }

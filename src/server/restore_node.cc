@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "backup/restore.h"
+#include "backup/format/restore.h"
 #include "base/log.h"
 #include "io/asio_loop.h"
 #include "io/posix_disk.h"

@@ -196,8 +196,8 @@ void Shard::open_repair(ShardContext& context, const std::function<bool(std::str
                               .map_bytes = config.cleaner_map_bytes,
                               .free_bytes = [volume = context.volume] { return volume->available(); }});
   if (context.bucket != nullptr) {
-    archive_ = context.bucket->open_shard(number_, loop_, *metadata_,
-                                          {broker_->sealed_reader(), broker_->tails().context().leader, owns});
+    backup_ = context.bucket->open_shard(number_, loop_, *metadata_,
+                                         {broker_->sealed_reader(), broker_->tails().context().leader, owns});
   }
   broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
   broker_->replicas().on_behind([behind = context.replica_behind] { *behind = true; });
@@ -263,7 +263,7 @@ io::Flow<> Shard::drain_peers_and_close_store(std::move_only_function<void()> do
   scrubber_->stop();
   file_deletion_->stop();
   cleaner_->stop();
-  if (archive_) archive_->stop();
+  if (backup_) backup_->stop();
   // The last responses to other nodes may hold records that those nodes have consumed on behalf of their clients.
   transport_->mark_replies();
   const io::TimePoint deadline = loop_.now() + limits::kDrainTimeout;

@@ -122,7 +122,7 @@ class Shard {
   std::unique_ptr<controller::Scrubber> scrubber_;
   std::unique_ptr<controller::FileDeletion> file_deletion_;
   std::unique_ptr<cleaner::Cleaner> cleaner_;
-  std::unique_ptr<archive::ShardArchive> archive_;  // null without --bucket
+  std::unique_ptr<backup::ShardBackup> backup_;  // null without --bucket
   std::unique_ptr<access::AuthContext> access_;
   std::unique_ptr<text::Router> router_;
   bool bare_json_ = false;

@@ -2,15 +2,15 @@
 
 #include <fmt/core.h>
 
-#include "metadata/state/archive.h"
-#include "metadata/state/archive_notices.h"
+#include "metadata/state/backup.h"
+#include "metadata/state/backup_notices.h"
 
 namespace walrus::stats {
 
 std::optional<BackupFigures> backup_figures(const metadata::View& view, const metadata::PartitionHealth& health) {
   const bool configured = metadata::has_bucket(view);
   if (!configured && health.remote_bytes == 0) return std::nullopt;
-  const metadata::ArchiveState& state = view.archive().state;
+  const metadata::BackupState& state = view.backup().state;
   return BackupFigures{.location = state.location(),
                        .timeline = state.timeline(),
                        .drill = state.drill(),

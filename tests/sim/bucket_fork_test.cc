@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "backup/choice.h"
+#include "backup/format/choice.h"
 #include "metadata/service/stored_view.h"
-#include "metadata/state/archive_notices.h"
+#include "metadata/state/backup_notices.h"
 #include "tests/sim/bucket_site.h"
 
 namespace walrus::sim {
@@ -73,7 +73,7 @@ void run_fork(std::uint64_t seed) {
   for (const std::size_t i : {0U, 1U}) {
     // A cluster that has left no trace in the bucket is like a snapshot that was never started.
     const metadata::ViewPtr other = sites[1 - i]->view();
-    deleted[i] = other->archive().state.has_fork() || other->archive().state.confirmed() > parted;
+    deleted[i] = other->backup().state.has_fork() || other->backup().state.confirmed() > parted;
     sites[i]->await_checkpoint();
     if (deleted[i]) sites[i]->order(fmt::format("DELETE keep{}", 1 - i));
     outlive_window(*sites[i]);
@@ -86,7 +86,7 @@ void run_fork(std::uint64_t seed) {
     site.expect_sound_bucket();
     site.expect_written("log");
     site.expect_written(fmt::format("keep{}", i));
-    EXPECT_EQ(site.view()->archive().state.has_fork(), site.timeline() != shared);
+    EXPECT_EQ(site.view()->backup().state.has_fork(), site.timeline() != shared);
     BucketSite restored(site, chosen(site, {.timeline = site.timeline()}).value());
     restored.expect_numbered(fmt::format("keep{}", i), 0, kTieredRecords);
   }
@@ -258,7 +258,7 @@ TEST(SimulatedFork, ACopyWithAShortWindowWaitsUntilTheRunningOriginalHasLooked) 
     copy->cluster.cut_power(node, io::CrashModel::kLoseUnsynced);  // another start does not shorten the wait
     copy->cluster.restart(node);
   }
-  EXPECT_TRUE(original.view()->archive().state.has_fork());
+  EXPECT_TRUE(original.view()->backup().state.has_fork());
   copy->cluster.world().run_for(120s);
   original.expect_sound_bucket();
   original.expect_written("t");
@@ -287,7 +287,7 @@ TEST(SimulatedFork, NoUploadIsEvictedBeforeALaterClaim) {
     const metadata::ViewPtr view = site.view();
     evicted = 0;
     for (const metadata::SegmentInfo& segment : view->find_partition("t")->segments) {
-      ASSERT_TRUE(!segment.evicted || segment.upload->recorded() < view->archive().state.confirmed()) << "S6";
+      ASSERT_TRUE(!segment.evicted || segment.upload->recorded() < view->backup().state.confirmed()) << "S6";
       evicted += segment.evicted ? 1 : 0;
     }
   }
@@ -337,8 +337,8 @@ TEST(SimulatedFork, CrashesAtEveryStepOfAClaimAndLateWritesAreNoFork) {
   io::SimWorld& world = site.cluster.world();
   site.bucket.fault_rate = 0.1;
   for (int step = 0; step < 20; ++step) {
-    const std::uint64_t number = site.view()->archive().state.claim().number();
-    ASSERT_TRUE(world.run_until([&] { return site.view()->archive().state.claim().number() > number; }, 120s));
+    const std::uint64_t number = site.view()->backup().state.claim().number();
+    ASSERT_TRUE(world.run_until([&] { return site.view()->backup().state.claim().number() > number; }, 120s));
     world.run_for(step * 3ms);
     const std::vector<NodeId> victims = step % 4 == 0 ? site.cluster.up() : std::vector{NodeId(1)};
     for (const NodeId node : victims) site.cluster.cut_power(node, io::CrashModel::kLoseUnsynced);
@@ -354,7 +354,7 @@ TEST(SimulatedFork, ARequestedCheckpointHasAllThatWasAcknowledgedWhileAnotherWas
   site.order("REGISTER t");
   site.fill("t", 1);
   site.bucket.latency = 200ms;
-  site.until([&] { return site.view()->archive().state.in_flight() != 0; }, "a checkpoint begins");
+  site.until([&] { return site.view()->backup().state.in_flight() != 0; }, "a checkpoint begins");
   site.fill("t", 4);
   ASSERT_EQ(site.request_checkpoint(NodeId(3), 60s), "OK");
   BucketSite(site, site.kept_checkpoints().back()).expect_numbered("t", 0, 4);

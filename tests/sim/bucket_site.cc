@@ -6,8 +6,8 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "backup/restore.h"
-#include "backup/upload_index.h"
+#include "backup/format/restore.h"
+#include "backup/format/upload_index.h"
 #include "metadata/service/new_cluster.h"
 #include "metadata/state/uuid_bytes.h"
 #include "storage/transaction_batch.h"
@@ -106,7 +106,7 @@ void BucketSite::until(const std::function<bool()>& condition, std::string_view 
 }
 
 std::int64_t BucketSite::await_checkpoint() {
-  until([this, since = now_ms()] { return view()->archive().state.recovery_point_ms() > since; }, "a checkpoint");
+  until([this, since = now_ms()] { return view()->backup().state.recovery_point_ms() > since; }, "a checkpoint");
   return now_ms();
 }
 
@@ -120,7 +120,7 @@ void BucketSite::order(const std::string& request) {
 
 std::string BucketSite::restore_topic(const std::string& topic, std::int64_t at_ms, const std::string& as) {
   std::string reply;
-  cluster.node(cluster.up().back())->archive().restore({topic, as, at_ms}, [&](const Result<std::string>& result) {
+  cluster.node(cluster.up().back())->backup().restore({topic, as, at_ms}, [&](const Result<std::string>& result) {
     reply = result ? "OK" : result.error().message();
   });
   cluster.world().run_until([&] { return !reply.empty(); }, 60s);
@@ -129,7 +129,7 @@ std::string BucketSite::restore_topic(const std::string& topic, std::int64_t at_
 
 std::string BucketSite::request_checkpoint(NodeId node, io::Duration timeout) {
   std::string reply;
-  cluster.node(node)->archive().checkpoint(
+  cluster.node(node)->backup().checkpoint(
       timeout, [&](const Result<std::string>& result) { reply = result ? "OK" : result.error().message(); });
   cluster.world().run_until([&] { return !reply.empty(); }, 2 * timeout + 10s);
   return reply;
@@ -320,8 +320,7 @@ std::vector<backup::CheckpointName> BucketSite::kept_checkpoints() const {
   const metadata::ViewPtr now = view();
   for (const auto& [key, bytes] : bucket.objects) {
     const auto name = key.contains("/checkpoints/") ? backup::CheckpointName::parse(key) : std::nullopt;
-    if (name && name->timeline == now->archive().state.timeline() &&
-        name->version >= now->archive().state.kept_from()) {
+    if (name && name->timeline == now->backup().state.timeline() && name->version >= now->backup().state.kept_from()) {
       kept.push_back(*name);
     }
   }
@@ -334,7 +333,7 @@ backup::CheckReport BucketSite::expect_sound_bucket() {
   std::erase_if(kept.objects, [](const auto& object) { return object.first.contains("/checkpoints/"); });
   for (const auto& name : kept_checkpoints()) kept.objects[name.key()] = bucket.objects[name.key()];
   object_store::BlockingBucket blocking(kept);
-  for (const metadata::PartitionPtr& partition : archive::all_partitions(*view())) {
+  for (const metadata::PartitionPtr& partition : backup::all_partitions(*view())) {
     for (const metadata::SegmentInfo& segment : partition->segments) {
       EXPECT_TRUE(!segment.evicted || segment.evictable()) << "S1";
       if (segment.uploaded_end() == segment.base) continue;
@@ -352,7 +351,7 @@ backup::CheckReport BucketSite::expect_sound_bucket() {
 void BucketSite::expect_swept() {
   std::uint64_t unneeded = 1;
   for (int windows = 0; windows < 4 && unneeded > 0; ++windows) {
-    until([this, since = view()->version()] { return view()->archive().state.kept_from() > since; },
+    until([this, since = view()->version()] { return view()->backup().state.kept_from() > since; },
           "the window passes");
     cluster.world().run_for(1s);
     unneeded = expect_sound_bucket().unneeded;

@@ -11,7 +11,7 @@
 #include <set>
 #include <string>
 
-#include "backup/check.h"
+#include "backup/format/check.h"
 #include "io/flow.h"
 #include "tests/fakes/sim_bucket.h"
 #include "tests/sim/sim_cluster.h"
@@ -36,7 +36,7 @@ class BucketSite {
   /// Of a snapshot; it waits for nothing.
   void start();
 
-  backup::Timeline timeline() const { return view()->archive().state.timeline(); }
+  backup::Timeline timeline() const { return view()->backup().state.timeline(); }
   metadata::ViewPtr view() const { return cluster.newest_view(); }
   std::int64_t now_ms() { return cluster.world().environment().wall_ms(); }
   /// Fails the test if it does not come true.

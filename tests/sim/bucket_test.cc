@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "backup/upload_index.h"
+#include "backup/format/upload_index.h"
 #include "metadata/state/leader_epochs.h"
 #include "tests/sim/bucket_site.h"
 #include "tests/sim/nemesis.h"
@@ -140,11 +140,11 @@ TEST(SimulatedBucket, ATopicThatIsDeletedWhileItsUploaderDiesLeavesOnlyForeignOb
   site.bucket.latency = 300ms;
   site.fill("t", 9);
   site.until([&] { return count_objects(site, "/data/") > 0; }, "an upload begins");
-  ASSERT_FALSE(site.view()->find_partition("t")->segments.front().archived());
+  ASSERT_FALSE(site.view()->find_partition("t")->segments.front().fully_uploaded());
   site.order("DELETE t");
   site.cluster.kill_process(NodeId(1));
   site.bucket.latency = 10ms;
-  site.bucket.objects[backup::data_of(site.view()->archive().state.timeline()) + "notes.txt"];
+  site.bucket.objects[backup::data_of(site.view()->backup().state.timeline()) + "notes.txt"];
   site.expect_swept();
   EXPECT_EQ(count_objects(site, "/data/"), 1U);
 }

@@ -44,7 +44,7 @@ Result<std::unique_ptr<SimNode>> SimNode::start(io::SimWorld& world, io::SimNetw
   io::SimLoop& loop = world.make_loop("node " + std::to_string(options.id.value()));
   std::unique_ptr<SimNode> node(new SimNode(loop, options));
   WALRUS_TRY(node->open(network, disk));
-  if (options.bucket != nullptr) node->open_archive(options.bucket->on(world, loop));
+  if (options.bucket != nullptr) node->open_backup(options.bucket->on(world, loop));
   return node;
 }
 
@@ -55,8 +55,8 @@ SimNode::SimNode(io::SimLoop& loop, const SimNodeOptions& options) : loop_(loop)
 SimNode::~SimNode() {
   // As in a crash: nothing of this node runs any more, and then it goes.
   loop_.stop();
-  shard_archives_.clear();
-  archive_.reset();
+  shard_backups_.clear();
+  backup_.reset();
   router_.reset();
   reader_.reset();
   for (auto& shard : shards_) {
@@ -183,20 +183,20 @@ Status SimNode::open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint
   return {};
 }
 
-void SimNode::open_archive(object_store::Bucket& bucket) {
-  const archive::Options options{.self = options_.id,
-                                 .location = "/bucket",
-                                 .interval = options_.backup_interval,
-                                 .keep = options_.bucket_keep,
-                                 .cache_bytes = kSimCacheBytes};
-  archive_ = std::make_unique<archive::NodeArchive>(
-      archive::Context{clock_, metadata_->client(), bucket, bucket_counters_, options});
+void SimNode::open_backup(object_store::Bucket& bucket) {
+  const backup::Options options{.self = options_.id,
+                                .location = "/bucket",
+                                .interval = options_.backup_interval,
+                                .keep = options_.bucket_keep,
+                                .cache_bytes = kSimCacheBytes};
+  backup_ = std::make_unique<backup::NodeBackup>(
+      backup::Context{clock_, metadata_->client(), bucket, bucket_counters_, options});
   for (std::uint32_t number = 0; number < shards_.size(); ++number) {
     broker::Broker& broker = *shards_[number]->broker;
     const auto owns = [this, number](std::string_view topic) { return directory_.shard_of(topic) == number; };
-    shard_archives_.emplace_back(archive::Context{loop_, broker.metadata(), bucket, bucket_counters_, options},
-                                 archive::ShardParts{broker.sealed_reader(), broker.tails().context().leader, owns},
-                                 archive_->reporter_for(number));
+    shard_backups_.emplace_back(backup::Context{loop_, broker.metadata(), bucket, bucket_counters_, options},
+                                backup::ShardParts{broker.sealed_reader(), broker.tails().context().leader, owns},
+                                backup_->reporter_for(number));
   }
   controller_->watch_excess([] { return 0; });
 }

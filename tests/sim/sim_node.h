@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "archive/node_archive.h"
-#include "archive/shard_archive.h"
+#include "backup/service/node_backup.h"
+#include "backup/service/shard_backup.h"
 #include "broker/broker.h"
 #include "broker/partition_reader.h"
 #include "cleaner/cleaner.h"
@@ -106,8 +106,8 @@ class SimNode {
   bool ready() const { return metadata_->ready(); }
   const controller::RepairCounters& repair_counters() const { return repair_counters_; }
   cleaner::SharedState& cleaners() { return cleaners_; }
-  archive::NodeArchive& archive() { return *archive_; }
-  const archive::BucketCounters& bucket_counters() const { return bucket_counters_; }
+  backup::NodeBackup& backup() { return *backup_; }
+  const backup::BucketCounters& bucket_counters() const { return bucket_counters_; }
   const broker::ShardDirectory& directory() const { return directory_; }
   bool leads_raft() const { return metadata_->status().leader_id == options_.id; }
   /// This node's copy of a segment; null when it has none.
@@ -146,7 +146,7 @@ class SimNode {
   Status open_metadata(io::SimDisk& disk);
   Status open_shard(io::SimNetwork& network, io::SimDisk& disk, std::uint32_t number);
   void open_repair(Shard& shard, std::uint32_t number);
-  void open_archive(object_store::Bucket& bucket);
+  void open_backup(object_store::Bucket& bucket);
 
   io::SimLoop& loop_;
   const SimNodeOptions options_;
@@ -159,9 +159,9 @@ class SimNode {
   broker::ShardDirectory directory_;
   controller::RepairCounters repair_counters_;
   cleaner::SharedState cleaners_;
-  archive::BucketCounters bucket_counters_;
-  std::unique_ptr<archive::NodeArchive> archive_;
-  std::deque<archive::ShardArchive> shard_archives_;
+  backup::BucketCounters bucket_counters_;
+  std::unique_ptr<backup::NodeBackup> backup_;
+  std::deque<backup::ShardBackup> shard_backups_;
   std::vector<std::unique_ptr<Shard>> shards_;
   std::unique_ptr<text::Router> router_;
   std::unique_ptr<broker::PartitionReader> reader_;

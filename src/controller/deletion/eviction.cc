@@ -39,10 +39,10 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
 std::vector<metadata::Command> eviction_commands(const std::vector<Evictable>& chosen) {
   std::vector<metadata::Command> commands;
   for (const Evictable& each : chosen | std::views::take(kEvictionsAtATime)) {
-    if (commands.empty() || commands.back().change_archive().evict().partition() != each.partition.value()) {
+    if (commands.empty() || commands.back().change_backup().evict().partition() != each.partition.value()) {
       commands.emplace_back();
     }
-    metadata::ChangeArchive::Evict& evict = *commands.back().mutable_change_archive()->mutable_evict();
+    metadata::ChangeBackup::Evict& evict = *commands.back().mutable_change_backup()->mutable_evict();
     evict.set_partition(each.partition.value());
     evict.add_segments(each.segment->id.value());
   }

@@ -16,7 +16,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
-#include "metadata/state/archive.h"
+#include "metadata/state/backup.h"
 #include "metadata/state/health.h"
 
 namespace walrus::kafka {

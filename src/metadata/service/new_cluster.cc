@@ -42,9 +42,9 @@ Status keep_only(ClusterState& state, const NodeInfo& self) {
   stay.mutable_set_draining()->set_disk_id(uuid_bytes(self.disk_id));
   WALRUS_TRY(apply(stay));
   const ViewPtr all = state.view();
-  if (all->archive().state.timeline() != 0 && !all->archive().state.drill()) {
+  if (all->backup().state.timeline() != 0 && !all->backup().state.drill()) {
     Command leave;  // the others may still write to the timeline
-    leave.mutable_change_archive()->mutable_begin_timeline()->set_previous(all->archive().state.timeline());
+    leave.mutable_change_backup()->mutable_begin_timeline()->set_previous(all->backup().state.timeline());
     WALRUS_TRY(apply(leave));
   }
   for (const auto& [id, node] : all->nodes()) {

@@ -149,7 +149,7 @@ Status swap_cleaned(Draft& draft, const SwapCleaned& command) {
   for (std::size_t i = inputs->first; i < inputs->end; ++i) {
     if (partition->segments[i].lost()) --draft.lost_segments_for_writing();  // after the cleaner had read it
   }
-  if (draft.archive().frozen) draft.archive_for_writing().replaced.push_back(draft.find_partition(partition->id));
+  if (draft.backup().frozen) draft.backup_for_writing().replaced.push_back(draft.find_partition(partition->id));
   partition->segments.replace(inputs->first, inputs->end, *staged);
   forget_old_aborts(draft, *partition);
   use_next_id(cleaning_for_writing(*partition));

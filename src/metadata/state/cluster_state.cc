@@ -7,7 +7,7 @@
 
 #include "base/assert.h"
 #include "metadata/state/access_changes.h"
-#include "metadata/state/archive_table.h"
+#include "metadata/state/backup_table.h"
 #include "metadata/state/cleaning_table.h"
 #include "metadata/state/consumer_group_table.h"
 #include "metadata/state/cursor_table.h"
@@ -121,8 +121,8 @@ Status ClusterState::apply(Version index, const Command& command) {
     case Command::kChangeRights:
       WALRUS_TRY(check_resources(draft_, command.change_rights()));
       return put_access(draft_, change_acls(draft_.access(), command.change_rights(), draft_.level()));
-    case Command::kChangeArchive:
-      return apply_to_archive(index, command.change_archive());
+    case Command::kChangeBackup:
+      return apply_to_backup(index, command.change_backup());
     case Command::kBeginCleaning:
       return begin_cleaning(draft_, index, command.begin_cleaning());
     case Command::kClaimCleaning:
@@ -144,18 +144,18 @@ std::shared_ptr<ClusterState> ClusterState::copy() {
   return std::make_shared<ClusterState>(*this);
 }
 
-Status ClusterState::apply_to_archive(Version index, const ChangeArchive& command) {
+Status ClusterState::apply_to_backup(Version index, const ChangeBackup& command) {
   if (!command.has_restore()) {
-    WALRUS_TRY(change_archive(draft_, index, command));
+    WALRUS_TRY(change_backup(draft_, index, command));
     published_.reset();  // or each frozen state would keep the one before it
     if (!command.has_begin_checkpoint()) return {};
     auto frozen = copy();
-    draft_.archive_for_writing().frozen = std::move(frozen);
+    draft_.backup_for_writing().frozen = std::move(frozen);
     return {};
   }
   WALRUS_TRY(stage_restored_piece(draft_, command.restore()));
   if (!command.restore().last()) return {};
-  const std::string topic = std::exchange(*draft_.archive_for_writing().state.mutable_staged(), {});
+  const std::string topic = std::exchange(*draft_.backup_for_writing().state.mutable_staged(), {});
   const auto trial = copy();
   WALRUS_TRY(restore_topic(trial->draft_, index, topic));
   if (const std::string broken = trial->broken_invariant(); !broken.empty()) return fail(ErrorCode::kConflict, broken);
@@ -202,7 +202,7 @@ std::string ClusterState::snapshot_with(std::span<const PartitionInfo* const> pa
   to.set_level(draft_.level());
   if (!draft_.cluster_id().is_nil()) to.set_cluster_id(uuid_bytes(draft_.cluster_id()));
   write_nodes(draft_, to);
-  if (draft_.archive().state.ByteSizeLong() > 0) *to.mutable_archive() = draft_.archive().state;
+  if (draft_.backup().state.ByteSizeLong() > 0) *to.mutable_backup() = draft_.backup().state;
   write_partitions(draft_, partitions, to);
   write_deleted_partitions(draft_, to);
   write_former_topics(draft_, to);
@@ -230,7 +230,7 @@ Status ClusterState::restore(std::string_view bytes) {
   fresh.draft_.set_version(from.version());
   fresh.draft_.set_cluster_id(uuid_from_bytes(from.cluster_id()));
   WALRUS_TRY(restore_nodes(fresh.draft_, from));
-  if (from.has_archive()) fresh.draft_.archive_for_writing().state = from.archive();
+  if (from.has_backup()) fresh.draft_.backup_for_writing().state = from.backup();
   WALRUS_TRY(restore_topics(fresh.draft_, from));
   restore_former_topics(fresh.draft_, from);
   WALRUS_TRY(restore_producers(fresh.draft_, from));
@@ -248,7 +248,7 @@ Status ClusterState::restore(std::string_view bytes) {
 std::string ClusterState::broken_invariant() const {
   for (const View::Bucket& bucket : draft_.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      for (const auto check : {broken_segments, broken_cleaning, broken_archive, broken_cursors, broken_topic}) {
+      for (const auto check : {broken_segments, broken_cleaning, broken_backup, broken_cursors, broken_topic}) {
         if (std::string broken = check(draft_, *partition); !broken.empty()) return broken;
       }
     }

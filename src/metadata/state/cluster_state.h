@@ -67,7 +67,7 @@ class ClusterState {
   /// Later commands to either state do not change the other.
   std::shared_ptr<ClusterState> copy();
   std::string snapshot_with(std::span<const PartitionInfo* const> partitions) const;
-  Status apply_to_archive(Version index, const ChangeArchive& command);
+  Status apply_to_backup(Version index, const ChangeBackup& command);
 
   Draft draft_;
   ViewPtr published_;

@@ -12,7 +12,7 @@
 
 #include "base/result.h"
 #include "metadata.pb.h"
-#include "metadata/state/archive.h"
+#include "metadata/state/backup.h"
 #include "metadata/state/transactions.h"
 #include "metadata/state/view.h"
 #include "raft/entry.h"
@@ -40,7 +40,7 @@ class Draft : public View {
   std::map<PartitionId, DeletedPartition>& deleted_for_writing();
   ConfiguredGroups& configured_groups_for_writing() { return for_writing(configured_groups_); }
   SegmentsLed& segments_led_for_writing() { return for_writing(segments_led_); }
-  Archive& archive_for_writing() { return for_writing(archive_); }
+  Backup& backup_for_writing() { return for_writing(backup_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
   /// Replaces `part` by a copy, unless no view shares it; a null one is created. Its owner must be writable.
   template <class Part>

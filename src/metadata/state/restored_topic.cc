@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/limits.h"
-#include "metadata/state/archive.h"
+#include "metadata/state/backup.h"
 #include "metadata/state/consumer_groups.h"
 #include "metadata/state/segment_table.h"
 #include "metadata/state/topic_table.h"
@@ -30,7 +30,7 @@ void pin_uploads(Draft& draft, Version index, Snapshot& content) {
     }
   }
   for (const std::uint64_t folder : folders) {
-    ArchiveState::Pin& pin = *draft.archive_for_writing().state.add_pins();
+    BackupState::Pin& pin = *draft.backup_for_writing().state.add_pins();
     pin.set_partition(folder);
     pin.set_until(index);
   }
@@ -127,14 +127,14 @@ Status adopt_offsets(Draft& draft, Version index, NewIds& ids, const Snapshot::C
 
 }  // namespace
 
-Status stage_restored_piece(Draft& draft, const ChangeArchive::RestorePiece& piece) {
-  const ArchiveState& before = draft.archive().state;
+Status stage_restored_piece(Draft& draft, const ChangeBackup::RestorePiece& piece) {
+  const BackupState& before = draft.backup().state;
   const bool continues = piece.id() == before.staged_id() && piece.position() == before.staged().size();
   if (piece.position() != 0 && !continues) return fail(ErrorCode::kConflict, "another restore has begun meanwhile");
   if (piece.position() + piece.bytes().size() > kMaxRestoredTopicBytes) {
     return fail(ErrorCode::kRefused, "the topic has too many segments");
   }
-  ArchiveState& state = draft.archive_for_writing().state;
+  BackupState& state = draft.backup_for_writing().state;
   state.set_staged_id(piece.id());
   state.mutable_staged()->erase(piece.position()).append(piece.bytes());
   return {};
@@ -143,7 +143,7 @@ Status stage_restored_piece(Draft& draft, const ChangeArchive::RestorePiece& pie
 Status restore_topic(Draft& draft, Version index, const std::string& bytes) {
   RestoredTopic topic;
   if (!topic.ParseFromString(bytes)) return fail(ErrorCode::kInvalidArgument, "the pieces are no topic");
-  if (topic.timeline() != draft.archive().state.timeline() || topic.checkpoint() < draft.archive().state.kept_from()) {
+  if (topic.timeline() != draft.backup().state.timeline() || topic.checkpoint() < draft.backup().state.kept_from()) {
     return fail(ErrorCode::kRefused, "the checkpoint has expired");
   }
   Snapshot& content = *topic.mutable_content();

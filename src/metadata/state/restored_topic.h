@@ -11,7 +11,7 @@ namespace walrus::metadata {
 inline constexpr std::size_t kMaxRestoredTopicBytes = std::size_t{32} << 20;
 
 /// kConflict unless the piece is the first, or continues the staged ones.
-Status stage_restored_piece(Draft& draft, const ChangeArchive::RestorePiece& piece);
+Status stage_restored_piece(Draft& draft, const ChangeBackup::RestorePiece& piece);
 
 /// `bytes`: a RestoredTopic. After an error, or if an invariant is broken, the caller has to discard the draft.
 Status restore_topic(Draft& draft, Version index, const std::string& bytes);

@@ -79,12 +79,12 @@ struct SegmentInfo {
   bool sealed() const { return state == SegmentState::kSealed; }
   Offset uploaded_end() const;
   /// Sealed, and the bucket has all of it.
-  bool archived() const;
-  bool evictable() const { return archived() || (sealed() && end == base); }
+  bool fully_uploaded() const;
+  bool evictable() const { return fully_uploaded() || (sealed() && end == base); }
   /// It is read from the bucket: it was evicted, or the disks of its holders are gone.
-  bool remote() const { return replicas.empty() && (evicted || archived()); }
+  bool remote() const { return replicas.empty() && (evicted || fully_uploaded()); }
   /// Neither a node nor the bucket has its records any more.
-  bool lost() const { return sealed() && replicas.empty() && end > base && !archived(); }
+  bool lost() const { return sealed() && replicas.empty() && end > base && !fully_uploaded(); }
 };
 
 /// Ordered by offset: first the cleaned segments, then the others, whose ids have no gaps.

@@ -172,7 +172,7 @@ using ConfiguredGroups = std::map<std::string, std::shared_ptr<const ConfiguredG
 /// How many open segments each node leads.
 using SegmentsLed = std::map<NodeId, std::uint64_t>;
 
-struct Archive;        // metadata/state/archive.h
+struct Backup;         // metadata/state/backup.h
 struct ConsumerGroup;  // metadata/state/consumer_groups.h
 struct Transactions;   // metadata/state/transactions.h
 class Access;          // metadata/state/access.h
@@ -228,7 +228,7 @@ class View {
   std::optional<SegmentId> transaction_floor(const PartitionInfo& partition) const;
   /// The base of that segment, or else of the open one: this view knows the outcome of all records below it.
   Offset stable_base(const PartitionInfo& partition) const;
-  const Archive& archive() const;
+  const Backup& backup() const;
   /// Sealed segments whose records no node has any more.
   std::uint64_t lost_segments() const { return lost_segments_; }
   const Bucket& bucket(std::size_t i) const { return *buckets_[i]; }
@@ -268,7 +268,7 @@ class View {
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();
   std::shared_ptr<const ConfiguredGroups> configured_groups_;
-  std::shared_ptr<const Archive> archive_;  // null until a node has a bucket
+  std::shared_ptr<const Backup> backup_;  // null until a node has a bucket
   std::shared_ptr<const Access> access_;
   std::shared_ptr<const Transactions> transactions_;             // null before the first one
   std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by name, of a partition or a producer

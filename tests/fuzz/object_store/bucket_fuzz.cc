@@ -2,8 +2,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "backup/restore.h"
-#include "backup/upload_index.h"
+#include "backup/format/restore.h"
+#include "backup/format/upload_index.h"
 #include "base/assert.h"
 #include "cli/import.h"
 #include "object_store/open.h"

@@ -5,7 +5,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "backup/choice.h"
+#include "backup/format/choice.h"
 #include "object_store/directory.h"
 #include "object_store/open.h"
 #include "object_store/s3.h"
@@ -156,7 +156,7 @@ TEST(CheckpointChoice, AsksForOneCheckpointWhenTwoClustersHaveWrittenToATimeline
 TEST(BucketFormat, MarkersAndClaimsKeepTheirBytes) {
   SimBucket objects;
   BlockingBucket bucket(objects);
-  metadata::ArchiveState before;
+  metadata::BackupState before;
   before.add_ancestors(0xa);
   before.set_timeline(0xb);
   ASSERT_TRUE(BlockingBucket::run(backup::create_timeline(bucket, 0xc, before, {48, 1'000, true}, {})));

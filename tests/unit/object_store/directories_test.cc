@@ -1,7 +1,7 @@
 // Which reports of birth times show that a cluster runs on copies of its directories.
 #include <gtest/gtest.h>
 
-#include "metadata/state/archive_claims.h"
+#include "metadata/state/backup_claims.h"
 #include "tests/unit/metadata/segments_fixture.h"
 
 namespace walrus::metadata {
@@ -13,7 +13,7 @@ class BucketDirectories : public SegmentsFixture {
 
   void report(std::uint64_t node, std::int64_t born_ns) {
     Command command;
-    NodeDirectory& directory = *command.mutable_change_archive()->mutable_directory();
+    NodeDirectory& directory = *command.mutable_change_backup()->mutable_directory();
     directory.set_node_id(node);
     directory.set_incarnation(incarnation(node));
     directory.set_born_ns(born_ns);

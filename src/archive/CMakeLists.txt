@@ -1,1 +1,0 @@
-walrus_module(archive COLD PUBLIC walrus_backup walrus_leader)

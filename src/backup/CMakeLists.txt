@@ -1,1 +1,0 @@
-walrus_module(backup COLD PUBLIC walrus_object_store walrus_metadata walrus_storage)

@@ -1,0 +1,135 @@
+#include "backup/format/choice.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "backup/format/restored_state.h"
+#include "metadata/service/new_cluster.h"
+
+namespace walrus::backup {
+namespace {
+
+/// Sets what a marker of an earlier version lacks. A change of the bucket keeps the cluster id and skips no Raft index.
+/// A restore gives its node an incarnation that follows from the checkpoint.
+io::Flow<Status> derive_origin(object_store::Bucket& bucket, TimelineListing& listing, CheckpointName last) {
+  const CheckpointName first = listing.checkpoints.front();
+  WALRUS_CO_ASSIGN(const auto child, co_await read_checkpoint(bucket, first));
+  WALRUS_CO_ASSIGN(const auto parent, co_await read_checkpoint(bucket, last));
+  bool began_after = false;
+  if (child.state().cluster_id() == parent.state().cluster_id()) {
+    began_after = last.version < first.version && first.version - last.version < metadata::kSkippedIndexes &&
+                  last.passed_ms <= first.passed_ms;
+    listing.from_partial = false;
+  } else {
+    WALRUS_CO_ASSIGN(const metadata::Snapshot restored, restored_state(parent, 0));
+    began_after = std::ranges::any_of(child.state().nodes(), [&](const metadata::Snapshot::Node& node) {
+      return node.incarnation() == restored.version() + metadata::kSkippedIndexes;
+    });
+    if (began_after) listing.from_partial = !last.complete;
+  }
+  if (began_after) listing.shared = last.version;
+  co_return Status();
+}
+
+using Candidates = std::map<Timeline, std::vector<CheckpointName>>;  // their checkpoints up to the time
+
+bool has_complete(const std::vector<CheckpointName>& names) {
+  return std::ranges::any_of(names, &CheckpointName::complete);
+}
+
+/// Versions without claims let two clusters write to one timeline. In one history the passed time never falls.
+Result<CheckpointName> newest_of(const std::vector<CheckpointName>& names, std::int64_t at_ms) {
+  if (std::ranges::is_sorted(names, {}, &CheckpointName::passed_ms)) return names.back();
+  if (const auto named = std::ranges::find(names, at_ms, &CheckpointName::time_ms); named != names.end()) return *named;
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("two clusters have written to timeline {}: give --at the exact time of one checkpoint, as "
+                          "walrus-cli bucket list shows it",
+                          timeline_name(names.back().timeline)));
+}
+
+std::string candidates_text(const Catalog& catalog, const Candidates& candidates) {
+  std::string text;
+  for (const auto& [timeline, names] : candidates) {
+    const TimelineListing& listing = catalog.at(timeline);
+    text += fmt::format("; {} {} {}", timeline_name(timeline), names.empty() ? "only from" : "until",
+                        time_text(names.empty() ? listing.checkpoints.front().time_ms : names.back().time_ms));
+    if (!listing.ancestors.empty()) {
+      text += fmt::format(", begun from {}{}", listing.from_partial ? "a partial checkpoint of " : "",
+                          timeline_name(listing.ancestors.back()));
+    }
+    if (!names.empty() && !has_complete(names)) text += ", with only partial checkpoints";
+  }
+  return text;
+}
+
+}  // namespace
+
+io::Flow<Result<Catalog>> read_histories(object_store::Bucket& bucket) {
+  WALRUS_CO_ASSIGN(Catalog catalog, co_await read_catalog(bucket));
+  for (auto& [timeline, listing] : catalog) {
+    if (listing.shared || listing.ancestors.empty()) continue;
+    listing.shared = 0;
+    const auto parent = catalog.find(listing.ancestors.back());
+    if (parent == catalog.end() || parent->second.checkpoints.empty() || listing.checkpoints.empty()) continue;
+    const std::vector<CheckpointName>& theirs = parent->second.checkpoints;
+    listing.from_partial = !std::ranges::all_of(theirs, &CheckpointName::complete);  // until there is a proof
+    const Status derived = co_await derive_origin(bucket, listing, theirs.back());
+    if (!derived && derived.error().code == ErrorCode::kUnavailable) co_return fail(derived.error());
+  }
+  co_return catalog;
+}
+
+bool includes(const Catalog& catalog, Timeline timeline, const CheckpointName& checkpoint) {
+  auto at = catalog.find(timeline);
+  for (std::size_t steps = 0; steps < catalog.size() && at != catalog.end() && !at->second.ancestors.empty(); ++steps) {
+    if (at->second.from_partial) break;
+    const Timeline parent = at->second.ancestors.back();
+    if (parent == checkpoint.timeline) return checkpoint.version <= at->second.shared.value_or(0);
+    at = catalog.find(parent);
+  }
+  return false;
+}
+
+Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice) {
+  Candidates all;
+  std::int64_t oldest_ms = INT64_MAX;
+  for (const auto& [timeline, listing] : catalog) {
+    if (choice.timeline != 0 && timeline != choice.timeline) continue;
+    for (const CheckpointName& name : listing.checkpoints) {
+      oldest_ms = std::min(oldest_ms, name.time_ms);
+      if (name.time_ms <= choice.at_ms) all[timeline].push_back(name);
+    }
+  }
+  if (oldest_ms == INT64_MAX) {
+    return fail(ErrorCode::kNotFound,
+                choice.timeline != 0 ? "the timeline has no checkpoint" : "the bucket has no checkpoint");
+  }
+  if (all.empty()) {
+    return fail(ErrorCode::kNotFound, "no checkpoint is that old; the oldest is of " + time_text(oldest_ms));
+  }
+  Candidates left;
+  for (const auto& each : all) {
+    // A later checkpoint shows that it was a history of its own at that time, too.
+    const CheckpointName& last = catalog.at(each.first).checkpoints.back();
+    const bool superseded = std::ranges::any_of(
+        all, [&](const auto& other) { return has_complete(other.second) && includes(catalog, other.first, last); });
+    if (!superseded) left.insert(each);
+  }
+  if (left.size() == 1) {
+    const CheckpointName newest = left.begin()->second.back();
+    // Those that had parted by then, but had no checkpoint of their own yet.
+    for (const auto& [timeline, listing] : catalog) {
+      if (choice.timeline != 0 || all.contains(timeline) || listing.checkpoints.empty()) continue;
+      if (listing.began_ms <= choice.at_ms && !includes(catalog, timeline, newest)) left.try_emplace(timeline);
+    }
+  }
+  if (left.size() == 1) return newest_of(left.begin()->second, choice.at_ms);
+  return fail(ErrorCode::kInvalidArgument, "no timeline has all that the others have: choose with --timeline" +
+                                               candidates_text(catalog, left.empty() ? all : left));
+}
+
+}  // namespace walrus::backup

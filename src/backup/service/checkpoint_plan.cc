@@ -1,0 +1,82 @@
+#include "backup/service/checkpoint_plan.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "metadata/state/transactions.h"
+
+namespace walrus::backup {
+namespace {
+
+/// The latest that is known of the segment.
+const metadata::SegmentInfo* latest_of(const metadata::View& now, const metadata::PartitionInfo& partition,
+                                       SegmentId id) {
+  if (const metadata::SegmentInfo* const listed = partition.segments.find(id)) return listed;
+  for (const metadata::PartitionPtr& earlier : now.backup().replaced | std::views::reverse) {
+    if (earlier->id == partition.id && earlier->segments.find(id) != nullptr) return earlier->segments.find(id);
+  }
+  return nullptr;
+}
+
+bool has_transactions(const metadata::View& view, PartitionId partition) {
+  return view.transactions().partitions.find(partition) != nullptr;
+}
+
+std::optional<Offset> cut_of(const metadata::Snapshot::Segment& open, const metadata::PartitionInfo& partition,
+                             const metadata::View& now, const metadata::Cuts& cuts) {
+  const metadata::SegmentInfo* const segment = latest_of(now, partition, SegmentId(open.id()));
+  if (segment == nullptr || segment->lost()) return Offset(open.base());  // trimmed, or given up
+  const auto reported = cuts.find({partition.id, Epoch(open.epoch())});
+  if (reported != cuts.end()) return segment->sealed() ? std::min(reported->second, segment->end) : reported->second;
+  // Its leader is gone. Without transactions a later end is as good.
+  const bool any_end = !has_transactions(now, partition.id) || segment->end == segment->base;
+  return segment->sealed() && any_end ? std::optional(segment->end) : std::nullopt;
+}
+
+/// Returns false if waiting would not help.
+bool update_partition(metadata::Snapshot::Topic& frozen, const metadata::PartitionInfo& partition,
+                      const metadata::View& now, const metadata::Cuts& cuts, metadata::StoredCheckpoint::Range& range) {
+  const metadata::Snapshot::Segment& open = *frozen.segments().rbegin();
+  const std::optional<Offset> cut = cut_of(open, partition, now, cuts);
+  const Offset start = std::max(partition.start(), Offset(frozen.segments(0).base()));
+  std::optional<Offset> gap;
+  bool hopeful = cut.has_value();
+  for (metadata::Snapshot::Segment& each : *frozen.mutable_segments()) {
+    const metadata::SegmentInfo* const segment = latest_of(now, partition, SegmentId(each.id()));
+    if (segment == nullptr) continue;  // trimmed
+    if (segment->upload) *each.mutable_upload() = *segment->upload;
+    if (segment->lost() && &each != &open) each.clear_replicas();
+    const Offset end = &each == &open ? cut.value_or(Offset(UINT64_MAX)) : segment->end;
+    if (gap || segment->lost() || end <= std::max(start, segment->base) || segment->uploaded_end() >= end) continue;
+    gap = segment->uploaded_end();
+    hopeful = hopeful && partition.segments.find(segment->id) != nullptr &&
+              std::ranges::any_of(segment->replicas, [&](NodeId node) { return now.is_up(node); });
+  }
+  range.set_start(start.value());
+  range.set_end(std::max(start, gap.value_or(cut.value_or(start))).value());
+  range.set_behind(gap.has_value());
+  return hopeful;
+}
+
+}  // namespace
+
+CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, const metadata::View& now) {
+  const metadata::Cuts cuts = metadata::cuts_of(now);
+  CheckpointProgress progress;
+  checkpoint.clear_ranges();
+  for (metadata::Snapshot::Topic& frozen : *checkpoint.mutable_state()->mutable_topics()) {
+    const metadata::PartitionPtr partition = now.find_partition(PartitionId(frozen.id()));
+    metadata::StoredCheckpoint::Range& range = *checkpoint.add_ranges();
+    range.set_partition(frozen.id());
+    range.set_deleted(partition == nullptr);
+    const bool hopeful = partition && update_partition(frozen, *partition, now, cuts, range);
+    if (!range.behind()) continue;
+    ++progress.behind;
+    progress.hopeful += hopeful ? 1 : 0;
+    progress.torn = progress.torn || frozen.has_cleaning() || has_transactions(now, partition->id);
+    progress.example = partition->id;
+  }
+  return progress;
+}
+
+}  // namespace walrus::backup

@@ -1,0 +1,14 @@
+// Takes one checkpoint: begins it in Raft, waits until the uploads have reached the cuts, and writes it.
+//
+// Failure: if partitions stay behind, it writes a partial checkpoint unless that would be torn, and fails in both
+// cases. kConflict: another node has taken over, or a node has lost the bucket. kFenced: see claim.h. Loop thread only.
+#pragma once
+
+#include "backup/service/context.h"
+
+namespace walrus::backup {
+
+/// `passed`: at most the time since the checkpoint with the index `previous` began.
+io::Flow<Status> take_checkpoint(const Context& context, metadata::Version previous, io::Duration passed);
+
+}  // namespace walrus::backup

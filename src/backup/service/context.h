@@ -1,0 +1,68 @@
+// What the parts of this module have on one loop (docs/internals/paths/backup.md).
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <functional>
+#include <string>
+
+#include "metadata/metadata_client.h"
+#include "metadata/state/backup.h"
+#include "object_store/bucket.h"
+
+namespace walrus::backup {
+
+struct Options {
+  NodeId self;
+  std::string location;
+  io::Duration interval;
+  io::Duration keep;
+  std::uint64_t bytes_per_second = 0;  ///< of one shard's uploads; 0: no limit
+  std::size_t cache_bytes = 0;         ///< of one shard
+  std::int64_t directory_born_ns = 0;  ///< the birth time of the node's directory; 0: not known
+};
+
+/// Of a node. Any thread.
+struct BucketCounters {
+  std::atomic<std::uint64_t> uploaded_bytes = 0;
+  std::atomic<std::uint64_t> downloaded_bytes = 0;
+  std::atomic<std::uint64_t> deleted_objects = 0;
+  std::atomic<std::uint64_t> failures = 0;
+  std::atomic<std::uint64_t> cache_bytes = 0;
+};
+
+/// What it refers to outlives its users.
+struct Context {
+  io::Loop& loop;
+  metadata::MetadataClient& metadata;
+  object_store::Bucket& bucket;
+  BucketCounters& counters;
+  Options options;
+
+  /// Gives the command's Raft index.
+  io::Flow<Result<metadata::Version>> propose(metadata::ChangeBackup change) const {
+    metadata::Command command;
+    *command.mutable_change_backup() = std::move(change);
+    const auto applied = co_await io::completion<Result<metadata::Applied>>(
+        [&](auto done) { metadata.propose(std::move(command), std::move(done)); });
+    WALRUS_CO_TRY(metadata::outcome_of(applied));
+    co_return applied->version;
+  }
+  /// Afterwards the view has all that was committed before the call.
+  io::Flow<Status> barrier() const {
+    co_return co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); });
+  }
+};
+
+/// Gets the outcome of each attempt at one kind of work, for `status`.
+using ReportOutcome = std::function<void(const Status&)>;
+
+inline std::vector<metadata::PartitionPtr> all_partitions(const metadata::View& view) {
+  std::vector<metadata::PartitionPtr> partitions;
+  for (const auto& bucket : view.buckets()) {
+    for (const auto& [name, partition] : bucket.partitions) partitions.push_back(partition);
+  }
+  return partitions;
+}
+
+}  // namespace walrus::backup

@@ -1,0 +1,27 @@
+// Tells the cluster where this shard's partitions ended when a checkpoint began.
+//
+// The cut is the high watermark just before the leader sees the command. So it includes all that was acknowledged
+// before the command, and no batch or marker that a later decision allowed: no transaction is torn. Loop thread only.
+#pragma once
+
+#include "backup/service/uploader.h"
+
+namespace walrus::backup {
+
+class CutReporter {
+ public:
+  CutReporter(const Context& context, const ShardParts& shard);
+
+ private:
+  io::Flow<> catch_up();
+  void take_cuts(const metadata::View& before, const metadata::View& next);
+  io::Flow<> report(metadata::Version checkpoint, metadata::Cuts cuts);
+
+  const Context& context_;
+  const ShardParts& shard_;
+  metadata::MetadataClient::Subscription subscription_;
+  io::RunningFlow start_;
+  io::RunningFlow report_;
+};
+
+}  // namespace walrus::backup

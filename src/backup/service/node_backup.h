@@ -1,0 +1,65 @@
+// All that a node does with the bucket, besides its shards. Each node tells the cluster whether it reaches the bucket,
+// and what fails. The lowest node that is up also begins timelines, confirms claims, takes the checkpoints and sweeps;
+// it does no harm if two believe for a while that they are that node. It leaves a timeline that has another writer.
+//
+// It works from its construction on. Loop thread only.
+#pragma once
+
+#include <array>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "backup/format/layout.h"
+#include "backup/service/context.h"
+#include "backup/service/rival_watch.h"
+#include "backup/service/topic_restore.h"
+
+namespace walrus::backup {
+
+class NodeBackup {
+ public:
+  using TextDone = std::move_only_function<void(Result<std::string>)>;
+
+  explicit NodeBackup(Context context);
+
+  /// For the uploader of a shard; any thread may call the result.
+  ReportOutcome reporter_for(std::uint32_t shard);
+  /// One at a time; kOverloaded otherwise.
+  void restore(TopicRestore request, TextDone done);
+  /// See checkpoint_request.h. A few at a time; kOverloaded otherwise.
+  void checkpoint(io::Duration timeout, TextDone done);
+
+ private:
+  bool coordinates(const metadata::View& view) const;
+  /// It coordinates, and has no reason to leave the timeline.
+  bool may_write(const metadata::View& view) const;
+  void note(const std::string& work, const Status& outcome);
+  /// The same for work in this timeline, which may have found another writer.
+  void note(const std::string& work, Timeline timeline, const Status& outcome);
+  void log_notices(const metadata::View& view);
+  io::Flow<> keep_reporting();
+  io::Flow<> keep_timeline();
+  io::Flow<> keep_checkpointing();
+  io::Flow<> keep_sweeping();
+  io::Flow<Status> probe(Timeline timeline);
+  io::Flow<Status> next_timeline(metadata::ViewPtr view);
+
+  const Context context_;
+  RivalWatch watch_{context_};
+  std::map<std::string, std::string> errors_;  // by the kind of work
+  std::vector<std::string> notices_;           // that were logged
+  Timeline next_timeline_ = 0;                 // kept over failed attempts, which may have written its marker
+  Timeline contested_ = 0;                     // it has another writer
+  io::RunningFlow reporting_;
+  io::RunningFlow timeline_;
+  io::RunningFlow checkpointing_;
+  io::RunningFlow sweeping_;
+  io::RunningFlow restoring_;
+  std::array<io::RunningFlow, 16> checkpoint_requests_;
+};
+
+/// For a node that had a bucket and was started without one: tells the cluster, and ends.
+io::Flow<> report_no_bucket(io::Loop& loop, metadata::MetadataClient& metadata, NodeId self);
+
+}  // namespace walrus::backup

@@ -1,0 +1,161 @@
+#include "backup/service/segment_upload.h"
+
+#include <algorithm>
+
+#include "base/crc32c.h"
+#include "metadata/state/backup_claims.h"
+#include "storage/segment/content_hash.h"
+
+namespace walrus::backup {
+namespace {
+
+constexpr std::size_t kObjectBytes = 4 * kBlockBytes;
+constexpr std::size_t kUploadReadBytes = kBlockBytes / 2;
+constexpr int kPutAttempts = 3;
+constexpr auto kPutPause = std::chrono::milliseconds(500);
+
+}  // namespace
+
+SegmentUpload::SegmentUpload(const Context& context, io::RateLimit& limit, PartitionId partition,
+                             metadata::SegmentInfo segment, Offset end, Read read)
+    : context_(context), limit_(limit), segment_(std::move(segment)), end_(end), read_(std::move(read)) {
+  const metadata::ViewPtr view = context.metadata.view();
+  upload_.set_timeline(view->backup().state.timeline());
+  upload_.set_partition(partition.value());
+  upload_.set_segment(segment_.id.value());
+  upload_.set_version(view->version());
+  upload_.set_nonce(metadata::unique_random(context.loop));
+}
+
+io::Flow<Status> SegmentUpload::run() {
+  const Status written = co_await write_records();
+  if (written) co_return co_await record();
+  // The sweep would have no proof until an attempt succeeds, which for a damaged replica is never.
+  std::vector<std::string> keys;
+  for (auto name = DataName::index_of(upload_); ++name.number < object_number_;) keys.push_back(name.key());
+  (void)co_await context_.bucket.remove(std::move(keys));
+  co_return written;
+}
+
+io::Flow<Status> SegmentUpload::write_records() {
+  WALRUS_CO_TRY(co_await resume());
+  const bool resumed = !blocks_.empty();
+  WALRUS_CO_TRY(co_await copy());
+  // A restore cuts a segment without reading it, so that one has the hash of a longer content.
+  const auto differs = [this] {
+    return segment_.sealed() && !segment_.remote() && blocks_.back().hash != segment_.hash;
+  };
+  if (differs() && resumed) {
+    blocks_.clear();
+    WALRUS_CO_TRY(co_await copy());
+  }
+  if (differs()) co_return fail(ErrorCode::kCorrupt, "the replica differs from what was sealed");
+  co_return Status();
+}
+
+io::Flow<Result<storage::Batches>> SegmentUpload::read(Offset from, std::size_t max_bytes) {
+  co_return co_await io::completion<Result<storage::Batches>>(
+      [&](auto done) { read_(from, max_bytes, std::move(done)); });
+}
+
+/// Takes over those blocks of the recorded upload that are worth keeping.
+io::Flow<Status> SegmentUpload::resume() {
+  if (segment_.remote() || segment_.uploaded_end() <= segment_.base || segment_.uploaded_end() >= end_) {
+    co_return Status();
+  }
+  const auto index = co_await download_index(context_.bucket, *segment_.upload);
+  if (!index) {
+    const bool damaged = index.error().code == ErrorCode::kNotFound || index.error().code == ErrorCode::kCorrupt;
+    co_return damaged ? Status() : fail(index.error());
+  }
+  for (std::size_t i = 0; i < index->size(); ++i) blocks_.push_back((*index)[i]);
+  // A slow partition would get a tiny object at each checkpoint. They are merged so that their sizes double.
+  while (!blocks_.empty() && blocks_.back().position == 0 && blocks_.back().size < kBlockBytes) {
+    const Offset base = blocks_.size() > 1 ? blocks_[blocks_.size() - 2].end : segment_.base;
+    if (next() - base > 2 * (end_ - next())) break;
+    blocks_.pop_back();
+  }
+  if (blocks_.empty()) co_return Status();
+  // With a weaker fsync policy, records may have been lost and their offsets given again.
+  WALRUS_CO_ASSIGN(const auto last, co_await read(Offset(next().value() - 1), 1));
+  WALRUS_CO_ASSIGN(const auto header, storage::parse_batch_header(last.front().view()));
+  if (header.end_offset() != next() || header.crc != blocks_.back().last_batch_crc) blocks_.clear();
+  co_return Status();
+}
+
+io::Flow<Status> SegmentUpload::copy() {
+  while (next() < end_) {
+    WALRUS_CO_ASSIGN(const auto batches, co_await read(next(), kUploadReadBytes));
+    std::size_t bytes = 0;
+    for (std::size_t i = 0; i < batches.size() && next() < end_; ++i) {
+      WALRUS_CO_TRY(add(batches[i].view()));
+      bytes += batches[i].size();
+      const bool full = object_.size() >= kObjectBytes && blocks_.back().size >= kBlockBytes;
+      if (full || next() == end_) WALRUS_CO_TRY(co_await put(object_number_++, std::exchange(object_, {})));
+    }
+    co_await io::delay(context_.loop, limit_.charge(bytes, context_.loop.now()));
+  }
+  co_return Status();
+}
+
+Status SegmentUpload::add(std::string_view batch) {
+  WALRUS_ASSIGN(const storage::BatchHeader header, storage::check_batch(batch));
+  if (header.base_offset != next() || header.end_offset() > end_) {
+    return fail(ErrorCode::kCorrupt, "a batch does not follow the previous one");
+  }
+  if (object_.empty() || blocks_.back().size >= kBlockBytes) {
+    if (!blocks_.empty() && blocks_.back().size >= kBlockBytes) {
+      object_.reserve(kObjectBytes + kBlockBytes);
+    }
+    blocks_.push_back({.hash = blocks_.empty() ? 0 : blocks_.back().hash,
+                       .version = upload_.version(),
+                       .nonce = upload_.nonce(),
+                       .number = object_number_,
+                       .position = static_cast<std::uint32_t>(object_.size())});
+  }
+  Block& block = blocks_.back();
+  block.end = header.end_offset();
+  block.latest_ms = std::max(block.latest_ms, header.max_timestamp_ms);
+  block.hash = storage::extend_hash(block.hash, header);
+  block.size += header.size;
+  block.crc = crc32c(batch, block.crc);
+  block.last_batch_crc = header.crc;
+  object_.append(batch);
+  return {};
+}
+
+/// Tries again, since a failure would waste all earlier objects of the upload.
+io::Flow<Status> SegmentUpload::put(std::uint32_t number, std::string bytes) {
+  DataName name = DataName::index_of(upload_);
+  name.number = number;
+  const object_store::Request request{
+      .kind = object_store::Request::Kind::kPut, .key = name.key(), .body = SharedBytes(std::move(bytes))};
+  for (int attempts = 1;; ++attempts) {
+    const auto written = co_await context_.bucket.call(request);
+    if (written) break;
+    if (attempts == kPutAttempts) co_return fail(written.error());
+    co_await io::delay(context_.loop, kPutPause);
+  }
+  context_.counters.uploaded_bytes += request.body.size();
+  co_return Status();
+}
+
+io::Flow<Status> SegmentUpload::record() {
+  std::string index = UploadIndex::encode(blocks_);
+  upload_.set_end(end_.value());
+  upload_.set_hash(segment_.sealed() ? segment_.hash : blocks_.back().hash);
+  upload_.set_index_bytes(static_cast<std::uint32_t>(index.size()));
+  upload_.set_index_crc(crc32c(index));
+  upload_.set_objects(1 + static_cast<std::uint32_t>(std::ranges::count(blocks_, 0U, &Block::position)));
+  for (const Block& block : blocks_) {
+    upload_.set_bytes(upload_.bytes() + block.size);
+    upload_.set_latest_ms(std::max(upload_.latest_ms(), block.latest_ms));
+  }
+  WALRUS_CO_TRY(co_await put(0, std::move(index)));
+  metadata::ChangeBackup change;
+  *change.mutable_upload() = upload_;
+  WALRUS_CO_TRY(co_await context_.propose(std::move(change)));
+  co_return Status();
+}
+
+}  // namespace walrus::backup

@@ -1,0 +1,50 @@
+// Copies a segment to the bucket up to an offset, and records that in the metadata. Open and sealed segments are
+// treated alike: it continues the recorded upload, and writes a new index.
+//
+// Failure: kConflict when the segment or its upload has changed meanwhile. What was written in vain is deleted here, or
+// by the sweep. Loop thread only.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "backup/format/upload_index.h"
+#include "backup/service/context.h"
+#include "io/rate_limit.h"
+
+namespace walrus::backup {
+
+class SegmentUpload {
+ public:
+  /// At least one batch with the record at this offset, or an error.
+  using Read = std::function<void(Offset from, std::size_t max_bytes, storage::BatchesDone)>;
+
+  /// `segment` is of the current view.
+  SegmentUpload(const Context& context, io::RateLimit& limit, PartitionId partition, metadata::SegmentInfo segment,
+                Offset end, Read read);
+
+  io::Flow<Status> run();
+
+ private:
+  io::Flow<Result<storage::Batches>> read(Offset from, std::size_t max_bytes);
+  io::Flow<Status> resume();
+  io::Flow<Status> write_records();
+  io::Flow<Status> copy();
+  Status add(std::string_view batch);
+  io::Flow<Status> put(std::uint32_t number, std::string bytes);
+  io::Flow<Status> record();
+  Offset next() const { return blocks_.empty() ? segment_.base : blocks_.back().end; }
+
+  const Context& context_;
+  io::RateLimit& limit_;
+  const metadata::SegmentInfo segment_;
+  const Offset end_;
+  const Read read_;
+  metadata::Upload upload_;
+  std::vector<Block> blocks_;
+  std::string object_;  // not written yet
+  std::uint32_t object_number_ = 1;
+};
+
+}  // namespace walrus::backup

@@ -1,0 +1,18 @@
+// Expires checkpoints, and deletes the objects that the oldest kept one proves dead: it does not need them, and their
+// upload can never be recorded after it. Dead objects stay dead, so a late or repeated deletion does no harm. Keys that
+// Walrus does not write are left alone, and so is everything while another timeline has a hold. It deletes only
+// after a claim (claim.h), so its proof holds for whoever continues the timeline; while none can be written, after a
+// listing of the claims.
+//
+// It also notices missing objects: their segments are uploaded again if a node has them.
+//
+// Failure: the next sweep begins anew. kFenced: see claim.h. Loop thread only.
+#pragma once
+
+#include "backup/service/context.h"
+
+namespace walrus::backup {
+
+io::Flow<Status> sweep(const Context& context);
+
+}  // namespace walrus::backup

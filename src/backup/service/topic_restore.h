@@ -1,0 +1,23 @@
+// Restores one topic from a checkpoint of the running cluster. If the topic still exists and no new name is given, the
+// segments that were trimmed come back in front of its own. Otherwise it is created as it was, with its groups. No
+// record is copied.
+//
+// Failure: nothing has changed, unless it is kOutcomeUnknown. Loop thread only.
+#pragma once
+
+#include <string>
+
+#include "backup/service/context.h"
+
+namespace walrus::backup {
+
+struct TopicRestore {
+  std::string topic;
+  std::string new_name;  ///< empty: the same
+  std::int64_t at_ms = 0;
+};
+
+/// Gives the time of the checkpoint, as text.
+io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request);
+
+}  // namespace walrus::backup

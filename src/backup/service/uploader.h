@@ -1,0 +1,64 @@
+// Finds what this shard has to upload, and runs a few uploads at a time. A sealed segment is uploaded by its first
+// holder that reaches the bucket, an open one by its leader up to the cut of the checkpoint in flight. Segments of
+// another timeline are copied last.
+//
+// Failure: the outcome is reported, and the segment is tried again after a pause. Loop thread only.
+#pragma once
+
+#include <array>
+#include <deque>
+#include <map>
+#include <set>
+
+#include "backup/service/context.h"
+#include "base/retry_delay.h"
+#include "io/rate_limit.h"
+#include "leader/leader_client.h"
+#include "sealed/sealed_reader.h"
+
+namespace walrus::backup {
+
+/// The parts of a shard's broker that this module uses.
+struct ShardParts {
+  sealed::SealedReader& reader;
+  leader::LeaderClient& leader;
+  std::function<bool(std::string_view partition)> owns;
+};
+
+class Uploader {
+ public:
+  Uploader(const Context& context, const ShardParts& shard, ReportOutcome report);
+
+ private:
+  struct Failure {
+    RetryDelay delay{std::chrono::seconds(2), std::chrono::minutes(5)};
+    io::TimePoint retry_at;
+    Error error = {};
+  };
+
+  void scan();
+  void find_work(const metadata::View& view);
+  /// Up to where this node has to upload the segment now.
+  std::optional<Offset> due_end(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                const metadata::SegmentInfo& segment) const;
+  io::Flow<> work(std::deque<storage::SegmentKey>& queue);
+  io::Flow<Status> upload(storage::SegmentKey key);
+  void read(storage::SegmentKey key, Offset from, std::size_t max_bytes, storage::BatchesDone done);
+
+  const Context& context_;
+  const ShardParts& shard_;
+  const ReportOutcome report_;
+  io::RateLimit limit_;
+  metadata::ViewPtr scanned_;
+  metadata::Cuts cuts_;  // of scanned_
+  std::deque<storage::SegmentKey> queue_;
+  std::deque<storage::SegmentKey> inherited_;
+  std::set<storage::SegmentKey> running_;
+  std::map<storage::SegmentKey, Failure> failures_;
+  bool reported_failure_ = false;
+  io::Timer timer_;
+  std::array<io::RunningFlow, 8> workers_;
+  io::RunningFlow copier_;
+};
+
+}  // namespace walrus::backup
