@@ -19,7 +19,7 @@
 #include "cli/store_catalog.h"
 #include "io/posix_disk.h"
 #include "metadata/service/stored_view.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 #include "security/base64.h"
 #include "storage/offline_reader.h"
 #include "storage/plain_batch.h"

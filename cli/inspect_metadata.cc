@@ -6,7 +6,7 @@
 
 #include "cli/node_directory.h"
 #include "metadata/service/stored_view.h"
-#include "metadata/state/known_end.h"
+#include "metadata/state/partitions/known_end.h"
 
 namespace walrus::cli {
 namespace {

@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "metadata/state/known_end.h"
+#include "metadata/state/partitions/known_end.h"
 #include "storage/segment/content_hash.h"
 
 namespace walrus::cli {

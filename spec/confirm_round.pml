@@ -220,7 +220,7 @@ inline restart(r) {
   }
 }
 
-/* implemented by: metadata/state/segment_table.cc, complete_seal_and_open() */
+/* implemented by: metadata/state/partitions/segment_table.cc, complete_seal_and_open() */
 inline seal() {
   atomic {
     !sealed && FENCED >= 2 ->

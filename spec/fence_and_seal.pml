@@ -198,7 +198,7 @@ inline start_again() {
 
 /* CompleteSealAndOpen is applied.
    implemented by: replication/segment_recovery.cc, recover(); controller/failover.cc, seal_and_open_next();
-                   metadata/state/segment_table.cc, complete_seal_and_open() */
+                   metadata/state/partitions/segment_table.cc, complete_seal_and_open() */
 inline complete_seal() {
   atomic {
     decided && !sealed && MAY_SEAL ->
@@ -232,7 +232,7 @@ inline crash(r) {
 }
 
 /* A disk is wiped or rots. Under a new identity it is no replica of this segment.
-   implemented by: metadata/state/node_table.cc, check_identity() */
+   implemented by: metadata/state/nodes/node_table.cc, check_identity() */
 inline lose_disk(r) {
   atomic {
     !wiped ->

@@ -129,7 +129,7 @@ inline commit(s) {
 }
 
 /* The open segment is sealed at one of the possible ends, and the next one opens on a node whose copy may end anywhere.
-   implemented by: metadata/state/segment_table.cc, seal_and_open(), complete_seal_and_open() */
+   implemented by: metadata/state/partitions/segment_table.cc, seal_and_open(), complete_seal_and_open() */
 inline seal_and_open(position) {
   atomic {
     open + 1 < SEGMENTS ->

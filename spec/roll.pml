@@ -183,7 +183,7 @@ inline propose_seal(n) {
 }
 
 /* SealAndOpen is applied: a compare-and-set on the segment, its epoch and OPEN.
-   implemented by: metadata/state/segment_table.cc, seal_and_open() */
+   implemented by: metadata/state/partitions/segment_table.cc, seal_and_open() */
 inline apply_seal_and_open(n) {
   atomic {
     proposal[n] == UNDER_WAY ->
@@ -224,7 +224,7 @@ inline lose_proposal(n) {
 #endif
 
 /* The controller suspects the leader, rightly or not. A compare-and-set, too: the segment must not be sealed.
-   implemented by: controller/planner.cc, plan_seals(); metadata/state/segment_table.cc, begin_seal() */
+   implemented by: controller/planner.cc, plan_seals(); metadata/state/partitions/segment_table.cc, begin_seal() */
 inline begin_seal() {
   atomic {
     !sealing && MAY_BEGIN_SEAL ->
@@ -244,7 +244,7 @@ inline handle_fence(r) {
 
 /* Steps 3 to 5 in one: the largest end of E-Q+1 fenced replicas, on a quorum, is the end.
    implemented by: replication/end_decision.cc, decide_end(); replication/segment_recovery.cc, recover();
-                   metadata/state/segment_table.cc, complete_seal_and_open() */
+                   metadata/state/partitions/segment_table.cc, complete_seal_and_open() */
 inline recover(best) {
   atomic {
     sealing && FENCED >= REPLICAS - QUORUM + 1 ->

@@ -217,7 +217,7 @@ inline reconnect() {
 }
 
 /* The producer's request reaches the metadata. On a connection that may be stale it is repeated on a new one.
- * implemented by: metadata/state/transaction_table.cc, init(), add(), end(), check_origin() */
+ * implemented by: metadata/state/transactions/transaction_table.cc, init(), add(), end(), check_origin() */
 inline request() {
   atomic {
     next != PRODUCE && next != DONE && !waits ->

@@ -108,7 +108,7 @@ inline propose(r) {
 #define PROPOSAL proposed[epoch]
 #endif
 
-/* implemented by: metadata/state/segment_table.cc, seal_and_open(), transfer_last() */
+/* implemented by: metadata/state/partitions/segment_table.cc, seal_and_open(), transfer_last() */
 inline transfer_to(r) {
   atomic {
     epoch < LAST_EPOCH && leader != r && PROPOSAL != 0 ->

@@ -118,7 +118,7 @@ inline commit() {
 }
 
 /* BeginSeal is applied: from OPEN, or from a SEALING that takes too long.
-   implemented by: controller/planner.cc, plan_seals(); metadata/state/segment_table.cc, begin_seal() */
+   implemented by: controller/planner.cc, plan_seals(); metadata/state/partitions/segment_table.cc, begin_seal() */
 inline begin_seal(i) {
   atomic {
     named == i && !sealed ->
@@ -213,7 +213,7 @@ inline propose_end(i) {
 #endif
 
 /* CompleteSealAndOpen is applied, perhaps long after it was proposed; a refused one changes nothing.
-   implemented by: metadata/state/segment_table.cc, complete_seal_and_open() */
+   implemented by: metadata/state/partitions/segment_table.cc, complete_seal_and_open() */
 inline complete_seal(i) {
   atomic {
     proposed[i] && MAY_COMPLETE(i) ->

@@ -5,7 +5,7 @@
 #include <optional>
 #include <string_view>
 
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 
 namespace walrus::access {
 

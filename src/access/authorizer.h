@@ -15,7 +15,7 @@
 #include "access/action.h"
 #include "access/caller.h"
 #include "metadata/metadata_client.h"
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 
 namespace walrus::access {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/principal.h"
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 #include "security/owner.h"
 
 namespace walrus::access {

@@ -10,10 +10,10 @@
 #include "base/edit_distance.h"
 #include "base/limits.h"
 #include "base/text_encoding.h"
-#include "metadata/state/dead_letter_rules.h"
-#include "metadata/state/group_config_table.h"
-#include "metadata/state/group_configs.h"
-#include "metadata/state/group_message.h"
+#include "metadata/state/consumer_groups/group_config_table.h"
+#include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/cursors/dead_letter_rules.h"
+#include "metadata/state/cursors/queue_message.h"
 #include "protocol/topic_name.h"
 
 namespace walrus::admin {

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::admin {

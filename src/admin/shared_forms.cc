@@ -8,7 +8,7 @@
 #include "access/authorizer.h"
 #include "admin/users.h"
 #include "base/text_encoding.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "security/scram.h"
 
 namespace walrus::admin {

@@ -10,7 +10,7 @@
 #include "admin/topics.h"
 #include "base/result.h"
 #include "metadata.pb.h"
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 #include "metadata/state/view.h"
 #include "protocol/topic_options.h"
 

@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "base/limits.h"
-#include "metadata/state/placement.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/nodes/placement.h"
+#include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::admin {
 namespace {

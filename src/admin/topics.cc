@@ -8,9 +8,9 @@
 
 #include "admin/topic_configs.h"
 #include "base/limits.h"
-#include "metadata/state/backup.h"
-#include "metadata/state/sealing.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/partitions/sealing.h"
+#include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::admin {
 namespace {

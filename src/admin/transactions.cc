@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "metadata/state/change_results.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::admin {
 namespace {

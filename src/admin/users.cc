@@ -6,7 +6,7 @@
 
 #include "base/ip_address.h"
 #include "base/limits.h"
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "security/scram.h"
 
 namespace walrus::admin {

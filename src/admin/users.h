@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "admin/call.h"
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 
 namespace walrus::admin {
 

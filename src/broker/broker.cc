@@ -14,7 +14,7 @@
 #include "leader/message_address.h"
 #include "leader/replica_identity.h"
 #include "metadata/state/feature_level.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "producers/producer_handshake.h"
 
 namespace walrus::broker {

@@ -5,8 +5,8 @@
 
 #include "base/limits.h"
 #include "broker/view_change.h"
-#include "metadata/state/changed_partitions.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
+#include "metadata/state/partitions/changed_partitions.h"
 
 namespace walrus::broker {
 namespace {

@@ -7,7 +7,7 @@
 #include <set>
 #include <utility>
 
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "producers/kafka_producer_ids.h"
 
 namespace walrus::broker {

@@ -5,7 +5,7 @@
 
 #include <cstddef>
 
-#include "metadata/state/changed_partitions.h"
+#include "metadata/state/partitions/changed_partitions.h"
 #include "metadata/state/view.h"
 
 namespace walrus::broker {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/planted_bug.h"
-#include "metadata/state/compaction.h"
+#include "metadata/state/partitions/compaction.h"
 
 namespace walrus::broker {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "cleaner/pass.h"
-#include "metadata/state/changed_partitions.h"
+#include "metadata/state/partitions/changed_partitions.h"
 
 namespace walrus::cleaner {
 namespace {

@@ -9,9 +9,9 @@
 #include "cleaner/batch_rewriter.h"
 #include "cleaner/segment_input.h"
 #include "cleaner/segment_output.h"
-#include "metadata/state/backup.h"
-#include "metadata/state/compaction.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/nodes/placement.h"
+#include "metadata/state/partitions/compaction.h"
 
 namespace walrus::cleaner {
 namespace {

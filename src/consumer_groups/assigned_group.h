@@ -13,7 +13,7 @@
 #include "consumer_groups/assignors.h"
 #include "consumer_groups/group_messages.h"
 #include "io/loop.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::consumer_groups {
 

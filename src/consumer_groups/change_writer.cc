@@ -7,7 +7,7 @@
 #include "base/crc32c.h"
 #include "base/limits.h"
 #include "metadata/state/change_results.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::consumer_groups {
 namespace {

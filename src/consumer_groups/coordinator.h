@@ -1,5 +1,6 @@
 // The group coordinator for Kafka clients. It serves the groups whose names map to this shard and that the metadata
-// assigns to this node (metadata/state/consumer_groups.h). Their offsets and members are stored in the metadata.
+// assigns to this node (metadata/state/consumer_groups/consumer_groups.h). Their offsets and members are stored in the
+// metadata.
 //
 // A group is opened on first use: the metadata records this node as its coordinator, with a new epoch. Only this object
 // can then change the group, until another node opens it. A generation is recorded before its members learn of it. So
@@ -33,7 +34,7 @@
 #include "io/shard_directory.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "peer.pb.h"
 
 namespace walrus::consumer_groups {

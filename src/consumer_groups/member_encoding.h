@@ -4,7 +4,7 @@
 
 #include "consumer_groups/assigned_group.h"
 #include "consumer_groups/group_members.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "peer.pb.h"
 
 namespace walrus::consumer_groups {

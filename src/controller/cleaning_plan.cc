@@ -8,7 +8,7 @@
 #include <tuple>
 
 #include "base/limits.h"
-#include "metadata/state/compaction.h"
+#include "metadata/state/partitions/compaction.h"
 
 namespace walrus::controller {
 namespace {

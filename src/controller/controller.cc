@@ -20,8 +20,8 @@
 #include "controller/repair/held_bytes.h"
 #include "controller/repair/repair_plan.h"
 #include "io/message.h"
-#include "metadata/state/backup.h"
-#include "metadata/state/backup_claims.h"
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/backup/backup_claims.h"
 #include "peer.pb.h"
 
 namespace walrus::controller {

@@ -8,8 +8,8 @@
 
 #include "base/log.h"
 #include "controller/failover_rules.h"
-#include "metadata/state/changed_partitions.h"
-#include "metadata/state/sealing.h"
+#include "metadata/state/partitions/changed_partitions.h"
+#include "metadata/state/partitions/sealing.h"
 
 namespace walrus::controller {
 

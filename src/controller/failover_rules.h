@@ -6,7 +6,7 @@
 
 #include "base/error.h"
 #include "io/loop.h"
-#include "metadata/state/segments.h"
+#include "metadata/state/partitions/segments.h"
 
 namespace walrus::controller {
 

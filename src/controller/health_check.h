@@ -15,7 +15,7 @@
 #include "base/limits.h"
 #include "base/retry_delay.h"
 #include "io/loop.h"
-#include "metadata/state/degradation.h"
+#include "metadata/state/nodes/degradation.h"
 
 namespace walrus::controller {
 

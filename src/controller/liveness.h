@@ -7,7 +7,7 @@
 
 #include "base/ids.h"
 #include "io/loop.h"
-#include "metadata/state/degradation.h"
+#include "metadata/state/nodes/degradation.h"
 
 namespace walrus::controller {
 

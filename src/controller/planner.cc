@@ -1,7 +1,7 @@
 #include "controller/planner.h"
 
-#include "metadata/state/changed_partitions.h"
-#include "metadata/state/sealing.h"
+#include "metadata/state/partitions/changed_partitions.h"
+#include "metadata/state/partitions/sealing.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::controller {

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 #include "storage/record_batch.h"
 
 namespace walrus::cursors {

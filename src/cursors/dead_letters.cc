@@ -10,7 +10,7 @@
 #include "base/log.h"
 #include "cursors/dead_letter_origin.h"
 #include "cursors/group.h"
-#include "metadata/state/dead_letter_rules.h"
+#include "metadata/state/cursors/dead_letter_rules.h"
 
 namespace walrus::cursors {
 

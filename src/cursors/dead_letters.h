@@ -1,8 +1,8 @@
 // Moves the records of a work queue whose attempts are used up to the queue's dead-letter topic, and acknowledges them
 // once they are there. Without such a topic they are dropped, counted and logged.
 //
-// A record that cannot or may not be moved now (metadata/state/dead_letter_rules.h) stays in the queue and is retried;
-// the log says why. Loop thread only.
+// A record that cannot or may not be moved now (metadata/state/cursors/dead_letter_rules.h) stays in the queue and is
+// retried; the log says why. Loop thread only.
 #pragma once
 
 #include <cstdint>

@@ -25,7 +25,7 @@
 #include "cursors/group_record.h"
 #include "cursors/parked_reads.h"
 #include "metadata.pb.h"
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 
 namespace walrus::cursors {
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "io/message.h"
-#include "metadata/state/group_message.h"
+#include "metadata/state/cursors/queue_message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
 #include "storage/record_batch.h"

@@ -13,7 +13,7 @@
 #include "cursors/requester.h"
 #include "io/loop.h"
 #include "io/transport.h"
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 #include "protocol/queue_requests.h"
 #include "storage/segment.h"
 

@@ -13,7 +13,7 @@
 
 #include "cursors/group_call.h"
 #include "metadata.pb.h"
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 
 namespace walrus::cursors {
 

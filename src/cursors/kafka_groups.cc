@@ -5,8 +5,8 @@
 
 #include <utility>
 
-#include "metadata/state/consumer_groups.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::cursors {
 

@@ -9,7 +9,7 @@
 
 #include "base/limits.h"
 #include "io/loop.h"
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 
 namespace walrus::cursors {
 

@@ -9,9 +9,9 @@
 #include "cursors/group.h"
 #include "cursors/record_run.h"
 #include "cursors/share_leases.h"
-#include "metadata/state/dead_letter_rules.h"
-#include "metadata/state/group_configs.h"
-#include "metadata/state/group_message.h"
+#include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/cursors/dead_letter_rules.h"
+#include "metadata/state/cursors/queue_message.h"
 
 namespace walrus::cursors {
 

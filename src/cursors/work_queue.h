@@ -21,7 +21,7 @@
 #include <optional>
 #include <vector>
 
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 
 namespace walrus::cursors {
 

@@ -28,7 +28,7 @@
 #include "kafka/share_session.h"
 #include "kafka/share_session_index.h"
 #include "metadata/metadata_client.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 #include "net/client/connection_info.h"
 
 namespace walrus::access {

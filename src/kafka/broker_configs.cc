@@ -10,7 +10,7 @@
 #include "base/limits.h"
 #include "consumer_groups/group_members.h"
 #include "kafka/config_help.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
 

@@ -3,7 +3,7 @@
 #include <charconv>
 #include <string>
 
-#include "metadata/state/listeners.h"
+#include "metadata/state/nodes/listeners.h"
 
 namespace walrus::kafka {
 

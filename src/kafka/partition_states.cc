@@ -5,7 +5,7 @@
 
 #include "kafka/brokers.h"
 #include "kafka/partitions.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::kafka {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "broker/broker.h"
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 #include "protocol/name_word.h"
 
 namespace walrus::kafka {

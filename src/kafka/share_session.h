@@ -26,7 +26,7 @@
 #include "kafka/share_deliveries.h"
 #include "kafka/share_session_index.h"
 #include "kafka/share_turn.h"
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 
 namespace walrus::kafka {
 

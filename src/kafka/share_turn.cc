@@ -5,7 +5,7 @@
 #include "cursors/member_turns.h"
 #include "kafka/api.h"
 #include "kafka/share_queues.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::kafka {
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "io/loop.h"
-#include "metadata/state/groups.h"
+#include "metadata/state/cursors/cursors.h"
 
 namespace walrus::kafka {
 

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "io/message.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
 

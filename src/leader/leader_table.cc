@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
-#include "metadata/state/changed_partitions.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
+#include "metadata/state/partitions/changed_partitions.h"
 
 namespace walrus::leader {
 namespace {

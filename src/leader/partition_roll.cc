@@ -5,7 +5,7 @@
 
 #include "base/log.h"
 #include "leader/partition_leader.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 
 namespace walrus::leader {
 

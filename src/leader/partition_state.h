@@ -1,6 +1,7 @@
 // The JSON of STATE. A partition may have a hundred thousand segments, and monitors ask every few seconds. So the text
-// about sealed segments is cached, in the same chunks of segments as the metadata (metadata/state/segments.h), and only
-// changed chunks are written again. A reply then costs no more than copying its text.
+// about sealed segments is cached, in the same chunks of segments as the metadata
+// (metadata/state/partitions/segments.h), and only changed chunks are written again. A reply then costs no more than
+// copying its text.
 //
 // The cache has a bound. The text of a partition is dropped if no request has needed it for a while. Loop thread only.
 #pragma once

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "metadata/state/sealing.h"
+#include "metadata/state/partitions/sealing.h"
 
 namespace walrus::leader {
 

@@ -6,7 +6,7 @@
 #include <map>
 #include <optional>
 
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::peer {
 class ProducersReply;

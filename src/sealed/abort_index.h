@@ -13,7 +13,7 @@
 #include <string>
 
 #include "metadata/metadata_client.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 #include "storage/segment.h"
 
 namespace walrus::sealed {

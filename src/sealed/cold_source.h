@@ -3,7 +3,7 @@
 // REQUIRES: the segment is fully_uploaded(). Every failure is kUnavailable. Loop thread only.
 #pragma once
 
-#include "metadata/state/segments.h"
+#include "metadata/state/partitions/segments.h"
 #include "storage/segment.h"
 
 namespace walrus::sealed {

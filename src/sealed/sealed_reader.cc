@@ -8,7 +8,7 @@
 
 #include "base/limits.h"
 #include "io/message.h"
-#include "metadata/state/racks.h"
+#include "metadata/state/nodes/racks.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
 #include "storage/record_search.h"

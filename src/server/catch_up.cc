@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::server {
 namespace {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/log.h"
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 
 namespace walrus::server {
 namespace {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "metadata/state/listeners.h"
+#include "metadata/state/nodes/listeners.h"
 #include "net/tcp_acceptor.h"
 
 namespace walrus::server {

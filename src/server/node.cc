@@ -9,8 +9,8 @@
 #include <utility>
 
 #include "base/log.h"
-#include "metadata/state/access.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/access/access.h"
+#include "metadata/state/nodes/placement.h"
 #include "server/early_signal.h"
 #include "server/listen_host.h"
 #include "server/quorum_query.h"

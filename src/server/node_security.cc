@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/text_file.h"
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "protocol/topic_name.h"
 #include "security/scram.h"
 #include "server/listen_host.h"

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "metadata/state/feature_level.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::server {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <fmt/core.h>
 
-#include "metadata/state/backup.h"
-#include "metadata/state/backup_notices.h"
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/backup/backup_notices.h"
 
 namespace walrus::stats {
 

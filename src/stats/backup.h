@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::stats {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "io/flow.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::stats {
 

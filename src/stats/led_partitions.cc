@@ -4,8 +4,8 @@
 #include <tuple>
 #include <unordered_set>
 
-#include "metadata/state/consumer_groups.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::stats {
 namespace {

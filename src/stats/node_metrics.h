@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 #include "metadata/state/view.h"
 #include "raft/status.h"
 #include "stats/backup.h"

@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "admin/nodes.h"
-#include "metadata/state/consumer_groups.h"
-#include "metadata/state/health.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/nodes/health.h"
 #include "stats/findings.h"
 
 namespace walrus::stats {

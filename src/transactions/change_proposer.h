@@ -1,8 +1,8 @@
 // Proposes the changes of transactions that come from one shard, many in one command. Changes need no order: the state
 // machine refuses one that comes late.
 //
-// Failure: the errors of the change (metadata/state/transaction_table.h) and of a proposal. Every change may be
-// repeated. Loop thread only; `done` never runs before the call returns.
+// Failure: the errors of the change (metadata/state/transactions/transaction_table.h) and of a proposal. Every change
+// may be repeated. Loop thread only; `done` never runs before the call returns.
 #pragma once
 
 #include <deque>
@@ -12,7 +12,7 @@
 
 #include "io/callback_guard.h"
 #include "metadata/metadata_client.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::transactions {
 

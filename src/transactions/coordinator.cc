@@ -5,7 +5,7 @@
 #include "base/limits.h"
 #include "base/planted_bug.h"
 #include "metadata/await_view.h"
-#include "metadata/state/transaction_table.h"
+#include "metadata/state/transactions/transaction_table.h"
 
 namespace walrus::transactions {
 namespace {

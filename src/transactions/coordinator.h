@@ -1,8 +1,8 @@
 // Executes the requests of transactional producers. It keeps no state, since Raft decides: any shard of any node can
 // serve any transactional id. A call that takes an origin belongs to protocol v1; v2 is that of KIP-890.
 //
-// Failure: the errors of metadata/state/transaction_table.h, and of a proposal. Every call may be repeated. Loop thread
-// only; `done` may run before the call returns.
+// Failure: the errors of metadata/state/transactions/transaction_table.h, and of a proposal. Every call may be
+// repeated. Loop thread only; `done` may run before the call returns.
 #pragma once
 
 #include <optional>

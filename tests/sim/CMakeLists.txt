@@ -30,7 +30,7 @@ file(GLOB planted_sources CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/replicatio
 file(GLOB planted_cleaner CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/cleaner/*.cc)
 list(APPEND planted_sources ${planted_cleaner} ${PROJECT_SOURCE_DIR}/src/broker/view_lease.cc)
 file(GLOB planted_transactions CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/transactions/*.cc ${PROJECT_SOURCE_DIR}/src/sealed/*.cc)
-list(APPEND planted_sources ${planted_transactions} ${PROJECT_SOURCE_DIR}/src/metadata/state/transaction_table.cc
+list(APPEND planted_sources ${planted_transactions} ${PROJECT_SOURCE_DIR}/src/metadata/state/transactions/transaction_table.cc
   ${PROJECT_SOURCE_DIR}/src/kafka/handlers/offsets.cc)
 add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.cc sim_node.cc ${planted_sources})
 add_dependencies(walrus-sim-planted walrus_commit)

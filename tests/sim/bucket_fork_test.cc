@@ -11,7 +11,7 @@
 
 #include "backup/format/choice.h"
 #include "metadata/service/stored_view.h"
-#include "metadata/state/backup_notices.h"
+#include "metadata/state/backup/backup_notices.h"
 #include "tests/sim/bucket_site.h"
 
 namespace walrus::sim {

@@ -3,7 +3,7 @@
 #include <gtest/gtest.h>
 
 #include "backup/format/upload_index.h"
-#include "metadata/state/leader_epochs.h"
+#include "metadata/state/partitions/leader_epochs.h"
 #include "tests/sim/bucket_site.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/text_client.h"

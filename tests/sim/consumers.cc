@@ -6,7 +6,7 @@
 #include <sstream>
 #include <utility>
 
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "storage/record_batch.h"
 
 namespace walrus::sim {

@@ -7,7 +7,7 @@
 #include <map>
 #include <set>
 
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/workload.h"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "broker/batch_writer.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "tests/fakes/compressed_batch.h"
 
 namespace walrus::sim {

@@ -4,7 +4,7 @@
 #include <functional>
 #include <limits>
 
-#include "metadata/state/sealing.h"
+#include "metadata/state/partitions/sealing.h"
 #include "tests/sim/story.h"
 
 namespace walrus::sim {

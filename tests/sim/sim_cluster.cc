@@ -6,7 +6,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/planted_bug.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 
 namespace walrus::sim {
 

@@ -5,7 +5,7 @@
 
 #include "base/limits.h"
 #include "base/planted_bug.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 #include "storage/layout.h"
 #include "storage/record_batch.h"
 #include "tests/sim/kafka_port.h"

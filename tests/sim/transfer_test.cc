@@ -3,8 +3,8 @@
 
 #include <set>
 
-#include "metadata/state/health.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/health.h"
+#include "metadata/state/nodes/placement.h"
 #include "tests/sim/invariants.h"
 #include "tests/sim/text_client.h"
 

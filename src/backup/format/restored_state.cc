@@ -4,8 +4,8 @@
 #include <map>
 
 #include "metadata/state/cluster_state.h"
-#include "metadata/state/leader_epochs.h"
-#include "metadata/state/segment_table.h"
+#include "metadata/state/partitions/leader_epochs.h"
+#include "metadata/state/partitions/segment_table.h"
 
 namespace walrus::backup {
 namespace {

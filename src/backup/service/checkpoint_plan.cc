@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::backup {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "metadata/state/backup.h"
+#include "metadata/state/backup/backup.h"
 
 namespace walrus::backup {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "backup/format/catalog.h"
-#include "metadata/state/backup_claims.h"
+#include "metadata/state/backup/backup_claims.h"
 
 namespace walrus::backup {
 namespace {

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "metadata/metadata_client.h"
-#include "metadata/state/backup.h"
+#include "metadata/state/backup/backup.h"
 #include "object_store/bucket.h"
 
 namespace walrus::backup {

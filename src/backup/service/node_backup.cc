@@ -10,8 +10,8 @@
 #include "backup/service/sweep.h"
 #include "backup/service/timeline.h"
 #include "base/log.h"
-#include "metadata/state/backup_claims.h"
-#include "metadata/state/backup_notices.h"
+#include "metadata/state/backup/backup_claims.h"
+#include "metadata/state/backup/backup_notices.h"
 
 namespace walrus::backup {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/crc32c.h"
-#include "metadata/state/backup_claims.h"
+#include "metadata/state/backup/backup_claims.h"
 #include "storage/segment/content_hash.h"
 
 namespace walrus::backup {

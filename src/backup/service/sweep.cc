@@ -10,7 +10,7 @@
 #include "backup/format/upload_index.h"
 #include "backup/service/claim.h"
 #include "backup/service/missing_uploads.h"
-#include "metadata/state/backup_claims.h"
+#include "metadata/state/backup/backup_claims.h"
 
 namespace walrus::backup {
 namespace {

@@ -9,7 +9,7 @@
 #include "backup/format/upload_index.h"
 #include "base/log.h"
 #include "base/text_encoding.h"
-#include "metadata/state/backup_claims.h"
+#include "metadata/state/backup/backup_claims.h"
 
 namespace walrus::backup {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 
 #include "backup/service/segment_upload.h"
-#include "metadata/state/backup_claims.h"
+#include "metadata/state/backup/backup_claims.h"
 
 namespace walrus::backup {
 namespace {

@@ -3,7 +3,7 @@
 #include <map>
 
 #include "base/limits.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::controller {
 namespace {

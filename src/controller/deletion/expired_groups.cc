@@ -3,7 +3,7 @@
 #include <chrono>
 
 #include "base/limits.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::controller {
 

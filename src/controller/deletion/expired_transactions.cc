@@ -1,7 +1,7 @@
 #include "controller/deletion/expired_transactions.h"
 
 #include "base/limits.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::controller {
 

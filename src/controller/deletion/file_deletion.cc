@@ -4,7 +4,7 @@
 
 #include "base/log.h"
 #include "base/partition_names.h"
-#include "metadata/state/changed_partitions.h"
+#include "metadata/state/partitions/changed_partitions.h"
 
 namespace walrus::controller {
 

@@ -16,7 +16,7 @@
 
 #include "base/result.h"
 #include "io/loop.h"
-#include "metadata/state/segments.h"
+#include "metadata/state/partitions/segments.h"
 
 namespace walrus::controller {
 

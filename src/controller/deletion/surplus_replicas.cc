@@ -5,8 +5,8 @@
 
 #include "base/log.h"
 #include "controller/repair/repair_plan.h"
-#include "metadata/state/changed_partitions.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
+#include "metadata/state/partitions/changed_partitions.h"
 
 namespace walrus::controller {
 

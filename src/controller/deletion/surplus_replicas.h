@@ -3,8 +3,9 @@
 //
 // Happy path: a view no longer lists this node as a holder of a segment, or copying it was abandoned. If files of the
 // segment are on this disk, DiscardCopy is proposed; it takes effect only while as many holders are up as the topic
-// wants (metadata/state/holder_table.cc). Once a view lists the discard, the files are deleted while a holder is up,
-// and ConfirmDiscard is proposed. Deletions that a crash interrupts are found in the first views after the start.
+// wants (metadata/state/partitions/holder_table.cc). Once a view lists the discard, the files are deleted while a
+// holder is up, and ConfirmDiscard is proposed. Deletions that a crash interrupts are found in the first views after
+// the start.
 //
 // Failure: a discard that is refused, or a file that cannot be deleted, is retried in the next round, for as long as it
 // takes. Only replicas that a discard names are deleted; it is not enough that the metadata does not list a replica.

@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "metadata/state/racks.h"
+#include "metadata/state/nodes/racks.h"
 #include "metadata/state/view.h"
 
 namespace walrus::controller {

@@ -7,7 +7,7 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "metadata/scan.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 
 namespace walrus::controller {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 
 namespace walrus::controller {
 

@@ -6,7 +6,7 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "controller/repair/repair_plan.h"
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 
 namespace walrus::controller {
 

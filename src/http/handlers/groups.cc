@@ -12,8 +12,8 @@
 #include "consumer_groups/membership.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
-#include "metadata/state/consumer_groups.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::http {
 namespace {

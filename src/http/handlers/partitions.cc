@@ -9,8 +9,8 @@
 #include "broker/broker.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
-#include "metadata/state/consumer_groups.h"
-#include "metadata/state/health.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::http {
 namespace {

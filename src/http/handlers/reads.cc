@@ -15,7 +15,7 @@
 #include "http/handlers/support.h"
 #include "http/record_json.h"
 #include "http/record_scan.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/transactions/transactions.h"
 #include "protocol/words.h"
 
 namespace walrus::http {

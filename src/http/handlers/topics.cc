@@ -14,7 +14,7 @@
 #include "base/text_encoding.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::http {
 namespace {

@@ -13,7 +13,7 @@
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "http/identity.h"
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "protocol/name_word.h"
 #include "security/scram.h"
 

@@ -17,7 +17,7 @@
 #include "http/handlers/support.h"
 #include "http/record_json.h"
 #include "http/record_scan.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 #include "protocol/key_partition.h"
 #include "protocol/queue_requests.h"
 #include "protocol/topic_name.h"

@@ -1,4 +1,5 @@
-// Handles DescribeAcls, CreateAcls and DeleteAcls. The ACLs are stored in the metadata (metadata/state/access.h).
+// Handles DescribeAcls, CreateAcls and DeleteAcls. The ACLs are stored in the metadata
+// (metadata/state/access/access.h).
 #pragma once
 
 #include "kafka/api.h"

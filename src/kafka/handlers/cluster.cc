@@ -13,7 +13,7 @@
 #include "kafka/brokers.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::kafka {
 namespace {

@@ -17,7 +17,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
 namespace {

@@ -14,7 +14,7 @@
 #include "kafka/brokers.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
-#include "metadata/state/leader_epochs.h"
+#include "metadata/state/partitions/leader_epochs.h"
 #include "storage/record_batch.h"
 
 namespace walrus::kafka {

@@ -13,7 +13,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
 #include "kafka/handlers/transactions.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
 namespace {

@@ -12,7 +12,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
 namespace {

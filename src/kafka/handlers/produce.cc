@@ -16,7 +16,7 @@
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "kafka/slow_lane.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "storage/checked_batch.h"
 #include "transactions/coordinator.h"
 

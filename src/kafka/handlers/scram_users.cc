@@ -10,7 +10,7 @@
 #include "base/text_encoding.h"
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "security/scram.h"
 
 namespace walrus::kafka {

@@ -15,8 +15,8 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
 #include "kafka/share_queues.h"
-#include "metadata/state/dead_letter_rules.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/cursors/dead_letter_rules.h"
 #include "storage/record_batch.h"
 
 namespace walrus::kafka {

@@ -8,7 +8,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
 #include "kafka/share_queues.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::kafka {
 namespace {

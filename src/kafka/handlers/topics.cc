@@ -16,8 +16,8 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
-#include "metadata/state/backup.h"
-#include "metadata/state/health.h"
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::kafka {
 namespace {

@@ -2,7 +2,7 @@
 
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "producers/kafka_producer_ids.h"
 #include "transactions/coordinator.h"
 

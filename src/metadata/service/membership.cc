@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "base/limits.h"
-#include "metadata/state/racks.h"
+#include "metadata/state/nodes/racks.h"
 
 namespace walrus::metadata {
 namespace {

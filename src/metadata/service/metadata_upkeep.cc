@@ -10,7 +10,7 @@
 #include "io/message.h"
 #include "metadata/service/membership.h"
 #include "metadata/service/metadata_core.h"
-#include "metadata/state/listeners.h"
+#include "metadata/state/nodes/listeners.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::metadata {

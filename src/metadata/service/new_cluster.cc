@@ -4,8 +4,8 @@
 
 #include "metadata/service/stored_view.h"
 #include "metadata/state/cluster_state.h"
-#include "metadata/state/leader_epochs.h"
-#include "metadata/state/sealing.h"
+#include "metadata/state/partitions/leader_epochs.h"
+#include "metadata/state/partitions/sealing.h"
 #include "metadata/state/uuid_bytes.h"
 #include "raft/snapshot.h"
 #include "raft/vote.h"

@@ -27,7 +27,7 @@
 
 #include "base/result.h"
 #include "metadata.pb.h"
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 #include "metadata/state/draft.h"
 #include "metadata/state/feature_level.h"
 #include "metadata/state/view.h"

@@ -12,8 +12,8 @@
 
 #include "base/result.h"
 #include "metadata.pb.h"
-#include "metadata/state/backup.h"
-#include "metadata/state/transactions.h"
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/transactions/transactions.h"
 #include "metadata/state/view.h"
 #include "raft/entry.h"
 

@@ -21,10 +21,10 @@
 #include "base/principal.h"
 #include "base/producer.h"
 #include "base/sync_policy.h"
-#include "metadata/state/cleaning.h"
-#include "metadata/state/degradation.h"
-#include "metadata/state/groups.h"
-#include "metadata/state/segments.h"
+#include "metadata/state/cursors/cursors.h"
+#include "metadata/state/nodes/degradation.h"
+#include "metadata/state/partitions/cleaning.h"
+#include "metadata/state/partitions/segments.h"
 #include "metadata/state/shared_map.h"
 
 namespace walrus::metadata {
@@ -161,7 +161,7 @@ struct ProducerInfo {
 };
 using ProducerPtr = std::shared_ptr<const ProducerInfo>;
 
-/// Group configs by name, as Kafka clients set them (metadata/state/group_configs.h).
+/// Group configs by name, as Kafka clients set them (metadata/state/consumer_groups/group_configs.h).
 using GroupConfigs = std::map<std::string, std::string, std::less<>>;
 struct ConfiguredGroup {
   GroupConfigs configs = {};
@@ -172,10 +172,10 @@ using ConfiguredGroups = std::map<std::string, std::shared_ptr<const ConfiguredG
 /// How many open segments each node leads.
 using SegmentsLed = std::map<NodeId, std::uint64_t>;
 
-struct Backup;         // metadata/state/backup.h
-struct ConsumerGroup;  // metadata/state/consumer_groups.h
-struct Transactions;   // metadata/state/transactions.h
-class Access;          // metadata/state/access.h
+struct Backup;         // metadata/state/backup/backup.h
+struct ConsumerGroup;  // metadata/state/consumer_groups/consumer_groups.h
+struct Transactions;   // metadata/state/transactions/transactions.h
+class Access;          // metadata/state/access/access.h
 
 class View {
  public:

@@ -11,7 +11,7 @@
 #include "admin/call.h"
 #include "admin/topic_defaults.h"
 #include "io/loop.h"
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 #include "protocol/text.h"
 
 namespace walrus::text {

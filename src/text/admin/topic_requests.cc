@@ -7,7 +7,7 @@
 
 #include "admin/shared_forms.h"
 #include "admin/topics.h"
-#include "metadata/state/health.h"
+#include "metadata/state/nodes/health.h"
 #include "text/admin/requests.h"
 
 namespace walrus::text {

@@ -13,7 +13,7 @@
 #include "admin/shared_forms.h"
 #include "admin/users.h"
 #include "base/text_encoding.h"
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "protocol/name_word.h"
 #include "protocol/words.h"
 #include "security/base64.h"

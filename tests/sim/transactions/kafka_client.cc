@@ -1,7 +1,7 @@
 #include "tests/sim/transactions/kafka_client.h"
 
 #include "kafka/request.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "tests/sim/kafka_port.h"
 
 namespace walrus::sim {

@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 
 #include "kafka/messages/groups.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "tests/sim/transactions/chaos.h"
 #include "tests/sim/transactions/story.h"
 

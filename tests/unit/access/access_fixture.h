@@ -7,7 +7,7 @@
 
 #include "access/auth_context.h"
 #include "io/sim/sim_loop.h"
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "tests/fakes/fake_metadata.h"
 #include "text/admin/requests.h"
 

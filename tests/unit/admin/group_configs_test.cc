@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "metadata/state/group_config_table.h"
-#include "metadata/state/group_configs.h"
+#include "metadata/state/consumer_groups/group_config_table.h"
+#include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::admin {
 namespace {

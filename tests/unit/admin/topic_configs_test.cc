@@ -9,7 +9,7 @@
 #include <string>
 
 #include "admin/topics.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::admin {
 namespace {

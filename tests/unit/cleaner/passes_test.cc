@@ -5,8 +5,8 @@
 
 #include "base/limits.h"
 #include "controller/cleaning_plan.h"
-#include "metadata/state/compaction.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/compaction.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "tests/fakes/test_seed.h"
 #include "tests/unit/metadata/segments_fixture.h"
 

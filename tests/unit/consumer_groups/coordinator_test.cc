@@ -10,7 +10,7 @@
 
 #include "io/message.h"
 #include "io/sim/sim_loop.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "tests/fakes/fake_metadata.h"
 #include "tests/fakes/fake_transport.h"
 #include "tests/fakes/test_seed.h"

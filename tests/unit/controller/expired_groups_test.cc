@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "tests/fakes/fake_metadata.h"
 
 namespace walrus::controller {

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "io/sim/sim_loop.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "tests/fakes/fake_metadata.h"
 
 namespace walrus::cursors {

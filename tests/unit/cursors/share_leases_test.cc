@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "metadata/state/group_message.h"
+#include "metadata/state/cursors/queue_message.h"
 #include "storage/record_batch.h"
 #include "tests/fakes/test_seed.h"
 

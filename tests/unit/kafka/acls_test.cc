@@ -10,7 +10,7 @@
 #include "kafka/messages/cluster.h"
 #include "kafka/messages/quotas.h"
 #include "kafka/messages/transactions.h"
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "tests/unit/kafka/kafka_fixture.h"
 #include "text/admin/requests.h"
 

@@ -1,12 +1,12 @@
 // Users and rights in the cluster's state.
-#include "metadata/state/access.h"
+#include "metadata/state/access/access.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <random>
 
-#include "metadata/state/access_changes.h"
+#include "metadata/state/access/access_changes.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/uuid_bytes.h"
 #include "tests/fakes/test_seed.h"

@@ -6,7 +6,7 @@
 
 #include "base/limits.h"
 #include "metadata/state/cluster_state.h"
-#include "metadata/state/consumer_groups.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/uuid_bytes.h"
 #include "tests/fakes/test_seed.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/limits.h"
 #include "metadata/state/cluster_state.h"
-#include "metadata/state/sealing.h"
+#include "metadata/state/partitions/sealing.h"
 #include "tests/unit/metadata/segments_fixture.h"
 
 namespace walrus::metadata {

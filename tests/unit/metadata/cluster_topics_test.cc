@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "metadata/state/cluster_state.h"
-#include "metadata/state/topic_settings.h"
+#include "metadata/state/partitions/topic_settings.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::metadata {

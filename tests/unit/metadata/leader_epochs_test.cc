@@ -1,5 +1,5 @@
 // What Kafka's consumers are told about the records that they have read.
-#include "metadata/state/leader_epochs.h"
+#include "metadata/state/partitions/leader_epochs.h"
 
 #include <gtest/gtest.h>
 

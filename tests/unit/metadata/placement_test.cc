@@ -1,4 +1,4 @@
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>

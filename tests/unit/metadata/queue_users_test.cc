@@ -3,12 +3,12 @@
 
 #include <string>
 
-#include "metadata/state/access_changes.h"
-#include "metadata/state/consumer_groups.h"
-#include "metadata/state/dead_letter_rules.h"
-#include "metadata/state/group_config_table.h"
-#include "metadata/state/group_configs.h"
-#include "metadata/state/group_message.h"
+#include "metadata/state/access/access_changes.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/group_config_table.h"
+#include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/cursors/dead_letter_rules.h"
+#include "metadata/state/cursors/queue_message.h"
 #include "tests/fakes/fake_metadata.h"
 
 namespace walrus::metadata {

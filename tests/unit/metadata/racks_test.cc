@@ -1,4 +1,4 @@
-#include "metadata/state/racks.h"
+#include "metadata/state/nodes/racks.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "metadata/state/placement.h"
+#include "metadata/state/nodes/placement.h"
 #include "tests/fakes/test_seed.h"
 
 namespace walrus::metadata {

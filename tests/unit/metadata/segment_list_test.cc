@@ -4,7 +4,7 @@
 #include <random>
 #include <vector>
 
-#include "metadata/state/segments.h"
+#include "metadata/state/partitions/segments.h"
 #include "tests/fakes/test_seed.h"
 
 namespace walrus::metadata {

@@ -6,8 +6,8 @@
 
 #include "io/sim/sim_loop.h"
 #include "metadata/state/change_results.h"
-#include "metadata/state/consumer_groups.h"
-#include "metadata/state/sealing.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/partitions/sealing.h"
 #include "sealed/abort_index.h"
 #include "storage/transaction_batch.h"
 #include "tests/fakes/fake_metadata.h"

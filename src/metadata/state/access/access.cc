@@ -1,0 +1,155 @@
+#include "metadata/state/access/access.h"
+
+#include <algorithm>
+
+#include "base/ip_address.h"
+
+namespace walrus::metadata {
+namespace {
+
+/// Whether an ACL that allows `given` also allows `wanted`.
+bool covers(Operation given, Operation wanted) {
+  if (given == wanted || given == Operation::kAll) return true;
+  if (wanted == Operation::kDescribe) {
+    return given == Operation::kRead || given == Operation::kWrite || given == Operation::kDelete ||
+           given == Operation::kAlter;
+  }
+  return wanted == Operation::kDescribeConfigs && given == Operation::kAlterConfigs;
+}
+
+/// People also write a blank after each comma of a subject, as keytool prints it.
+bool same_subject(std::string_view written, std::string_view subject) {
+  for (const char c : subject) {
+    if (written.empty() || written.front() != c) return false;
+    written.remove_prefix(c == ',' && written.starts_with(", ") ? 2 : 1);
+  }
+  return written.empty();
+}
+
+bool applies_to(const Acl& acl, const Access::Client& client) {
+  const bool by_subject =
+      !client.subject.empty() && (acl.user == client.subject || same_subject(acl.user, client.subject));
+  if (acl.user != kAny && acl.user != client.user && !by_subject) return false;
+  if (acl.host == kAny || acl.host == client.address) return true;
+  return acl.host.contains(':') && canonical_address(acl.host) == client.address;
+}
+
+/// The combined result of the ACLs that were checked so far.
+struct Verdict {
+  bool allowed = false;
+  bool denied = false;
+
+  void add(const Acl& acl, const Access::Client& client, Operation operation) {
+    if (!applies_to(acl, client)) return;
+    if (acl.deny) denied |= acl.operation == operation || acl.operation == Operation::kAll;
+    if (!acl.deny) allowed |= covers(acl.operation, operation);
+  }
+};
+
+/// Runs `visit` for each ACL with exactly this name, or exactly this prefix.
+template <class Visit>
+void for_each_acl(const std::set<Acl>& acls, Resource resource, bool prefixed, std::string_view name, Visit visit) {
+  const Acl first{.resource = resource, .prefixed = prefixed, .name = std::string(name), .host = {}};
+  for (auto acl = acls.lower_bound(first); acl != acls.end(); ++acl) {
+    if (acl->resource != resource || acl->prefixed != prefixed || acl->name != name) return;
+    visit(*acl);
+  }
+}
+
+std::size_t common_length(std::string_view one, std::string_view other) {
+  return static_cast<std::size_t>(std::ranges::mismatch(one, other).in1 - one.begin());
+}
+
+Verdict evaluate_acls(const std::set<Acl>& acls, const Access::Client& client, Operation operation, Resource resource,
+                      std::string_view name) {
+  Verdict verdict;
+  const auto add = [&](const Acl& acl) { verdict.add(acl, client, operation); };
+  for_each_acl(acls, resource, false, name, add);
+  for_each_acl(acls, resource, false, kAny, add);
+  // Visits the prefixes of `name`, the longest first: each sorts before all names that begin with it.
+  for (std::string_view rest = name;;) {
+    const Acl after{.resource = resource,
+                    .prefixed = true,
+                    .name = std::string(rest) + '\0',  // the next name in their order
+                    .host = {}};
+    auto found = acls.lower_bound(after);
+    if (found == acls.begin()) break;
+    --found;
+    if (found->resource != resource || !found->prefixed) break;
+    const std::size_t common = common_length(found->name, rest);
+    if (common == found->name.size()) {
+      for_each_acl(acls, resource, true, found->name, add);
+      if (common == 0) break;
+      rest = rest.substr(0, common - 1);
+    } else {
+      rest = rest.substr(0, common);
+    }
+  }
+  return verdict;
+}
+
+}  // namespace
+
+bool Access::allows(const Client& client, Operation operation, Resource resource, std::string_view name) const {
+  const Verdict verdict = evaluate_acls(acls, client, operation, resource, name);
+  if (verdict.allowed || verdict.denied) return !verdict.denied;
+  return resource == Resource::kTransactionalId && allows(client, Operation::kAll, Resource::kCluster, kClusterName);
+}
+
+bool Access::denies(const Client& client, Operation operation, Resource resource, std::string_view name) const {
+  return evaluate_acls(acls, client, operation, resource, name).denied;
+}
+
+bool Access::allows_any(const Client& client, Operation operation, Resource resource) const {
+  if (denies(client, operation, resource, resource == Resource::kCluster ? kClusterName : kAny)) return false;
+  return std::ranges::any_of(acls, [&](const Acl& acl) {
+    if (acl.resource != resource || acl.deny || !applies_to(acl, client) || !covers(acl.operation, operation)) {
+      return false;
+    }
+    // No real name contains '\0', so only a denial by prefix can match the extended name.
+    return !denies(client, operation, resource, acl.prefixed ? acl.name + '\0' : acl.name);
+  });
+}
+
+bool Access::allows_all(const Client& client, Operation operation, Resource resource) const {
+  Verdict verdict;
+  for (const Acl& acl : acls) {
+    const bool of_all = acl.name == (acl.prefixed ? std::string_view() : kAny);
+    if (acl.resource == resource && (of_all || acl.deny)) verdict.add(acl, client, operation);
+  }
+  return verdict.allowed && !verdict.denied;
+}
+
+std::set<std::string, std::less<>> Access::anonymous_hosts() const {
+  std::set<std::string, std::less<>> hosts;
+  for (const Acl& acl : acls) {
+    if (acl.deny || (acl.user != kAny && acl.user != kAnonymous)) continue;
+    hosts.insert(canonical_address(acl.host).value_or(acl.host));
+  }
+  return hosts;
+}
+
+bool Access::has_administrator(std::string_view except) const {
+  return std::ranges::any_of(acls, [&](const Acl& acl) {
+    return acl.resource == Resource::kCluster && !acl.deny && acl.user != except && acl.host == kAny &&
+           covers(acl.operation, Operation::kAlter);
+  });
+}
+
+bool is_open_to_all(const AccessPtr& access) { return !access || access->anonymous_hosts().contains(kAny); }
+
+std::set<Acl> all_acls(std::string_view user) {
+  std::set<Acl> acls;
+  for (const Resource resource : {Resource::kTopic, Resource::kGroup, Resource::kCluster}) {
+    const std::string_view name = resource == Resource::kCluster ? kClusterName : kAny;
+    acls.insert({.resource = resource, .name = std::string(name), .user = std::string(user)});
+  }
+  return acls;
+}
+
+bool is_implicit(const AccessPtr& access, const Acl& acl) {
+  return acl.user == kAnonymous && all_acls(kAnonymous).contains(acl) &&
+         !(access && access->granted_to_anonymous.contains(acl));
+}
+
+}  // namespace walrus::metadata

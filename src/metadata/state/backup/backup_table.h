@@ -1,0 +1,17 @@
+// The commands about the bucket: what is uploaded and evicted, and which checkpoints are kept.
+#pragma once
+
+#include <string>
+
+#include "metadata/state/backup/backup.h"
+#include "metadata/state/draft.h"
+
+namespace walrus::metadata {
+
+/// All but ChangeBackup.restore (restored_topic.h).
+Status change_backup(Draft& draft, Version index, const ChangeBackup& command);
+
+/// The first broken invariant; empty when all hold.
+std::string broken_backup(const Draft& draft, const PartitionInfo& partition);
+
+}  // namespace walrus::metadata

@@ -1,0 +1,110 @@
+#include "metadata/state/consumer_groups/consumer_groups.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/name_hash.h"
+
+namespace walrus::metadata {
+namespace {
+
+using Change = ConsumerPositions::Change;
+
+/// Both are ordered by partition.
+std::vector<ConsumerPosition> merge(const std::vector<ConsumerPosition>& before, std::span<const Change> changes) {
+  std::vector<ConsumerPosition> after;
+  after.reserve(before.size() + changes.size());
+  auto old = before.begin();
+  for (const Change& change : changes) {
+    for (; old != before.end() && old->partition < change.position.partition; ++old) after.push_back(*old);
+    if (old != before.end() && old->partition == change.position.partition) ++old;
+    if (!change.forget) after.push_back(change.position);
+  }
+  after.insert(after.end(), old, before.end());
+  return after;
+}
+
+/// The same number for the same group and node, whatever other nodes there are.
+std::uint64_t preference(std::string_view group, NodeId node) {
+  const std::uint64_t mixed = (name_hash(group) ^ node.value()) * 0x9e3779b97f4a7c15;
+  return mixed ^ (mixed >> 32);
+}
+
+}  // namespace
+
+void ConsumerPositions::apply(std::span<const Change> changes) {
+  static const auto nothing = std::make_shared<const Chunk>();
+  std::vector<ChunkPtr> before = std::exchange(chunks_, {});
+  if (before.empty()) before.push_back(nothing);
+  chunks_.reserve(before.size() + 1);
+  auto from = changes.begin();
+  for (std::size_t i = 0; i < before.size(); ++i) {
+    const auto to =
+        i + 1 == before.size() ? changes.end() : std::find_if(from, changes.end(), [&](const Change& change) {
+          return change.position.partition >= before[i + 1]->front().partition;
+        });
+    if (from == to) {
+      if (!before[i]->empty()) chunks_.push_back(std::move(before[i]));
+      continue;
+    }
+    Chunk merged = merge(*before[i], std::span(from, to));
+    from = to;
+    for (const ConsumerPosition& old : *before[i]) weight_ -= old.weight();
+    for (const ConsumerPosition& now : merged) weight_ += now.weight();
+    size_ = size_ - before[i]->size() + merged.size();
+    const std::size_t pieces = (merged.size() + kChunk - 1) / kChunk;
+    for (std::size_t piece = 0; piece < pieces; ++piece) {
+      const auto part = [&](std::size_t n) {
+        return std::make_move_iterator(merged.begin() + static_cast<std::ptrdiff_t>(merged.size() * n / pieces));
+      };
+      chunks_.push_back(std::make_shared<const Chunk>(part(piece), part(piece + 1)));
+    }
+  }
+}
+
+const ConsumerPosition* ConsumerPositions::find(PartitionId partition) const {
+  const auto after =
+      std::ranges::upper_bound(chunks_, partition, {}, [](const ChunkPtr& chunk) { return chunk->front().partition; });
+  if (after == chunks_.begin()) return nullptr;
+  const Chunk& chunk = **std::prev(after);
+  const auto found = std::ranges::lower_bound(chunk, partition, {}, &ConsumerPosition::partition);
+  return found == chunk.end() || found->partition != partition ? nullptr : &*found;
+}
+
+std::size_t ConsumerGroup::weight() const {
+  std::size_t weight = 1 + positions.weight() + (subscribed ? subscribed->size() : 0);
+  for (const PendingPositions& one : pending) weight += one.positions.weight();
+  return weight;
+}
+
+bool ConsumerGroup::is_pending(PartitionId partition) const {
+  return std::ranges::any_of(pending, [&](const auto& one) { return one.positions.find(partition) != nullptr; });
+}
+
+ConsumerGroupPtr find_consumer_group(const View& view, std::string_view name) {
+  const auto& groups = view.bucket(View::bucket_of(name)).consumer_groups;
+  const auto found = groups.find(name);
+  return found == groups.end() ? nullptr : found->second;
+}
+
+NodeId coordinator_of(const View& view, std::string_view name) {
+  const ConsumerGroupPtr group = find_consumer_group(view, name);
+  return group != nullptr && view.is_up(group->coordinator) ? group->coordinator
+                                                            : next_coordinator(view, name, NodeId());
+}
+
+NodeId next_coordinator(const View& view, std::string_view name, NodeId leaving) {
+  NodeId best;
+  std::uint64_t highest = 0;
+  for (const auto& [id, node] : view.nodes()) {
+    if (id == leaving || !node.stays() || node.kafka_address.empty()) continue;
+    const std::uint64_t preferred = preference(name, id);
+    if (best != NodeId() && preferred <= highest) continue;
+    best = id;
+    highest = preferred;
+  }
+  return best;
+}
+
+}  // namespace walrus::metadata

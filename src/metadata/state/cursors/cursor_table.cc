@@ -1,0 +1,171 @@
+#include "metadata/state/cursors/cursor_table.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/limits.h"
+#include "metadata/state/cursors/queue_message.h"
+
+namespace walrus::metadata {
+namespace {
+
+/// Records before `start` were trimmed.
+void advance_to_start(GroupInfo& group, Offset start) {
+  if (group.offset >= start) return;
+  group.offset = start;
+  if (group.queue == nullptr) return;
+  QueueInfo queue = *group.queue;
+  std::erase_if(queue.done, [start](const OffsetRange& range) { return range.end <= start; });
+  if (!queue.done.empty() && queue.done.front().begin <= start) {
+    group.offset = queue.done.front().end;
+    queue.done.erase(queue.done.begin());
+  }
+  std::erase_if(queue.failures, [at = group.offset](const QueueFailure& one) { return one.offset < at; });
+  group.queue = std::make_shared<const QueueInfo>(std::move(queue));
+}
+
+void write_group(const std::string& name, const GroupInfo& from, Snapshot::Group& to) {
+  to.set_name(name);
+  to.set_offset(from.offset.value());
+  to.set_generation(from.generation);
+  to.set_revision(from.revision);
+  to.set_reads(from.reads);
+  if (from.queue) *to.mutable_queue() = to_message(*from.queue);
+}
+
+Result<GroupInfo> read_group(const Snapshot::Group& from) {
+  GroupInfo group{.offset = Offset(from.offset()),
+                  .generation = from.generation(),
+                  .revision = from.revision(),
+                  .queue = nullptr,
+                  .reads = from.reads()};
+  if (from.has_queue()) {
+    WALRUS_ASSIGN(QueueInfo queue, queue_from(from.queue(), group.offset));
+    group.queue = std::make_shared<const QueueInfo>(std::move(queue));
+  }
+  return group;
+}
+
+Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
+  const PartitionPtr partition = draft.find_partition(PartitionId(position.topic_id()));
+  if (partition == nullptr) return fail(ErrorCode::kTopicNotFound);
+  const SegmentInfo& last = partition->last();
+  if (last.epoch != Epoch(position.epoch())) {
+    return fail(ErrorCode::kConflict, fmt::format("{} is led with epoch {} now", partition->name, last.epoch));
+  }
+  const Offset offset(position.offset());
+  if (last.sealed() && offset > last.end) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("cursor {} is past the topic's end {}", offset, last.end));
+  }
+  const std::string name = position.group().empty() ? std::string(kSharedGroup) : position.group();
+  const std::shared_ptr<const Groups> groups = draft.groups(*partition);
+  const auto known = groups->find(name);
+  const GroupInfo before = known != groups->end() ? known->second : GroupInfo{};
+  if (position.forget()) {
+    // A group of the same name that was made since then stays.
+    const bool meant = known != groups->end() && name != kSharedGroup && position.revision() > before.revision;
+    if (meant) draft.groups_for_writing(*partition).erase(name);
+    return {};
+  }
+  // Of one owner's proposals the last one counts, in whatever order they arrive. Without a revision, the highest offset
+  // counts.
+  const bool newer = position.revision() != 0 ? position.revision() > before.revision : offset > before.offset;
+  if (!newer || position.generation() < before.generation) return {};
+  if (position.generation() == before.generation && offset < before.offset) return {};
+  if (known == groups->end() && groups->size() >= limits::kMaxGroups + 1) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has at most {} groups", limits::kMaxGroups));
+  }
+  GroupInfo after{.offset = offset,
+                  .generation = position.generation(),
+                  .revision = std::max(position.revision(), before.revision),
+                  .queue = nullptr,
+                  .reads = position.reads()};
+  if (position.has_queue()) {
+    WALRUS_ASSIGN(QueueInfo queue, queue_from(position.queue(), offset));
+    after.queue = std::make_shared<const QueueInfo>(std::move(queue));
+  }
+  advance_to_start(after, partition->start());  // a trim may have come first
+  draft.groups_for_writing(*partition)[name] = std::move(after);
+  return {};
+}
+
+}  // namespace
+
+Status commit_cursors(Draft& draft, const CommitCursors& command) {
+  // A stale position must not stop the others of the batch: each is checked separately, and the first refusal is
+  // reported.
+  Status result;
+  for (const CommitCursors::Position& position : command.positions()) {
+    Status one = commit_cursor(draft, position);
+    if (!one && result) result = std::move(one);
+  }
+  return result;
+}
+
+std::optional<Offset> cursor_past(const Draft& draft, const PartitionInfo& partition, Offset end) {
+  Offset furthest = end;
+  for (const auto& [name, group] : *draft.groups(partition)) furthest = std::max(furthest, group.offset);
+  return furthest > end ? std::optional(furthest) : std::nullopt;
+}
+
+void advance_groups_to_start(Draft& draft, const PartitionInfo& partition) {
+  const Offset start = partition.start();
+  const std::shared_ptr<const Groups> groups = draft.groups(partition);
+  if (std::ranges::none_of(*groups, [start](const auto& group) { return group.second.offset < start; })) return;
+  for (auto& [name, group] : draft.groups_for_writing(partition)) advance_to_start(group, start);
+}
+
+void rewind_groups_to(Draft& draft, const PartitionInfo& partition, Offset end) {
+  if (draft.groups(partition)->empty()) return;
+  for (auto& [name, group] : draft.groups_for_writing(partition)) {
+    if (group.offset > end) ++group.generation;  // as a SEEK
+    group.offset = std::min(group.offset, end);
+    if (group.queue == nullptr) continue;
+    QueueInfo queue = *group.queue;
+    std::erase_if(queue.done, [end](const OffsetRange& range) { return range.begin >= end; });
+    if (!queue.done.empty()) queue.done.back().end = std::min(queue.done.back().end, end);
+    std::erase_if(queue.failures, [end](const QueueFailure& one) { return one.offset >= end; });
+    std::erase_if(queue.leases, [end](const QueueLease& one) { return one.first + one.count > end; });
+    group.queue = std::make_shared<const QueueInfo>(std::move(queue));
+  }
+}
+
+void move_groups_past_loss(Draft& draft, const PartitionInfo& partition, Offset base, Offset end) {
+  rewind_groups_to(draft, partition, base);  // also forgets what work queues noted about lost records
+  if (draft.groups(partition)->empty()) return;
+  for (auto& [name, group] : draft.groups_for_writing(partition)) {
+    if (group.offset == base) group.offset = end;
+  }
+}
+
+void write_cursors(const Draft& draft, const PartitionInfo& partition, Snapshot::Topic& to) {
+  for (const auto& [name, group] : *draft.groups(partition)) write_group(name, group, *to.add_groups());
+}
+
+Status restore_cursors(Draft& draft, const PartitionInfo& partition, const Snapshot::Topic& from) {
+  if (from.shared_cursor() != 0) {
+    draft.groups_for_writing(partition)[std::string(kSharedGroup)].offset = Offset(from.shared_cursor());
+  }
+  for (const Snapshot::Group& group : from.groups()) {
+    WALRUS_ASSIGN(draft.groups_for_writing(partition)[group.name()], read_group(group));
+  }
+  return {};
+}
+
+std::string broken_cursors(const Draft& draft, const PartitionInfo& partition) {
+  for (const auto& [name, group] : *draft.groups(partition)) {
+    if (group.offset < partition.start()) {
+      return fmt::format("{}'s group {} is before the start of the topic", partition.name, name);
+    }
+    const bool too_far = partition.last().sealed() && group.offset > partition.last().end;
+    if (too_far) return fmt::format("I11: {}'s group {} is past the end", partition.name, name);
+  }
+  return {};
+}
+
+}  // namespace walrus::metadata

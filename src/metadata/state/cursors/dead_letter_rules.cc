@@ -1,0 +1,78 @@
+#include "metadata/state/cursors/dead_letter_rules.h"
+
+#include <fmt/core.h>
+
+#include <string>
+
+#include "metadata/state/consumer_groups/group_configs.h"
+
+namespace walrus::metadata {
+namespace {
+
+Access::Client client_of(const Principal& principal) {
+  return {.user = principal.user, .address = principal.address, .subject = principal.subject};
+}
+
+/// Whoever can both fill a topic and bring it into the group decides what the group's dead letters contain.
+bool gains_write(const View& view, std::string_view topic, std::string_view dead_topic, const Principal& subscriber,
+                 bool wrote) {
+  return (wrote || principal_may(view, subscriber, Operation::kWrite, topic)) &&
+         !principal_may(view, subscriber, Operation::kWrite, dead_topic);
+}
+
+}  // namespace
+
+bool principal_may(const View& view, const Principal& principal, Operation operation, std::string_view topic) {
+  const AccessPtr& access = view.access();
+  if (!access) return true;
+  if (principal.by_password && !access->users.contains(principal.user)) return false;
+  const PartitionPtr partition = view.find_partition(topic);
+  return access->allows(client_of(principal), operation, Resource::kTopic, partition ? partition->topic->name : topic);
+}
+
+Status check_takes_dead_letters(const View& view, std::string_view dead_topic) {
+  const PartitionPtr dead = view.find_partition(dead_topic);
+  if (!dead || text_in(dead->topic->configs, kTakesDeadLettersConfig) != "false") return {};
+  return fail(ErrorCode::kRefused, fmt::format("topic {} has {}=false: change that, or name another dead-letter topic",
+                                               dead->topic->name, kTakesDeadLettersConfig));
+}
+
+Status check_dead_letters(const View& view, std::string_view topic, const QueueSettings& settings) {
+  const std::string& dead = settings.dead_topic;
+  if (dead.empty() || !settings.dead_topic_set_by) return {};
+  const Principal& user = *settings.dead_topic_set_by;
+  const auto lacks = [&](std::string_view operation, std::string_view name) {
+    return fail(ErrorCode::kNotAllowed,
+                fmt::format("user {}, who has set the dead-letter topic, has no right to {} topic {}: grant it, or set "
+                            "the dead-letter topic again as another user",
+                            user.user, operation, name));
+  };
+  if (!principal_may(view, user, Operation::kRead, topic)) return lacks("read", topic);
+  if (!principal_may(view, user, Operation::kWrite, dead)) return lacks("write", dead);
+  if (view.access() && !view.find_partition(dead) &&
+      view.access()->denies(client_of(user), Operation::kCreate, Resource::kTopic, dead)) {
+    return lacks("create", dead);
+  }
+  if (settings.subscriber && gains_write(view, topic, dead, *settings.subscriber, settings.subscriber_wrote)) {
+    return fail(ErrorCode::kNotAllowed,
+                fmt::format("user {0} has brought topic {1} into the group and could write to it, but has no right to "
+                            "write topic {2}: grant it, or confirm dead={2} with QUEUE",
+                            settings.subscriber->user, topic, dead));
+  }
+  return check_takes_dead_letters(view, dead);
+}
+
+bool should_replace_subscriber(const View& view, const PartitionInfo& partition, std::string_view group,
+                               const Principal& member) {
+  const GroupInfo* const found = view.access() ? find_queue(view, partition, group) : nullptr;
+  if (found == nullptr) return false;
+  if (!found->queue->settings.subscriber) return view.level() >= kQueueUsersLevel && !member.user.empty();
+  if (found->queue->failures.empty()) return false;
+  const std::string& topic = partition.topic->name;
+  const QueueSettings settings = effective_settings(view, topic, group, found->queue->settings);
+  return settings.subscriber && settings.subscriber->user != member.user && settings.dead_topic_set_by &&
+         gains_write(view, topic, settings.dead_topic, *settings.subscriber, settings.subscriber_wrote) &&
+         !gains_write(view, topic, settings.dead_topic, member, false);
+}
+
+}  // namespace walrus::metadata

@@ -1,0 +1,77 @@
+// Chooses the nodes of a segment. Pure functions of the node table, so that every node that applies a command gets the
+// same result.
+#pragma once
+
+#include <map>
+#include <span>
+#include <vector>
+
+#include "metadata/state/nodes/racks.h"
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+/// From this metadata level on, leaders and replicas move to nodes that have less than their share.
+inline constexpr std::uint32_t kBalanceLevel = 3;
+/// From this level on an open segment can get another leader.
+inline constexpr std::uint32_t kTransferLevel = 5;
+
+/// The nodes that may get a new segment, best first: those that are up, in the order of their ids, from the one after
+/// `previous` round to `previous` itself. The nodes in `avoid` come last: they are used only when the others are too
+/// few. Draining and degraded nodes are left out while there is any other; draining ones are preferred to degraded
+/// ones.
+std::vector<NodeId> placement_order(const Nodes& nodes, NodeId previous, std::span<const NodeId> avoid = {});
+
+/// The same with `leader` first, if it is among them, and the nodes after it next, spread over racks.
+std::vector<NodeId> placement_led_by(const Nodes& nodes, NodeId leader, std::span<const NodeId> avoid = {});
+
+/// The node that leads the fewest of those that are up and not draining, the lowest id among equals. Nodes in `avoid`
+/// are left out, and degraded ones while there is another one. 0 when there is none.
+NodeId least_loaded(const Nodes& nodes, const SegmentsLed& led, std::span<const NodeId> avoid = {});
+
+/// The leader of the next segment of a partition that keeps its leader: the current one, unless it is draining, not up,
+/// degraded or in `avoid`, or leads too many segments: over 1.2 times the average, and 2 more than its successor.
+NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId current, std::span<const NodeId> avoid);
+
+/// The same for a partition whose leader rotates: the node after the current leader, unless another one leads fewer.
+NodeId next_rotating_leader(const Nodes& nodes, const SegmentsLed& led, NodeId current, std::span<const NodeId> avoid);
+
+/// A segment does not open on fewer nodes than this: a majority of the replicas that are wanted, or of the voters that
+/// can hold replicas if those are fewer. So acknowledged records survive the loss of one disk in every cluster that is
+/// large enough. The rule does not make partitions wait longer than Raft does: with fewer voters up there is no Raft
+/// leader.
+std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted);
+
+/// Appends the draining, then the degraded nodes that are up, for a segment that would have too few nodes otherwise.
+void add_fallback_nodes(const Nodes& nodes, std::vector<NodeId>& order);
+
+/// The segment cannot do without the node: no other node that is up holds it, or, before it is sealed, the other
+/// replicas are too few to find its end.
+bool needs(const View& view, const SegmentInfo& segment, NodeId node);
+
+/// The number of segments that would have too few replicas without the node: fewer, on nodes that are up and not
+/// draining, than their topics want and such nodes could hold.
+std::uint64_t thin_without(const View& view, NodeId node);
+
+/// As many nodes that are up, and not draining, hold the sealed segment as its topic wants.
+bool enough_holders(const View& view, const PartitionInfo& partition, const SegmentInfo& segment);
+
+/// A node other than `node` holds the sealed segment and is up.
+bool held_beside(const View& view, const SegmentInfo& segment, NodeId node);
+
+/// A new segment of the partition would have better nodes than the open one: more that are up (as far as wanted), more
+/// racks, or none that is draining, was removed or has lost its disk. False while too few nodes are up for a new
+/// segment.
+/// Replicas on the nodes in `restarting` count as healthy.
+bool better_placement_exists(const View& view, const PartitionInfo& partition, std::span<const NodeId> restarting = {});
+
+/// The leader of the partition's open segment is degraded, and a healthy node would lead the next one.
+bool must_hand_over(const View& view, const PartitionInfo& partition);
+/// The same for any partition that `node` leads.
+bool leads_what_others_can(const View& view, NodeId node);
+
+/// The replicas in `slow` lag too far on the partition's open segment. True when a new segment would do better: its
+/// leader is not slow while the present one is, or at least one of the slow nodes is left out.
+bool can_avoid_slow_replicas(const View& view, const PartitionInfo& partition, std::span<const NodeId> slow);
+
+}  // namespace walrus::metadata

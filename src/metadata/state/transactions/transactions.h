@@ -1,0 +1,163 @@
+// The transactions of Kafka clients, by transactional id and by partition. Raft decides them; the leader of each
+// partition writes the markers (docs/internals/paths/transaction.md).
+//
+// A transaction is *open* until it is decided, and *unfinished* until each of its partitions has its marker. Pure;
+// immutable parts of a view (view.h).
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <ranges>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/transaction.h"
+#include "metadata/state/partitions/segments.h"
+
+namespace walrus::metadata {
+
+class AbortEntryMessage;
+class TransactionalProducer;
+
+inline constexpr std::uint32_t kTransactionsLevel = 5;
+
+enum class Outcome : std::uint8_t { kNone = 0, kCommit = 1, kAbort = 2 };
+
+struct ProducerEpoch {
+  ProducerId id;
+  std::uint16_t epoch = 0;
+
+  friend bool operator==(const ProducerEpoch&, const ProducerEpoch&) = default;
+};
+
+/// As commands name it.
+TransactionalProducer producer_message(std::string_view transactional_id, ProducerEpoch producer);
+
+/// Orders the requests of a client in protocol v1, whose transactions all have the same epoch. A request is accepted if
+/// it follows the last accepted one on the same connection, or if its connection is newer than that request.
+struct RequestOrigin {
+  std::uint64_t connection = 0;  ///< random
+  std::uint64_t request = 0;     ///< counts the requests of the connection
+  Version connected_at = 0;      ///< of the node's metadata at the connection's first request
+};
+
+struct TransactionHeader {
+  ProducerEpoch producer;
+  std::uint64_t serial = 0;  ///< counts the transactions of the id, from 1
+  Outcome outcome = Outcome::kNone;
+  std::uint16_t marker_epoch = 0;  ///< once decided
+
+  bool open() const { return outcome == Outcome::kNone; }
+  /// Producer ids only grow, so this is also the order of one id's transactions.
+  std::pair<ProducerId, std::uint64_t> key() const { return {producer.id, serial}; }
+  friend bool operator==(const TransactionHeader&, const TransactionHeader&) = default;
+};
+
+struct Transaction : TransactionHeader {
+  std::vector<PartitionId> partitions = {};  ///< that lack its marker; sorted
+  std::vector<std::string> groups = {};      ///< while it is open
+
+  bool has(PartitionId partition) const { return std::ranges::binary_search(partitions, partition); }
+};
+
+struct TransactionalId {
+  std::shared_ptr<const std::string> name;
+  ProducerEpoch producer = {};
+  std::optional<ProducerEpoch> previous = {};  ///< whose Init or End may be repeated, until a transaction begins
+  std::uint32_t timeout_ms = 0;
+  Outcome last_outcome = Outcome::kNone;  ///< since the last Init
+  bool aborted_by_cluster = false;        ///< the last transaction timed out, or an operator aborted it
+  std::uint64_t serial = 0;               ///< of the last transaction that has begun
+  Version begun = 0;                      ///< likewise
+  std::int64_t begun_ms = -1;             ///< likewise, since the Unix epoch; only for people
+  Version changed = 0;
+  std::uint64_t connection = 0;  ///< of the last accepted request; see RequestOrigin
+  std::uint64_t request = 0;
+  Version requested = 0;
+  std::vector<std::shared_ptr<const Transaction>> unfinished = {};  ///< oldest first; only the last can be open
+
+  std::string_view key() const { return *name; }
+  /// Null when there is none.
+  const Transaction* open() const {
+    return !unfinished.empty() && unfinished.back()->open() ? unfinished.back().get() : nullptr;
+  }
+  /// Kafka's name of the state: "Empty", "Ongoing", "PrepareCommit", "CompleteAbort" and so on.
+  std::string_view state_name() const;
+};
+
+/// An unfinished transaction as one of its partitions lists it.
+struct ListedTransaction : TransactionHeader {
+  std::shared_ptr<const std::string> transactional_id;
+  SegmentId from;  ///< was open when the partition was added: no earlier segment has records of the transaction
+};
+
+/// An entry of a partition's index of aborted transactions (docs/internals/adr/0031). At depth 0 it is one aborted
+/// range. Otherwise it stands for the entries that are stored in the marker at `marker`; they begin at `first` or
+/// later, and have a lower depth.
+struct AbortEntry : AbortedRange {
+  std::uint32_t depth = 0;
+
+  static AbortEntry read(const AbortEntryMessage& from);
+  void write(AbortEntryMessage& to) const;
+  friend bool operator==(const AbortEntry&, const AbortEntry&) = default;
+};
+using AbortEntries = std::vector<AbortEntry>;
+
+struct PartitionTransactions {
+  PartitionId partition;
+  std::vector<ListedTransaction> listed = {};                                           ///< by key()
+  std::shared_ptr<const AbortEntries> aborts = std::make_shared<const AbortEntries>();  ///< of finished transactions
+  Version aborts_version = 0;                                                           ///< when the last one was added
+
+  PartitionId key() const { return partition; }
+  std::span<const ListedTransaction> of(ProducerId producer) const;
+  /// Null when it is not listed.
+  const ListedTransaction* find(ProducerId producer, std::uint64_t serial) const;
+};
+using PartitionTransactionsPtr = std::shared_ptr<const PartitionTransactions>;
+
+/// Items by their key(), in buckets that views share as long as they do not change.
+template <class Item>
+struct SharedTable {
+  static constexpr std::size_t kBuckets = 127;
+  using Key = decltype(std::declval<Item>().key());
+  using Bucket = std::vector<std::shared_ptr<const Item>>;  ///< sorted
+
+  std::array<std::shared_ptr<const Bucket>, kBuckets> buckets;  ///< null: empty
+  std::size_t size = 0;
+
+  static std::size_t bucket_of(Key key);
+  /// Null when there is none.
+  std::shared_ptr<const Item> find(Key key) const {
+    const auto& bucket = buckets[bucket_of(key)];
+    if (!bucket) return nullptr;
+    const auto found = std::ranges::lower_bound(*bucket, key, {}, &Item::key);
+    return found != bucket->end() && (*found)->key() == key ? *found : nullptr;
+  }
+  void each(auto visit) const { each_changed({}, visit); }
+  /// Visits the items that `before` lacks or has in another state.
+  void each_changed(const SharedTable& before, auto visit) const {
+    for (std::size_t i = 0; i < kBuckets; ++i) {
+      if (!buckets[i] || buckets[i] == before.buckets[i]) continue;
+      for (const auto& item : *buckets[i]) {
+        if (!before.buckets[i] || before.find(item->key()) != item) visit(*item);
+      }
+    }
+  }
+};
+template <>
+std::size_t SharedTable<TransactionalId>::bucket_of(std::string_view key);
+template <>
+std::size_t SharedTable<PartitionTransactions>::bucket_of(PartitionId key);
+
+struct Transactions {
+  SharedTable<TransactionalId> ids;
+  SharedTable<PartitionTransactions> partitions;  ///< all that have ever been in a transaction
+  std::size_t entries = 0;                        ///< partitions and groups of all unfinished transactions
+};
+
+}  // namespace walrus::metadata
