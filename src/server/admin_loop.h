@@ -12,7 +12,7 @@
 
 #include "http/exchange.h"
 #include "net/client/listener.h"
-#include "server/shard.h"
+#include "server/shard_thread.h"
 #include "stats/service.h"
 
 namespace walrus::server {

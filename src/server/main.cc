@@ -16,8 +16,8 @@
 #include "server/early_signal.h"
 #include "server/force_new_cluster.h"
 #include "server/listen_host.h"
-#include "server/node.h"
 #include "server/restore_node.h"
+#include "server/server.h"
 #include "server/setting_names.h"
 
 namespace {
@@ -96,7 +96,7 @@ int main(int argc, char** argv) {
   if (const Status restored = config.restore ? server::restore_node(config) : Status(); !restored) {
     return refuse(ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
   }
-  auto node = server::Node::open(config);
+  auto node = server::Server::open(config);
   if (!node) {
     if (!config.log_file.empty()) log::error("{}", node.error().reason);
     return refuse(node.error().code, node.error().reason);

@@ -25,7 +25,7 @@
 #include "base/log.h"
 #include "peer.pb.h"
 #include "protocol/peer_frame.h"
-#include "server/node.h"
+#include "server/server.h"
 #include "tests/fakes/tls_records.h"
 #include "tests/harness/certificates.h"
 #include "tests/harness/connection.h"
@@ -70,7 +70,7 @@ class RunningNode {
     config.tls_clients = server::TlsClients::kOptional;
     config.tls_nodes_optional = true;
     thread_ = std::thread([config] {
-      const auto node = server::Node::open(config);
+      const auto node = server::Server::open(config);
       WALRUS_ASSERT(node, node.error().reason);
       (*node)->run([&config]() -> Result<server::Config> { return config; });
     });

@@ -37,7 +37,7 @@
 #include "server/identity.h"
 #include "server/node_security.h"
 #include "server/peer_probes.h"
-#include "server/shard.h"
+#include "server/shard_thread.h"
 #include "stats/health_scan.h"
 
 namespace walrus::server {
@@ -47,18 +47,18 @@ struct StartFailure {
   std::string reason;
 };
 
-class Node {
+class Server {
  public:
-  static std::expected<std::unique_ptr<Node>, StartFailure> open(const Config& config);
-  ~Node();
-  Node(const Node&) = delete;
-  Node& operator=(const Node&) = delete;
+  static std::expected<std::unique_ptr<Server>, StartFailure> open(const Config& config);
+  ~Server();
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
 
   /// `read_again` rereads the settings at a SIGHUP.
   void run(std::function<Result<Config>()> read_again);
 
  private:
-  explicit Node(const Config& config);
+  explicit Server(const Config& config);
 
   // Starting, in this order.
   Status lock_directory();
@@ -100,7 +100,7 @@ class Node {
   io::Flow<> stop();
   io::Flow<> hand_partitions_over();
   /// Runs `step` on all shards concurrently, and waits for all of them.
-  using ShardStep = void (Shard::*)(std::move_only_function<void()> done);
+  using ShardStep = void (ShardThread::*)(std::move_only_function<void()> done);
   io::Flow<> each_shard(ShardStep step);
   /// The Raft group has other members.
   bool has_peers() const;
@@ -141,7 +141,7 @@ class Node {
   std::unique_ptr<NodeBucket> bucket_;  // null without --bucket
   io::RunningFlow no_bucket_;
   std::unique_ptr<ShardContext> shard_context_;
-  std::vector<std::unique_ptr<Shard>> shards_;
+  std::vector<std::unique_ptr<ShardThread>> shards_;
   std::unique_ptr<AdminLoop> admin_;
   std::unique_ptr<net::Listener> admin_listener_;  // null unless --admin-port is given
   std::unique_ptr<net::PeerAcceptor> peer_acceptor_;

@@ -1,4 +1,4 @@
-#include "server/node.h"
+#include "server/server.h"
 
 #include <algorithm>
 #include <csignal>
@@ -38,16 +38,16 @@ io::Duration extra_stop_time(const metadata::View& view) {
 
 }  // namespace
 
-Node::Node(const Config& config)
+Server::Server(const Config& config)
     : config_(config), disk_({.use_io_uring = config.use_io_uring}), signals_(loop_.context()) {}
 
-Node::~Node() {
+Server::~Server() {
   // Stop the loops first, so that nothing runs while the modules are destroyed.
   if (admin_) admin_->join();
   for (const auto& shard : shards_) shard->join();
 }
 
-void Node::run(std::function<Result<Config>()> read_again) {
+void Server::run(std::function<Result<Config>()> read_again) {
   read_again_ = std::move(read_again);
   catch_signals();
   for (const auto& shard : shards_) shard->start();
@@ -79,7 +79,7 @@ void Node::run(std::function<Result<Config>()> read_again) {
 
 // While it runs.
 
-void Node::on_cluster_id(const Uuid& cluster_id) {
+void Server::on_cluster_id(const Uuid& cluster_id) {
   identity_.cluster_id = cluster_id;
   if (const Status stored = store_identity(disk_, config_.node_directory(), identity_); !stored) {
     fatal(ExitCode::kStorage, "cannot store the identity: " + stored.error().message());
@@ -90,7 +90,7 @@ void Node::on_cluster_id(const Uuid& cluster_id) {
   for (const auto& shard : shards_) shard->set_cluster_id(cluster_id);
 }
 
-void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
+void Server::on_message(NodeId from, io::Message message, io::Reply reply) {
   if (metadata_->handle(from, message, reply) || controller_->handle(from, message)) return;
   if (reply && message.type == peer::QUORUM) return reply(quorum_response(metadata_->status()));
   if (reply && message.type == peer::ROUND_TRIP) return reply(io::Message{.type = peer::ROUND_TRIP});
@@ -100,7 +100,7 @@ void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
   if (reply) reply(fail(ErrorCode::kUnsupported, fmt::format("message type {}", message.type)));
 }
 
-void Node::on_refused(const net::PeerRefusal& refusal) {
+void Server::on_refused(const net::PeerRefusal& refusal) {
   const bool joins_there = std::ranges::find(config_.join, refusal.address) != config_.join.end();
   if (joins_there && refusal.error.detail == net::kReachedItself) return;  // all nodes may have the same list
   const bool asked_to_join = joins_there && refusal.foreign_cluster;
@@ -121,7 +121,7 @@ void Node::on_refused(const net::PeerRefusal& refusal) {
 /// If another cluster responds at a --join address, the directory or the address is wrong, and this node exits. The
 /// exception is a current or former address of a member: that member was started with an empty directory and without
 /// --join, and this node continues. The members are known once there is a Raft leader.
-void Node::check_foreign_join() {
+void Server::check_foreign_join() {
   if (!ready_logged_) return;
   const metadata::ViewPtr view = metadata_->client().view();
   for (const auto& [address, reason] : std::exchange(foreign_join_, {})) {
@@ -135,13 +135,13 @@ void Node::check_foreign_join() {
   }
 }
 
-void Node::exit_refused(const std::string& reason) {
+void Server::exit_refused(const std::string& reason) {
   const std::string text = fmt::format("node {} is refused: {}", config_.node_id, reason);
   if (!config_.log_file.empty()) std::fprintf(stderr, "walrusd: %s\n", text.c_str());
   fatal(ExitCode::kIdentity, text);
 }
 
-void Node::check_join_addresses() {
+void Server::check_join_addresses() {
   // A restarted node does not join again. But if an address belongs to another cluster, it or the directory is wrong.
   if (identity_.cluster_id.is_nil()) return;
   for (const std::string& address : config_.join) {
@@ -151,7 +151,7 @@ void Node::check_join_addresses() {
   }
 }
 
-void Node::log_when_ready() {
+void Server::log_when_ready() {
   if (ready_logged_ || !metadata_->ready()) return;
   ready_logged_ = true;
   const std::string status = "READY=1\nSTATUS=serves clients at " + client_address_;
@@ -175,7 +175,7 @@ void Node::log_when_ready() {
   }
 }
 
-void Node::serve_kafka() {
+void Server::serve_kafka() {
   serves_kafka_ = true;
   for (const auto& port : kafka_ports_) port->start();
   for (const KafkaListener& listener : kafka_listeners_) {
@@ -184,13 +184,13 @@ void Node::serve_kafka() {
   }
 }
 
-void Node::warn_of_listeners(const metadata::View& view) {
+void Server::warn_of_listeners(const metadata::View& view) {
   for (const std::string& fault : listener_faults(view, config_.node_id)) {
     if (repeated_warnings_.due(fault, loop_.now())) log::warn("{}", fault);
   }
 }
 
-void Node::remind_until_ready() {
+void Server::remind_until_ready() {
   reminder_ = loop_.after(kReminderInterval, [this] {
     if (ready_logged_) return;
     notify_systemd("READY=1\nSTATUS=waits for other nodes");  // whoever starts this node may start those next
@@ -201,7 +201,7 @@ void Node::remind_until_ready() {
   });
 }
 
-void Node::sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done) {
+void Server::sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done) {
   const metadata::ViewPtr view = metadata_->client().view();
   const bool knows_leader = metadata_->status().leader_id.has_value();
   std::set<NodeId> unreachable;
@@ -212,7 +212,7 @@ void Node::sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done
               [this, done = std::move(done)](metadata::PartitionHealth health) mutable { done(metrics(health)); });
 }
 
-stats::NodeMetrics Node::metrics(metadata::PartitionHealth health) {
+stats::NodeMetrics Server::metrics(metadata::PartitionHealth health) {
   const metadata::ViewPtr view = metadata_->client().view();
   if (view->version() == 0) health.unavailable = partitions_at_start_;
   raft::Metrics raft = metadata_->status();
@@ -261,20 +261,20 @@ stats::NodeMetrics Node::metrics(metadata::PartitionHealth health) {
           .backup = with_counters(stats::backup_figures(*view, health), bucket_.get())};
 }
 
-void Node::collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done) {
+void Server::collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done) {
   loop_.post([this, done = io::on_loop(caller, std::move(done))]() mutable {
     sample_metrics(
         [done = std::move(done)](const stats::NodeMetrics& sampled) mutable { done(stats::metrics_json(sampled)); });
   });
 }
 
-void Node::collect_quorum(io::Loop& caller, kafka::QuorumDone done) {
+void Server::collect_quorum(io::Loop& caller, kafka::QuorumDone done) {
   loop_.post([this, done = io::on_loop(caller, std::move(done))]() mutable {
     query_quorum(metadata_->status(), *transport_, std::move(done));
   });
 }
 
-std::string Node::fault(http::Probe probe) const {
+std::string Server::fault(http::Probe probe) const {
   if (probe != http::Probe::kHealth && stop_.in_flight()) return "it is stopping";
   if (!metadata_->ready() || !metadata_->status().leader_id) return "no Raft leader known";
   const std::int64_t expires = security_->certificates().expires();
@@ -295,7 +295,7 @@ void reopen_log() {
 
 }  // namespace
 
-void Node::catch_signals() {
+void Server::catch_signals() {
   boost::system::error_code ignored;
   signals_.add(SIGINT, ignored);
   signals_.add(SIGTERM, ignored);
@@ -310,7 +310,7 @@ void Node::catch_signals() {
   });
 }
 
-void Node::await_signal() {
+void Server::await_signal() {
   signals_.async_wait([this](boost::system::error_code error, int number) {
     if (error) return;
     if (number == SIGHUP) {
@@ -330,7 +330,7 @@ void Node::await_signal() {
   });
 }
 
-void Node::reload_settings() {
+void Server::reload_settings() {
   const Result<Config> now = read_again_();
   if (!now) return log::error("the settings stay as they are: {}", now.error().detail);
   if (!note_changed_settings(in_force_, now->origins)) return;
@@ -342,12 +342,12 @@ void Node::reload_settings() {
   for (const auto& shard : shards_) shard->set_client_limits(now->max_frame_bytes, now->client_bytes_per_second);
 }
 
-void Node::pause_cleaning(bool paused) {
+void Server::pause_cleaning(bool paused) {
   controller_->pause_cleaning(paused);
   cleaners_.paused = paused;
 }
 
-io::Flow<> Node::stop() {
+io::Flow<> Server::stop() {
   notify_systemd("STOPPING=1");
   const io::Timer watchdog = loop_.after(kStopTimeout + extra_stop_time(*metadata_->client().view()), [] {
     log::warn("the clean stop timed out; exiting, the next start replays the WAL");
@@ -361,11 +361,11 @@ io::Flow<> Node::stop() {
   if (admin_listener_) admin_listener_->stop();
   bool admin_stopped = false;
   admin_->stop_clients(io::on_loop(loop_, [&admin_stopped] { admin_stopped = true; }));
-  co_await each_shard(&Shard::stop_requests);
-  co_await each_shard(&Shard::close_clients);
+  co_await each_shard(&ShardThread::stop_requests);
+  co_await each_shard(&ShardThread::close_clients);
   while (!admin_stopped) co_await io::delay(loop_, kStepDownPoll);
   admin_->join();
-  co_await each_shard(&Shard::close_store);
+  co_await each_shard(&ShardThread::close_store);
 
   controller_->stop();
   if (has_peers()) co_await io::delay(loop_, kLeaveDelay);
@@ -381,7 +381,7 @@ io::Flow<> Node::stop() {
 }
 
 /// Moves this node's partitions to other leaders before it disconnects clients, so that nobody waits for a failover.
-io::Flow<> Node::hand_partitions_over() {
+io::Flow<> Server::hand_partitions_over() {
   const auto begun = loop_.now();
   const auto own_degradation = [this] {
     const metadata::NodeInfo* self = metadata_->client().view()->find_node(config_.node_id);
@@ -399,7 +399,7 @@ io::Flow<> Node::hand_partitions_over() {
   while (leads_more() && loop_.now() - begun < timeout) co_await io::delay(loop_, kHandOverPoll);
 }
 
-io::Flow<> Node::each_shard(ShardStep step) {
+io::Flow<> Server::each_shard(ShardStep step) {
   std::size_t in_flight = shards_.size();
   co_await io::completion<void>([&](auto all_done) {
     for (const auto& shard : shards_) {
@@ -412,6 +412,6 @@ io::Flow<> Node::each_shard(ShardStep step) {
   });
 }
 
-bool Node::has_peers() const { return metadata_->status().cluster_size > 1; }
+bool Server::has_peers() const { return metadata_->status().cluster_size > 1; }
 
 }  // namespace walrus::server

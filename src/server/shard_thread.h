@@ -68,11 +68,11 @@ struct ShardContext {
   NodeBucket* bucket = nullptr;  ///< null without --bucket
 };
 
-class Shard {
+class ShardThread {
  public:
   /// On the node's thread; `loop` is not running yet, and outlives the shard.
-  static Result<std::unique_ptr<Shard>> open(ShardContext& context, std::uint32_t number, io::AsioLoop& loop);
-  ~Shard();
+  static Result<std::unique_ptr<ShardThread>> open(ShardContext& context, std::uint32_t number, io::AsioLoop& loop);
+  ~ShardThread();
 
   void start();
   /// Refuses new requests, completes those in flight and commits the cursors. Any thread, once; `done` runs on the
@@ -101,7 +101,7 @@ class Shard {
   net::PeerTransport& transport() { return *transport_; }
 
  private:
-  Shard(std::uint32_t number, io::AsioLoop& loop) : number_(number), loop_(loop) {}
+  ShardThread(std::uint32_t number, io::AsioLoop& loop) : number_(number), loop_(loop) {}
   void follow_cluster_size();
   void measure_loop_delay();
   void open_client_side(ShardContext& context);

@@ -1,4 +1,4 @@
-#include "server/shard.h"
+#include "server/shard_thread.h"
 
 #include <algorithm>
 #include <chrono>
@@ -19,10 +19,11 @@ constexpr auto kDelayProbeInterval = std::chrono::milliseconds(500);
 
 }  // namespace
 
-Shard::~Shard() { join(); }
+ShardThread::~ShardThread() { join(); }
 
-Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t number, io::AsioLoop& loop) {
-  std::unique_ptr<Shard> self(new Shard(number, loop));
+Result<std::unique_ptr<ShardThread>> ShardThread::open(ShardContext& context, std::uint32_t number,
+                                                       io::AsioLoop& loop) {
+  std::unique_ptr<ShardThread> self(new ShardThread(number, loop));
   const Config& config = context.config;
   self->metadata_ = context.metadata.client_for(loop);
   auto* metadata = self->metadata_.get();
@@ -89,7 +90,7 @@ Result<std::unique_ptr<Shard>> Shard::open(ShardContext& context, std::uint32_t 
 }
 
 /// What stands between a client and the broker: connections, logins, and the two protocols.
-void Shard::open_client_side(ShardContext& context) {
+void ShardThread::open_client_side(ShardContext& context) {
   const Config& config = context.config;
   access_ = std::make_unique<access::AuthContext>(loop_, *metadata_, context.security.passwords(),
                                                   context.security.logins(), context.access_at_start);
@@ -134,7 +135,7 @@ void Shard::open_client_side(ShardContext& context) {
 }
 
 /// In a single-node cluster no other node could take over when the disk hangs, so the loop may block on writes.
-void Shard::follow_cluster_size() {
+void ShardThread::follow_cluster_size() {
   const auto set_write_mode = [store = store_.get()](const metadata::View& view) {
     const bool lone = view.nodes().size() == 1;
     store->set_loop_writes(lone ? storage::LoopWrites::kLone : storage::LoopWrites::kNone);
@@ -145,14 +146,14 @@ void Shard::follow_cluster_size() {
 }
 
 /// A timer is late by as long as the loop was kept from its work.
-void Shard::measure_loop_delay() {
+void ShardThread::measure_loop_delay() {
   delay_probe_ = loop_.after(kDelayProbeInterval, [this, due = loop_.now() + kDelayProbeInterval] {
     counters_->loop_delays.add(loop_.now() - due);
     measure_loop_delay();
   });
 }
 
-void Shard::open_repair(ShardContext& context, const std::function<bool(std::string_view partition)>& owns) {
+void ShardThread::open_repair(ShardContext& context, const std::function<bool(std::string_view partition)>& owns) {
   const Config& config = context.config;
   repair_ = std::make_unique<controller::Repair>(
       controller::Repair::Shard{.loop = loop_,
@@ -204,7 +205,7 @@ void Shard::open_repair(ShardContext& context, const std::function<bool(std::str
   failover_->on_incomplete([this](storage::SegmentKey key) { scrubber_->suspect(key); });
 }
 
-void Shard::start() {
+void ShardThread::start() {
   thread_ = std::thread([this] {
     const PartitionNames names([this](PartitionId id) {
       const metadata::ViewPtr view = metadata_->view();
@@ -216,32 +217,32 @@ void Shard::start() {
   });
 }
 
-void Shard::set_cluster_id(const Uuid& cluster_id) {
+void ShardThread::set_cluster_id(const Uuid& cluster_id) {
   loop_.post([this, cluster_id] { transport_->set_cluster_id(cluster_id); });
 }
 
-void Shard::set_client_limits(std::size_t max_frame_bytes, std::uint64_t bytes_per_second) {
+void ShardThread::set_client_limits(std::size_t max_frame_bytes, std::uint64_t bytes_per_second) {
   loop_.post([=, this] { sessions_->set_limits(max_frame_bytes, bytes_per_second); });
 }
 
 // Stopping.
 
-void Shard::stop_requests(std::move_only_function<void()> done) {
+void ShardThread::stop_requests(std::move_only_function<void()> done) {
   loop_.post([this, done = std::move(done)]() mutable { stop_.start(drain_requests(std::move(done))); });
 }
 
-void Shard::close_clients(std::move_only_function<void()> done) {
+void ShardThread::close_clients(std::move_only_function<void()> done) {
   loop_.post([this, done = std::move(done)]() mutable {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(drain_deadline_ - loop_.now());
     sessions_->stop(std::max(left, 2 * limits::kGoodbyeTime), std::move(done));
   });
 }
 
-void Shard::close_store(std::move_only_function<void()> done) {
+void ShardThread::close_store(std::move_only_function<void()> done) {
   loop_.post([this, done = std::move(done)]() mutable { stop_.start(drain_peers_and_close_store(std::move(done))); });
 }
 
-io::Flow<> Shard::drain_requests(std::move_only_function<void()> done) {
+io::Flow<> ShardThread::drain_requests(std::move_only_function<void()> done) {
   drain_deadline_ = loop_.now() + limits::kDrainTimeout;
   int in_flight = 2;
   co_await io::completion<void>([&](auto all_done) {
@@ -257,7 +258,7 @@ io::Flow<> Shard::drain_requests(std::move_only_function<void()> done) {
   done();
 }
 
-io::Flow<> Shard::drain_peers_and_close_store(std::move_only_function<void()> done) {
+io::Flow<> ShardThread::drain_peers_and_close_store(std::move_only_function<void()> done) {
   failover_->stop();
   repair_->stop();
   scrubber_->stop();
@@ -274,7 +275,7 @@ io::Flow<> Shard::drain_peers_and_close_store(std::move_only_function<void()> do
   done();
 }
 
-void Shard::join() {
+void ShardThread::join() {
   loop_.stop();
   if (thread_.joinable()) thread_.join();
 }

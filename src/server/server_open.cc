@@ -4,8 +4,8 @@
 
 #include "base/log.h"
 #include "metadata/service/stored_view.h"
-#include "server/node.h"
 #include "server/node_table.h"
+#include "server/server.h"
 #include "server/status_only.h"
 #include "storage/shard_store.h"
 
@@ -27,11 +27,11 @@ ExitCode exit_code_of(const Error& error) {
 
 }  // namespace
 
-std::expected<std::unique_ptr<Node>, StartFailure> Node::open(const Config& config) {
-  std::unique_ptr<Node> self(new Node(config));
-  using Step = Status (Node::*)();
-  for (const Step step :
-       {&Node::lock_directory, &Node::bind_ports, &Node::recover_wal, &Node::open_metadata, &Node::open_shards}) {
+std::expected<std::unique_ptr<Server>, StartFailure> Server::open(const Config& config) {
+  std::unique_ptr<Server> self(new Server(config));
+  using Step = Status (Server::*)();
+  for (const Step step : {&Server::lock_directory, &Server::bind_ports, &Server::recover_wal, &Server::open_metadata,
+                          &Server::open_shards}) {
     if (const Status done = (self.get()->*step)(); !done) {
       return std::unexpected(StartFailure{exit_code_of(done.error()), done.error().message()});
     }
@@ -41,7 +41,7 @@ std::expected<std::unique_ptr<Node>, StartFailure> Node::open(const Config& conf
   return self;
 }
 
-Status Node::lock_directory() {
+Status Server::lock_directory() {
   started_ = loop_.now();
   started_ms_ = loop_.wall_ms();
   connections_->next_id->store(static_cast<std::uint64_t>(started_ms_) * kConnectionIdsPerMs);
@@ -58,7 +58,7 @@ Status Node::lock_directory() {
   return disk_.sync_directory(directory);
 }
 
-Status Node::bind_ports() {
+Status Server::bind_ports() {
   WALRUS_ASSIGN(security_, NodeSecurity::open(config_));
   WALRUS_ASSIGN(peer_port_, net::TcpAcceptor::open(loop_.context(), config_.raft_host, config_.raft_port));
   WALRUS_ASSIGN(client_port_,
@@ -76,7 +76,7 @@ Status Node::bind_ports() {
   return {};
 }
 
-Status Node::recover_wal() {
+Status Server::recover_wal() {
   WALRUS_ASSIGN(const storage::RecoveryReport report, storage::recover(disk_, config_.node_directory()));
   if (report.batches_replayed > 0 || report.torn_bytes_cut > 0) {
     log::info("recovered {} batches from {} WAL files ({} bytes), cut {} torn bytes", report.batches_replayed,
@@ -89,13 +89,13 @@ Status Node::recover_wal() {
 
 /// A node without users whose configuration names an administrator denies access until that user is created. So does
 /// one whose users cannot be read.
-access::AtStart Node::access_at_start(const metadata::View* stored) const {
+access::AtStart Server::access_at_start(const metadata::View* stored) const {
   return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
           .awaits_user = stored != nullptr && security_->first_user() && stored->partition_count() == 0,
           .requires_login = config_.require_login};
 }
 
-Status Node::open_metadata() {
+Status Server::open_metadata() {
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
                                .node_id = config_.node_id,
                                .disk_id = identity_.disk_id,
@@ -164,7 +164,7 @@ Status Node::open_metadata() {
   return open_bucket(stored.get());
 }
 
-Status Node::open_bucket(const metadata::View* stored) {
+Status Server::open_bucket(const metadata::View* stored) {
   if (config_.bucket.location.empty()) {
     if (stored != nullptr && stored->backup().state.nodes_size() > 0) {
       no_bucket_.start(backup::report_no_bucket(loop_, metadata_->client(), config_.node_id));
@@ -178,21 +178,21 @@ Status Node::open_bucket(const metadata::View* stored) {
   return {};
 }
 
-Status Node::open_shards() {
+Status Server::open_shards() {
   shard_context_->directory.shards.resize(config_.shards);
   shard_context_->coordinators.shards.resize(config_.shards);
   shard_context_->kafka_contexts.shards.resize(config_.shards);
   shard_context_->sessions.shards.resize(config_.shards);
   for (std::uint32_t number = 0; number < config_.shards; ++number) {
     shard_loops_.push_back(std::make_unique<io::AsioLoop>("shard " + std::to_string(number)));
-    WALRUS_ASSIGN(auto shard, Shard::open(*shard_context_, number, *shard_loops_.back()));
+    WALRUS_ASSIGN(auto shard, ShardThread::open(*shard_context_, number, *shard_loops_.back()));
     shards_.push_back(std::move(shard));
   }
   return {};
 }
 
 /// A third of the files that the process may have open is for storage, Raft and other nodes.
-std::size_t Node::max_clients(std::size_t wanted) const {
+std::size_t Server::max_clients(std::size_t wanted) const {
   const std::size_t files = disk_.max_open_files();
   const std::size_t client_limit = files - files / 3;
   if (wanted <= client_limit) return wanted;
@@ -201,7 +201,7 @@ std::size_t Node::max_clients(std::size_t wanted) const {
   return client_limit;
 }
 
-void Node::open_ports() {
+void Server::open_ports() {
   std::vector<net::PeerTransport*> transports;
   std::vector<net::Listener::Shard> text;
   for (const auto& shard : shards_) {
@@ -234,7 +234,7 @@ void Node::open_ports() {
   }
 }
 
-void Node::open_admin_loop() {
+void Server::open_admin_loop() {
   peer_probes_ = std::make_unique<PeerProbes>(loop_, *transport_, config_.node_id);
   const std::size_t max_connections =
       std::clamp(disk_.max_open_files() / 8, limits::kMonitoringConnections * 3 / 2, limits::kMaxHttpConnections);
