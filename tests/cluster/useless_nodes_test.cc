@@ -19,7 +19,7 @@ std::uint64_t leader_of(const Node& asked, const std::string& topic) {
   return asked.state(topic).at("segments").back().at("leader_node");
 }
 
-TEST(UselessNode, WithAnOlderDirectoryTakesPartAgain) {
+TEST(DegradedNode, WithAnOlderDirectoryTakesPartAgain) {
   Cluster cluster(3);
   cluster.start();
   Node& stale = cluster.node(3);
@@ -53,7 +53,7 @@ TEST(UselessNode, WithAnOlderDirectoryTakesPartAgain) {
   cluster.stop();
 }
 
-TEST(UselessNode, TopicsGoOnWithoutARaftLeader) {
+TEST(DegradedNode, TopicsGoOnWithoutARaftLeader) {
   Cluster cluster(5);
   cluster.start();
   ASSERT_EQ(cluster.node(1).request("REGISTER logs replicas=3 segment_entries=10"), "OK");
@@ -87,7 +87,7 @@ TEST(UselessNode, TopicsGoOnWithoutARaftLeader) {
   cluster.stop();
 }
 
-TEST(UselessNode, ThatIsGoneIsNamedOnceInTheLogsOfOthers) {
+TEST(DegradedNode, ThatIsGoneIsNamedOnceInTheLogsOfOthers) {
   Cluster cluster(3);
   cluster.start();
   EXPECT_EQ(read_file("/proc/" + std::to_string(cluster.node(3).pid()) + "/comm"), "walrusd\n");

@@ -1,6 +1,6 @@
 add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.cc history.cc invariants.cc nemesis.cc
   compaction_chaos.cc group_chaos.cc keyed_clients.cc
-  newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc workload.cc)
+  newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc topic_clients.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_text walrus_controller walrus_consumer_groups walrus_metadata walrus_storage
   walrus_cleaner walrus_backup_service walrus_kafka walrus_sim_transactions PkgConfig::CODECS)
@@ -39,7 +39,7 @@ target_include_directories(walrus-sim-planted PRIVATE ${PROJECT_SOURCE_DIR} ${CM
 target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11)
 walrus_compile_as(walrus-sim-planted data_path)
 
-walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc useless_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
+walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc degraded_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
 walrus_test(sim_transactions_test SOURCES transactions/stories_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_bucket_test SOURCES bucket_site.cc bucket_fork_test.cc bucket_test.cc LIBS walrus_sim TIMEOUT 300)

@@ -14,8 +14,8 @@
 #include "tests/sim/group_clients.h"
 #include "tests/sim/invariants.h"
 #include "tests/sim/nemesis.h"
+#include "tests/sim/topic_clients.h"
 #include "tests/sim/transactions/chaos.h"
-#include "tests/sim/workload.h"
 
 namespace walrus::sim {
 
@@ -151,7 +151,7 @@ class Chaos {
 
   const ChaosOptions options_;
   SimCluster cluster_;
-  Workload workload_;
+  TopicClients workload_;
   GroupClients groups_;
   std::optional<Consumers> consumers_;
   Invariants invariants_;

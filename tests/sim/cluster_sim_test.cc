@@ -13,7 +13,7 @@
 #include "tests/sim/scenarios.h"
 #include "tests/sim/shrink.h"
 #include "tests/sim/sim_cluster.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/topic_clients.h"
 
 namespace walrus::sim {
 namespace {
@@ -115,7 +115,7 @@ TEST(ClusterSim, WithTwoOfThreeGoneEveryWriterHearsSoWithinFiveSecondsAndAllResu
     SCOPED_TRACE(seed);
     SimCluster cluster({.seed = seed});
     ASSERT_TRUE(cluster.form());
-    Workload topics(cluster, {});
+    TopicClients topics(cluster, {});
     ASSERT_TRUE(topics.prepare());
     const NodeId left(1 + seed % 3);
     ASSERT_EQ(put(cluster, left, 5s), "OK");

@@ -9,7 +9,7 @@
 
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "tests/sim/nemesis.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/topic_clients.h"
 
 namespace walrus::sim {
 namespace {
@@ -215,7 +215,7 @@ class GroupChaos {
 
   const ChaosOptions options_;
   SimCluster cluster_;
-  Workload workload_;
+  TopicClients workload_;
   std::optional<Nemesis> nemesis_;
   std::array<Member, 4> members_{};
   std::array<Worker, 3> workers_{};

@@ -44,16 +44,16 @@ std::uint64_t digest_of(const metadata::View& view) {
 
 }  // namespace
 
-void Invariants::watch(const Workload& workload) {
+void Invariants::watch(const TopicClients& workload) {
   for (const std::string& topic : workload.topics()) history_.expect_once(topic);
   watch();
 }
 
 void Invariants::watch() {
-  cluster_.world().set_observer([this](const io::SimLoop& loop) { look_after(loop); });
+  cluster_.world().set_observer([this](const io::SimLoop& loop) { check_after(loop); });
 }
 
-WorkloadEvents Invariants::events() {
+ClientEvents Invariants::events() {
   return {
       .acknowledged = [this](const std::string& topic, const std::string& record,
                              auto offset) { history_.acknowledged(topic, record, offset); },
@@ -66,15 +66,15 @@ void Invariants::found(std::string what) {
   violation_ = fmt::format("{} (seen at {:.3f} s)", what, seconds);
 }
 
-void Invariants::look_after(const io::SimLoop& loop) {
-  if (SimNode* node = cluster_.node_on(loop)) return look_at_node(*node);
+void Invariants::check_after(const io::SimLoop& loop) {
+  if (SimNode* node = cluster_.node_on(loop)) return check_node(*node);
   // A client's step is a step of the nodes that it has called.
   for (const NodeId id : cluster_.up()) {
-    if (SimNode& node = *cluster_.node(id); node.was_asked()) look_at_node(node);
+    if (SimNode& node = *cluster_.node(id); node.was_asked()) check_node(node);
   }
 }
 
-void Invariants::look_at_node(const SimNode& node) {
+void Invariants::check_node(const SimNode& node) {
   ++looks_;
   const std::size_t recent = note_view(node.id(), node.view()) ? kRecentInNewView : kRecent;
   // A wiped node that is not taken in again yet has nothing to do with what the metadata says of its former disk.
@@ -82,11 +82,11 @@ void Invariants::look_at_node(const SimNode& node) {
   const Uuid disk_id = cluster_.disk_id(node.id());
   if (known == nullptr || known->disk_id != disk_id) return;
   const Disk disk{node.id(), disk_id.high(), disk_id.low()};
-  for (const metadata::PartitionPtr& topic : topics_) look_at_replicas(node, disk, *topic, recent);
-  node.for_each_leader([&](const leader::PartitionLeader& leader) { look_at_leader(disk, leader); });
+  for (const metadata::PartitionPtr& topic : topics_) check_replicas(node, disk, *topic, recent);
+  node.for_each_leader([&](const leader::PartitionLeader& leader) { check_leader(disk, leader); });
 }
 
-void Invariants::look_at_leader(const Disk& disk, const leader::PartitionLeader& leader) {
+void Invariants::check_leader(const Disk& disk, const leader::PartitionLeader& leader) {
   if (also_check_) also_check_(leader);
   const storage::SegmentKey key{leader.partition(), leader.segment()};
   const auto replicas = replicas_.find(key);
@@ -123,7 +123,7 @@ bool Invariants::note_view(NodeId node, const metadata::ViewPtr& view) {
   metadata::ViewPtr& last = views_[node];
   if (last == view) return false;
   last = view;
-  look_at_view(*view);
+  check_view(*view);
   if (view->version() <= newest_->version()) return true;
   newest_ = view;
   topics_.clear();
@@ -133,7 +133,7 @@ bool Invariants::note_view(NodeId node, const metadata::ViewPtr& view) {
   return true;
 }
 
-void Invariants::look_at_view(const metadata::View& view) {
+void Invariants::check_view(const metadata::View& view) {
   const std::uint64_t digest = digest_of(view);
   const auto [known, fresh] = digests_.try_emplace(view.version(), digest);
   if (!fresh) {
@@ -141,17 +141,17 @@ void Invariants::look_at_view(const metadata::View& view) {
     return;
   }
   for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) look_at_topic(view, *topic);
+    for (const auto& [name, topic] : bucket.partitions) check_topic(view, *topic);
   }
 }
 
-void Invariants::look_at_topic(const metadata::View& view, const metadata::PartitionInfo& topic) {
+void Invariants::check_topic(const metadata::View& view, const metadata::PartitionInfo& topic) {
   for (std::size_t i = 0; i < topic.segments.size(); ++i) {
     const metadata::SegmentInfo& segment = topic.segments[i];
     const bool last = i + 1 == topic.segments.size();
     if (segment.sealed() == last) found(fmt::format("I7: {} has segments after one that is not sealed", topic.name));
     if (segment.sealed()) {
-      look_at_sealed(view, topic, segment);
+      check_sealed(view, topic, segment);
     } else {
       replicas_.try_emplace({topic.id, segment.id}, segment.replicas);
     }
@@ -159,11 +159,11 @@ void Invariants::look_at_topic(const metadata::View& view, const metadata::Parti
       found(fmt::format("I6: {} segment {} does not begin where the one before ends", topic.name, segment.id));
     }
   }
-  look_at_cursor(view, topic);
+  check_cursor(view, topic);
 }
 
-void Invariants::look_at_sealed(const metadata::View& view, const metadata::PartitionInfo& topic,
-                                const metadata::SegmentInfo& segment) {
+void Invariants::check_sealed(const metadata::View& view, const metadata::PartitionInfo& topic,
+                              const metadata::SegmentInfo& segment) {
   const storage::SegmentKey key{topic.id, segment.id};
   const Sealed now{segment.end, segment.hash};
   const auto [known, fresh] = sealed_.try_emplace(key, now);
@@ -194,7 +194,7 @@ void Invariants::look_at_sealed(const metadata::View& view, const metadata::Part
   }
 }
 
-void Invariants::look_at_cursor(const metadata::View& view, const metadata::PartitionInfo& topic) {
+void Invariants::check_cursor(const metadata::View& view, const metadata::PartitionInfo& topic) {
   auto& cursors = cursors_[topic.id];
   const Offset cursor = view.shared_cursor(topic);
   cursors[view.version()] = cursor;
@@ -208,31 +208,30 @@ void Invariants::look_at_cursor(const metadata::View& view, const metadata::Part
   }
 }
 
-void Invariants::look_at_replicas(const SimNode& node, const Disk& disk, const metadata::PartitionInfo& topic,
-                                  std::size_t recent) {
+void Invariants::check_replicas(const SimNode& node, const Disk& disk, const metadata::PartitionInfo& topic,
+                                std::size_t recent) {
   const std::size_t first = topic.segments.size() > recent ? topic.segments.size() - recent : 0;
   for (std::size_t i = first; i < topic.segments.size(); ++i) {
     const metadata::SegmentInfo& segment = topic.segments[i];
     storage::Segment* replica = node.replica(topic, segment.id);
     if (replica == nullptr) continue;
-    segment.cleaned() ? look_at_cleaned(disk, topic, segment, *replica)
-                      : look_at_replica(disk, topic, segment, *replica);
+    segment.cleaned() ? check_cleaned(disk, topic, segment, *replica) : check_replica(disk, topic, segment, *replica);
   }
 }
 
-void Invariants::look_at_cleaned(const Disk& disk, const metadata::PartitionInfo& topic,
-                                 const metadata::SegmentInfo& segment, const storage::Segment& replica) {
+void Invariants::check_cleaned(const Disk& disk, const metadata::PartitionInfo& topic,
+                               const metadata::SegmentInfo& segment, const storage::Segment& replica) {
   if (!segment.has_replica(disk.node) || !replica.status()) return;
   if (replica.durable_end() == segment.end && replica.hash() == segment.hash) return;
   found(fmt::format("I8: node {} is a holder of {} cleaned segment {} and has other content", disk.node, topic.name,
                     segment.id));
 }
 
-void Invariants::look_at_replica(const Disk& disk, const metadata::PartitionInfo& topic,
-                                 const metadata::SegmentInfo& segment, storage::Segment& replica) {
+void Invariants::check_replica(const Disk& disk, const metadata::PartitionInfo& topic,
+                               const metadata::SegmentInfo& segment, storage::Segment& replica) {
   const storage::SegmentKey key{topic.id, segment.id};
   Seen& seen = seen_[key][disk];
-  if (replica.status()) look_at_content(disk, topic, segment, replica, seen);
+  if (replica.status()) check_content(disk, topic, segment, replica, seen);
   // Only then can it have become less than what it has answered with.
   if (seen.heard != promises_.heard() || replica.promised() < seen.promised) {
     const Epoch promise = promises_.promised(disk.node, key);
@@ -255,8 +254,8 @@ void Invariants::look_at_replica(const Disk& disk, const metadata::PartitionInfo
 }
 
 /// Of a copy that is not damaged.
-void Invariants::look_at_content(const Disk& disk, const metadata::PartitionInfo& topic,
-                                 const metadata::SegmentInfo& segment, storage::Segment& replica, Seen& seen) {
+void Invariants::check_content(const Disk& disk, const metadata::PartitionInfo& topic,
+                               const metadata::SegmentInfo& segment, storage::Segment& replica, Seen& seen) {
   const History::Place head{replica.end(), replica.hash()};
   if (head == seen.head && replica.durable_end() == seen.proof.end) return;
   if (head != seen.head) seen.head = history_.learn(replica, seen.head);

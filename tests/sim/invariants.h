@@ -1,6 +1,6 @@
 // Looks at the node of a simulated cluster that has just done something, after each of its steps, and remembers what
 // must never change (docs/internals/invariants.md): what it leads, what its copies contain, what it knows of the
-// cluster. What the disks have in the end is read and compared then (workload.h).
+// cluster. What the disks have in the end is read and compared then (topic_clients.h).
 #pragma once
 
 #include <map>
@@ -11,7 +11,7 @@
 
 #include "tests/sim/history.h"
 #include "tests/sim/promises.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/topic_clients.h"
 
 namespace walrus::sim {
 
@@ -31,12 +31,12 @@ class Invariants {
   Invariants& operator=(const Invariants&) = delete;
 
   /// From now on, after every step of a node. The topics of `workload` have each record once.
-  void watch(const Workload& workload);
+  void watch(const TopicClients& workload);
   void watch();
   /// Gets each leader after each step of its node.
   void also_check(std::function<void(const leader::PartitionLeader&)> check) { also_check_ = std::move(check); }
   /// What clients of the workload hear.
-  WorkloadEvents events();
+  ClientEvents events();
   /// Disks are lost on purpose, with the only copies of records.
   void expect_losses() { history_.expect_losses(); }
   /// From now on, or no longer: nothing fails, comes or goes, and no topic has retention. So a segment is sealed only
@@ -68,24 +68,23 @@ class Invariants {
     friend auto operator<=>(const Disk&, const Disk&) = default;
   };
 
-  void look_after(const io::SimLoop& loop);
-  void look_at_node(const SimNode& node);
-  void look_at_leader(const Disk& disk, const leader::PartitionLeader& leader);
+  void check_after(const io::SimLoop& loop);
+  void check_node(const SimNode& node);
+  void check_leader(const Disk& disk, const leader::PartitionLeader& leader);
   std::size_t holders(storage::SegmentKey segment, History::Place place) const;
   bool note_view(NodeId node, const metadata::ViewPtr& view);
-  void look_at_view(const metadata::View& view);
-  void look_at_topic(const metadata::View& view, const metadata::PartitionInfo& topic);
-  void look_at_sealed(const metadata::View& view, const metadata::PartitionInfo& topic,
-                      const metadata::SegmentInfo& segment);
-  void look_at_cleaned(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
-                       const storage::Segment& replica);
-  void look_at_cursor(const metadata::View& view, const metadata::PartitionInfo& topic);
-  void look_at_replicas(const SimNode& node, const Disk& disk, const metadata::PartitionInfo& topic,
-                        std::size_t recent);
-  void look_at_replica(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
-                       storage::Segment& replica);
-  void look_at_content(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
-                       storage::Segment& replica, Seen& seen);
+  void check_view(const metadata::View& view);
+  void check_topic(const metadata::View& view, const metadata::PartitionInfo& topic);
+  void check_sealed(const metadata::View& view, const metadata::PartitionInfo& topic,
+                    const metadata::SegmentInfo& segment);
+  void check_cleaned(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
+                     const storage::Segment& replica);
+  void check_cursor(const metadata::View& view, const metadata::PartitionInfo& topic);
+  void check_replicas(const SimNode& node, const Disk& disk, const metadata::PartitionInfo& topic, std::size_t recent);
+  void check_replica(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
+                     storage::Segment& replica);
+  void check_content(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
+                     storage::Segment& replica, Seen& seen);
   void found(std::string what);
 
   SimCluster& cluster_;

@@ -43,7 +43,7 @@ class RollCause : public testing::TestWithParam<std::uint64_t> {
   const std::size_t producers_ = 1 + GetParam() % 3;
   const std::size_t topics_ = 2 + GetParam() * GetParam() % 17;
   SimCluster cluster_{{.seed = GetParam(), .nodes = nodes_, .segment_entries = kSegmentRecords}};
-  Workload workload_{
+  TopicClients workload_{
       cluster_, {.producers = producers_, .idempotent = 0, .kafka = 0, .waiting = 0, .readers = 0, .topics = topics_}};
   Invariants invariants_{cluster_};
 };

@@ -320,7 +320,7 @@ void a_repair_source_rots_during_the_copy(Story& story) {
   for (int i = 0; i < 8; ++i) (void)story.cluster().rot(source, story.random().next());
   story.workload().set_pause(200ms);  // a long time, in which little is to be written
   story.run_for(40s);                 // all is read again, and what is damaged is found and made anew
-  story.workload().set_pause(Workload::kUsualPause);
+  story.workload().set_pause(TopicClients::kUsualPause);
   story.until([&] { return story.cluster().missing_copy().empty(); }, "all copies are there again");
 }
 

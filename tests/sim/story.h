@@ -6,7 +6,7 @@
 
 #include "tests/sim/group_clients.h"
 #include "tests/sim/invariants.h"
-#include "tests/sim/workload.h"
+#include "tests/sim/topic_clients.h"
 
 namespace walrus::sim {
 
@@ -69,7 +69,7 @@ class Story {
   void heal() { cluster_.network().heal_all(); }
 
   SimCluster& cluster() { return cluster_; }
-  Workload& workload() { return workload_; }
+  TopicClients& workload() { return workload_; }
   io::Random& random() { return cluster_.world().random(); }
   Epoch promise_of(NodeId node, SegmentId segment);
 
@@ -77,7 +77,7 @@ class Story {
   void check_groups();
 
   SimCluster cluster_;
-  Workload workload_;
+  TopicClients workload_;
   GroupClients groups_;
   Invariants invariants_;
   std::string wrong_;

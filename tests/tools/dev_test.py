@@ -94,7 +94,7 @@ class TestTargets(unittest.TestCase):
         self.assertEqual(self.targets("^spec_models$"), [])
 
     def test_a_parameterized_test_is_found_by_its_whole_name_or_its_parameter(self):
-        self.assertEqual(self.targets("Seeds/UselessNode.WithASlowDisk/1"), ["sim_test"])
+        self.assertEqual(self.targets("Seeds/DegradedNode.WithASlowDisk/1"), ["sim_test"])
         self.assertIn("sim_test", self.targets("F16Seed1"))
 
     def test_a_wrong_regex_is_named(self):

@@ -12,7 +12,7 @@ bool Testbed::start() {
   if (!cluster.form()) return false;
   until([this] { return cluster.newest_view()->level() >= metadata::kTransactionsLevel; }, "the level of transactions");
   invariants.watch();
-  invariants.also_check([this](const leader::PartitionLeader& leader) { look_at_leader(leader); });
+  invariants.also_check([this](const leader::PartitionLeader& leader) { check_leader(leader); });
   create_topic(kInputTopic, false);
   return violation().empty();
 }
@@ -31,7 +31,7 @@ void Testbed::create_topic(const std::string& name, bool compacted) {
   names_[partition(name)->id] = name;
 }
 
-void Testbed::look_at_leader(const leader::PartitionLeader& leader) {
+void Testbed::check_leader(const leader::PartitionLeader& leader) {
   const auto name = names_.find(leader.partition());
   if (name == names_.end() || !leader.serves(Isolation::kReadCommitted)) return;
   ledger.last_stable(name->second, leader.epoch(), static_cast<std::int64_t>(leader.watermarks().last_stable.value()));

@@ -54,7 +54,7 @@ class Testbed {
   }
   io::Flow<> poll(std::function<bool()> condition);
   io::Flow<> check_topic(std::string topic);
-  void look_at_leader(const leader::PartitionLeader& leader);
+  void check_leader(const leader::PartitionLeader& leader);
 
   std::map<PartitionId, std::string> names_;
 };

@@ -16,7 +16,7 @@ namespace {
 using namespace std::chrono_literals;
 using metadata::Degradation;
 
-class UselessNode : public testing::TestWithParam<std::uint64_t> {
+class DegradedNode : public testing::TestWithParam<std::uint64_t> {
  protected:
   struct Writer {
     NodeId node;
@@ -92,7 +92,7 @@ class UselessNode : public testing::TestWithParam<std::uint64_t> {
   io::Duration longest_pause_{};
 };
 
-TEST_P(UselessNode, WithAFullDisk) {
+TEST_P(DegradedNode, WithAFullDisk) {
   cluster_.disk(victim_).set_capacity(1);
   write_for(2s);
   EXPECT_FALSE(leads(victim_));
@@ -100,7 +100,7 @@ TEST_P(UselessNode, WithAFullDisk) {
   cluster_.disk(victim_).set_capacity(UINT64_MAX);
 }
 
-TEST_P(UselessNode, WithASlowDisk) {
+TEST_P(DegradedNode, WithASlowDisk) {
   cluster_.disk(victim_).set_latency(25ms, 30ms);
   write_for(2s);
   EXPECT_FALSE(leads(victim_));
@@ -108,7 +108,7 @@ TEST_P(UselessNode, WithASlowDisk) {
   cluster_.disk(victim_).set_latency(50us, 500us);
 }
 
-TEST_P(UselessNode, WithASlowProcessor) {
+TEST_P(DegradedNode, WithASlowProcessor) {
   for (int period = 0; period < 19; ++period) {
     cluster_.pause(victim_);
     write_for(100ms);
@@ -119,21 +119,21 @@ TEST_P(UselessNode, WithASlowProcessor) {
   EXPECT_EQ(trouble_of(victim_), Degradation::kStarved);
 }
 
-TEST_P(UselessNode, ThatHearsNoOther) {
+TEST_P(DegradedNode, ThatHearsNoOther) {
   for (const NodeId other : cluster_.ids()) cluster_.network().cut(other, victim_);
   write_for(3s);
   EXPECT_FALSE(leads(victim_));
   cluster_.network().heal_all();
 }
 
-TEST_P(UselessNode, ThatNoOtherHears) {
+TEST_P(DegradedNode, ThatNoOtherHears) {
   for (const NodeId other : cluster_.ids()) cluster_.network().cut(victim_, other);
   write_for(3s);
   EXPECT_FALSE(leads(victim_));
   cluster_.network().heal_all();
 }
 
-TEST_P(UselessNode, WithOneBrokenLink) {
+TEST_P(DegradedNode, WithOneBrokenLink) {
   // Who does not hear the Raft leader is the one of no use.
   const bool neighbour_is_out = cluster_.raft_leader() == victim_;
   std::erase_if(writers_, [&](const Writer& writer) { return neighbour_is_out && writer.node == neighbour_; });
@@ -144,7 +144,7 @@ TEST_P(UselessNode, WithOneBrokenLink) {
 }
 
 // The neighbour lags, so the last records of the victim's topic are on the third node alone.
-TEST_P(UselessNode, WithAnOlderDirectory) {
+TEST_P(DegradedNode, WithAnOlderDirectory) {
   auto image = cluster_.disk(victim_).image_after_power_cut(cluster_.world(), io::CrashModel::kLoseUnsynced, 1);
   ASSERT_EQ(ask(cluster_, neighbour_, "COMMIT a group 1"), "OK1");  // its Raft log is old, too
   write_for(300ms);
@@ -158,7 +158,7 @@ TEST_P(UselessNode, WithAnOlderDirectory) {
   write_for(3s);
 }
 
-INSTANTIATE_TEST_SUITE_P(Seeds, UselessNode, testing::Range<std::uint64_t>(1, 7));
+INSTANTIATE_TEST_SUITE_P(Seeds, DegradedNode, testing::Range<std::uint64_t>(1, 7));
 
 }  // namespace
 }  // namespace walrus::sim

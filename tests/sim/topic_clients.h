@@ -14,7 +14,7 @@
 
 namespace walrus::sim {
 
-struct WorkloadOptions {
+struct TopicClientsOptions {
   std::size_t producers = 4;
   std::size_t idempotent = 2;  ///< producers that try again until they know
   std::size_t kafka = 1;       ///< the same as clients of the Kafka protocol
@@ -27,7 +27,7 @@ struct WorkloadOptions {
 };
 
 /// What clients hear, when they hear it.
-struct WorkloadEvents {
+struct ClientEvents {
   /// A record of the topic is there, and perhaps where.
   std::function<void(const std::string& topic, const std::string& record, std::optional<std::uint64_t> offset)>
       acknowledged;
@@ -37,15 +37,15 @@ struct WorkloadEvents {
 /// Each producer puts "<producer>:<number>" into its topic, one after the other, through a random node; an idempotent
 /// one does so with PRODUCER and MPUT, or with batches of its own, and tries each until it hears that it is there, and
 /// where. Each reader takes from a topic. A client that hears nothing for a while gives up on its request and goes on.
-class Workload {
+class TopicClients {
  public:
-  Workload(SimCluster& cluster, WorkloadOptions options);
-  ~Workload();
+  TopicClients(SimCluster& cluster, TopicClientsOptions options);
+  ~TopicClients();
 
   /// Registers the topics; false when that takes more than 30 virtual seconds.
   bool prepare();
   /// `events` has both functions.
-  void start(WorkloadEvents events);
+  void start(ClientEvents events);
   /// How long each client waits after an answer before its next request.
   void set_pause(io::Duration pause) { pause_ = pause; }
   static constexpr io::Duration kUsualPause = std::chrono::milliseconds(5);
@@ -97,8 +97,8 @@ class Workload {
   std::string check_topic(const Topic& topic);
 
   SimCluster& cluster_;
-  const WorkloadOptions options_;
-  WorkloadEvents events_;
+  const TopicClientsOptions options_;
+  ClientEvents events_;
   std::vector<Topic> topics_;
   std::vector<std::shared_ptr<Client>> clients_;
   std::string fault_;  // that a client has met

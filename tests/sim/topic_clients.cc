@@ -1,4 +1,4 @@
-#include "tests/sim/workload.h"
+#include "tests/sim/topic_clients.h"
 
 #include <fmt/core.h>
 
@@ -34,9 +34,9 @@ void write_batch(SimNode& node, const std::string& topic, broker::FinishedBatch 
 }  // namespace
 
 /// One request at a time. Lives in the environment: no crash takes it along.
-class Workload::Client : public std::enable_shared_from_this<Client> {
+class TopicClients::Client : public std::enable_shared_from_this<Client> {
  public:
-  Client(Workload& workload, Topic& topic, std::optional<std::size_t> producer)
+  Client(TopicClients& workload, Topic& topic, std::optional<std::size_t> producer)
       : workload_(workload), topic_(topic), producer_(producer) {}
   virtual ~Client() = default;
 
@@ -72,7 +72,7 @@ class Workload::Client : public std::enable_shared_from_this<Client> {
   void make_payload() { payload_ = fmt::format("{}:{}", *producer_, number_++); }
   const std::string& payload() const { return payload_; }
   const Topic& topic() const { return topic_; }
-  Workload& workload() { return workload_; }
+  TopicClients& workload() { return workload_; }
   void found_fault(const std::string& fault) { workload_.fault_ = fault; }
 
  private:
@@ -146,7 +146,7 @@ class Workload::Client : public std::enable_shared_from_this<Client> {
     pause_ = loop().after(workload_.pause_, [self = shared_from_this()] { self->next(); });
   }
 
-  Workload& workload_;
+  TopicClients& workload_;
   Topic& topic_;
   const std::optional<std::size_t> producer_;
   std::uint64_t number_ = 0;
@@ -158,9 +158,9 @@ class Workload::Client : public std::enable_shared_from_this<Client> {
 
 /// Tries each record until it knows that it is there. What it then knows is more: where it is, and that it is there
 /// once.
-class Workload::IdempotentClient : public Client {
+class TopicClients::IdempotentClient : public Client {
  public:
-  IdempotentClient(Workload& workload, Topic& topic, std::size_t producer)
+  IdempotentClient(TopicClients& workload, Topic& topic, std::size_t producer)
       : Client(workload, topic, producer), name_(fmt::format("producer-{}", producer)) {}
 
   void end() override {
@@ -229,9 +229,10 @@ class Workload::IdempotentClient : public Client {
 
 /// Makes its own batches, begins with any sequence, and raises its epoch now and then. It gives a record up before the
 /// leader may have forgotten it (limits::kProducerWindowSegments).
-class Workload::KafkaClient : public IdempotentClient {
+class TopicClients::KafkaClient : public IdempotentClient {
  public:
-  KafkaClient(Workload& workload, Topic& topic, std::size_t producer) : IdempotentClient(workload, topic, producer) {
+  KafkaClient(TopicClients& workload, Topic& topic, std::size_t producer)
+      : IdempotentClient(workload, topic, producer) {
     const std::uint64_t sequence = workload.cluster_.world().random().below(kSequences);
     stamp_ = ProducerStamp{.id = ProducerId(kFirstKafkaProducerId + producer),
                            .epoch = 0,
@@ -261,7 +262,7 @@ class Workload::KafkaClient : public IdempotentClient {
 };
 
 /// Sends each record once, and lets the nodes find out what became of it: they may send it to the next leader.
-class Workload::WaitingClient : public Client {
+class TopicClients::WaitingClient : public Client {
  public:
   using Client::Client;
 
@@ -278,15 +279,15 @@ class Workload::WaitingClient : public Client {
   }
 };
 
-Workload::Workload(SimCluster& cluster, WorkloadOptions options) : cluster_(cluster), options_(options) {
+TopicClients::TopicClients(SimCluster& cluster, TopicClientsOptions options) : cluster_(cluster), options_(options) {
   for (std::size_t i = 0; i < options_.topics; ++i) {
     topics_.push_back({.name = fmt::format("topic-{}", i)});
   }
 }
 
-Workload::~Workload() = default;
+TopicClients::~TopicClients() = default;
 
-bool Workload::register_topic(const std::string& name) {
+bool TopicClients::register_topic(const std::string& name) {
   struct Registration : text::ReplySink {
     void on_reply(std::uint64_t, const text::Reply& answer) override { ok = answer.kind == text::Reply::Kind::kOk; }
     void flush() override {}
@@ -302,11 +303,11 @@ bool Workload::register_topic(const std::string& name) {
   return false;
 }
 
-bool Workload::prepare() {
+bool TopicClients::prepare() {
   return std::ranges::all_of(topics_, [this](const Topic& topic) { return register_topic(topic.name); });
 }
 
-void Workload::start(WorkloadEvents events) {
+void TopicClients::start(ClientEvents events) {
   events_ = std::move(events);
   running_ = true;
   for (Topic& topic : topics_) topic.progress = cluster_.world().now();
@@ -330,26 +331,26 @@ void Workload::start(WorkloadEvents events) {
   for (const auto& client : clients_) client->next();
 }
 
-void Workload::stop() {
+void TopicClients::stop() {
   running_ = false;
   cluster_.world().run_for(std::max<io::Duration>(options_.patience, 15s) + 1s);
   for (const auto& client : clients_) client->end();
 }
 
-std::vector<std::string> Workload::topics() const {
+std::vector<std::string> TopicClients::topics() const {
   std::vector<std::string> names;
   for (const Topic& topic : topics_) names.push_back(topic.name);
   return names;
 }
 
-io::TimePoint Workload::oldest_progress() const {
+io::TimePoint TopicClients::oldest_progress() const {
   const std::size_t written = std::min(options_.producers, topics_.size());
   return std::ranges::min_element(topics_.begin(), topics_.begin() + static_cast<std::ptrdiff_t>(written), {},
                                   &Topic::progress)
       ->progress;
 }
 
-Result<std::vector<std::string>> Workload::read_log(const std::string& name) {
+Result<std::vector<std::string>> TopicClients::read_log(const std::string& name) {
   SimNode* any = cluster_.node(cluster_.up().front());
   const metadata::PartitionPtr topic = any->view()->find_partition(name);
   if (!topic) return fail(ErrorCode::kTopicNotFound, name);
@@ -373,7 +374,7 @@ Result<std::vector<std::string>> Workload::read_log(const std::string& name) {
   return log;
 }
 
-Status Workload::expect_trim(const std::string& name, Offset before) {
+Status TopicClients::expect_trim(const std::string& name, Offset before) {
   WALRUS_ASSIGN(auto log, read_log(name));
   if (log.size() < before.value()) return fail(ErrorCode::kInvalidArgument, "so much is not there");
   log.resize(before.value());
@@ -381,7 +382,7 @@ Status Workload::expect_trim(const std::string& name, Offset before) {
   return {};
 }
 
-std::string Workload::check() {
+std::string TopicClients::check() {
   if (!fault_.empty()) return fault_;
   for (const Topic& topic : topics_) {
     if (std::string wrong = check_topic(topic); !wrong.empty()) return topic.name + ": " + wrong;
@@ -389,7 +390,7 @@ std::string Workload::check() {
   return {};
 }
 
-std::string Workload::check_topic(const Topic& topic) {
+std::string TopicClients::check_topic(const Topic& topic) {
   const auto log = read_log(topic.name);
   if (!log) return log.error().message();
   std::map<std::string, std::size_t> places;
