@@ -75,6 +75,11 @@ class DirectoryLock {
   virtual ~DirectoryLock() = default;
 };
 
+struct DiskSpace {
+  std::uint64_t size_bytes = 0;
+  std::uint64_t free_bytes = 0;
+};
+
 class Disk {
  public:
   virtual ~Disk() = default;
@@ -98,12 +103,17 @@ class Disk {
   /// Runs `change`, and syncs all that it returns, which is below the directory `root`. For thousands of small files: a
   /// disk may sync its whole file system once instead. After an error nothing of it counts as durable.
   virtual Status sync_together(const std::string& root, const std::function<Changed()>& change);
-  virtual Result<std::uint64_t> free_bytes(const std::string& path) = 0;
+  /// Of the file system that has `path`.
+  virtual Result<DiskSpace> space(const std::string& path) = 0;
   /// How many files the whole process may have open. Beyond it open() is kOverloaded.
   virtual std::size_t max_open_files() const { return SIZE_MAX; }
   /// flock on `path`; kLocked when another process has it.
   virtual Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) = 0;
 
+  Result<std::uint64_t> free_bytes(const std::string& path) {
+    WALRUS_ASSIGN(const DiskSpace all, space(path));
+    return all.free_bytes;
+  }
   /// Whole small files. Replacing is atomic and durable: write to a temporary name, sync, rename, sync the directory.
   Result<std::string> read_file(const std::string& path);
   Status replace_file(const std::string& path, std::string_view content);

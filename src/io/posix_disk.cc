@@ -200,17 +200,12 @@ Status PosixDisk::sync_together(const std::string& root, const std::function<Cha
   return Disk::sync_together(root, [&] { return rest; });
 }
 
-Result<FileSystemSpace> file_system_space(const std::string& path) {
+Result<DiskSpace> PosixDisk::space(const std::string& path) {
   struct statvfs status{};
   if (statvfs(path.c_str(), &status) != 0) return fail(system_error(errno, "statvfs", path));
   if (status.f_blocks == 0) return fail(ErrorCode::kUnsupported, path + ": the file system does not tell its size");
-  return FileSystemSpace{.size_bytes = std::uint64_t{status.f_blocks} * status.f_frsize,
-                         .free_bytes = std::uint64_t{status.f_bavail} * status.f_frsize};
-}
-
-Result<std::uint64_t> PosixDisk::free_bytes(const std::string& path) {
-  WALRUS_ASSIGN(const FileSystemSpace space, file_system_space(path));
-  return space.free_bytes;
+  return DiskSpace{.size_bytes = std::uint64_t{status.f_blocks} * status.f_frsize,
+                   .free_bytes = std::uint64_t{status.f_bavail} * status.f_frsize};
 }
 
 Result<std::unique_ptr<DirectoryLock>> PosixDisk::lock(const std::string& path) {

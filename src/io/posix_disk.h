@@ -19,12 +19,6 @@
 
 namespace walrus::io {
 
-struct FileSystemSpace {
-  std::uint64_t size_bytes = 0;
-  std::uint64_t free_bytes = 0;
-};
-Result<FileSystemSpace> file_system_space(const std::string& path);
-
 class PosixDisk final : public Disk {
  public:
   struct Options {
@@ -43,7 +37,7 @@ class PosixDisk final : public Disk {
   Result<bool> exists(const std::string& path) override;
   Status sync_directory(const std::string& path) override;
   Status sync_together(const std::string& root, const std::function<Changed()>& change) override;
-  Result<std::uint64_t> free_bytes(const std::string& path) override;
+  Result<DiskSpace> space(const std::string& path) override;
   std::size_t max_open_files() const override;
   Result<std::unique_ptr<DirectoryLock>> lock(const std::string& path) override;
 

@@ -50,8 +50,8 @@ void NodeBucket::checkpoint(io::Duration timeout, backup::NodeBackup::TextDone d
   loop_.post([this, timeout, done = std::move(done)]() mutable { backup_.checkpoint(timeout, std::move(done)); });
 }
 
-std::uint64_t excess_bytes(const Config& config) {
-  const auto space = io::file_system_space(config.node_directory()).value_or(io::FileSystemSpace());
+std::uint64_t excess_bytes(io::Disk& disk, const Config& config) {
+  const auto space = disk.space(config.node_directory()).value_or(io::DiskSpace());
   const std::uint64_t wanted_free = space.size_bytes / 100 * (100 - config.evict_above_percent);
   return wanted_free - std::min(wanted_free, space.free_bytes);
 }

@@ -35,7 +35,7 @@ class NodeBucket {
 };
 
 /// By how much the node's disk is fuller than --evict-above-percent.
-std::uint64_t excess_bytes(const Config& config);
+std::uint64_t excess_bytes(io::Disk& disk, const Config& config);
 
 /// Adds those of the node; `bucket` may be null.
 std::optional<stats::BackupFigures> with_counters(std::optional<stats::BackupFigures> figures,

@@ -217,7 +217,7 @@ stats::NodeMetrics Server::metrics(metadata::PartitionHealth health) {
   if (view->version() == 0) health.unavailable = partitions_at_start_;
   raft::Metrics raft = metadata_->status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
-  const auto space = io::file_system_space(config_.node_directory()).value_or(io::FileSystemSpace());
+  const auto space = disk_.space(config_.node_directory()).value_or(io::DiskSpace());
   const metadata::NodeInfo* self = view->find_node(config_.node_id);
   return {.raft = std::move(raft),
           .cluster_id = identity_.cluster_id,

@@ -174,7 +174,7 @@ Status Server::open_bucket(const metadata::View* stored) {
   WALRUS_ASSIGN(auto backend, object_store::open_backend(config_.bucket));
   bucket_ = std::make_unique<NodeBucket>(config_, std::move(backend), admin_loop_, *metadata_);
   shard_context_->bucket = bucket_.get();
-  controller_->watch_excess([this] { return excess_bytes(config_); });
+  controller_->watch_excess([this] { return excess_bytes(disk_, config_); });
   return {};
 }
 

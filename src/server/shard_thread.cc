@@ -115,8 +115,8 @@ void ShardThread::open_client_side(ShardContext& context) {
   kafka_->context.shards = &context.kafka_contexts;
   context.kafka_contexts.shards.at(number_) = {.loop = &loop_, .service = &kafka_->context};
   kafka_->context.query_quorum = [&context, this](kafka::QuorumDone done) { context.quorum(loop_, std::move(done)); };
-  kafka_->context.disk_space = [directory = config.node_directory()] {
-    const auto space = io::file_system_space(directory);
+  kafka_->context.disk_space = [&disk = context.disk, directory = config.node_directory()] {
+    const auto space = disk.space(directory);
     if (!space) return kafka::DiskSpace{-1, -1};
     return kafka::DiskSpace{static_cast<std::int64_t>(space->size_bytes), static_cast<std::int64_t>(space->free_bytes)};
   };

@@ -24,7 +24,9 @@ class MemoryDisk final : public io::Disk {
   Result<std::vector<std::string>> list(const std::string& path) override;
   Result<bool> exists(const std::string& path) override;
   Status sync_directory(const std::string&) override { return {}; }
-  Result<std::uint64_t> free_bytes(const std::string&) override { return std::uint64_t{1} << 40; }
+  Result<io::DiskSpace> space(const std::string&) override {
+    return io::DiskSpace{std::uint64_t{1} << 40, std::uint64_t{1} << 40};
+  }
   Result<std::unique_ptr<io::DirectoryLock>> lock(const std::string& path) override;
 
   using Content = std::vector<char>;

@@ -9,7 +9,7 @@
 namespace walrus::io {
 namespace {
 
-constexpr std::uint64_t kUnboundedFreeBytes = std::uint64_t{1} << 40;  // what free_bytes() says without a capacity
+constexpr std::uint64_t kUnboundedFreeBytes = std::uint64_t{1} << 40;  // what space() says without a capacity
 
 const char* name_of(SimDisk::Operation operation) {
   switch (operation) {
@@ -199,12 +199,11 @@ Status SimDisk::sync_directory(const std::string& path) {
   return tree_.sync_directory(path);
 }
 
-Result<std::uint64_t> SimDisk::free_bytes(const std::string& path) {
+Result<DiskSpace> SimDisk::space(const std::string& path) {
   WALRUS_TRY(begin(Operation::kOpen, path));
   if (!tree_.exists(path)) return fail(ErrorCode::kNotFound, path);
-  if (capacity_ == UINT64_MAX) return kUnboundedFreeBytes;
-  const std::uint64_t used = tree_.used_bytes();
-  return used < capacity_ ? capacity_ - used : 0;
+  if (capacity_ == UINT64_MAX) return DiskSpace{kUnboundedFreeBytes, kUnboundedFreeBytes};
+  return DiskSpace{.size_bytes = capacity_, .free_bytes = capacity_ - std::min(capacity_, tree_.used_bytes())};
 }
 
 Result<std::unique_ptr<DirectoryLock>> SimDisk::lock(const std::string& path) {

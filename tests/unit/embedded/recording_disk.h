@@ -23,7 +23,7 @@ class RecordingDisk final : public io::Disk {
   Result<std::vector<std::string>> list(const std::string& path) override { return disk_.list(path); }
   Result<bool> exists(const std::string& path) override { return disk_.exists(path); }
   Status sync_directory(const std::string& path) override;
-  Result<std::uint64_t> free_bytes(const std::string& path) override { return disk_.free_bytes(path); }
+  Result<io::DiskSpace> space(const std::string& path) override { return disk_.space(path); }
   Result<std::unique_ptr<io::DirectoryLock>> lock(const std::string& path) override;
 
  private:

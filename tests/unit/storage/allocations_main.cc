@@ -70,7 +70,7 @@ class NullDisk final : public io::Disk {
   Result<std::vector<std::string>> list(const std::string&) override { return std::vector<std::string>(); }
   Result<bool> exists(const std::string& path) override { return made_.contains(path); }
   Status sync_directory(const std::string&) override { return {}; }
-  Result<std::uint64_t> free_bytes(const std::string&) override { return 0; }
+  Result<io::DiskSpace> space(const std::string&) override { return io::DiskSpace(); }
   Result<std::unique_ptr<io::DirectoryLock>> lock(const std::string&) override { return nullptr; }
 
  private:
