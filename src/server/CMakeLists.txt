@@ -1,5 +1,5 @@
 walrus_module(server COLD
-  PUBLIC walrus_text walrus_kafka walrus_http walrus_controller walrus_backup_service walrus_cleaner walrus_metadata walrus_storage
+  PUBLIC walrus_node walrus_http
   PRIVATE walrus_settings CLI11::CLI11 nlohmann_json::nlohmann_json)
 
 add_executable(walrusd main.cc)

@@ -31,18 +31,18 @@ http::PortOptions port_options(const Config& config, bool upgraded, std::size_t 
 
 }  // namespace
 
-AdminLoop::AdminLoop(io::AsioLoop& loop, ShardContext& shards, NodeSide node, std::size_t max_connections)
+AdminLoop::AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, std::size_t max_connections)
     : loop_(loop),
       self_(shards.config.node_id),
       node_(std::move(node)),
-      metadata_(shards.metadata.client_for(loop)),
+      metadata_(shards.node.metadata().client_for(loop)),
       access_(loop, *metadata_, shards.security.passwords(), shards.security.logins(), shards.access_at_start),
-      reader_(loop, shards.directory),
+      reader_(loop, shards.node.brokers()),
       all_sessions_(shards.sessions),
       stats_({.loop = loop,
               .self = self_,
               .metadata = *metadata_,
-              .shards = shards.directory,
+              .shards = shards.node.brokers(),
               .reader = reader_,
               .own_counters = *counters_,
               .node =
@@ -57,14 +57,14 @@ AdminLoop::AdminLoop(io::AsioLoop& loop, ShardContext& shards, NodeSide node, st
       context_{.loop = loop,
                .self = self_,
                .metadata = *metadata_,
-               .shards = shards.directory,
+               .shards = shards.node.brokers(),
                .reader = reader_,
                .access = access_,
                .stats = stats_,
                .tokens = tokens_,
                .counters = *counters_,
                .port = port_options(shards.config, node_.status_only, max_connections),
-               .topic_defaults = shards.directory.shards.front().service->topic_defaults(),
+               .topic_defaults = shards.node.brokers().shards.front().service->topic_defaults(),
                .probe =
                    [this](http::Probe probe, auto done) {
                      node_.loop.post([this, probe, done = io::on_loop(loop_, std::move(done))]() mutable {
@@ -106,6 +106,9 @@ net::Listener::Shard AdminLoop::http_clients(const net::TlsPort* tls) {
 }
 
 void AdminLoop::handle(io::Message message, io::Reply reply) {
+  if (message.type != peer::STATS && message.type != peer::TOKEN) {
+    return reply(fail(ErrorCode::kUnsupported, fmt::format("message type {}", message.type)));
+  }
   loop_.post([this, message = std::move(message), reply = io::on_loop(node_.loop, std::move(reply))]() mutable {
     answer(message, std::move(reply));
   });

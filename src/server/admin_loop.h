@@ -29,7 +29,7 @@ class AdminLoop {
   };
 
   /// `loop` is not running yet. It outlives the loops of the shards, which post to it.
-  AdminLoop(io::AsioLoop& loop, ShardContext& shards, NodeSide node, std::size_t max_connections);
+  AdminLoop(io::AsioLoop& loop, ThreadContext& shards, NodeSide node, std::size_t max_connections);
   ~AdminLoop() { join(); }
 
   void start();
@@ -40,7 +40,7 @@ class AdminLoop {
   /// For the listener of the admin port.
   net::Listener::Shard http_clients(const net::TlsPort* tls);
   const std::shared_ptr<net::ConnectionCount>& connections() const { return connections_; }
-  /// A STATS or TOKEN message. On the node loop, like `reply`.
+  /// Serves STATS and TOKEN, and refuses other calls. On the node loop, like `reply`.
   void handle(io::Message message, io::Reply reply);
   /// The reply to the verb STATS. Any thread; `done` runs on this loop's thread.
   void overview(access::Caller caller, std::move_only_function<void(Result<std::string>)> done);

@@ -10,10 +10,8 @@
 
 #include "base/log.h"
 #include "metadata/state/access/access.h"
-#include "metadata/state/nodes/placement.h"
 #include "server/early_signal.h"
 #include "server/listen_host.h"
-#include "server/quorum_query.h"
 #include "server/setting.h"
 #include "server/systemd.h"
 
@@ -21,20 +19,9 @@ namespace walrus::server {
 namespace {
 
 constexpr auto kReminderInterval = std::chrono::seconds(5);
-constexpr auto kStepDownTimeout = std::chrono::milliseconds(500);
-constexpr auto kStepDownPoll = std::chrono::milliseconds(10);
+constexpr auto kAdminStopPoll = std::chrono::milliseconds(10);
 /// Below this metadata level some nodes cannot read what Kafka clients write.
 constexpr std::uint32_t kKafkaLevel = 2;
-constexpr auto kHandOverPoll = std::chrono::milliseconds(10);
-/// Before this node leaves Raft: nodes that stop at the same moment need a majority to commit their last cursors.
-constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
-/// For the whole of a clean stop. Acknowledged records are on disk in any case.
-constexpr auto kStopTimeout = std::chrono::seconds(15);
-
-/// How much longer the steps of a stop may take with many partitions. The shipped files kill a node after 30 s.
-io::Duration extra_stop_time(const metadata::View& view) {
-  return std::chrono::milliseconds(std::min<std::size_t>(view.partition_count() / 10, 10'000));
-}
 
 }  // namespace
 
@@ -52,27 +39,23 @@ void Server::run(std::function<Result<Config>()> read_again) {
   catch_signals();
   for (const auto& shard : shards_) shard->start();
   admin_->start();
-  metadata_->start();
-  controller_->keep_time_in(disk_, config_.node_directory() + "/passed_time");
-  controller_->watch({.free_bytes = [volume = shard_context_->volume] { return volume->unclaimed(); },
-                      .lags = shard_context_->disk_lags},
-                     [this](NodeId to) { metadata_->step_down(to); });
-  controller_->start();
+  node_->start();
   peer_acceptor_->start();
   listener_->start();
   if (admin_listener_) admin_listener_->start();
   security_->certificates().watch(loop_);
   check_join_addresses();
   if (security_->first_user()) {
-    first_user_ = std::make_unique<FirstUser>(loop_, metadata_->client(), *security_->first_user());
+    first_user_ = std::make_unique<FirstUser>(loop_, node_->metadata().client(), *security_->first_user());
   }
-  readiness_ = metadata_->client().subscribe([this](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
-    log_when_ready();
-    if (&before->nodes() != &now->nodes()) warn_of_listeners(*now);
-    // Kafka's clients give up when their login is refused.
-    const bool lacks_user = shard_context_->access_at_start.awaits_user && !now->access();
-    if (!serves_kafka_ && now->level() >= kKafkaLevel && !lacks_user) serve_kafka();
-  });
+  readiness_ =
+      node_->metadata().client().subscribe([this](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
+        log_when_ready();
+        if (&before->nodes() != &now->nodes()) warn_of_listeners(*now);
+        // Kafka's clients give up when their login is refused.
+        const bool lacks_user = thread_context_->access_at_start.awaits_user && !now->access();
+        if (!serves_kafka_ && now->level() >= kKafkaLevel && !lacks_user) serve_kafka();
+      });
   remind_until_ready();
   loop_.run();
 }
@@ -86,18 +69,8 @@ void Server::on_cluster_id(const Uuid& cluster_id) {
   }
   transport_->set_cluster_id(cluster_id);
   if (peer_acceptor_) peer_acceptor_->set_cluster_id(cluster_id);
-  if (shard_context_) shard_context_->self.cluster_id = cluster_id;
+  if (thread_context_) thread_context_->self.cluster_id = cluster_id;
   for (const auto& shard : shards_) shard->set_cluster_id(cluster_id);
-}
-
-void Server::on_message(NodeId from, io::Message message, io::Reply reply) {
-  if (metadata_->handle(from, message, reply) || controller_->handle(from, message)) return;
-  if (reply && message.type == peer::QUORUM) return reply(quorum_response(metadata_->status()));
-  if (reply && message.type == peer::ROUND_TRIP) return reply(io::Message{.type = peer::ROUND_TRIP});
-  if (reply && (message.type == peer::STATS || message.type == peer::TOKEN)) {
-    return admin_->handle(std::move(message), std::move(reply));
-  }
-  if (reply) reply(fail(ErrorCode::kUnsupported, fmt::format("message type {}", message.type)));
 }
 
 void Server::on_refused(const net::PeerRefusal& refusal) {
@@ -123,7 +96,7 @@ void Server::on_refused(const net::PeerRefusal& refusal) {
 /// --join, and this node continues. The members are known once there is a Raft leader.
 void Server::check_foreign_join() {
   if (!ready_logged_) return;
-  const metadata::ViewPtr view = metadata_->client().view();
+  const metadata::ViewPtr view = node_->view();
   for (const auto& [address, reason] : std::exchange(foreign_join_, {})) {
     const auto lost = std::ranges::find(std::views::values(view->nodes()), address, &metadata::NodeInfo::peer_address);
     if (lost == std::views::values(view->nodes()).end()) return exit_refused(reason);
@@ -152,16 +125,16 @@ void Server::check_join_addresses() {
 }
 
 void Server::log_when_ready() {
-  if (ready_logged_ || !metadata_->ready()) return;
+  if (ready_logged_ || !node_->metadata().ready()) return;
   ready_logged_ = true;
   const std::string status = "READY=1\nSTATUS=serves clients at " + client_address_;
-  catch_up_ = std::make_unique<CatchUp>(loop_, metadata_->client(), config_.node_id, *shard_context_->replica_behind,
+  catch_up_ = std::make_unique<CatchUp>(loop_, node_->metadata().client(), config_.node_id, node_->replica_behind(),
                                         [this, status] {
                                           if (!stop_.in_flight()) notify_systemd(status);
                                         });
   if (!catch_up_->done()) notify_systemd(status + ", catching up");  // Debian's postinst waits while it says so
   log::info("node {} is ready: clients {}, peers {}, data {}, cluster {}", config_.node_id, client_address_,
-            peer_address_, config_.node_directory(), metadata_->client().view()->cluster_id());
+            peer_address_, config_.node_directory(), node_->view()->cluster_id());
   if (admin_listener_) {
     log::info("console and HTTP API: {}://{}/", config_.tls_certificate.empty() ? "http" : "https",
               net::join_address(config_.admin_host, admin_listener_->port()));
@@ -171,7 +144,7 @@ void Server::log_when_ready() {
   }
   check_foreign_join();
   if (!security_->first_user()) {
-    warn_of_access(config_, metadata_->client().view()->access(), client_address_, kafka_listeners_);
+    warn_of_access(config_, node_->view()->access(), client_address_, kafka_listeners_);
   }
 }
 
@@ -202,8 +175,8 @@ void Server::remind_until_ready() {
 }
 
 void Server::sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done) {
-  const metadata::ViewPtr view = metadata_->client().view();
-  const bool knows_leader = metadata_->status().leader_id.has_value();
+  const metadata::ViewPtr view = node_->view();
+  const bool knows_leader = node_->metadata().status().leader_id.has_value();
   std::set<NodeId> unreachable;
   for (const auto& [id, node] : view->nodes()) {
     if (!knows_leader && id != config_.node_id && !transport_->connected(id)) unreachable.insert(id);
@@ -213,12 +186,23 @@ void Server::sample_metrics(std::move_only_function<void(stats::NodeMetrics)> do
 }
 
 stats::NodeMetrics Server::metrics(metadata::PartitionHealth health) {
-  const metadata::ViewPtr view = metadata_->client().view();
+  const metadata::ViewPtr view = node_->view();
   if (view->version() == 0) health.unavailable = partitions_at_start_;
-  raft::Metrics raft = metadata_->status();
+  raft::Metrics raft = node_->metadata().status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
   const auto space = disk_.space(config_.node_directory()).value_or(io::DiskSpace());
   const metadata::NodeInfo* self = view->find_node(config_.node_id);
+  const controller::RepairCounters& repair = node_->repair_counters();
+  const cleaner::SharedState& cleaners = node_->cleaners();
+  std::optional<stats::BackupFigures> backup = stats::backup_figures(*view, health);
+  if (backup) {
+    const backup::BucketCounters& bucket = node_->bucket_counters();
+    backup->uploaded_bytes = bucket.uploaded_bytes;
+    backup->downloaded_bytes = bucket.downloaded_bytes;
+    backup->deleted_objects = bucket.deleted_objects;
+    backup->failures = bucket.failures;
+    backup->cache_bytes = bucket.cache_bytes;
+  }
   return {.raft = std::move(raft),
           .cluster_id = identity_.cluster_id,
           .metadata_version = view->version(),
@@ -234,54 +218,48 @@ stats::NodeMetrics Server::metrics(metadata::PartitionHealth health) {
           .shards = config_.shards,
           .open_to_all =
               !config_.require_login &&
-              metadata::is_open_to_all(view->version() == 0 ? shard_context_->access_at_start.stored : view->access()),
+              metadata::is_open_to_all(view->version() == 0 ? thread_context_->access_at_start.stored : view->access()),
           .logins = security_->logins().succeeded,
           .failed_logins = security_->logins().failed,
           .certificate_expires = security_->certificates().expires(),
           .io_uring = disk_.uses_io_uring(),
           .lost_segments = view->lost_segments(),
-          .repair = {.copies_made = repair_counters_.copies_made,
-                     .copies_failed = repair_counters_.copies_failed,
-                     .copied_bytes = repair_counters_.copied_bytes,
-                     .scrubbed_segments = repair_counters_.scrubbed_segments,
-                     .scrubbed_bytes = repair_counters_.scrubbed_bytes,
-                     .damage_found = repair_counters_.damage_found,
-                     .healed = repair_counters_.healed},
-          .cleaner = {.paused = cleaners_.paused,
-                      .passes = cleaners_.passes,
-                      .failed_passes = cleaners_.failed_passes,
-                      .input_bytes = cleaners_.input_bytes,
-                      .output_bytes = cleaners_.output_bytes,
-                      .removed_records = cleaners_.removed_records,
-                      .microseconds = cleaners_.microseconds},
+          .repair = {.copies_made = repair.copies_made,
+                     .copies_failed = repair.copies_failed,
+                     .copied_bytes = repair.copied_bytes,
+                     .scrubbed_segments = repair.scrubbed_segments,
+                     .scrubbed_bytes = repair.scrubbed_bytes,
+                     .damage_found = repair.damage_found,
+                     .healed = repair.healed},
+          .cleaner = {.paused = cleaners.paused,
+                      .passes = cleaners.passes,
+                      .failed_passes = cleaners.failed_passes,
+                      .input_bytes = cleaners.input_bytes,
+                      .output_bytes = cleaners.output_bytes,
+                      .removed_records = cleaners.removed_records,
+                      .microseconds = cleaners.microseconds},
           .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
           .started_ms = started_ms_,
           .disk_size_bytes = space.size_bytes,
           .draining = self != nullptr && self->draining,
-          .backup = with_counters(stats::backup_figures(*view, health), bucket_.get())};
+          .backup = std::move(backup)};
 }
 
-void Server::collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done) {
-  loop_.post([this, done = io::on_loop(caller, std::move(done))]() mutable {
+void Server::collect_metrics(ThreadContext::TextDone done) {
+  loop_.post([this, done = std::move(done)]() mutable {
     sample_metrics(
         [done = std::move(done)](const stats::NodeMetrics& sampled) mutable { done(stats::metrics_json(sampled)); });
   });
 }
 
-void Server::collect_quorum(io::Loop& caller, kafka::QuorumDone done) {
-  loop_.post([this, done = io::on_loop(caller, std::move(done))]() mutable {
-    query_quorum(metadata_->status(), *transport_, std::move(done));
-  });
-}
-
 std::string Server::fault(http::Probe probe) const {
   if (probe != http::Probe::kHealth && stop_.in_flight()) return "it is stopping";
-  if (!metadata_->ready() || !metadata_->status().leader_id) return "no Raft leader known";
+  if (!node_->metadata().ready() || !node_->metadata().status().leader_id) return "no Raft leader known";
   const std::int64_t expires = security_->certificates().expires();
   if (expires != 0 && expires < loop_.wall_ms() / 1000) return "its certificate has expired";
   if (probe == http::Probe::kCaughtUp && !(catch_up_ && catch_up_->done())) return "its replicas are catching up";
   if (probe != http::Probe::kHealth) return {};  // a degraded node still passes requests on
-  const metadata::NodeInfo* self = metadata_->client().view()->find_node(config_.node_id);
+  const metadata::NodeInfo* self = node_->view()->find_node(config_.node_id);
   return self != nullptr ? std::string(metadata::reason_of(self->degradation)) : std::string();
 }
 
@@ -335,83 +313,43 @@ void Server::reload_settings() {
   if (!now) return log::error("the settings stay as they are: {}", now.error().detail);
   if (!note_changed_settings(in_force_, now->origins)) return;
   log::set_level(now->log_level);
-  pause_cleaning(now->cleaner_paused);
+  node_->pause_cleaning(now->cleaner_paused);
   const std::size_t client_limit = max_clients(now->max_connections);
   listener_->set_max_connections(client_limit);
   for (const auto& port : kafka_ports_) port->set_max_connections(client_limit);
   for (const auto& shard : shards_) shard->set_client_limits(now->max_frame_bytes, now->client_bytes_per_second);
 }
 
-void Server::pause_cleaning(bool paused) {
-  controller_->pause_cleaning(paused);
-  cleaners_.paused = paused;
-}
-
 io::Flow<> Server::stop() {
   notify_systemd("STOPPING=1");
-  const io::Timer watchdog = loop_.after(kStopTimeout + extra_stop_time(*metadata_->client().view()), [] {
+  const io::Timer watchdog = loop_.after(node_->stop_timeout(), [] {
     log::warn("the clean stop timed out; exiting, the next start replays the WAL");
     log::flush();
     std::_Exit(0);
   });
-  co_await hand_partitions_over();
-  if (has_peers()) metadata_->step_down();
-  listener_->stop();
-  for (const auto& port : kafka_ports_) port->stop();
-  if (admin_listener_) admin_listener_->stop();
-  bool admin_stopped = false;
-  admin_->stop_clients(io::on_loop(loop_, [&admin_stopped] { admin_stopped = true; }));
-  co_await each_shard(&ShardThread::stop_requests);
-  co_await each_shard(&ShardThread::close_clients);
-  while (!admin_stopped) co_await io::delay(loop_, kStepDownPoll);
-  admin_->join();
-  co_await each_shard(&ShardThread::close_store);
-
-  controller_->stop();
-  if (has_peers()) co_await io::delay(loop_, kLeaveDelay);
-  metadata_->step_down();
-  const io::TimePoint deadline = loop_.now() + kStepDownTimeout;
-  while (has_peers() && metadata_->is_leader() && loop_.now() < deadline) co_await io::delay(loop_, kStepDownPoll);
-
-  metadata_->stop();
+  const auto refuse_connections = [this] {
+    listener_->stop();
+    for (const auto& port : kafka_ports_) port->stop();
+    if (admin_listener_) admin_listener_->stop();
+    admin_->stop_clients(io::on_loop(loop_, [this] { admin_stopped_ = true; }));
+  };
+  const auto close_peers = [this] {
+    return node_->on_each_shard(
+        [this](node::Shard& shard, io::Task done) { shards_[shard.number()]->close_peers(std::move(done)); });
+  };
+  co_await node_->stop({refuse_connections, std::bind_front(&Server::close_clients, this), close_peers});
   peer_acceptor_->stop();
   transport_->stop();
   log::info("stopped");
   loop_.stop();
 }
 
-/// Moves this node's partitions to other leaders before it disconnects clients, so that nobody waits for a failover.
-io::Flow<> Server::hand_partitions_over() {
-  const auto begun = loop_.now();
-  const auto own_degradation = [this] {
-    const metadata::NodeInfo* self = metadata_->client().view()->find_node(config_.node_id);
-    return self != nullptr ? self->degradation : metadata::Degradation::kNone;
-  };
-  if (!has_peers() || metadata_->client().view()->level() < metadata::kDegradationLevel) co_return;
-  controller_->announce_stop();
-  while (own_degradation() != metadata::Degradation::kStopping && loop_.now() - begun < limits::kSuspectAfter) {
-    co_await io::delay(loop_, kHandOverPoll);
-  }
-  const auto leads_more = [this] {
-    return metadata::leads_what_others_can(*metadata_->client().view(), config_.node_id);
-  };
-  const io::Duration timeout = limits::kHandOverTimeout + extra_stop_time(*metadata_->client().view());
-  while (leads_more() && loop_.now() - begun < timeout) co_await io::delay(loop_, kHandOverPoll);
-}
-
-io::Flow<> Server::each_shard(ShardStep step) {
-  std::size_t in_flight = shards_.size();
-  co_await io::completion<void>([&](auto all_done) {
-    for (const auto& shard : shards_) {
-      (shard.get()->*step)([this, &in_flight, all_done] {
-        loop_.post([&in_flight, all_done] {
-          if (--in_flight == 0) all_done();
-        });
-      });
-    }
+io::Flow<> Server::close_clients(io::TimePoint deadline) {
+  co_await node_->on_each_shard([this, deadline](node::Shard& shard, io::Task done) {
+    shards_[shard.number()]->close_clients(deadline, std::move(done));
   });
+  while (!admin_stopped_) co_await io::delay(loop_, kAdminStopPoll);
+  admin_->join();
 }
-
-bool Server::has_peers() const { return metadata_->status().cluster_size > 1; }
 
 }  // namespace walrus::server

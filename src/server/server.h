@@ -1,5 +1,5 @@
-// A whole node: the node loop (metadata, controller, the internal port, the client port) on the thread that calls
-// run(), and its shards and its admin loop on threads of their own.
+// The process walrusd: a node::Node with its sockets and threads. The node loop (metadata, controller, accepting
+// connections) runs on the thread that calls run(); the shards and the admin loop have threads of their own.
 //
 // open() locks the directory, binds the ports, recovers the write-ahead logs and builds everything. run() serves until
 // SIGINT or SIGTERM, then completes the requests in flight, commits cursors, closes the stores, and returns.
@@ -21,15 +21,15 @@
 #include <vector>
 
 #include "base/assert.h"
-#include "controller/controller.h"
 #include "io/asio_loop.h"
 #include "io/flow.h"
 #include "io/log_rate_limiter.h"
 #include "io/posix_disk.h"
-#include "metadata/service/metadata_service.h"
 #include "net/client/listener.h"
 #include "net/peer/peer_acceptor.h"
 #include "net/peer/peer_transport.h"
+#include "node/node.h"
+#include "object_store/threads.h"
 #include "server/admin_loop.h"
 #include "server/catch_up.h"
 #include "server/config.h"
@@ -63,8 +63,7 @@ class Server {
   // Starting, in this order.
   Status lock_directory();
   Status bind_ports();
-  Status recover_wal();
-  Status open_metadata();
+  Status open_node();
   Status open_bucket(const metadata::View* stored);
   Status open_shards();
   void open_ports();
@@ -73,7 +72,6 @@ class Server {
   access::AtStart access_at_start(const metadata::View* stored) const;
 
   void on_cluster_id(const Uuid& cluster_id);
-  void on_message(NodeId from, io::Message message, io::Reply reply);
   /// Any thread.
   void on_refused(const net::PeerRefusal& refusal);
   [[noreturn]] void exit_refused(const std::string& reason);
@@ -86,8 +84,8 @@ class Server {
   std::string fault(http::Probe probe) const;
   void check_join_addresses();
   void check_foreign_join();
-  void collect_metrics(io::Loop& caller, std::move_only_function<void(Result<std::string>)> done);
-  void collect_quorum(io::Loop& caller, kafka::QuorumDone done);
+  /// Any thread; `done` runs on the node loop.
+  void collect_metrics(ThreadContext::TextDone done);
   void sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done);
   stats::NodeMetrics metrics(metadata::PartitionHealth health);
 
@@ -95,15 +93,9 @@ class Server {
   void catch_signals();
   void await_signal();
   void reload_settings();
-  void pause_cleaning(bool paused);
   /// A clean stop, from the first signal to the end of run().
   io::Flow<> stop();
-  io::Flow<> hand_partitions_over();
-  /// Runs `step` on all shards concurrently, and waits for all of them.
-  using ShardStep = void (ShardThread::*)(std::move_only_function<void()> done);
-  io::Flow<> each_shard(ShardStep step);
-  /// The Raft group has other members.
-  bool has_peers() const;
+  io::Flow<> close_clients(io::TimePoint deadline);
 
   const Config config_;
   std::function<Result<Config>()> read_again_;
@@ -124,23 +116,17 @@ class Server {
   std::vector<std::unique_ptr<net::TcpAcceptor>> kafka_acceptors_;  // of each listener
   std::unique_ptr<net::TcpAcceptor> admin_port_;                    // null unless --admin-port is given
   std::unique_ptr<net::PeerTransport> transport_;
-  std::unique_ptr<metadata::MetadataService> metadata_;
-  metadata::MetadataClient::Subscription node_table_;
+  std::unique_ptr<object_store::BucketThreads> bucket_;  // null without --bucket
+  std::unique_ptr<node::Node> node_;
   metadata::MetadataClient::Subscription readiness_;
   std::unique_ptr<CatchUp> catch_up_;      // from when the node is ready
   std::unique_ptr<FirstUser> first_user_;  // null unless --admin-user-file is given
-  std::unique_ptr<controller::Controller> controller_;
   std::unique_ptr<PeerProbes> peer_probes_;
   std::shared_ptr<net::ConnectionCount> connections_ = std::make_shared<net::ConnectionCount>();
-  controller::RepairCounters repair_counters_;
-  cleaner::SharedState cleaners_;
   std::map<std::string, std::string> foreign_join_;  ///< address → reason of the refusal, for check_foreign_join()
   std::set<std::string> reported_founders_;          ///< addresses that check_foreign_join() has logged
   io::LogRateLimiter repeated_warnings_;
-  bool may_have_lost_ = false;          ///< a power cut before this start may have lost records
-  std::unique_ptr<NodeBucket> bucket_;  // null without --bucket
-  io::RunningFlow no_bucket_;
-  std::unique_ptr<ShardContext> shard_context_;
+  std::unique_ptr<ThreadContext> thread_context_;
   std::vector<std::unique_ptr<ShardThread>> shards_;
   std::unique_ptr<AdminLoop> admin_;
   std::unique_ptr<net::Listener> admin_listener_;  // null unless --admin-port is given
@@ -152,6 +138,7 @@ class Server {
   std::int64_t started_ms_ = 0;
   bool ready_logged_ = false;
   bool serves_kafka_ = false;
+  bool admin_stopped_ = false;
   stats::HealthScan health_{loop_};
   std::size_t partitions_at_start_ = 0;  // by its data directory
   bool status_only_ = false;             // status_only.h

@@ -1,13 +1,13 @@
-// How a node is built: the directory, the ports, the WAL, the metadata, the shards, in this order.
+// How a node is built: the directory, the ports, the node, its shards, in this order.
 #include <algorithm>
 #include <utility>
 
 #include "base/log.h"
 #include "metadata/service/stored_view.h"
-#include "server/node_table.h"
+#include "node/node_table.h"
+#include "server/node_options.h"
 #include "server/server.h"
 #include "server/status_only.h"
-#include "storage/shard_store.h"
 
 namespace walrus::server {
 namespace {
@@ -30,8 +30,7 @@ ExitCode exit_code_of(const Error& error) {
 std::expected<std::unique_ptr<Server>, StartFailure> Server::open(const Config& config) {
   std::unique_ptr<Server> self(new Server(config));
   using Step = Status (Server::*)();
-  for (const Step step : {&Server::lock_directory, &Server::bind_ports, &Server::recover_wal, &Server::open_metadata,
-                          &Server::open_shards}) {
+  for (const Step step : {&Server::lock_directory, &Server::bind_ports, &Server::open_node, &Server::open_shards}) {
     if (const Status done = (self.get()->*step)(); !done) {
       return std::unexpected(StartFailure{exit_code_of(done.error()), done.error().message()});
     }
@@ -76,17 +75,6 @@ Status Server::bind_ports() {
   return {};
 }
 
-Status Server::recover_wal() {
-  WALRUS_ASSIGN(const storage::RecoveryReport report, storage::recover(disk_, config_.node_directory()));
-  if (report.batches_replayed > 0 || report.torn_bytes_cut > 0) {
-    log::info("recovered {} batches from {} WAL files ({} bytes), cut {} torn bytes", report.batches_replayed,
-              report.log_files, report.log_bytes, report.torn_bytes_cut);
-  }
-  may_have_lost_ = report.weaker_fsync;
-  for (const std::string& damage : report.damage) log::error("damage: {}", damage);
-  return {};
-}
-
 /// A node without users whose configuration names an administrator denies access until that user is created. So does
 /// one whose users cannot be read.
 access::AtStart Server::access_at_start(const metadata::View* stored) const {
@@ -95,7 +83,7 @@ access::AtStart Server::access_at_start(const metadata::View* stored) const {
           .requires_login = config_.require_login};
 }
 
-Status Server::open_metadata() {
+Status Server::open_node() {
   const net::PeerIdentity self{.cluster_id = identity_.cluster_id,
                                .node_id = config_.node_id,
                                .disk_id = identity_.disk_id,
@@ -103,7 +91,7 @@ Status Server::open_metadata() {
                                .peer_address = peer_address_,
                                .metadata_level = metadata::kKnownLevel};
   const auto check = [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
-    return check_against_node_table(*metadata_->client().view(), node, disk_id, level);
+    return node::check_against_node_table(*node_->view(), node, disk_id, level);
   };
   transport_ = std::make_unique<net::PeerTransport>(
       loop_, self,
@@ -112,10 +100,6 @@ Status Server::open_metadata() {
                                 .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); },
                                 .tls = security_->certificates().calls_nodes()});
   metadata::MetadataServiceOptions options{
-      .node_id = config_.node_id,
-      .disk_id = identity_.disk_id,
-      .cluster_id = std::nullopt,
-      .directory = config_.node_directory() + "/raft",
       .peer_address = peer_address_,
       .client_address = client_address_,
       .kafka_address = kafka_listeners_.empty() ? "" : kafka_listeners_.front().advertised,
@@ -128,64 +112,46 @@ Status Server::open_metadata() {
       .on_refused = [this](const Error& reason) { exit_refused(reason.detail); },
   };
   if (!identity_.cluster_id.is_nil()) options.cluster_id = identity_.cluster_id;
-  WALRUS_ASSIGN(metadata_, metadata::MetadataService::open(loop_, disk_, *transport_, std::move(options)));
-  node_table_ = follow_node_table(metadata_->client(), *transport_, config_.node_id, LostNode::kWait);
-  controller_ = std::make_unique<controller::Controller>(
-      loop_, *transport_, metadata_->client(), config_.node_id,
-      [this]() -> std::optional<NodeId> { return metadata_->status().leader_id; }, config_.repair_grace);
-  pause_cleaning(config_.cleaner_paused);
-  transport_->set_handler([this](NodeId from, io::Message message, io::Reply reply) {
-    on_message(from, std::move(message), std::move(reply));
-  });
+  WALRUS_ASSIGN(node_, node::Node::open(node_options(config_, disk_, identity_.disk_id, kafka_listeners_), loop_, disk_,
+                                        *transport_, std::move(options)));
+  node_->pause_cleaning(config_.cleaner_paused);
+  node_->on_other_calls(
+      [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
   const metadata::ViewPtr stored =
       metadata::read_stored_view(disk_, config_.node_directory() + "/raft").value_or(nullptr);
   if (stored) partitions_at_start_ = stored->partition_count();
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored.get()));
-  shard_context_ = std::make_unique<ShardContext>(ShardContext{
+  thread_context_ = std::make_unique<ThreadContext>(ThreadContext{
       .config = config_,
       .self = self,
-      .disk = disk_,
-      .metadata = *metadata_,
+      .node = *node_,
       .connections = connections_,
-      .kafka_listeners = kafka_listeners_,
-      .repair_counters = repair_counters_,
-      .cleaners = cleaners_,
       .security = *security_,
       .access_at_start = access_at_start(stored.get()),
-      .may_have_lost = may_have_lost_,
-      .disk_lags = std::make_shared<std::atomic<bool>>(false),
-      .volume = std::make_shared<storage::Volume>(disk_, config_.node_directory(), limits::kNodeReserveBytes),
-      .metrics = [this](io::Loop& caller, auto done) { collect_metrics(caller, std::move(done)); },
-      .stats = [this](io::Loop& caller, access::Caller client,
-                      auto done) { admin_->overview(std::move(client), io::on_loop(caller, std::move(done))); },
-      .quorum = [this](io::Loop& caller, auto done) { collect_quorum(caller, std::move(done)); },
+      .metrics = [this](auto done) { collect_metrics(std::move(done)); },
+      .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
-  shard_context_->self.cluster_id = identity_.cluster_id;
+  thread_context_->self.cluster_id = identity_.cluster_id;
   return open_bucket(stored.get());
 }
 
 Status Server::open_bucket(const metadata::View* stored) {
   if (config_.bucket.location.empty()) {
-    if (stored != nullptr && stored->backup().state.nodes_size() > 0) {
-      no_bucket_.start(backup::report_no_bucket(loop_, metadata_->client(), config_.node_id));
-    }
+    if (stored != nullptr && stored->backup().state.nodes_size() > 0) node_->report_no_bucket();
     return {};
   }
   WALRUS_ASSIGN(auto backend, object_store::open_backend(config_.bucket));
-  bucket_ = std::make_unique<NodeBucket>(config_, std::move(backend), admin_loop_, *metadata_);
-  shard_context_->bucket = bucket_.get();
-  controller_->watch_excess([this] { return excess_bytes(disk_, config_); });
+  bucket_ = std::make_unique<object_store::BucketThreads>(std::move(backend));
+  node_->use_bucket(admin_loop_, std::bind_front(&object_store::BucketThreads::bucket_for, bucket_.get()),
+                    backup_options(config_));
   return {};
 }
 
 Status Server::open_shards() {
-  shard_context_->directory.shards.resize(config_.shards);
-  shard_context_->coordinators.shards.resize(config_.shards);
-  shard_context_->kafka_contexts.shards.resize(config_.shards);
-  shard_context_->sessions.shards.resize(config_.shards);
+  thread_context_->sessions.shards.resize(config_.shards);
   for (std::uint32_t number = 0; number < config_.shards; ++number) {
     shard_loops_.push_back(std::make_unique<io::AsioLoop>("shard " + std::to_string(number)));
-    WALRUS_ASSIGN(auto shard, ShardThread::open(*shard_context_, number, *shard_loops_.back()));
+    WALRUS_ASSIGN(auto shard, ShardThread::open(*thread_context_, number, *shard_loops_.back()));
     shards_.push_back(std::move(shard));
   }
   return {};
@@ -208,16 +174,16 @@ void Server::open_ports() {
     transports.push_back(&shard->transport());
     text.push_back(shard->text_clients(security_->certificates().clients()));
   }
-  net::PeerIdentity self = shard_context_->self;
+  net::PeerIdentity self = thread_context_->self;
   peer_acceptor_ = std::make_unique<net::PeerAcceptor>(
       loop_, std::move(peer_port_), std::move(self), *transport_, std::move(transports),
       net::PeerAcceptorOptions{.identity_check =
                                    [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
-                                     return check_against_node_table(*metadata_->client().view(), node, disk_id, level);
+                                     return node::check_against_node_table(*node_->view(), node, disk_id, level);
                                    },
                                .on_member_calls =
                                    [this](const net::PeerIdentity& member) {
-                                     metadata_->on_member_calls(member.peer_address, member.cluster_id);
+                                     node_->metadata().on_member_calls(member.peer_address, member.cluster_id);
                                    },
                                .tls = security_->certificates().called_by_nodes()});
   const std::size_t client_limit = max_clients(config_.max_connections);
@@ -240,11 +206,11 @@ void Server::open_admin_loop() {
       std::clamp(disk_.max_open_files() / 8, limits::kMonitoringConnections * 3 / 2, limits::kMaxHttpConnections);
   const auto sample = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
     sample_metrics([this, done = std::move(done)](stats::NodeMetrics sampled) mutable {
-      sampled.peers = peer_probes_->sample(*metadata_->client().view());
+      sampled.peers = peer_probes_->sample(*node_->view());
       done(std::move(sampled));
     });
   };
-  admin_ = std::make_unique<AdminLoop>(admin_loop_, *shard_context_,
+  admin_ = std::make_unique<AdminLoop>(admin_loop_, *thread_context_,
                                        AdminLoop::NodeSide{.loop = loop_,
                                                            .transport = *transport_,
                                                            .metrics = sample,

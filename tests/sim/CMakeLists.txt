@@ -2,8 +2,7 @@ add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.
   compaction_chaos.cc group_chaos.cc keyed_clients.cc
   newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc topic_clients.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(walrus_sim PUBLIC walrus_options walrus_text walrus_controller walrus_consumer_groups walrus_metadata walrus_storage
-  walrus_cleaner walrus_backup_service walrus_kafka walrus_sim_transactions PkgConfig::CODECS)
+target_link_libraries(walrus_sim PUBLIC walrus_options walrus_node walrus_sim_transactions PkgConfig::CODECS)
 walrus_compile_as(walrus_sim data_path)
 
 # Part of walrus_sim, but cheaper to compile without optimization: the time of a run goes to the nodes.

@@ -2,7 +2,6 @@
 
 #include "kafka/request.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
-#include "tests/sim/kafka_port.h"
 
 namespace walrus::sim {
 
@@ -26,8 +25,8 @@ struct KafkaClient::Connection : std::enable_shared_from_this<Connection> {
     };
     node_loop.post([self, request, respond] {
       self->caller.connection = self;
-      kafka::handle_request(self->node.kafka_port().context, self->caller,
-                            {.key = request.key, .version = request.version}, request.body, respond, nullptr);
+      kafka::handle_request(self->node.kafka(), self->caller, {.key = request.key, .version = request.version},
+                            request.body, respond, nullptr);
     });
   }
 
@@ -100,7 +99,7 @@ io::Flow<KafkaError> KafkaClient::attempt(KafkaRequest request) {
   if (!cluster_.is_up(node_)) use_any_node();
   NodeId to = node_;
   if (!request.group.empty() && cluster_.is_up(to)) {
-    to = metadata::coordinator_of(*cluster_.node(to)->kafka_port().context.metadata.view(), request.group);
+    to = metadata::coordinator_of(*cluster_.node(to)->kafka().metadata.view(), request.group);
   }
   const auto connection = co_await connect(to);
   if (!connection) co_return KafkaError::kRequestTimedOut;

@@ -1,4 +1,4 @@
-#include "server/quorum_query.h"
+#include "node/quorum_query.h"
 
 #include <utility>
 
@@ -6,7 +6,7 @@
 #include "io/message.h"
 #include "peer.pb.h"
 
-namespace walrus::server {
+namespace walrus::node {
 namespace {
 
 Result<kafka::Quorum> quorum_in(const Result<io::Message>& message) {
@@ -42,4 +42,4 @@ Result<io::Message> quorum_response(const raft::Metrics& own) {
   return io::make_message(peer::QUORUM_REPLY, reply);
 }
 
-}  // namespace walrus::server
+}  // namespace walrus::node

@@ -5,7 +5,7 @@
 #include "kafka/api.h"
 #include "raft/status.h"
 
-namespace walrus::server {
+namespace walrus::node {
 
 /// `own`: the status of this node. kUnavailable while it knows no leader.
 void query_quorum(const raft::Metrics& own, io::Transport& transport, kafka::QuorumDone done);
@@ -13,4 +13,4 @@ void query_quorum(const raft::Metrics& own, io::Transport& transport, kafka::Quo
 /// The response to QUORUM; kNotLeader unless this node is the Raft leader.
 Result<io::Message> quorum_response(const raft::Metrics& own);
 
-}  // namespace walrus::server
+}  // namespace walrus::node

@@ -1,11 +1,11 @@
-#include "server/node_table.h"
+#include "node/node_table.h"
 
 #include <gtest/gtest.h>
 
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/uuid_bytes.h"
 
-namespace walrus::server {
+namespace walrus::node {
 namespace {
 
 /// Node 1, and node 2 with disk (7, 2), in the given state.
@@ -68,4 +68,4 @@ TEST(NodeTable, RefusesWhoKnowsLessThanTheClusterKnownOrNot) {
 }
 
 }  // namespace
-}  // namespace walrus::server
+}  // namespace walrus::node

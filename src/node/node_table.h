@@ -2,11 +2,10 @@
 #pragma once
 
 #include "base/ids.h"
+#include "io/transport.h"
 #include "metadata/metadata_client.h"
-#include "net/peer/peer_identity.h"
-#include "net/peer/peer_transport.h"
 
-namespace walrus::server {
+namespace walrus::node {
 
 /// What to do with the calls in flight to a node that is marked down. A frozen node never responds, and its connection
 /// looks alive for another second.
@@ -18,7 +17,7 @@ enum class LostNode {
 /// Keeps the addresses of `transport` in sync with the table while the subscription lives. Runs on the loop of
 /// `metadata`, which must be that of the transport.
 [[nodiscard]] metadata::MetadataClient::Subscription follow_node_table(metadata::MetadataClient& metadata,
-                                                                       net::PeerTransport& transport, NodeId self,
+                                                                       io::Transport& transport, NodeId self,
                                                                        LostNode lost_node);
 
 /// kIdentityRefused when `node` was removed with this disk, has another disk since, or does not know the cluster's
@@ -27,4 +26,4 @@ enum class LostNode {
 Status check_against_node_table(const metadata::View& view, NodeId node, const Uuid& disk_id,
                                 std::uint32_t metadata_level);
 
-}  // namespace walrus::server
+}  // namespace walrus::node

@@ -1,4 +1,4 @@
-#include "server/node_table.h"
+#include "node/node_table.h"
 
 #include <fmt/core.h>
 
@@ -7,10 +7,10 @@
 #include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/health.h"
 
-namespace walrus::server {
+namespace walrus::node {
 namespace {
 
-void apply(const metadata::View* before, const metadata::View& now, net::PeerTransport& transport, NodeId self,
+void apply(const metadata::View* before, const metadata::View& now, io::Transport& transport, NodeId self,
            LostNode lost_node) {
   if (before != nullptr && &before->nodes() == &now.nodes()) return;  // shared: unchanged
   for (const auto& [id, node] : now.nodes()) {
@@ -29,9 +29,8 @@ void apply(const metadata::View* before, const metadata::View& now, net::PeerTra
 
 }  // namespace
 
-metadata::MetadataClient::Subscription follow_node_table(metadata::MetadataClient& metadata,
-                                                         net::PeerTransport& transport, NodeId self,
-                                                         LostNode lost_node) {
+metadata::MetadataClient::Subscription follow_node_table(metadata::MetadataClient& metadata, io::Transport& transport,
+                                                         NodeId self, LostNode lost_node) {
   apply(nullptr, *metadata.view(), transport, self, lost_node);
   return metadata.subscribe(
       [&transport, self, lost_node](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
@@ -61,4 +60,4 @@ Status check_against_node_table(const metadata::View& view, NodeId node, const U
                           node, known->disk_id, disk_id));
 }
 
-}  // namespace walrus::server
+}  // namespace walrus::node

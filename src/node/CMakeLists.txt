@@ -1,0 +1,1 @@
+walrus_module(node COLD PUBLIC walrus_text walrus_kafka walrus_controller walrus_backup_service walrus_cleaner)

@@ -1,0 +1,162 @@
+#include "node/node.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "base/log.h"
+#include "metadata/state/nodes/placement.h"
+#include "node/node_table.h"
+#include "node/quorum_query.h"
+#include "node/shard.h"
+#include "peer.pb.h"
+
+namespace walrus::node {
+namespace {
+
+constexpr auto kStopPoll = std::chrono::milliseconds(10);
+constexpr auto kStepDownTimeout = std::chrono::milliseconds(500);
+/// Before this node leaves Raft: nodes that stop at the same moment need a majority to commit their last cursors.
+constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
+constexpr auto kStopTimeout = std::chrono::seconds(15);
+
+/// How much longer the steps of a stop may take with many partitions. The shipped files kill a node after 30 s.
+io::Duration extra_stop_time(const metadata::View& view) {
+  return std::chrono::milliseconds(std::min<std::size_t>(view.partition_count() / 10, 10'000));
+}
+
+}  // namespace
+
+Node::Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport)
+    : options_(std::move(options)), loop_(loop), disk_(disk), transport_(transport) {
+  options_.leader.disk_lags = std::make_shared<std::atomic<bool>>(false);
+  options_.engine.volume = std::make_shared<storage::Volume>(disk, options_.directory, limits::kNodeReserveBytes);
+}
+
+Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport,
+                                         metadata::MetadataServiceOptions cluster) {
+  std::unique_ptr<Node> self(new Node(std::move(options), loop, disk, transport));
+  WALRUS_ASSIGN(self->recovery_, storage::recover(disk, self->options_.directory));
+  const storage::RecoveryReport& report = self->recovery_;
+  if (report.batches_replayed > 0 || report.torn_bytes_cut > 0) {
+    log::info("recovered {} batches from {} WAL files ({} bytes), cut {} torn bytes", report.batches_replayed,
+              report.log_files, report.log_bytes, report.torn_bytes_cut);
+  }
+  for (const std::string& damage : report.damage) log::error("damage: {}", damage);
+  self->options_.leader.may_have_lost = report.weaker_fsync;
+
+  cluster.node_id = self->id();
+  cluster.disk_id = self->options_.leader.disk_id;
+  cluster.directory = self->options_.directory + "/raft";
+  WALRUS_ASSIGN(self->metadata_, metadata::MetadataService::open(loop, disk, transport, std::move(cluster)));
+  metadata::MetadataService& metadata = *self->metadata_;
+  self->node_table_ = follow_node_table(metadata.client(), transport, self->id(), LostNode::kWait);
+  self->controller_ = std::make_unique<controller::Controller>(
+      loop, transport, metadata.client(), self->id(), [&metadata] { return metadata.status().leader_id; },
+      self->options_.leader.restart_grace);
+  transport.set_handler(std::bind_front(&Node::on_message, self.get()));
+
+  // Parts ask which shard has a name while the later shards are not open yet.
+  const std::uint32_t shards = self->options_.shards;
+  self->shards_.shards.resize(shards);
+  self->brokers_.shards.resize(shards);
+  self->coordinators_.shards.resize(shards);
+  self->kafka_contexts_.shards.resize(shards);
+  return self;
+}
+
+void Node::use_bucket(io::Loop& loop, BucketFor bucket_for, backup::Options options) {
+  bucket_for_ = std::move(bucket_for);
+  backup_options_ = std::move(options);
+  backup_loop_ = &loop;
+  backup_metadata_ = metadata_->client_for(loop);
+  backup_ = std::make_unique<backup::NodeBackup>(
+      backup::Context{loop, *backup_metadata_, bucket_for_(loop), bucket_counters_, backup_options_});
+  controller_->watch_excess([this] { return excess_bytes(); });
+}
+
+void Node::report_no_bucket() { no_bucket_.start(backup::report_no_bucket(loop_, metadata_->client(), id())); }
+
+void Node::start() {
+  metadata_->start();
+  controller_->keep_time_in(disk_, options_.directory + "/passed_time");
+  controller_->watch({.free_bytes = [volume = options_.engine.volume] { return volume->unclaimed(); },
+                      .lags = options_.leader.disk_lags},
+                     [this](NodeId to) { metadata_->step_down(to); });
+  controller_->start();
+}
+
+void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
+  if (metadata_->handle(from, message, reply) || controller_->handle(from, message) || !reply) return;
+  if (message.type == peer::QUORUM) return reply(quorum_response(metadata_->status()));
+  if (message.type == peer::ROUND_TRIP) return reply(io::Message{.type = peer::ROUND_TRIP});
+  if (other_calls_) return other_calls_(from, std::move(message), std::move(reply));
+  reply(fail(ErrorCode::kUnsupported, fmt::format("message type {}", message.type)));
+}
+
+std::uint64_t Node::excess_bytes() const {
+  const io::DiskSpace space = disk_.space(options_.directory).value_or(io::DiskSpace());
+  const std::uint64_t wanted_free = space.size_bytes / 100 * (100 - options_.evict_above_percent);
+  return wanted_free - std::min(wanted_free, space.free_bytes);
+}
+
+void Node::pause_cleaning(bool paused) {
+  controller_->pause_cleaning(paused);
+  cleaners_.paused = paused;
+}
+
+io::Duration Node::stop_timeout() const { return kStopTimeout + extra_stop_time(*view()); }
+
+// Shards hand requests to each other, so all finish a step before the next begins.
+io::Flow<> Node::stop(StopSteps steps) {
+  co_await hand_partitions_over();
+  if (has_peers()) metadata_->step_down();
+  if (steps.refuse_connections) steps.refuse_connections();
+  const io::TimePoint deadline = loop_.now() + limits::kDrainTimeout;
+  co_await on_each_shard(&Shard::stop_requests);
+  if (steps.close_clients) co_await steps.close_clients(deadline);
+  co_await on_each_shard(&Shard::stop_background_work);
+  if (steps.close_peers) co_await steps.close_peers();
+  co_await on_each_shard(&Shard::close_store);
+  controller_->stop();
+  co_await leave_raft();
+}
+
+/// Moves this node's partitions to other leaders before it disconnects clients, so that nobody waits for a failover.
+io::Flow<> Node::hand_partitions_over() {
+  const auto begun = loop_.now();
+  const auto is_announced = [this] {
+    const metadata::ViewPtr now = view();
+    const metadata::NodeInfo* self = now->find_node(id());
+    return self != nullptr && self->degradation == metadata::Degradation::kStopping;
+  };
+  if (!has_peers() || view()->level() < metadata::kDegradationLevel) co_return;
+  controller_->announce_stop();
+  while (!is_announced() && loop_.now() - begun < limits::kSuspectAfter) co_await io::delay(loop_, kStopPoll);
+  const io::Duration timeout = limits::kHandOverTimeout + extra_stop_time(*view());
+  while (metadata::leads_what_others_can(*view(), id()) && loop_.now() - begun < timeout) {
+    co_await io::delay(loop_, kStopPoll);
+  }
+}
+
+io::Flow<> Node::leave_raft() {
+  if (has_peers()) co_await io::delay(loop_, kLeaveDelay);
+  metadata_->step_down();
+  const io::TimePoint deadline = loop_.now() + kStepDownTimeout;
+  while (has_peers() && metadata_->is_leader() && loop_.now() < deadline) co_await io::delay(loop_, kStopPoll);
+  metadata_->stop();
+}
+
+io::Flow<> Node::on_each_shard(std::function<void(Shard& shard, io::Task done)> step) {
+  co_await io::completion<void>([&](auto all_done) {
+    const auto left = std::make_shared<std::size_t>(shards_.shards.size());
+    const auto one_done = [left, all_done] {
+      if (--*left == 0) all_done();
+    };
+    shards_.post_to_all([step, one_done, &loop = loop_](Shard& shard) { step(shard, io::on_loop(loop, one_done)); });
+  });
+}
+
+}  // namespace walrus::node

@@ -1,0 +1,29 @@
+// The settings of a node, as its parts take them. walrusd fills them from its configuration, and the simulator with
+// small thresholds.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+#include "base/limits.h"
+#include "kafka/api.h"
+#include "leader/options.h"
+#include "storage/options.h"
+
+namespace walrus::node {
+
+struct Options {
+  std::string directory;
+  std::uint32_t shards = 1;
+  /// Names the node and its disk. The node fills in what differs between shards, and what it finds at its start.
+  leader::LeaderOptions leader;
+  storage::EngineOptions engine;  ///< likewise
+  kafka::Options kafka = {};      ///< likewise; of the topics' defaults only max_message_bytes counts
+  io::Duration scrub_interval = limits::kScrubInterval;
+  std::size_t cleaner_map_bytes = limits::kKeyMapBytes;
+  std::uint64_t cleaned_segment_bytes = limits::kCleanedSegmentBytes;
+  std::uint64_t evict_above_percent = 100;  ///< of the disk, on a node with a bucket
+};
+
+}  // namespace walrus::node

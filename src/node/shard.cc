@@ -1,0 +1,209 @@
+#include "node/shard.h"
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "base/log.h"
+#include "consumer_groups/handover.h"
+#include "node/node_table.h"
+#include "node/quorum_query.h"
+#include "peer.pb.h"
+
+namespace walrus::node {
+
+Shard::Shard(Node& node, std::uint32_t number, Environment environment)
+    : node_(node),
+      number_(number),
+      environment_(std::move(environment)),
+      writer_(environment_.loop, node.brokers_),
+      slow_lane_(environment_.loop),
+      producer_ids_(environment_.metadata) {}
+
+Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Environment environment) {
+  std::unique_ptr<Shard> self(new Shard(node, number, std::move(environment)));
+  const auto& [loop, transport, metadata, metrics, stats] = self->environment_;
+  storage::ShardStoreOptions store{
+      .directory = node.options_.directory, .shard = number, .engine = node.options_.engine};
+  store.engine.sync = node.options_.leader.fsync;
+  store.engine.wal_write_times = &self->counters_->wal_syncs;
+  WALRUS_ASSIGN(self->store_, storage::open_shard_store(node.disk_, loop, store));
+  leader::LeaderOptions leader = node.options_.leader;
+  leader.shard = number;
+  leader.counters = self->counters_;
+  self->broker_.emplace(loop, *self->store_, metadata, transport, node.brokers_, std::move(leader));
+  node.brokers_.shards.at(number) = {.loop = &loop, .service = &*self->broker_};
+  node.shards_.shards.at(number) = {.loop = &loop, .service = self.get()};
+  self->open_background_work();
+  self->open_text_side();
+  self->open_kafka_side();
+  transport.set_handler([shard = self.get()](NodeId from, io::Message message, io::Reply reply) {
+    if (!reply) return;  // all messages to a shard are calls
+    if (message.type != peer::GROUP_HANDOVER) return shard->broker_->handle(from, std::move(message), std::move(reply));
+    consumer_groups::receive_handover(shard->environment_.loop, shard->node_.coordinators_, message, std::move(reply));
+  });
+  self->node_table_ = follow_node_table(metadata, transport, node.id(), LostNode::kHangUp);
+  self->follow_cluster_size();
+  self->broker_->start();
+  self->failover_->start();
+  self->repair_->start();
+  self->scrubber_->start();
+  self->file_deletion_->start();
+  self->cleaner_->start();
+  return self;
+}
+
+void Shard::open_background_work() {
+  const auto& [loop, transport, metadata, metrics, stats] = environment_;
+  const Options& options = node_.options_;
+  const NodeId self = node_.id();
+  const auto owns = [this](std::string_view partition) { return node_.brokers_.shard_of(partition) == number_; };
+  const auto free_bytes = [volume = options.engine.volume] { return volume->available(); };
+  failover_.emplace(loop, transport, metadata, broker_->replicas(), self, owns,
+                    options.leader.may_have_lost || !options.leader.fsync.always());
+  repair_.emplace(
+      controller::Repair::Shard{.loop = loop,
+                                .transport = transport,
+                                .metadata = metadata,
+                                .store = *store_,
+                                .replicas = broker_->replicas(),
+                                .owns = owns,
+                                .on_leftover = [this](PartitionId partition) { file_deletion_->check(partition); }},
+      controller::RepairOptions{.self = self,
+                                .grace = options.leader.restart_grace,
+                                .bytes_per_second = limits::kRepairBytesPerSecond,
+                                .free_bytes = free_bytes},
+      node_.repair_counters_);
+  scrubber_.emplace(
+      controller::Scrubber::Shard{.loop = loop,
+                                  .metadata = metadata,
+                                  .store = *store_,
+                                  .replicas = broker_->replicas(),
+                                  .owns = owns,
+                                  .on_quarantined = [this](storage::SegmentKey key) { repair_->note_damaged(key); }},
+      controller::ScrubOptions{
+          .self = self, .interval = options.scrub_interval, .bytes_per_second = limits::kScrubBytesPerSecond},
+      node_.repair_counters_);
+  file_deletion_.emplace(
+      controller::DeletionContext{.loop = loop,
+                                  .metadata = metadata,
+                                  .store = *store_,
+                                  .replicas = broker_->replicas(),
+                                  .owns = owns,
+                                  .before_delete = [this](storage::SegmentKey key) { repair_->stop_copying(key); }},
+      self);
+  cleaner_.emplace(cleaner::CleanerContext{.loop = loop,
+                                           .metadata = metadata,
+                                           .store = *store_,
+                                           .reader = broker_->sealed_reader(),
+                                           .shared = node_.cleaners_,
+                                           .self = self,
+                                           .owns = owns,
+                                           .map_bytes = options.cleaner_map_bytes,
+                                           .merged_bytes = options.cleaned_segment_bytes,
+                                           .free_bytes = free_bytes});
+  if (node_.backup_) {
+    backup_.emplace(
+        backup::Context{loop, metadata, node_.bucket_for_(loop), node_.bucket_counters_, node_.backup_options_},
+        backup::ShardParts{broker_->sealed_reader(), broker_->tails().context().leader, owns},
+        node_.backup_->reporter_for(number_));
+  }
+  broker_->on_damage([this](storage::SegmentKey key) { scrubber_->suspect(key); });
+  broker_->replicas().on_behind([this] { node_.replica_behind_ = true; });
+  failover_->on_incomplete([this](storage::SegmentKey key) { scrubber_->suspect(key); });
+}
+
+void Shard::open_text_side() {
+  router_.emplace(number_, node_.brokers_, environment_.metrics, environment_.stats);
+  if (!node_.backup_) return;
+  router_->set_restorer([this](std::string topic, std::string name, std::int64_t at_ms, auto done) {
+    node_.backup_loop_->post([this, request = backup::TopicRestore{std::move(topic), std::move(name), at_ms},
+                              done = io::on_loop(environment_.loop, std::move(done))]() mutable {
+      node_.backup_->restore(std::move(request), std::move(done));
+    });
+  });
+  router_->set_checkpointer([this](io::Duration timeout, auto done) {
+    node_.backup_loop_->post([this, timeout, done = io::on_loop(environment_.loop, std::move(done))]() mutable {
+      node_.backup_->checkpoint(timeout, std::move(done));
+    });
+  });
+}
+
+void Shard::open_kafka_side() {
+  const auto& [loop, transport, metadata, metrics, stats] = environment_;
+  coordinator_.emplace(loop, metadata, transport, node_.id(),
+                       [this](std::string_view group) { return node_.coordinators_.shard_of(group) == number_; });
+  kafka::Options options = node_.options_.kafka;
+  options.directory = node_.options_.directory;
+  options.topic_defaults = broker_->topic_defaults();
+  options.topic_defaults.max_message_bytes = node_.options_.kafka.topic_defaults.max_message_bytes;
+  const auto quorum = [this](kafka::QuorumDone done) {
+    node_.loop_.post([this, done = io::on_loop(environment_.loop, std::move(done))]() mutable {
+      query_quorum(node_.metadata_->status(), node_.transport_, std::move(done));
+    });
+  };
+  const auto disk_space = [this] {
+    const auto space = node_.disk_.space(node_.options_.directory);
+    if (!space) return kafka::DiskSpace();
+    return kafka::DiskSpace{static_cast<std::int64_t>(space->size_bytes), static_cast<std::int64_t>(space->free_bytes)};
+  };
+  kafka_.emplace(kafka::Context{.loop = loop,
+                                .metadata = metadata,
+                                .writer = writer_,
+                                .slow_lane = slow_lane_,
+                                .reader = broker_->partition_reader(),
+                                .producer_ids = producer_ids_,
+                                .transactions = broker_->transactions(),
+                                .coordinators = node_.coordinators_,
+                                .partition_states = partition_states_,
+                                .self = node_.id(),
+                                .options = std::move(options),
+                                .query_quorum = quorum,
+                                .disk_space = disk_space,
+                                .counters = counters_,
+                                .shards = &node_.kafka_contexts_});
+  node_.coordinators_.shards.at(number_) = {.loop = &loop, .service = &*coordinator_};
+  node_.kafka_contexts_.shards.at(number_) = {.loop = &loop, .service = &*kafka_};
+}
+
+/// In a single-node cluster no other node could take over when the disk hangs, so the loop may block on writes.
+void Shard::follow_cluster_size() {
+  const auto set_write_mode = [this](const metadata::View& view) {
+    store_->set_loop_writes(view.nodes().size() == 1 ? storage::LoopWrites::kLone : storage::LoopWrites::kNone);
+  };
+  set_write_mode(*environment_.metadata.view());
+  cluster_size_ = environment_.metadata.subscribe(
+      [set_write_mode](const metadata::ViewPtr&, const metadata::ViewPtr& now) { set_write_mode(*now); });
+}
+
+void Shard::stop_requests(io::Task done) {
+  const auto left = std::make_shared<std::pair<int, io::Task>>(2, std::move(done));
+  const auto one_done = [left] {
+    if (--left->first == 0) left->second();
+  };
+  coordinator_->stop(one_done);
+  broker_->stop(limits::kDrainTimeout, [this, one_done](const Status& status) {
+    if (!status) log::warn("shard {}: cannot commit its cursors: {}", number_, status.error().message());
+    one_done();
+  });
+}
+
+void Shard::stop_background_work(io::Task done) {
+  failover_->stop();
+  repair_->stop();
+  scrubber_->stop();
+  file_deletion_->stop();
+  cleaner_->stop();
+  if (backup_) backup_->stop();
+  done();
+}
+
+void Shard::close_store(io::Task done) {
+  store_->close([this, done = std::move(done)](const Status& closed) mutable {
+    if (!closed) log::warn("shard {}: closing the store: {}", number_, closed.error().message());
+    done();
+  });
+}
+
+}  // namespace walrus::node

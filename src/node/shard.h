@@ -1,0 +1,83 @@
+// One shard of a node without its sockets: its store, its broker, the work in the background, and what the front ends
+// of the two client protocols call.
+//
+// Happy path: open() builds and starts everything, before the loop runs. Node::stop() calls the three steps of a clean
+// stop. Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+
+#include "backup/service/shard_backup.h"
+#include "broker/batch_writer.h"
+#include "broker/broker.h"
+#include "cleaner/cleaner.h"
+#include "controller/deletion/file_deletion.h"
+#include "controller/failover.h"
+#include "controller/repair/scrubber.h"
+#include "kafka/partition_states.h"
+#include "kafka/slow_lane.h"
+#include "node/node.h"
+#include "producers/kafka_producer_ids.h"
+#include "text/router.h"
+
+namespace walrus::node {
+
+class Shard {
+ public:
+  /// All of it outlives the shard.
+  struct Environment {
+    io::Loop& loop;
+    io::Transport& transport;
+    metadata::MetadataClient& metadata;
+    text::MetricsSource metrics;
+    text::StatsSource stats = {};
+  };
+
+  static Result<std::unique_ptr<Shard>> open(Node& node, std::uint32_t number, Environment environment);
+
+  /// Refuses new requests, completes those in flight, hands over the consumer groups and commits the cursors.
+  void stop_requests(io::Task done);
+  void stop_background_work(io::Task done);
+  void close_store(io::Task done);
+
+  std::uint32_t number() const { return number_; }
+  const std::shared_ptr<Counters>& counters() const { return counters_; }
+  storage::ShardStore& store() const { return *store_; }
+  broker::Broker& broker() { return *broker_; }
+  consumer_groups::Coordinator& coordinator() { return *coordinator_; }
+  text::Router& router() { return *router_; }
+  kafka::Context& kafka() { return *kafka_; }
+
+ private:
+  Shard(Node& node, std::uint32_t number, Environment environment);
+  void open_background_work();
+  void open_text_side();
+  void open_kafka_side();
+  void follow_cluster_size();
+
+  Node& node_;
+  const std::uint32_t number_;
+  const Environment environment_;
+  const std::shared_ptr<Counters> counters_ = std::make_shared<Counters>();
+  std::unique_ptr<storage::ShardStore> store_;
+  std::optional<broker::Broker> broker_;
+  std::optional<controller::Failover> failover_;
+  std::optional<controller::Repair> repair_;
+  std::optional<controller::Scrubber> scrubber_;
+  std::optional<controller::FileDeletion> file_deletion_;
+  std::optional<cleaner::Cleaner> cleaner_;
+  std::optional<backup::ShardBackup> backup_;  // none without a bucket
+  std::optional<text::Router> router_;
+  broker::BatchWriter writer_;
+  kafka::SlowLane slow_lane_;
+  producers::KafkaProducerIds producer_ids_;
+  std::optional<consumer_groups::Coordinator> coordinator_;
+  kafka::PartitionStates partition_states_;
+  std::optional<kafka::Context> kafka_;
+  metadata::MetadataClient::Subscription node_table_;
+  metadata::MetadataClient::Subscription cluster_size_;
+};
+
+}  // namespace walrus::node

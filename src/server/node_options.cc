@@ -1,0 +1,58 @@
+#include "server/node_options.h"
+
+#include <sys/stat.h>
+
+#include <fcntl.h>
+
+#include "storage/shard_store.h"
+
+namespace walrus::server {
+namespace {
+
+/// A rename keeps it, and no program that copies files can. 0 if the file system has none.
+std::int64_t birth_time_ns(const std::string& path) {
+  struct statx status{};
+  if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &status) != 0 || (status.stx_mask & STATX_BTIME) == 0) return 0;
+  return status.stx_btime.tv_sec * 1'000'000'000 + status.stx_btime.tv_nsec;
+}
+
+}  // namespace
+
+node::Options node_options(const Config& config, io::Disk& disk, const Uuid& disk_id,
+                           const std::vector<KafkaListener>& listeners) {
+  return {.directory = config.node_directory(),
+          .shards = config.shards,
+          .leader = {.self = config.node_id,
+                     .disk_id = disk_id,
+                     .replication_factor = config.replication_factor,
+                     .partitions = config.default_partitions,
+                     .retention_ms = config.default_retention_ms,
+                     .retention_bytes = config.default_retention_bytes,
+                     .segment_entries = config.max_segment_entries,
+                     .fsync = config.fsync,
+                     .monitor_interval = config.monitor_interval,
+                     .restart_grace = config.repair_grace},
+          .engine = {.read_cache_bytes = limits::kReadCacheBytes,
+                     .max_segment_files = storage::share_of_open_files(disk, config.shards)},
+          .kafka = {.address = listeners.empty() ? "" : listeners.front().advertised,
+                    .listeners = named_addresses(listeners),
+                    .topic_defaults = {.max_message_bytes = config.kafka_max_message_bytes},
+                    .creates_topics = config.kafka_creates_topics,
+                    .rack = config.rack,
+                    .max_transaction_timeout_ms = config.max_transaction_timeout_ms},
+          .scrub_interval = config.scrub_interval,
+          .cleaner_map_bytes = config.cleaner_map_bytes,
+          .evict_above_percent = config.evict_above_percent};
+}
+
+backup::Options backup_options(const Config& config) {
+  return {.self = config.node_id,
+          .location = config.bucket.location,
+          .interval = config.backup_interval,
+          .keep = config.bucket_keep,
+          .bytes_per_second = (config.bucket_bytes_per_second + config.shards - 1) / config.shards,
+          .cache_bytes = config.bucket_cache_bytes,
+          .directory_born_ns = birth_time_ns(config.node_directory())};
+}
+
+}  // namespace walrus::server

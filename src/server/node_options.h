@@ -1,0 +1,18 @@
+// Turns the configuration of walrusd into the options of its node.
+#pragma once
+
+#include <vector>
+
+#include "backup/service/context.h"
+#include "io/file.h"
+#include "node/options.h"
+#include "server/config.h"
+#include "server/kafka_listeners.h"
+
+namespace walrus::server {
+
+node::Options node_options(const Config& config, io::Disk& disk, const Uuid& disk_id,
+                           const std::vector<KafkaListener>& listeners);
+backup::Options backup_options(const Config& config);
+
+}  // namespace walrus::server

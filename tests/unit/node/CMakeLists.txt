@@ -1,0 +1,1 @@
+walrus_test(node_test SOURCES node_table_test.cc LIBS walrus_node)
