@@ -1,15 +1,16 @@
-add_library(walrus_sim STATIC chaos.cc consumers.cc fault_plan.cc group_clients.cc history.cc invariants.cc nemesis.cc
-  compaction_chaos.cc group_chaos.cc keyed_clients.cc
-  newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc topic_clients.cc)
+add_library(walrus_sim STATIC bucket_checks.cc chaos.cc consumers.cc fault_plan.cc group_clients.cc history.cc invariants.cc
+  keyed_clients.cc nemesis.cc newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc
+  topic_checks.cc topic_clients.cc topic_scan.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(walrus_sim PUBLIC walrus_options walrus_node walrus_sim_transactions PkgConfig::CODECS)
+target_link_libraries(walrus_sim PUBLIC walrus_options walrus_node walrus_sim_workloads PkgConfig::CODECS)
 walrus_compile_as(walrus_sim data_path)
 
 # Part of walrus_sim, but cheaper to compile without optimization: the time of a run goes to the nodes.
-add_library(walrus_sim_transactions STATIC transactions/chaos.cc transactions/kafka_client.cc transactions/ledger.cc
+file(GLOB workloads CONFIGURE_DEPENDS workloads/*.cc)
+add_library(walrus_sim_workloads STATIC ${workloads} transactions/kafka_client.cc transactions/ledger.cc
   transactions/producer.cc transactions/reader.cc transactions/testbed.cc)
-target_link_libraries(walrus_sim_transactions PUBLIC walrus_sim)
-walrus_compile_as(walrus_sim_transactions cold)
+target_link_libraries(walrus_sim_workloads PUBLIC walrus_sim)
+walrus_compile_as(walrus_sim_workloads cold)
 
 # A red seed names the commit that it was found with.
 set(commit_header ${CMAKE_CURRENT_BINARY_DIR}/generated/commit.h)
@@ -21,6 +22,9 @@ add_dependencies(walrus-sim walrus_commit)
 target_include_directories(walrus-sim PRIVATE ${CMAKE_CURRENT_BINARY_DIR}/generated)
 target_link_libraries(walrus-sim PRIVATE walrus_sim CLI11::CLI11)
 walrus_compile_as(walrus-sim test)
+if(NOT WALRUS_SANITIZE)
+  target_link_libraries(walrus-sim PRIVATE PkgConfig::JEMALLOC)
+endif()
 
 # The same with the bugs of base/planted_bug.h in it. Its own build of what may have one stands before the libraries that
 # hold the same without, from which then nothing of that is taken: so it must not be joined with what is.

@@ -6,12 +6,9 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "backup/format/restore.h"
-#include "backup/format/upload_index.h"
-#include "metadata/service/new_cluster.h"
-#include "metadata/state/uuid_bytes.h"
 #include "storage/transaction_batch.h"
 #include "tests/sim/text_client.h"
+#include "tests/sim/bucket_checks.h"
 
 namespace walrus::sim {
 namespace {
@@ -60,22 +57,10 @@ BucketSite::BucketSite(std::uint64_t seed, std::size_t nodes, io::Duration keep,
 BucketSite::BucketSite(const BucketSite& other, const backup::CheckpointName& checkpoint)
     : options{.seed = checkpoint.version, .nodes = 1, .shards = 1, .bucket = &bucket, .bucket_keep = 2s},
       cluster(options) {
-  const NodeId node(1);
   bucket.objects = other.bucket.objects;
-  object_store::BlockingBucket blocking(bucket);
-  const auto restored = object_store::BlockingBucket::run(
-      backup::restore_cluster(blocking, {.choice = {checkpoint.time_ms, checkpoint.timeline},
-                                         .location = "/bucket",
-                                         .node = node,
-                                         .disk_id = cluster.disk_id(node),
-                                         .peer_address = address_of(node),
-                                         .random = checkpoint.timeline + 1}));
-  WALRUS_ASSERT(restored.has_value(), restored ? "" : "B1: " + restored.error().message());
-  recovery_point_ms = checkpoint.complete ? restored->recovery_point_ms : 0;
-  EXPECT_TRUE(metadata::found_cluster(cluster.disk(node), "/node/raft", restored->state));
-  EXPECT_TRUE(
-      cluster.disk(node).replace_file("/node/cluster", metadata::uuid_from_bytes(restored->state.cluster_id()).hex()));
-  EXPECT_TRUE(cluster.form());
+  const Result<std::int64_t> since_ms = restore_checkpoint(cluster, checkpoint);
+  WALRUS_ASSERT(since_ms.has_value(), since_ms ? "" : "B1: " + since_ms.error().message());
+  recovery_point_ms = *since_ms;
   until([this] { return metadata::bucket_is_usable(*view()); }, "the bucket is in use");
 }
 
@@ -315,49 +300,15 @@ void BucketSite::expect_written(const std::string& topic) {
   expect_dense(whole, 0);
 }
 
-std::vector<backup::CheckpointName> BucketSite::kept_checkpoints() const {
-  std::vector<backup::CheckpointName> kept;
-  const metadata::ViewPtr now = view();
-  for (const auto& [key, bytes] : bucket.objects) {
-    const auto name = key.contains("/checkpoints/") ? backup::CheckpointName::parse(key) : std::nullopt;
-    if (name && name->timeline == now->backup().state.timeline() && name->version >= now->backup().state.kept_from()) {
-      kept.push_back(*name);
-    }
-  }
-  return kept;
-}
+std::vector<backup::CheckpointName> BucketSite::kept_checkpoints() const { return sim::kept_checkpoints(cluster); }
 
 backup::CheckReport BucketSite::expect_sound_bucket() {
-  object_store::SimBucket kept;
-  kept.objects = bucket.objects;
-  std::erase_if(kept.objects, [](const auto& object) { return object.first.contains("/checkpoints/"); });
-  for (const auto& name : kept_checkpoints()) kept.objects[name.key()] = bucket.objects[name.key()];
-  object_store::BlockingBucket blocking(kept);
-  for (const metadata::PartitionPtr& partition : backup::all_partitions(*view())) {
-    for (const metadata::SegmentInfo& segment : partition->segments) {
-      EXPECT_TRUE(!segment.evicted || segment.evictable()) << "S1";
-      if (segment.uploaded_end() == segment.base) continue;
-      const auto index = object_store::BlockingBucket::run(backup::download_index(blocking, *segment.upload));
-      for (const std::string& key : index.value_or(backup::UploadIndex({})).keys(*segment.upload)) {
-        EXPECT_TRUE(kept.objects.contains(key)) << "S1: " << key;
-      }
-    }
-  }
-  const auto report = object_store::BlockingBucket::run(backup::check_bucket(blocking, {})).value();
-  if (report.checkpoints > 0) EXPECT_THAT(report.faults, ::testing::IsEmpty()) << "S2";
+  const backup::CheckReport report = check_kept_checkpoints(cluster);
+  EXPECT_THAT(report.faults, ::testing::IsEmpty());
   return report;
 }
 
-void BucketSite::expect_swept() {
-  std::uint64_t unneeded = 1;
-  for (int windows = 0; windows < 4 && unneeded > 0; ++windows) {
-    until([this, since = view()->version()] { return view()->backup().state.kept_from() > since; },
-          "the window passes");
-    cluster.world().run_for(1s);
-    unneeded = expect_sound_bucket().unneeded;
-  }
-  EXPECT_EQ(unneeded, 0U) << "S4";
-}
+void BucketSite::expect_swept() { EXPECT_EQ(await_sweep(cluster), ""); }
 
 void BucketSite::expect_cut(BucketSite& restored, std::int64_t since_ms, const std::string& suffix) {
   for (const std::string topic : {"log", "table"}) {

@@ -4,18 +4,12 @@
 
 #include <algorithm>
 #include <array>
+#include <optional>
 #include <functional>
-#include <map>
 
 #include "peer.pb.h"
-#include "tests/sim/compaction_chaos.h"
-#include "tests/sim/consumers.h"
-#include "tests/sim/group_chaos.h"
-#include "tests/sim/group_clients.h"
-#include "tests/sim/invariants.h"
 #include "tests/sim/nemesis.h"
-#include "tests/sim/topic_clients.h"
-#include "tests/sim/transactions/chaos.h"
+#include "tests/sim/workloads/workload.h"
 
 namespace walrus::sim {
 
@@ -23,10 +17,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kWritableAgain = 10s;  // L1, from the moment when everything is healed
 constexpr auto kWholeAgain = 180s;    // a node was lost for so long at most; then all copies are there
 constexpr auto kSpaceIsBack = 30s;    // copies too many are gone
-constexpr auto kAskInterval = 200ms;
+constexpr std::size_t kMaxViolationBytes = 4'000;
 constexpr double kLateShare = 0.3;  // of the sides of broken connections
 constexpr auto kLatest = 3s;
 constexpr double kReplayed = 0.02;  // of the messages
@@ -38,82 +31,78 @@ bool bears_replay(const io::Message& message) {
   return message.type != peer::APPEND && message.type != peer::TAKE && message.type != peer::GROUP;
 }
 
+SimClusterOptions cluster_for(const ChaosOptions& options, object_store::SimBucket& bucket) {
+  const std::vector<const WorkloadKind*> kinds = workloads_of(options);
+  const auto has = [&](std::string_view name) { return std::ranges::count(kinds, name, &WorkloadKind::name) > 0; };
+  return {.seed = options.seed,
+          .nodes = nodes_of(options),
+          .bucket = has("backup") ? &bucket : nullptr,
+          .bucket_keep = 4s,
+          .level = has("upgrade") ? std::ranges::max(kinds, {}, &WorkloadKind::level)->level : metadata::kKnownLevel};
+}
+
 class Chaos {
  public:
-  explicit Chaos(const ChaosOptions& options)
-      : options_(options),
-        cluster_({.seed = options.seed, .nodes = nodes_of(options)}),
-        workload_(cluster_, {}),
-        groups_(cluster_, "topic-0"),
-        invariants_(cluster_) {
+  explicit Chaos(const ChaosOptions& options) : options_(options), cluster_(cluster_for(options, bucket_)) {
     cluster_.network().set_observer([this](const io::SimSent& sent) { on_sent(sent); });
+    for (const WorkloadKind* kind : workloads_of(options)) run_.workloads.push_back(kind->make(run_));
   }
 
   ChaosReport run() {
-    std::string wrong;
-    if (!cluster_.form()) {
-      wrong = "the cluster did not form";
-    } else if (!workload_.prepare()) {
-      wrong = "the topics could not be registered";
-    } else {
-      invariants_.watch(workload_);
-      workload_.start(invariants_.events());
-      groups_.start();
-      consumers_.emplace(cluster_, workload_.topics());
-      consumers_->start();
-      cluster_.network().set_late(kLateShare, io::Duration(kLatest));
-      cluster_.network().set_replays(kReplayed, io::Duration(kLatest), bears_replay);
-      nemesis_.emplace(cluster_, faults_of(options_), [this](const std::string& fault) { tell(fault); });
-      nemesis_->run_for(options_.duration);
-      nemesis_->heal();
-      wrong = check();
-    }
-    return report(std::move(wrong));
+    std::string wrong = setup();
+    if (wrong.empty()) wrong = run_with_faults();
+    if (wrong.empty()) wrong = each(&Workload::stop);
+    if (wrong.empty()) wrong = check_copies();
+    if (wrong.empty()) wrong = each(&Workload::check);
+    if (wrong.empty()) wrong = check_copies();
+    if (wrong.empty()) wrong = each(&Workload::violation);
+    return report(invariants_.violation().empty() ? wrong : invariants_.violation());
   }
 
  private:
-  std::string check() {
-    const io::TimePoint healed = cluster_.world().now();
-    const bool alive =
-        cluster_.world().run_until([&] { return workload_.oldest_progress() > healed; }, io::Duration(kWritableAgain));
-    workload_.stop();
-    if (!invariants_.violation().empty()) return invariants_.violation();
-    if (!alive) return "L1: a topic is not writable again" + cluster_.open_segments();
-    if (nemesis_->rotted()) cluster_.world().run_for(io::Duration(kScrubbed));
-    if (nemesis_->rotted() || nemesis_->wiped()) {
-      const std::string missing = what_is_left([this] { return cluster_.missing_copy(); }, io::Duration(kWholeAgain));
-      if (!missing.empty()) return "L1: copies are still missing: " + missing;
+  /// Up to the first violation.
+  std::string each(auto step) {
+    for (const auto& workload : run_.workloads) {
+      if (!invariants_.violation().empty()) break;
+      if (std::string wrong = std::invoke(step, *workload); !wrong.empty()) return wrong;
     }
-    const std::string uncut = what_is_left([this] { return cluster_.uncut_copy(); }, io::Duration(kScrubbed));
+    return invariants_.violation();
+  }
+
+  std::string setup() {
+    const auto has_level = [this, level = cluster_for(options_, bucket_).level] {
+      return std::ranges::all_of(cluster_.ids(), [&](NodeId id) { return cluster_.node(id)->view()->level() == level; });
+    };
+    if (!cluster_.form() || !cluster_.world().run_until(has_level, 30s)) return "the cluster did not form";
+    invariants_.watch();
+    return each(&Workload::setup);
+  }
+
+  std::string run_with_faults() {
+    for (const auto& workload : run_.workloads) workload->start();
+    cluster_.network().set_late(kLateShare, io::Duration(kLatest));
+    cluster_.network().set_replays(kReplayed, io::Duration(kLatest), bears_replay);
+    nemesis_.emplace(cluster_, faults_of(options_), [this](const std::string& fault) { tell(fault); });
+    std::string wrong;
+    for (io::Duration left = options_.duration; left > 0s && wrong.empty(); left -= 1s) {
+      nemesis_->run_for(1s);
+      for (const auto& workload : run_.workloads) workload->tick();
+      wrong = each(&Workload::violation);
+    }
+    nemesis_->heal();
+    run_.healed = cluster_.world().now();
+    return wrong;
+  }
+
+  /// Of the whole cluster: each segment has the copies that it should have, and no others.
+  std::string check_copies() {
+    if (nemesis_->rotted() && cluster_.world().now() < run_.healed + kScrubbed) cluster_.world().run_for(io::Duration(kScrubbed));
+    const std::string missing = run_.until_none([this] { return cluster_.missing_copy(); }, kWholeAgain);
+    if (!missing.empty()) return "L1: copies are still missing: " + missing;
+    const std::string uncut = run_.until_none([this] { return cluster_.uncut_copy(); }, kScrubbed);
     if (!uncut.empty()) return "I8: " + uncut;
-    const std::string surplus = what_is_left([this] { return cluster_.surplus_copy(); }, io::Duration(kSpaceIsBack));
-    if (!surplus.empty()) return "L2: " + surplus;
-    std::string wrong = check_readers();
-    if (wrong.empty()) wrong = workload_.check();
-    return wrong.empty() ? invariants_.violation() : wrong;
-  }
-
-  /// Asks now and then until the answer is empty, for so long at most.
-  std::string what_is_left(const std::function<std::string()>& ask, io::Duration limit) {
-    for (io::Duration spent{}; spent < limit; spent += io::Duration(kAskInterval)) {
-      if (ask().empty()) return {};
-      cluster_.world().run_for(io::Duration(kAskInterval));
-    }
-    return ask();
-  }
-
-  /// Of all clients that read, with the logs as they are at the end.
-  std::string check_readers() {
-    std::map<std::string, std::vector<std::string>> logs;
-    for (const std::string& topic : workload_.topics()) {
-      auto log = workload_.read_log(topic);
-      if (!log) return log.error().message();
-      logs[topic] = std::move(*log);
-    }
-    const std::vector<std::string>& log = logs.at("topic-0");
-    const bool finished = groups_.finish(log.size());
-    if (std::string wrong = groups_.check(log); !wrong.empty()) return wrong;
-    return finished ? consumers_->finish(logs) : "the groups have not read everything";
+    const std::string surplus = run_.until_none([this] { return cluster_.surplus_copy(); }, kSpaceIsBack);
+    return surplus.empty() ? "" : "L2: " + surplus;
   }
 
   void on_sent(const io::SimSent& sent) {
@@ -134,27 +123,22 @@ class Chaos {
     if (options_.trace != nullptr) *options_.trace += fault + "\n";
   }
 
-  ChaosReport report(std::string wrong) {
-    std::uint64_t healed = 0;
-    for (const NodeId id : cluster_.up()) healed += cluster_.node(id)->repair_counters().healed;
-    return {.wrong = std::move(wrong),
-            .acknowledged = workload_.acknowledged(),
-            .unknown = workload_.unknown(),
-            .refused = workload_.refused(),
-            .delivered = workload_.delivered(),
-            .faults = nemesis_ ? nemesis_->done() : 0,
-            .healed = healed,
-            .tasks = cluster_.world().tasks_run(),
-            .fingerprint = cluster_.world().fingerprint(),
-            .virtual_time = cluster_.world().now().time_since_epoch()};
+  ChaosReport report(const std::string& wrong) {
+    ChaosReport all{.wrong = wrong.substr(0, kMaxViolationBytes),
+                    .faults = nemesis_ ? nemesis_->done() : 0,
+                    .tasks = cluster_.world().tasks_run(),
+                    .fingerprint = cluster_.world().fingerprint(),
+                    .virtual_time = cluster_.world().now().time_since_epoch()};
+    for (const NodeId id : cluster_.up()) all.healed += cluster_.node(id)->repair_counters().healed;
+    for (const auto& workload : run_.workloads) workload->count(all);
+    return all;
   }
 
   const ChaosOptions options_;
+  object_store::SimBucket bucket_;
   SimCluster cluster_;
-  TopicClients workload_;
-  GroupClients groups_;
-  std::optional<Consumers> consumers_;
-  Invariants invariants_;
+  Invariants invariants_{cluster_};
+  SimRun run_{options_, cluster_, invariants_};
   std::optional<Nemesis> nemesis_;
 };
 
@@ -166,14 +150,15 @@ std::size_t nodes_of(const ChaosOptions& options) {
 }
 
 std::vector<Fault> faults_of(const ChaosOptions& options) {
-  return options.faults ? *options.faults : draw_faults(options.seed, nodes_of(options), options.duration);
+  if (options.faults) return *options.faults;
+  std::vector<Fault> faults = draw_faults(options.seed, nodes_of(options), options.duration);
+  for (const WorkloadKind* kind : workloads_of(options)) {
+    if (kind->change_faults != nullptr) kind->change_faults(options, faults);
+  }
+  std::ranges::stable_sort(faults, {}, &Fault::at);
+  return faults;
 }
 
-ChaosReport run_chaos(const ChaosOptions& options) {
-  if (options.compaction) return run_compaction_chaos(options);
-  if (options.transactions) return run_transaction_chaos(options);
-  if (options.groups) return run_group_chaos(options);
-  return Chaos(options).run();
-}
+ChaosReport run_chaos(const ChaosOptions& options) { return Chaos(options).run(); }
 
 }  // namespace walrus::sim

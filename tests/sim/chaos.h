@@ -1,5 +1,6 @@
-// One simulated run: a cluster is formed, clients work, faults happen as a list says, everything is healed, and what
-// the clients know is held against what the cluster has. The invariants are watched all the time.
+// One simulated run: a cluster is formed, its workloads (workloads/workload.h) run together, faults happen as a list
+// says, everything is healed, and each workload checks what it knows against what the cluster has. The invariants are
+// watched all the time.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +16,10 @@ struct ChaosOptions {
   std::uint64_t seed = 1;
   std::size_t nodes = 0;                             ///< 0: 3 to 7, as the seed says
   io::Duration duration = std::chrono::seconds(30);  ///< of faults, virtual
+  std::vector<std::string> workloads = {};  ///< their names, or "all"; none: those that the seed draws
   std::optional<std::vector<Fault>> faults = {};     ///< else those that the seed draws
   bool verbose = false;                              ///< print each fault
   std::string* trace = nullptr;                      ///< gets a line for each message and fault
-  bool compaction = false;                           ///< the run of compaction_chaos.h, which writes no trace
-  bool groups = false;                               ///< likewise that of group_chaos.h
-  bool transactions = false;                         ///< likewise, that of transactions/chaos.h
 };
 
 struct ChaosReport {
@@ -31,6 +30,7 @@ struct ChaosReport {
   std::uint64_t delivered = 0;
   std::uint64_t faults = 0;
   std::uint64_t healed = 0;  ///< rotten copies that were found and made anew
+  std::uint64_t restores = 0;  ///< of clusters and topics, which were checked
   std::uint64_t tasks = 0;
   std::uint64_t fingerprint = 0;  ///< equal for equal runs
   io::Duration virtual_time{0};

@@ -14,6 +14,7 @@
 #include "tests/sim/shrink.h"
 #include "tests/sim/sim_cluster.h"
 #include "tests/sim/topic_clients.h"
+#include "tests/sim/workloads/workload.h"
 
 namespace walrus::sim {
 namespace {
@@ -24,7 +25,7 @@ class ClusterSim : public testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(ClusterSim, NothingAcknowledgedIsLostUnderFaultsOfAllKinds) {
   SCOPED_TRACE(testing::Message() << "seed " << GetParam());
-  const ChaosReport report = run_chaos({.seed = GetParam(), .duration = 30s});
+  const ChaosReport report = run_chaos({.seed = GetParam(), .duration = 30s, .workloads = {"cursors", "classic-groups"}});
   EXPECT_EQ(report.wrong, "");
   EXPECT_GT(report.acknowledged, 100u) << "the run must have done something";
   EXPECT_GT(report.faults, 10u);
@@ -34,10 +35,32 @@ INSTANTIATE_TEST_SUITE_P(Seeds, ClusterSim, testing::Range<std::uint64_t>(1, 5))
 
 TEST(ClusterSim, APartitionHasOneOwnerAndNoRecordIsDoneWithoutAnAcknowledgement) {
   for (std::uint64_t seed = 1; seed <= 2; ++seed) {
-    const ChaosReport report = run_chaos({.seed = seed, .duration = 15s, .groups = true});
+    const ChaosReport report = run_chaos({.seed = seed, .duration = 15s, .workloads = {"consumer-groups", "share-groups"}});
     EXPECT_EQ(report.wrong, "") << "walrus-sim --groups --time 15 --seed " << seed;
     EXPECT_GT(report.delivered, 10u);
   }
+}
+
+TEST(ClusterSim, AllWorkloadsRunTogether) {
+  const ChaosReport report = run_chaos({.seed = 8, .duration = 15s, .workloads = {"all"}});
+  EXPECT_EQ(report.wrong, "");
+  EXPECT_GT(report.acknowledged, 100u);
+  EXPECT_GT(report.restores, 0u);
+}
+
+TEST(Workloads, SeedsDrawEveryPairOfThemAndEachWithFewOthers) {
+  std::set<std::pair<std::string_view, std::string_view>> pairs;
+  std::set<std::string_view> with_few;
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const std::vector<const WorkloadKind*> kinds = workloads_of({.seed = seed});
+    for (const WorkloadKind* kind : kinds) {
+      if (kinds.size() <= 4) with_few.insert(kind->name);
+      for (const WorkloadKind* other : kinds) pairs.emplace(kind->name, other->name);
+      EXPECT_TRUE(kind->needs.empty() || std::ranges::count(kinds, kind->needs, &WorkloadKind::name) == 1);
+    }
+  }
+  EXPECT_EQ(pairs.size(), workload_kinds().size() * workload_kinds().size());
+  EXPECT_EQ(with_few.size(), workload_kinds().size());
 }
 
 TEST(ClusterSim, TheSameSeedGivesTheSameTraceByteForByte) {

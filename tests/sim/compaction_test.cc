@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 TEST(CompactionSim, ReadersGetTheRightTableUnderFaultsAndAfterAReplicaWasAway) {
   for (const std::uint64_t seed : {1, 2}) {
-    const ChaosReport report = run_chaos({.seed = seed, .duration = 15s, .compaction = true});
+    const ChaosReport report = run_chaos({.seed = seed, .duration = 15s, .workloads = {"compaction"}});
     EXPECT_EQ(report.wrong, "") << "seed " << seed;
     EXPECT_GT(report.acknowledged, 100u);
     EXPECT_GT(report.delivered, 100u);

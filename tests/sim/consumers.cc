@@ -331,6 +331,17 @@ std::string Consumers::finish(const std::map<std::string, std::vector<std::strin
   return {};
 }
 
+std::string Consumers::check_restored(SimCluster& restored) {
+  const metadata::ViewPtr view = restored.newest_view();
+  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(*view, kGroup);
+  for (const metadata::PartitionPtr& partition : backup::all_partitions(*view)) {
+    const auto* position = group ? group->positions.find(partition->id) : nullptr;
+    if (position == nullptr || position->offset <= partition->last().base) continue;
+    return fmt::format("B1: {} is restored up to {}, and its group goes on at {}", partition->name, partition->last().base, position->offset);
+  }
+  return {};
+}
+
 void Consumers::found(std::string what) {
   if (violation_.empty()) violation_ = std::move(what);
 }

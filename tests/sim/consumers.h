@@ -29,6 +29,8 @@ class Consumers {
   /// Lets the group read the rest of each topic, whose records are given; all nodes are up and healed by now. What is
   /// wrong, by name, with what it has read or committed; empty when nothing is.
   std::string finish(const std::map<std::string, std::vector<std::string>>& logs);
+  /// In a restored cluster the group goes on within the records that there are.
+  static std::string check_restored(SimCluster& restored);
 
  private:
   class Member;

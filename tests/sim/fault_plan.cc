@@ -79,6 +79,10 @@ std::string_view name_of(FaultKind kind) {
       return "clock jump";
     case FaultKind::kAtMessage:
       return "ambush";
+    case FaultKind::kCleanStop:
+      return "clean stop";
+    case FaultKind::kUpgrade:
+      return "upgrade";
   }
   return "";
 }

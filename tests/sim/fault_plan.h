@@ -29,6 +29,9 @@ enum class FaultKind {
   kWipe,         ///< node and disk; it comes back under its number with an empty one
   kClockJump,
   kAtMessage,  ///< a node is harmed at the moment at which it sends, or is sent, a message of a certain kind
+  // Only workloads add these.
+  kCleanStop,  ///< the process is started again `lasts` after it has ended
+  kUpgrade,    ///< the same, with a later version
 };
 
 struct Fault {

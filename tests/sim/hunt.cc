@@ -25,13 +25,19 @@ bool is_among(std::string_view name, PlantedBug first, PlantedBug last) {
   return bug >= first && bug <= last;
 }
 
+/// Those that find it soonest.
+std::vector<std::string> workloads_for(std::string_view name) {
+  if (is_among(name, PlantedBug::kCleanerClosesGaps, PlantedBug::kCleanerForgetsProducers)) return {"compaction"};
+  if (is_among(name, PlantedBug::kDelayedRequestCounts, PlantedBug::kTimeoutAbortsNothing)) return {"transactions"};
+  return {"records"};
+}
+
 /// True when it was found.
 bool hunt_one(std::string_view name, std::uint64_t seeds, const ChaosOptions& base) {
   const auto started = std::chrono::steady_clock::now();
   for (std::uint64_t tried = 0; tried < seeds; ++tried) {
     ChaosOptions options = base;
-    options.compaction = is_among(name, PlantedBug::kCleanerClosesGaps, PlantedBug::kCleanerForgetsProducers);
-    options.transactions = is_among(name, PlantedBug::kDelayedRequestCounts, PlantedBug::kTimeoutAbortsNothing);
+    if (options.workloads.empty()) options.workloads = workloads_for(name);
     options.seed = base.seed + (first_of(name) + tried) % seeds;
     const ChaosReport report = run_chaos(options);
     if (report.wrong.empty()) continue;

@@ -75,6 +75,7 @@ void Invariants::check_after(const io::SimLoop& loop) {
 }
 
 void Invariants::check_node(const SimNode& node) {
+  if (!node.takes_clients()) return;  // it closes its stores
   ++looks_;
   const std::size_t recent = note_view(node.id(), node.view()) ? kRecentInNewView : kRecent;
   // A wiped node that is not taken in again yet has nothing to do with what the metadata says of its former disk.
@@ -128,7 +129,8 @@ bool Invariants::note_view(NodeId node, const metadata::ViewPtr& view) {
   newest_ = view;
   topics_.clear();
   for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) topics_.push_back(topic);
+    for (const auto& [name, topic] : bucket.partitions) {
+ if (!restored_.contains(name)) topics_.push_back(topic); }
   }
   return true;
 }
@@ -141,7 +143,8 @@ void Invariants::check_view(const metadata::View& view) {
     return;
   }
   for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) check_topic(view, *topic);
+    for (const auto& [name, topic] : bucket.partitions) {
+ if (!restored_.contains(name)) check_topic(view, *topic); }
   }
 }
 

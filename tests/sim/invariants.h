@@ -8,6 +8,7 @@
 #include <string>
 #include <tuple>
 #include <vector>
+#include <set>
 
 #include "tests/sim/history.h"
 #include "tests/sim/promises.h"
@@ -39,6 +40,8 @@ class Invariants {
   ClientEvents events();
   /// Disks are lost on purpose, with the only copies of records.
   void expect_losses() { history_.expect_losses(); }
+  /// A topic of this name may come from the bucket, with records that nobody was seen to write to it.
+  void expect_restored(const std::string& topic) { restored_.insert(topic); }
   /// From now on, or no longer: nothing fails, comes or goes, and no topic has retention. So a segment is sealed only
   /// when it has so many records that the next batch does not fit (R1).
   void expect_health(std::optional<std::uint64_t> full_at) { full_at_ = full_at; }
@@ -91,6 +94,7 @@ class Invariants {
   std::function<void(const leader::PartitionLeader&)> also_check_;
   std::string violation_;
   std::uint64_t looks_ = 0;
+  std::set<std::string> restored_;
   std::optional<std::uint64_t> full_at_;
   std::map<storage::SegmentKey, Sealed> sealed_;
   std::map<metadata::Version, std::uint64_t> digests_;                  // of the cluster state, by version

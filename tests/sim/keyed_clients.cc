@@ -33,6 +33,7 @@ io::Flow<Result<T>> KeyedClients::call_any_node(io::Duration timeout, auto ask) 
     SimNode& node = *cluster_.node(up[loop_.random() % up.size()]);
     // On the node's own loop, so that a paused node does nothing.
     node.loop().post([&node, &loop = loop_, ask, done] {
+      if (!node.takes_clients()) return;
       ask(node,
           [&loop, done](std::vector<Result<T>> results) { loop.post([done, results] { done(results.front()); }); });
     });
@@ -61,7 +62,7 @@ void KeyedClients::start() {
 }
 
 bool KeyedClients::stop() {
-  stopping_ = true;
+  begin_nothing_new();
   return cluster_.world().run_until([&] { return std::ranges::none_of(flows_, &io::RunningFlow::in_flight); }, 120s);
 }
 
@@ -87,6 +88,7 @@ io::Flow<> KeyedClients::produce(std::uint64_t number) {
     const std::string batch = compressed_batch(builder.finish(Offset(0)), codec);
     const Offset first = co_await write(batch);
     for (std::size_t i = 0; i < records.size(); ++i) log_[first + i] = records[i];
+    acknowledged_ms_[first] = loop_.wall_ms();
     stamp.sequence += static_cast<std::uint32_t>(records.size());
     co_await io::delay(loop_, 100ms);
     if (number != 0) continue;
@@ -127,7 +129,7 @@ io::Flow<> KeyedClients::scan(io::Duration pause) {
     const auto part = co_await call_any_node<broker::PartitionReader::Part>(300ms, read);
     if (!part) continue;
     for (const SharedBytes& batch : part->batches) {
-      if (const Status taken = take(batch, scan); !taken) wrong_ = "K1: " + taken.error().message();
+      if (const Status taken = scan.take(batch); !taken) wrong_ = "K1: " + taken.error().message();
     }
     // A node that lags reports an old end. A newer record that has replaced one may lie past that.
     at_end = scan.end >= part->end && (log_.empty() || scan.end > log_.rbegin()->first);
@@ -137,23 +139,6 @@ io::Flow<> KeyedClients::scan(io::Duration pause) {
   scan.time = loop_.now() - began;
   delivered_ += scan.records.size();
   scans_.push_back(std::move(scan));
-}
-
-Status KeyedClients::take(const SharedBytes& batch, Scan& scan) {
-  WALRUS_ASSIGN(const storage::BatchHeader header, storage::check_batch(batch.view()));
-  if (header.base_offset > scan.end) return fail(ErrorCode::kGap);
-  storage::DecompressionBudget budget;
-  WALRUS_ASSIGN(const SharedBytes plain, storage::plain(batch, budget));
-  for (storage::BatchReader reader(plain.view());;) {
-    WALRUS_ASSIGN(const auto view, reader.next());
-    if (!view) break;
-    if (view->offset < scan.end) continue;
-    scan.records[view->offset] = {.key = std::optional<std::string>(view->key),
-                                  .value = view->null_value ? std::nullopt : std::optional<std::string>(view->value),
-                                  .timestamp_ms = view->timestamp_ms};
-  }
-  scan.end = header.end_offset();
-  return {};
 }
 
 KeyedClients::Records KeyedClients::table_of(const Records& records, Offset end) {
@@ -194,6 +179,16 @@ std::string KeyedClients::check() const {
     if (std::string wrong = check_scan(scan); !wrong.empty()) return wrong;
   }
   return {};
+}
+
+std::string KeyedClients::check_restored(SimCluster& restored, std::int64_t since_ms) const {
+  const Result<TopicScan> scan = scan_topic(restored, kKeyedTopic);
+  if (!scan) return "B1: " + scan.error().message();
+  for (auto beyond = acknowledged_ms_.lower_bound(scan->end); beyond != acknowledged_ms_.end(); ++beyond) {
+    if (beyond->second < since_ms) return fmt::format("B1: a restored table lacks the batch at {}", beyond->first);
+  }
+  const std::string wrong = check_scan({*scan});
+  return wrong.empty() ? "" : "B1: in a restored cluster, " + wrong;
 }
 
 std::string KeyedClients::obsolete_record() {

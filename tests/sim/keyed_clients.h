@@ -11,6 +11,7 @@
 
 #include "io/flow.h"
 #include "tests/sim/sim_cluster.h"
+#include "tests/sim/topic_scan.h"
 
 namespace walrus::sim {
 
@@ -22,10 +23,13 @@ class KeyedClients {
 
   bool create_topic();
   void start();
+  void begin_nothing_new() { stopping_ = true; }
   /// Producers complete the batch that they have begun; false when one cannot.
   bool stop();
   /// The first violation by what any reader got; empty when there is none. REQUIRES: stop().
   std::string check() const;
+  /// The same for the topic in a restored cluster, which has all that was acknowledged before `since_ms`.
+  std::string check_restored(SimCluster& restored, std::int64_t since_ms) const;
   /// Reads the topic once more. Names a record that compaction has yet to remove; empty when there is none.
   std::string obsolete_record();
 
@@ -33,16 +37,9 @@ class KeyedClients {
   std::uint64_t delivered() const { return delivered_; }
 
  private:
-  struct Record {
-    std::optional<std::string> key;
-    std::optional<std::string> value;
-    std::int64_t timestamp_ms = 0;
-    friend bool operator==(const Record&, const Record&) = default;
-  };
-  using Records = std::map<Offset, Record>;
-  struct Scan {
-    Records records = {};
-    Offset end = {};
+  using Record = TopicScan::Record;
+  using Records = TopicScan::Records;
+  struct Scan : TopicScan {
     io::Duration time{0};
   };
 
@@ -51,7 +48,6 @@ class KeyedClients {
   io::Flow<Offset> write(std::string batch);
   io::Flow<> scan_repeatedly(io::Duration pause);
   io::Flow<> scan(io::Duration pause);
-  Status take(const SharedBytes& batch, Scan& scan);
   std::string check_scan(const Scan& scan) const;
   /// Of the records before `end`: those without a key, and the newest of each key that is not deleted.
   static Records table_of(const Records& records, Offset end);
@@ -62,6 +58,7 @@ class KeyedClients {
   SimCluster& cluster_;
   io::Loop& loop_;
   Records log_;
+  std::map<Offset, std::int64_t> acknowledged_ms_;  // by the first offset of each batch
   std::vector<Scan> scans_;
   std::string wrong_;
   std::int64_t drawn_ = 0;

@@ -3,6 +3,7 @@
 
 #include <CLI/CLI.hpp>
 #include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <chrono>
 #include <fstream>
@@ -14,6 +15,7 @@
 #include "tests/sim/hunt.h"
 #include "tests/sim/scenarios.h"
 #include "tests/sim/shrink.h"
+#include "tests/sim/workloads/workload.h"
 
 namespace {
 
@@ -38,11 +40,10 @@ void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t
   fmt::print("  of {} faults it takes these {}, on {} nodes:\n", all.size(), needed.size(),
              walrus::sim::nodes_of(options));
   for (const auto& fault : needed) fmt::print("    {}\n", walrus::sim::describe(fault));
-  fmt::print("  repeat: walrus-sim --seed {} --nodes {} --time {} --verbose{}{}\n", options.seed, options.nodes,
-             seconds_of(options.duration), options.compaction ? " --compaction" : "",
-             options.transactions ? " --transactions"
-             : options.groups     ? " --groups"
-                                  : "");
+  std::vector<std::string_view> workloads;
+  for (const auto* kind : walrus::sim::workloads_of(options)) workloads.push_back(kind->name);
+  fmt::print("  repeat: walrus-sim --seed {} --nodes {} --time {} --workloads {} --verbose\n", options.seed,
+             options.nodes, seconds_of(options.duration), fmt::join(workloads, ","));
   std::fflush(stdout);
 }
 
@@ -51,6 +52,7 @@ int run(std::uint64_t seeds, const ChaosOptions& base, std::size_t shrink_runs) 
   std::uint64_t red = 0;
   std::uint64_t faults = 0;
   std::uint64_t acknowledged = 0;
+  std::uint64_t restores = 0;
   std::uint64_t steps = 0;
   double hours = 0;
   for (std::uint64_t i = 0; i < seeds; ++i) {
@@ -60,6 +62,7 @@ int run(std::uint64_t seeds, const ChaosOptions& base, std::size_t shrink_runs) 
     hours += std::chrono::duration<double, std::ratio<3600>>(report.virtual_time).count();
     faults += report.faults;
     acknowledged += report.acknowledged;
+    restores += report.restores;
     steps += report.tasks;
     if (report.wrong.empty()) continue;
     ++red;
@@ -67,8 +70,8 @@ int run(std::uint64_t seeds, const ChaosOptions& base, std::size_t shrink_runs) 
   }
   const double minutes =
       std::chrono::duration<double, std::ratio<60>>(std::chrono::steady_clock::now() - started).count();
-  fmt::print("{} seeds, {} red, {} faults, {} records, {} steps, {:.2f} virtual hours, {:.1f} seeds per minute\n",
-             seeds, red, faults, acknowledged, steps, hours, static_cast<double>(seeds) / minutes);
+  fmt::print("{} seeds, {} red, {} faults, {} records, {} restores, {} steps, {:.2f} virtual hours, {:.1f} seeds per minute\n",
+             seeds, red, faults, acknowledged, restores, steps, hours, static_cast<double>(seeds) / minutes);
   return red == 0 ? 0 : 1;
 }
 
@@ -138,13 +141,21 @@ int main(int argc, char** argv) {
   app.add_option("--scenario", told.scenario,
                  "instead of random faults the story of this name (F1 to F27), or all of them");
   app.add_option("--trace", told.trace, "one seed only; every message and fault goes to this file");
-  app.add_flag("--compaction", options.compaction, "the clients of a compacted topic in place of the usual ones")
-      ->excludes("--trace", "--scenario");
-  app.add_flag("--transactions", options.transactions, "transactional clients in place of the usual ones")
-      ->excludes("--trace", "--scenario", "--compaction");
-  app.add_flag("--groups", options.groups,
-               "a consumer group of KIP-848 and a share group in place of the usual clients")
-      ->excludes("--trace", "--scenario", "--compaction", "--transactions");
+  std::vector<std::string> workloads = {"all"};
+  std::string footer = "Workloads:";
+  for (const walrus::sim::WorkloadKind& kind : walrus::sim::workload_kinds()) {
+    workloads.emplace_back(kind.name);
+    footer += fmt::format("\n  {:<17}{}", kind.name, kind.what);
+  }
+  app.footer(footer);
+  app.add_option("--workloads", options.workloads, "names with commas between them, or all; default: by the seed")
+      ->delimiter(',')
+      ->check(CLI::IsMember(workloads).description(""));
+  for (const std::string name : {"compaction", "transactions"}) {
+    app.add_flag_callback("--" + name, [&options, name] { options.workloads.push_back(name); }, "adds this workload");
+  }
+  const auto add_groups = [&] { options.workloads.insert(options.workloads.end(), {"consumer-groups", "share-groups"}); };
+  app.add_flag_callback("--groups", add_groups, "adds the workloads consumer-groups and share-groups");
   app.add_option("--shrink", told.shrink_runs, "runs in which to find the faults that a red seed takes")
       ->capture_default_str();
   app.add_option("--planted-bug", told.bug, "run with a bug that walrus-sim-planted contains on purpose")

@@ -13,6 +13,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto kRestartRetry = 200ms;
+constexpr auto kStopPoll = 20ms;
 constexpr auto kWipeRetry = 100ms;
 constexpr io::Duration kUsualDelay[] = {100us, 2ms};
 constexpr io::Duration kCloggedDelay[] = {50ms, 500ms};
@@ -80,6 +81,12 @@ void Nemesis::begin(const Fault& fault) {
     case FaultKind::kWipe:
       harm_disk(fault);
       break;
+    case FaultKind::kUpgrade:
+      cluster_.upgrade(fault.node);
+      [[fallthrough]];
+    case FaultKind::kCleanStop:
+      stop_cleanly(fault.node, fault.lasts);
+      break;
     case FaultKind::kPowerCutAll:
       for (const NodeId node : cluster_.ids()) harm_node(FaultKind::kPowerCut, node, fault);
       break;
@@ -113,6 +120,19 @@ void Nemesis::harm_node(FaultKind kind, NodeId node, const Fault& fault) {
 void Nemesis::power_cut(NodeId node, std::uint64_t choice) {
   const auto& models = io::kAllCrashModels;
   cluster_.cut_power(node, models[choice % std::size(models)]);
+}
+
+void Nemesis::stop_cleanly(NodeId node, io::Duration lasts) {
+  if (!cluster_.is_up(node) || cluster_.node(node)->is_stopping()) return;
+  cluster_.node(node)->stop();
+  await_stop(node, lasts);
+}
+
+void Nemesis::await_stop(NodeId node, io::Duration lasts) {
+  if (!cluster_.is_up(node) || !cluster_.node(node)->is_stopping()) return;  // another fault has ended it
+  if (!cluster_.node(node)->has_stopped()) return later(kStopPoll, [this, node, lasts] { await_stop(node, lasts); });
+  cluster_.kill_process(node);
+  later(lasts, [this, node] { start_again(node); });
 }
 
 void Nemesis::start_again(NodeId node) {
@@ -208,7 +228,7 @@ void Nemesis::heal() {
     disk.set_latency(kUsualLatency[0], kUsualLatency[1]);
     disk.set_capacity(std::numeric_limits<std::uint64_t>::max());
     cluster_.resume(node);
-    if (poisoned_.contains(node) && cluster_.is_up(node)) cluster_.kill_process(node);
+    if (cluster_.is_up(node) && (poisoned_.contains(node) || cluster_.node(node)->is_stopping())) cluster_.kill_process(node);
     if (!cluster_.is_up(node)) cluster_.restart(node);
   }
 }

@@ -39,6 +39,8 @@ class Nemesis {
   void power_cut(NodeId node, std::uint64_t choice);
   void isolate(NodeId node, io::Duration lasts);
   void cut(NodeId from, NodeId to, io::Duration lasts);
+  void stop_cleanly(NodeId node, io::Duration lasts);
+  void await_stop(NodeId node, io::Duration lasts);
   void start_again(NodeId node);
 
   struct Armed {

@@ -18,7 +18,8 @@ SimCluster::SimCluster(const SimClusterOptions& options)
 }
 
 SimCluster::~SimCluster() {
-  for (const NodeId id : up()) kill_process(id);
+  for (const NodeId id : ids()) {
+ if (is_up(id)) kill_process(id); }
 }
 
 Uuid SimCluster::disk_id(NodeId node) const {
@@ -37,6 +38,7 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .fsync = options_.fsync,
                          .may_be_damaged = rotten_.contains(id),
                          .newer_version = newer_.contains(id),
+ .known_level = newer_.contains(id) ? metadata::kKnownLevel : options_.level,
                          .clock_ahead = clocks_ahead_.contains(id) ? clocks_ahead_.at(id) : io::Duration(0),
                          .bucket = options_.bucket,
                          .bucket_keep = options_.bucket_keep,
@@ -170,7 +172,7 @@ std::vector<NodeId> SimCluster::ids() const {
 std::vector<NodeId> SimCluster::up() const {
   std::vector<NodeId> result;
   for (const auto& [id, node] : nodes_) {
-    if (!node->refused()) result.push_back(id);
+    if (takes_clients(id)) result.push_back(id);
   }
   return result;
 }
@@ -226,7 +228,7 @@ std::string SimCluster::missing_copy() const {
     for (const auto& [name, topic] : bucket.partitions) {
       const std::size_t wanted = std::min<std::size_t>(topic->topic->replicas_wanted, nodes);
       for (const metadata::SegmentInfo& segment : topic->segments) {
-        if (!segment.sealed() || segment.replicas.size() >= wanted) continue;
+        if (!segment.sealed() || segment.remote() || segment.replicas.size() >= wanted) continue;
         std::string holders;
         for (const NodeId holder : segment.replicas) holders += " " + std::to_string(holder.value());
         return name + " segment " + std::to_string(segment.id.value()) + " of " + std::to_string(wanted) +
@@ -293,10 +295,10 @@ std::string SimCluster::surplus_copy() const {
         const auto copies = node->copies(name, topic->id);
         for (const storage::SegmentKey& key : copies.value_or(std::vector<storage::SegmentKey>())) {
           const metadata::SegmentInfo* segment = topic->find(key.segment);
-          const bool useless = segment != nullptr && segment->sealed() && !segment->has_replica(id);
-          const storage::Segment* open = useless ? node->replica(*topic, key.segment) : nullptr;
+          const bool surplus = segment != nullptr && segment->sealed() && !segment->has_replica(id);
+          const storage::Segment* open = surplus ? node->replica(*topic, key.segment) : nullptr;
           const bool empty = open != nullptr && open->end() == open->base();  // looked for, and not there
-          if (useless && !empty && metadata::enough_holders(*view, *topic, *segment)) {
+          if (surplus && !empty && (segment->evicted || metadata::enough_holders(*view, *topic, *segment))) {
             return "node " + std::to_string(id.value()) + " still has a copy of " + name + " segment " +
                    std::to_string(key.segment.value());
           }

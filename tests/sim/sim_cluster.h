@@ -20,6 +20,7 @@ struct SimClusterOptions {
   object_store::SimBucket* bucket = nullptr;
   io::Duration bucket_keep{0};
   io::Duration backup_interval = std::chrono::seconds(1);
+  std::uint32_t level = metadata::kKnownLevel;  ///< the highest that a node knows before its upgrade()
 };
 
 class SimCluster {
@@ -63,6 +64,7 @@ class SimCluster {
     if (is_up(node)) nodes_.at(node)->loop().resume();
   }
   bool is_up(NodeId node) const { return nodes_.contains(node) && !nodes_.at(node)->refused(); }
+  bool takes_clients(NodeId node) const { return is_up(node) && nodes_.at(node)->takes_clients(); }
   /// Of the disk that the node has, or had when it was last up: another one after wipe().
   Uuid disk_id(NodeId node) const;
 
@@ -70,6 +72,7 @@ class SimCluster {
   /// The one that runs on this loop and is up; null for the environment's.
   SimNode* node_on(const io::SimLoop& loop) const;
   std::vector<NodeId> ids() const;
+  /// Those that take clients.
   std::vector<NodeId> up() const;
   /// The newest view that a node has.
   metadata::ViewPtr newest_view() const;
@@ -87,6 +90,7 @@ class SimCluster {
 
   io::SimWorld& world() { return world_; }
   io::SimNetwork& network() { return network_; }
+  object_store::SimBucket* bucket() const { return options_.bucket; }  ///< may be null
   io::SimDisk& disk(NodeId id) { return *disks_.at(id); }
 
  private:

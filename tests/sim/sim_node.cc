@@ -96,10 +96,14 @@ void SimNode::stop() {
 
 io::Flow<> SimNode::stop_cleanly() {
   const auto end = [this] {
+    takes_clients_ = false;
     stopped_ = true;
     loop_.stop();
   };
   const io::Timer watchdog = loop_.after(node_->stop_timeout(), end);
+  const auto close_clients = [this](io::TimePoint) -> io::Flow<> {
+ takes_clients_ = false;
+ co_return; };
   const auto close_peers = [this]() -> io::Flow<> {
     for (Shard& shard : shards_) {
       shard.transport->set_handler([](NodeId, const io::Message&, io::Reply reply) {
@@ -108,7 +112,7 @@ io::Flow<> SimNode::stop_cleanly() {
     }
     co_return;
   };
-  co_await node_->stop({.close_peers = close_peers});
+  co_await node_->stop({.close_clients = close_clients, .close_peers = close_peers});
   end();
 }
 

@@ -84,6 +84,8 @@ class SimNode {
   /// Begins a whole clean stop. The process may end once has_stopped().
   void stop();
   bool is_stopping() const { return stopping_; }
+  /// False from the moment of a clean stop at which walrusd closes the connections of clients.
+  bool takes_clients() const { return takes_clients_; }
   bool has_stopped() const { return stopped_; }
   NodeId id() const { return options_.id; }
   metadata::ViewPtr view() const { return node_->view(); }
@@ -137,6 +139,7 @@ class SimNode {
   std::vector<Shard> shards_;
   io::RunningFlow stop_;
   bool stopping_ = false;
+  bool takes_clients_ = true;
   bool stopped_ = false;
   bool refused_ = false;
   bool asked_ = false;

@@ -1,8 +1,6 @@
 // Requests of the text protocol to a simulated node, and their replies as text.
 #pragma once
 
-#include <gtest/gtest.h>
-
 #include <optional>
 #include <string>
 #include <vector>
@@ -10,6 +8,7 @@
 #include "protocol/record.h"
 #include "protocol/text.h"
 #include "tests/sim/sim_cluster.h"
+#include "base/assert.h"
 
 namespace walrus::sim {
 
@@ -26,7 +25,7 @@ struct Sink : text::ReplySink {
 
 inline std::shared_ptr<Sink> submit(SimCluster& cluster, NodeId node, const std::string& text) {
   const auto request = protocol::parse_request(text);
-  EXPECT_TRUE(request) << text;
+  WALRUS_ASSERT(request.has_value(), text);
   auto sink = std::make_shared<Sink>();
   cluster.node(node)->requests().submit(*request, sink, 0);
   cluster.node(node)->requests().flush();

@@ -69,7 +69,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
     if (producer_) note(Fate::kUnknown);
   }
 
-  void make_payload() { payload_ = fmt::format("{}:{}", *producer_, number_++); }
+  void make_payload() { payload_ = fmt::format("{}:{}", *producer_, number_++) + std::string(workload_.options_.padding, ' '); }
   const std::string& payload() const { return payload_; }
   const Topic& topic() const { return topic_; }
   TopicClients& workload() { return workload_; }
@@ -135,7 +135,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
       workload_.last_acknowledged_ = payload_;
       workload_.events_.acknowledged(topic_.name, payload_, offset);
     }
-    topic_.sent[*producer_].push_back({payload_, fate, offset});
+    topic_.sent[*producer_].push_back({payload_, fate, offset, loop().wall_ms()});
     ++(fate == Fate::kAcknowledged ? workload_.acknowledged_
        : fate == Fate::kUnknown    ? workload_.unknown_
                                    : workload_.refused_);
@@ -161,7 +161,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
 class TopicClients::IdempotentClient : public Client {
  public:
   IdempotentClient(TopicClients& workload, Topic& topic, std::size_t producer)
-      : Client(workload, topic, producer), name_(fmt::format("producer-{}", producer)) {}
+      : Client(workload, topic, producer), name_(fmt::format("producer-{}-{}", topic.name, producer)) {}
 
   void end() override {
     if (pending_) note(Fate::kUnknown);
@@ -279,9 +279,9 @@ class TopicClients::WaitingClient : public Client {
   }
 };
 
-TopicClients::TopicClients(SimCluster& cluster, TopicClientsOptions options) : cluster_(cluster), options_(options) {
+TopicClients::TopicClients(SimCluster& cluster, TopicClientsOptions options) : cluster_(cluster), options_(std::move(options)) {
   for (std::size_t i = 0; i < options_.topics; ++i) {
-    topics_.push_back({.name = fmt::format("topic-{}", i)});
+    topics_.push_back({.name = fmt::format("{}-{}", options_.name, i)});
   }
 }
 
@@ -331,9 +331,14 @@ void TopicClients::start(ClientEvents events) {
   for (const auto& client : clients_) client->next();
 }
 
+void TopicClients::begin_nothing_new() {
+  if (std::exchange(running_, false)) stopped_ = cluster_.world().now();
+}
+
 void TopicClients::stop() {
-  running_ = false;
-  cluster_.world().run_for(std::max<io::Duration>(options_.patience, 15s) + 1s);
+  begin_nothing_new();
+  const io::TimePoint quiet = stopped_ + std::max<io::Duration>(options_.patience, 15s) + 1s;
+  if (quiet > cluster_.world().now()) cluster_.world().run_for(quiet - cluster_.world().now());
   for (const auto& client : clients_) client->end();
 }
 
@@ -348,87 +353,6 @@ io::TimePoint TopicClients::oldest_progress() const {
   return std::ranges::min_element(topics_.begin(), topics_.begin() + static_cast<std::ptrdiff_t>(written), {},
                                   &Topic::progress)
       ->progress;
-}
-
-Result<std::vector<std::string>> TopicClients::read_log(const std::string& name) {
-  SimNode* any = cluster_.node(cluster_.up().front());
-  const metadata::PartitionPtr topic = any->view()->find_partition(name);
-  if (!topic) return fail(ErrorCode::kTopicNotFound, name);
-  const auto known = std::ranges::find(topics_, name, &Topic::name);
-  std::vector<std::string> log = known != topics_.end() ? known->trimmed : std::vector<std::string>();
-  Offset next(log.size());
-  if (topic->start() != next) return fail(ErrorCode::kCorrupt, "what was trimmed is not what should be");
-  for (const metadata::SegmentInfo& segment : topic->segments) {
-    if (segment.base != next) return fail(ErrorCode::kCorrupt, "I6: a gap between segments");
-    std::optional<std::vector<std::string>> content;
-    for (const NodeId holder : segment.replicas) {
-      if (!segment.sealed() && holder != segment.leader) continue;
-      WALRUS_ASSIGN(auto payloads, cluster_.node(holder)->read_segment(*topic, segment, cluster_.world()));
-      if (content && *content != payloads) return fail(ErrorCode::kCorrupt, "I4: two copies of a segment differ");
-      content = std::move(payloads);
-    }
-    if (!content) return fail(ErrorCode::kCorrupt, "I1: nobody has a segment any more");
-    next = segment.base + content->size();
-    std::ranges::move(*content, std::back_inserter(log));
-  }
-  return log;
-}
-
-Status TopicClients::expect_trim(const std::string& name, Offset before) {
-  WALRUS_ASSIGN(auto log, read_log(name));
-  if (log.size() < before.value()) return fail(ErrorCode::kInvalidArgument, "so much is not there");
-  log.resize(before.value());
-  std::ranges::find(topics_, name, &Topic::name)->trimmed = std::move(log);
-  return {};
-}
-
-std::string TopicClients::check() {
-  if (!fault_.empty()) return fault_;
-  for (const Topic& topic : topics_) {
-    if (std::string wrong = check_topic(topic); !wrong.empty()) return topic.name + ": " + wrong;
-  }
-  return {};
-}
-
-std::string TopicClients::check_topic(const Topic& topic) {
-  const auto log = read_log(topic.name);
-  if (!log) return log.error().message();
-  std::map<std::string, std::size_t> places;
-  for (std::size_t i = 0; i < log->size(); ++i) {
-    if (!places.emplace((*log)[i], i).second) return fmt::format("I10: {} is there twice", (*log)[i]);
-  }
-  std::set<std::string> known;
-  for (const auto& [producer, records] : topic.sent) {
-    std::size_t last = 0;
-    bool first = true;
-    for (const Record& record : records) {
-      known.insert(record.payload);
-      const auto place = places.find(record.payload);
-      if (place == places.end()) {
-        if (record.fate == Fate::kAcknowledged) {
-          return fmt::format("I1: {} was acknowledged and is lost", record.payload);
-        }
-        continue;
-      }
-      if (record.offset && place->second != *record.offset) {
-        return fmt::format("I4: {} was acknowledged at {} and stands at {}", record.payload, *record.offset,
-                           place->second);
-      }
-      if (record.fate == Fate::kRefused) return fmt::format("{} was refused and is there", record.payload);
-      // A record of unknown fate may still have been on its way when the next one was sent through another node.
-      if (record.fate != Fate::kAcknowledged) continue;
-      if (!first && place->second < last) return fmt::format("order: {} stands before its predecessor", record.payload);
-      last = place->second;
-      first = false;
-    }
-  }
-  for (const std::string& payload : *log) {
-    if (!known.contains(payload)) return fmt::format("{} was never sent", payload);
-  }
-  for (const std::string& payload : topic.taken) {
-    if (!places.contains(payload)) return fmt::format("I4: {} was read and is not there", payload);
-  }
-  return {};
 }
 
 }  // namespace walrus::sim

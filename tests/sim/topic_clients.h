@@ -24,6 +24,8 @@ struct TopicClientsOptions {
   /// After so long without an answer a client gives up on its request. The default is longer than any bound of the
   /// product: that nothing hangs is part of what is checked.
   io::Duration patience = std::chrono::seconds(15);
+  std::string name = "topic";  ///< of the topics, before their numbers
+  std::size_t padding = 0;     ///< bytes after each record's text
 };
 
 /// What clients hear, when they hear it.
@@ -49,10 +51,11 @@ class TopicClients {
   /// How long each client waits after an answer before its next request.
   void set_pause(io::Duration pause) { pause_ = pause; }
   static constexpr io::Duration kUsualPause = std::chrono::milliseconds(5);
+  void begin_nothing_new();
   /// No new requests; what is in flight is given its time.
   void stop();
 
-  /// The records of a topic, from its segments' copies, which must be equal; in front of them those that expect_trim()
+  /// The records of a topic, from its segments' copies, which must be equal, or from the bucket; in front of them those that expect_trim()
   /// has kept.
   Result<std::vector<std::string>> read_log(const std::string& name);
   /// What lies before this offset, where a segment begins, is about to be trimmed: keeps it, to judge what clients
@@ -61,6 +64,8 @@ class TopicClients {
 
   /// What is wrong with the log as it is now, in words; empty when nothing is. All nodes must be up.
   std::string check();
+  /// A restored cluster has a prefix of each topic, with all that was acknowledged before `since_ms`. After check().
+  std::string check_restored(SimCluster& restored, std::int64_t since_ms);
 
   std::vector<std::string> topics() const;
   std::uint64_t acknowledged() const { return acknowledged_; }
@@ -84,6 +89,7 @@ class TopicClients {
     std::string payload;
     Fate fate;
     std::optional<std::uint64_t> offset;  // that was told
+    std::int64_t known_ms = 0;  // when its fate was
   };
   struct Topic {
     std::string name;
@@ -91,10 +97,13 @@ class TopicClients {
     std::vector<std::string> taken;
     io::TimePoint progress;
     std::vector<std::string> trimmed = {};
+    std::vector<std::string> log = {};  // as check() has read it
   };
 
   bool register_topic(const std::string& name);
-  std::string check_topic(const Topic& topic);
+  /// Empty if no node holds it any more.
+  Result<std::optional<std::vector<std::string>>> read_copies(const std::string& name, SegmentId id);
+  std::string check_topic(Topic& topic);
 
   SimCluster& cluster_;
   const TopicClientsOptions options_;
@@ -103,6 +112,7 @@ class TopicClients {
   std::vector<std::shared_ptr<Client>> clients_;
   std::string fault_;  // that a client has met
   bool running_ = false;
+  io::TimePoint stopped_;
   io::Duration pause_ = kUsualPause;
   std::uint64_t acknowledged_ = 0;
   std::string last_acknowledged_;

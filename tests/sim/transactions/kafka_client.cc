@@ -24,6 +24,7 @@ struct KafkaClient::Connection : std::enable_shared_from_this<Connection> {
       self->environment.post([done, body] { done(body); });
     };
     node_loop.post([self, request, respond] {
+      if (!self->node.takes_clients()) return;
       self->caller.connection = self;
       kafka::handle_request(self->node.kafka(), self->caller, {.key = request.key, .version = request.version},
                             request.body, respond, nullptr);

@@ -96,6 +96,23 @@ bool Ledger::has_all(const std::string& topic, const Records& records) {
   });
 }
 
+void Ledger::restored(const std::map<std::string, Records>& topics, std::set<Number> due) {
+  for (const auto& [topic, records] : topics) {
+    for (const auto& [offset, value] : records) {
+      delivered(topic, offset, value);
+      due.insert(transaction_of(value));
+    }
+  }
+  due.erase(kPlain);
+  for (const auto& [topic, records] : topics) {
+    const Topic& known = topics_[topic];
+    for (const auto& [offset, record] : known.records) {
+      if (!due.contains(record.transaction) || records.contains(offset) || replaced(known, offset)) continue;
+      found(fmt::format("B1: a restored cluster lacks {}:{} of transaction {}", topic, offset, record.transaction));
+    }
+  }
+}
+
 void Ledger::marker(const std::string& topic, std::int64_t offset, const storage::Marker& marker,
                     std::optional<Number> closed) {
   if (topics_[topic].markers.try_emplace({marker.producer, marker.serial}, offset).first->second != offset) {

@@ -53,6 +53,9 @@ class Ledger {
   void stable_offset(std::int64_t offset, const std::set<Number>& before);
   /// Whether `records` has all that are known to be committed, except those that compaction may have removed.
   bool has_all(const std::string& topic, const Records& records);
+  /// These are the committed records of a restored cluster, by topic. Each transaction has to be there whole or not at
+  /// all, and those that are `due` have to be there.
+  void restored(const std::map<std::string, Records>& topics, std::set<Number> due);
 
   std::vector<std::string> groups() const;
   std::uint64_t count(bool committed) const;

@@ -4,7 +4,7 @@
 
 #include "kafka/messages/groups.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
-#include "tests/sim/transactions/chaos.h"
+#include "tests/sim/chaos.h"
 #include "tests/sim/transactions/story.h"
 
 namespace walrus::sim {
@@ -395,8 +395,8 @@ INSTANTIATE_TEST_SUITE_P(Sim, UndisturbedStory, in_both_protocols(kNone), story_
 
 TEST(TransactionSim, TransactionsAreAtomicUnderFaultsOfAllKinds) {
   for (const std::uint64_t seed : {1, 6}) {
-    const ChaosReport report = run_transaction_chaos({.seed = seed, .duration = 15s});
-    EXPECT_EQ(report.wrong, "") << "walrus-sim --transactions --time 15 --seed " << seed;
+    const ChaosReport report = run_chaos({.seed = seed, .duration = 15s, .workloads = {"transactions"}});
+    EXPECT_EQ(report.wrong, "") << "walrus-sim --workloads transactions --time 15 --seed " << seed;
     EXPECT_GT(report.acknowledged, 10U);
     EXPECT_GT(report.refused, 10U);
     EXPECT_GT(report.delivered, 0U);

@@ -25,6 +25,7 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
   static bool has_one_node() { return std::get<1>(GetParam()) == Disturbance::kRestartOfOnlyNode; }
 
   void SetUp() override {
+    ASSERT_TRUE(cluster_.form());
     ASSERT_TRUE(bed_.start()) << bed_.violation();
     ASSERT_EQ(bed_.await(producer_.init()), KafkaError::kNone);
   }
@@ -128,9 +129,10 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
     restart(lost);
   }
 
-  Testbed bed_{
+  SimCluster cluster_{
       {.seed = seed(), .nodes = has_one_node() ? 1U : 3U, .shards = 1, .replication_factor = has_one_node() ? 1U : 3U}};
-  SimCluster& cluster_ = bed_.cluster;
+  Invariants invariants_{cluster_};
+  Testbed bed_{cluster_, invariants_};
   TransactionalProducer producer_{cluster_, bed_.ledger, "id", protocol()};
   TransactionalProducer successor_{cluster_, bed_.ledger, "id", protocol()};
   KafkaClient& client_ = producer_.client();

@@ -9,7 +9,6 @@ namespace walrus::sim {
 using namespace std::chrono_literals;
 
 bool Testbed::start() {
-  if (!cluster.form()) return false;
   until([this] { return cluster.newest_view()->level() >= metadata::kTransactionsLevel; }, "the level of transactions");
   invariants.watch();
   invariants.also_check([this](const leader::PartitionLeader& leader) { check_leader(leader); });

@@ -1,4 +1,4 @@
-// A simulated cluster whose transactions are watched: what random runs (chaos.h) and the stories have in common.
+// Watches the transactions of a simulated cluster: what random runs (workloads/) and the stories have in common.
 #pragma once
 
 #include <set>
@@ -12,9 +12,9 @@ namespace walrus::sim {
 
 class Testbed {
  public:
-  explicit Testbed(const SimClusterOptions& options) : cluster(options) {}
+  Testbed(SimCluster& watched, Invariants& its_invariants) : cluster(watched), invariants(its_invariants) {}
 
-  /// Forms the cluster, and creates kInputTopic.
+  /// Creates kInputTopic. REQUIRES: the cluster is formed.
   bool start();
   /// With one partition.
   void create_topic(const std::string& name, bool compacted);
@@ -42,9 +42,9 @@ class Testbed {
   bool has_abort_tree(std::string_view topic) const;
   io::Flow<> sleep(io::Duration time) { return io::delay(cluster.world().environment(), time); }
 
-  SimCluster cluster;
+  SimCluster& cluster;
+  Invariants& invariants;
   Ledger ledger;
-  Invariants invariants{cluster};
   std::set<std::string> topics;
 
  private:

@@ -1,12 +1,12 @@
-#include "tests/sim/transactions/chaos.h"
-
+// Transactional producers and committed readers of all kinds, judged by the ledger (transactions/ledger.h).
 #include <fmt/core.h>
 
 #include <list>
+#include <map>
 
-#include "peer.pb.h"
-#include "tests/sim/nemesis.h"
 #include "tests/sim/transactions/testbed.h"
+#include "tests/sim/workloads/workload.h"
+#include "tests/sim/topic_scan.h"
 
 namespace walrus::sim {
 
@@ -17,41 +17,47 @@ namespace {
 const std::string kOtherTopic = "second";
 constexpr auto kTransactionTimeout = 2500ms;
 
-class TransactionChaos {
+class TransactionsWorkload : public Workload {
  public:
-  explicit TransactionChaos(const ChaosOptions& options)
-      : options_(options), bed_({.seed = options.seed, .nodes = nodes_of(options)}) {
-    bed_.cluster.network().set_observer([this](const io::SimSent& sent) {
-      bed_.invariants.on_sent(sent);
-      if (nemesis_) nemesis_->on_sent(sent);
-    });
-  }
+  explicit TransactionsWorkload(SimRun& run) : options_(run.options), bed_(run.cluster, run.invariants) {}
 
-  ChaosReport run() {
-    if (!bed_.start()) return {.wrong = "the cluster did not form"};
-    bed_.create_topic(kOtherTopic, options_.seed % 2 == 1);
-    start_clients();
-    bed_.cluster.network().set_late(0.3, 3s);
-    bed_.cluster.network().set_replays(0.02, 3s, [](const io::Message& message) {
-      return message.type != peer::APPEND && message.type != peer::GROUP;
-    });
-    nemesis_.emplace(bed_.cluster, faults_of(options_), [this](const std::string& fault) {
-      if (options_.verbose) fmt::print("{}\n", fault);
-    });
-    for (io::Duration left = options_.duration; left > 0s && bed_.violation().empty(); left -= 1s) {
-      nemesis_->run_for(1s);
+  std::string setup() override {
+    if (bed_.start()) bed_.create_topic(kOtherTopic, options_.seed % 2 == 1);
+    return bed_.violation();
+  }
+  std::string violation() const override { return bed_.violation(); }
+  std::string stop() override {
+    stopping_ = true;
+    return {};
+  }
+  std::string check() override {
+    bed_.until([this] { return std::ranges::none_of(producers_, &io::RunningFlow::in_flight); }, "the producers");
+    others_.clear();
+    bed_.cluster.world().run_for(limits::kCallTimeout);  // delayed requests arrive
+    bed_.check();
+    bed_.until([this] { return bed_.ledger.has_all(worker_.topic(), worker_.records()); }, "the work queue");
+    working_.cancel();
+    return bed_.violation();
+  }
+  std::string check_restored(SimCluster& restored, std::int64_t since_ms) override {
+    std::map<std::string, Ledger::Records> topics;
+    for (const std::string& topic : bed_.topics) {
+      const Result<TopicScan> scan = scan_topic(restored, topic);
+      if (!scan) return "B1: " + scan.error().message();
+      Ledger::Records& records = topics[topic];
+      for (const auto& [offset, record] : scan->records) records[static_cast<std::int64_t>(offset.value())] = *record.value;
     }
-    nemesis_->heal();
-    if (bed_.violation().empty()) finish();
-    const io::SimWorld& world = bed_.cluster.world();
-    return {.wrong = bed_.violation(),
-            .acknowledged = bed_.ledger.count(true),
-            .refused = bed_.ledger.count(false),
-            .delivered = worker_.records().size(),
-            .faults = nemesis_->done(),
-            .tasks = world.tasks_run(),
-            .fingerprint = world.fingerprint(),
-            .virtual_time = world.now().time_since_epoch()};
+    std::set<Ledger::Number> due;
+    for (const auto& [transaction, ms] : commit_times_) {
+      if (ms < since_ms) due.insert(transaction);
+    }
+    bed_.ledger.restored(topics, std::move(due));
+    return bed_.violation();
+  }
+  void count(ChaosReport& report) const override {
+    report.acknowledged += bed_.ledger.count(true);
+    report.refused += bed_.ledger.count(false);
+    report.delivered += worker_.records().size();
   }
 
  private:
@@ -60,7 +66,7 @@ class TransactionChaos {
   const std::string& any_topic() { return random().chance(0.6) ? kInputTopic : kOtherTopic; }
   std::string any_key() { return std::to_string(random().below(24)); }
 
-  void start_clients() {
+  void start() override {
     // Two producers with one id make zombies of each other.
     for (const char* id : {"alone-v1", "shared-v1", "shared-v1"}) {
       producers_.emplace_back().start(produce(id, Protocol::kV1));
@@ -75,17 +81,8 @@ class TransactionChaos {
       others_.emplace_back().start(consume(topic, true));
     }
     others_.emplace_back().start(fetch_offsets());
-    others_.emplace_back().start(freeze_views());
+    if (bed_.cluster.bucket() == nullptr) others_.emplace_back().start(freeze_views());  // see FaultyMetadata
     working_.start(work());
-  }
-
-  void finish() {
-    stopping_ = true;
-    bed_.until([this] { return std::ranges::none_of(producers_, &io::RunningFlow::in_flight); }, "the producers");
-    others_.clear();
-    bed_.cluster.world().run_for(limits::kCallTimeout);  // delayed requests arrive
-    bed_.check();
-    bed_.until([this] { return bed_.ledger.has_all(worker_.topic(), worker_.records()); }, "the work queue");
   }
 
   io::Flow<> produce(std::string id, Protocol protocol) {
@@ -129,7 +126,10 @@ class TransactionChaos {
     // In v1 only a new epoch keeps such a batch or offset out of the next transaction.
     const bool needs_epoch = producer.protocol() == Protocol::kV1 && client.unanswered() > unanswered;
     if (random().chance(0.2)) co_await pause(random().chance(0.03) ? 2 * kTransactionTimeout : 100ms);
-    const KafkaError error = co_await producer.end(!abandons_batch && random().chance(0.55));
+    const bool commit = !abandons_batch && random().chance(0.55);
+    const Ledger::Number number = producer.transaction();
+    const KafkaError error = co_await producer.end(commit);
+    if (commit && error == KafkaError::kNone) commit_times_[number] = bed_.cluster.world().environment().wall_ms();
     if (error != KafkaError::kNone || !needs_epoch) co_return error;
     co_return co_await producer.raise_epoch();
   }
@@ -193,7 +193,7 @@ class TransactionChaos {
 
   const ChaosOptions options_;
   Testbed bed_;
-  std::optional<Nemesis> nemesis_;
+  std::map<Ledger::Number, std::int64_t> commit_times_;  // when their producers heard of it
   CommittedReader worker_{bed_.cluster, bed_.ledger, kOtherTopic};
   bool stopping_ = false;
   std::list<io::RunningFlow> producers_;
@@ -203,6 +203,6 @@ class TransactionChaos {
 
 }  // namespace
 
-ChaosReport run_transaction_chaos(const ChaosOptions& options) { return TransactionChaos(options).run(); }
+std::unique_ptr<Workload> transactions_workload(SimRun& run) { return std::make_unique<TransactionsWorkload>(run); }
 
 }  // namespace walrus::sim

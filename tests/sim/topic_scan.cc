@@ -1,0 +1,58 @@
+#include "tests/sim/topic_scan.h"
+
+#include <memory>
+#include <vector>
+
+#include "storage/transaction_batch.h"
+
+namespace walrus::sim {
+
+using namespace std::chrono_literals;
+
+Status TopicScan::take(const SharedBytes& batch) {
+  WALRUS_ASSIGN(const storage::BatchHeader header, storage::check_batch(batch.view()));
+  if (header.base_offset > end) return fail(ErrorCode::kGap);
+  storage::DecompressionBudget budget;
+  WALRUS_ASSIGN(const SharedBytes plain, storage::plain(batch, budget));
+  for (storage::BatchReader reader(plain.view());;) {
+    WALRUS_ASSIGN(const auto view, reader.next());
+    if (!view) break;
+    if (view->offset < end) continue;
+    records[view->offset] = {.key = std::optional<std::string>(view->key),
+                                  .value = view->null_value ? std::nullopt : std::optional<std::string>(view->value),
+                                  .timestamp_ms = view->timestamp_ms};
+  }
+  end = header.end_offset();
+  return {};
+}
+
+Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition) {
+  using Part = Result<broker::PartitionReader::Part>;
+  io::SimWorld& world = cluster.world();
+  const metadata::PartitionPtr known = cluster.newest_view()->find_partition(partition);
+  if (!known) return fail(ErrorCode::kTopicNotFound, partition);
+  TopicScan scan{.end = known->start()};
+  std::string last_error = "an open transaction";
+  for (const io::TimePoint deadline = world.now() + 120s; world.now() < deadline;) {
+    const std::vector<NodeId> up = cluster.up();
+    const auto part = std::make_shared<std::optional<Part>>();
+    cluster.node(up[world.random().below(up.size())])
+        ->reader()
+        .read({{partition, scan.end, limits::kMiB}}, {.max_bytes = limits::kMiB, .isolation = Isolation::kReadCommitted}, part,
+              [weak = std::weak_ptr(part)](std::vector<Part> parts) {
+                if (const auto wanted = weak.lock()) *wanted = std::move(parts.front());
+              });
+    if (!world.run_until([&] { return part->has_value(); }, 10s)) *part = fail(ErrorCode::kTimedOut);
+    Part& read = **part;
+    if (!read) last_error = read.error().message();
+    if (read) {
+      storage::empty_aborted(read->aborted, read->batches);
+      for (const SharedBytes& batch : read->batches) WALRUS_TRY(scan.take(batch));
+      if (scan.end >= std::max(read->end, known->last().base)) return scan;
+    }
+    if (!read || read->batches.empty()) world.run_for(100ms);
+  }
+  return fail(ErrorCode::kTimedOut, fmt::format("{} cannot be read at {}: {}", partition, scan.end, last_error));
+}
+
+}  // namespace walrus::sim

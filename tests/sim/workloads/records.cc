@@ -1,0 +1,116 @@
+// The workloads of plain topics: their writers, and the groups that read the records in order.
+#include <map>
+#include <utility>
+
+#include "tests/sim/consumers.h"
+#include "tests/sim/group_clients.h"
+#include "tests/sim/workloads/workload.h"
+
+namespace walrus::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+class RecordsWorkload : public Workload {
+ public:
+  RecordsWorkload(SimRun& run, TopicClientsOptions options, io::Duration pause)
+      : run_(run), pause_(pause), clients_(run.cluster, std::move(options)) {
+    clients_.set_pause(pause);
+  }
+  TopicClients& clients() { return clients_; }
+
+  std::string setup() override {
+    run_.invariants.watch(clients_);
+    return clients_.prepare() ? "" : "the topics could not be registered";
+  }
+  void start() override { clients_.start(run_.invariants.events()); }
+  std::string stop() override {
+    constexpr auto kWritableAgain = 10s;
+    io::SimWorld& world = run_.cluster.world();
+    const auto has_written = [this] { return clients_.oldest_progress() > run_.healed; };
+    const bool alive = world.run_until(has_written, std::max<io::Duration>(0s, run_.healed + kWritableAgain + pause_ - world.now()));
+    clients_.begin_nothing_new();
+    return alive ? "" : "L1: a topic is not writable again" + run_.cluster.open_segments();
+  }
+  std::string check() override {
+    clients_.stop();
+    return clients_.check();
+  }
+  std::string check_restored(SimCluster& restored, std::int64_t since_ms) override {
+    return clients_.check_restored(restored, since_ms);
+  }
+  void count(ChaosReport& report) const override {
+    report.acknowledged += clients_.acknowledged();
+    report.unknown += clients_.unknown();
+    report.refused += clients_.refused();
+    report.delivered += clients_.delivered();
+  }
+
+ private:
+  SimRun& run_;
+  const io::Duration pause_;
+  TopicClients clients_;
+};
+
+class CursorsWorkload : public Workload {
+ public:
+  explicit CursorsWorkload(SimRun& run) : records_(*run.records), clients_(run.cluster, records_.topics().front()) {}
+
+  void start() override { clients_.start(); }
+  std::string check() override {
+    const auto log = records_.read_log(records_.topics().front());
+    if (!log) return log.error().message();
+    const bool finished = clients_.finish(log->size());
+    const std::string wrong = clients_.check(*log);
+    return wrong.empty() && !finished ? "the groups have not read everything" : wrong;
+  }
+
+ private:
+  TopicClients& records_;
+  GroupClients clients_;
+};
+
+class ClassicGroupsWorkload : public Workload {
+ public:
+  explicit ClassicGroupsWorkload(SimRun& run) : records_(*run.records), consumers_(run.cluster, records_.topics()) {}
+
+  void start() override { consumers_.start(); }
+  std::string check() override {
+    std::map<std::string, std::vector<std::string>> logs;
+    for (const std::string& topic : records_.topics()) {
+      auto log = records_.read_log(topic);
+      if (!log) return log.error().message();
+      logs[topic] = std::move(*log);
+    }
+    return consumers_.finish(logs);
+  }
+  std::string check_restored(SimCluster& restored, std::int64_t) override { return Consumers::check_restored(restored); }
+
+ private:
+  TopicClients& records_;
+  Consumers consumers_;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> records_workload(SimRun& run) {
+  auto workload = std::make_unique<RecordsWorkload>(run, TopicClientsOptions(), TopicClients::kUsualPause);
+  run.records = &workload->clients();
+  return workload;
+}
+
+std::unique_ptr<Workload> large_batches_workload(SimRun& run) {
+  const TopicClientsOptions options{.producers = 1, .idempotent = 0, .readers = 1, .topics = 1, .name = "large", .padding = limits::kWalBypassBytes};
+  return std::make_unique<RecordsWorkload>(run, options, 2s);
+}
+
+std::unique_ptr<Workload> idle_partitions_workload(SimRun& run) {
+  const TopicClientsOptions options{.producers = 4, .idempotent = 1, .readers = 1, .topics = 4, .name = "idle"};
+  return std::make_unique<RecordsWorkload>(run, options, 2500ms);
+}
+
+std::unique_ptr<Workload> cursors_workload(SimRun& run) { return std::make_unique<CursorsWorkload>(run); }
+
+std::unique_ptr<Workload> classic_groups_workload(SimRun& run) { return std::make_unique<ClassicGroupsWorkload>(run); }
+
+}  // namespace walrus::sim
