@@ -5,6 +5,7 @@
 #include <ranges>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "cleaner/batch_rewriter.h"
 #include "cleaner/segment_input.h"
@@ -98,6 +99,7 @@ io::Flow<Result<std::size_t>> Pass::clean_from(std::size_t position) {
   if (is_trimmed(first)) co_return position + 1;
   if (first.cleaned() && !merges(first.base, first.bytes, segments[position + 1])) {
     WALRUS_CO_ASSIGN(const bool changes, co_await has_obsolete_records(first));
+    code_probe<"a pass leaves a cleaned segment as it is">(!changes);
     if (!changes) co_return position + 1;
   }
 
@@ -215,6 +217,7 @@ void Pass::report(const Status& outcome, io::Duration time) const {
   counters.microseconds += static_cast<std::uint64_t>(time / std::chrono::microseconds(1));
   ++(outcome ? counters.passes : counters.failed_passes);
   if (!outcome) {
+    code_probe<"a pass fails">();
     return log::warn("topic {}: cleaning failed, and is retried later: {}", partition_->name,
                      outcome.error().message());
   }

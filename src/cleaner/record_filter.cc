@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/code_probe.h"
 #include "base/planted_bug.h"
 
 namespace walrus::cleaner {
@@ -17,6 +18,7 @@ Result<std::size_t> RecordFilter::learn(const SharedBytes& batch, storage::Decom
     if (!record) break;
     if (!record->key || record->offset < mapped_end_) continue;
     if (!keys_.put(*record->key, record->offset) && !planted(PlantedBug::kFullKeyMapIsIgnored)) {
+      code_probe<"the key map of a pass is full">();
       full_ = true;
       mapped_end_ = record->offset;
       return plain.size();

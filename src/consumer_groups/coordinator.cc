@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/refusal_log.h"
 #include "io/message.h"
@@ -483,6 +484,7 @@ void Coordinator::take_over(const peer::GroupHandover& handover, Done done) {
   if (group == nullptr) group = open(name);
   if (group == nullptr) return done(GroupError::kNotCoordinator);
   if (group->epoch == Epoch()) group->charge.resize(bytes);
+  code_probe<"a consumer group is handed over at a clean stop">();
   group->handed_over = handover;
   group->waiting.emplace_back([done = std::move(done)](Group*, GroupError error) mutable { done(error); });
 }

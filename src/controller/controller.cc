@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "controller/cleaning_plan.h"
@@ -230,6 +231,7 @@ void Controller::expire(const metadata::View& view) {
   if (auto command = plan_expired_transactions(view, time_.passed())) {
     for (const auto& change : command->change_transactions().changes()) {
       if (change.has_abort()) {
+        code_probe<"a transaction times out">();
         log::info("transactional id {}: its transaction has timed out", change.producer().transactional_id());
       }
     }
@@ -251,6 +253,7 @@ void Controller::evict(const metadata::View& view) {
   const bool claimed = eviction_due_since_ && std::max(backup.confirmed(), backup.unrivalled()) >= *eviction_due_since_;
   if (commands.empty() || view.level() < metadata::kClaimLevel || claimed) {
     eviction_due_since_.reset();
+    code_probe<"segments are evicted">(!commands.empty());
     for (metadata::Command& command : commands) propose(std::move(command));
   } else if (!eviction_due_since_ || !metadata::claim_in_flight(backup)) {
     metadata::Command claim;

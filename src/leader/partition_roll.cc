@@ -3,6 +3,7 @@
 #include <bit>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "leader/partition_leader.h"
 #include "metadata/state/nodes/placement.h"
@@ -106,6 +107,7 @@ void PartitionLeader::roll_without_slow_replicas() {
   // A slow replica would be as slow in the next segment, but a failed one is replaced by a complete one there.
   const bool heals = leader_.replica_failed() && context_.loop.now() - opened_ >= kSameReplicasDelay;
   if (!heals && !metadata::can_avoid_slow_replicas(*view, *partition, leader_.lagging())) return;
+  code_probe<"a segment rolls since a replica lags">();
   log::info("topic {}: rolls segment {}, since {} of its replicas lag too far", name_, segment_id_,
             leader_.lagging().size());
   start_roll();

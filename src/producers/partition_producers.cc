@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "producers/kafka_producer_ids.h"
 
@@ -76,6 +77,7 @@ void PartitionProducers::read_history() {
   reading_ = true;
   handover_.ask(*partition, [this, alive = std::weak_ptr(alive_), partition](Result<ProducerTable> known) {
     if (alive.expired()) return;
+    code_probe<"a leader reads its producers from the log">(!known);
     read_partition(partition, known ? std::optional(*std::move(known)) : std::nullopt);
   });
 }

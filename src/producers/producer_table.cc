@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/code_probe.h"
 #include "peer.pb.h"
 #include "producers/kafka_producer_ids.h"
 
@@ -40,6 +41,7 @@ Result<std::optional<Offset>> ProducerTable::check(const ProducerStamp& stamp, s
     return std::nullopt;
   }
   if (stamp.sequence == producer.next) return std::nullopt;
+  code_probe<"a producer repeats a batch, or skips one">();
   const std::size_t kept = std::min(producer.written, producer.ring.size());
   for (std::size_t i = 0; i < kept; ++i) {
     const Batch& batch = producer.ring[i];

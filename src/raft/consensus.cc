@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "raft/guards.h"
 
@@ -242,6 +243,7 @@ Status Consensus::install(const Message& from) {
                           .members_index = from.members_index,
                           .members = from.members,
                           .data = std::string(from.data.view())};
+  code_probe<"a Raft snapshot replaces the state of a node">();
   log::info("raft: a snapshot up to entry {} replaces the state here, which is at entry {}", snapshot.index,
             applied_.index());
   pending_snapshot_.reset();

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/code_probe.h"
 #include "base/log.h"
 
 namespace walrus::raft {
@@ -119,6 +120,7 @@ Status Log::load() {
   WALRUS_TRY(file_->write(0, log.bytes));
   WALRUS_TRY(file_->sync());
   if (log.torn) {
+    code_probe<"a torn append is cut off the Raft log">();
     log::warn("raft log: {}: an append that was not finished is cut off at {}", path, log.bytes.size());
     return start_file(last_index() + 1, false);
   }

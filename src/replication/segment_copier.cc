@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/partition_names.h"
@@ -145,6 +146,7 @@ void SegmentCopier::on_verified(const Status& status) {
 }
 
 void SegmentCopier::next_source(const Error& error) {
+  code_probe<"a copy continues from another holder">();
   const NodeId source = options_.sources[source_++];
   log::warn("topic {} segment {}: node {} did not send the segment: {}",
             PartitionNames::of(options_.segment.key.partition), options_.segment.key.segment, source, error.message());

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/planted_bug.h"
 
 namespace walrus::replication {
@@ -55,6 +56,7 @@ void SegmentFollower::on_durable() {
     waiting_.pop_front();
     // The batch is durable, but a fence came meanwhile: the old epoch gets no acknowledgement any more.
     const bool fenced = segment_.promised() > durable.epoch && !planted(PlantedBug::kAckAfterFence);
+    code_probe<"a batch becomes durable after its epoch was fenced">(fenced);
     durable.done(make_response(fenced ? ReplicateResponse::Verdict::kFenced : ReplicateResponse::Verdict::kAck));
   }
   if (const Status status = segment_.status(); !status) fail_waiting(status.error());

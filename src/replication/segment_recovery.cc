@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/partition_names.h"
@@ -68,6 +69,7 @@ io::Flow<> SegmentRecovery::recover() {
   Offset end = decided->end;
   bool lost_unwritten = false;
   if (options_.replicas.size() > 1) {
+    code_probe<"a failover finds its end on another replica">(end > responses_.at(options_.self).durable_end);
     const Status copied = co_await copy_missing(*decided);
     if (!copied) co_return finish(fail(copied.error()));
   } else if (const auto own = replicas_.follower(options_.key, options_.base)) {
@@ -79,6 +81,7 @@ io::Flow<> SegmentRecovery::recover() {
 
   // Only now, so that its response has no part in the decision.
   if (options_.spare && holders_of(end).size() < needed_holders(options_, responses_)) {
+    code_probe<"a failover needs a spare node for its quorum">();
     fences_.emplace_back().start(fence(*options_.spare));
   }
   for (;;) {

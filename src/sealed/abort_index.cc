@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/planted_bug.h"
 #include "storage/transaction_batch.h"
@@ -90,6 +91,7 @@ void AbortIndex::begin(const SearchPtr& search) {
   search->partition = view->find_partition(search->id);
   // Their aborted ranges went with them.
   if (!search->partition || search->first < search->partition->segments.first_uncleaned().base) {
+    code_probe<"a committed read is overtaken by compaction">();
     return search->done(fail(ErrorCode::kUnavailable, "the records were deleted or compacted while they were read"));
   }
   if (const auto transactions = view->transactions().partitions.find(search->id)) search->add(*transactions->aborts);
@@ -104,6 +106,7 @@ void AbortIndex::descend(const SearchPtr& search) {
       search->add(cached->second);
       continue;
     }
+    code_probe<"aborted ranges are read from a marker">();
     // A read that completes at once continues this loop, so that many of them do not recurse.
     const auto other_is_done = std::make_shared<bool>(false);
     read_(*search->partition, pointer.marker,

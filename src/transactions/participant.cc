@@ -1,7 +1,9 @@
 #include "transactions/participant.h"
 
 #include <algorithm>
+#include <utility>
 
+#include "base/code_probe.h"
 #include "base/planted_bug.h"
 #include "sealed/abort_index.h"
 #include "storage/transaction_batch.h"
@@ -47,7 +49,7 @@ void Participant::follow() {
 void Participant::follow_once() {
   complete_ = listed_->listed.empty() || producers_.load();
   if (!complete_) return;
-  loading_ = false;
+  const bool inherited = std::exchange(loading_, false);
   first_unstable_.reset();
   if (producers_.table() == nullptr) return;
   producers::TransactionRanges& ranges = producers_.table()->transactions();
@@ -61,6 +63,8 @@ void Participant::follow_once() {
   for (const ListedTransaction& transaction : listed_->listed) {
     if (transaction.open() || reported_.contains(transaction.key())) continue;
     // After one has failed no other is appended, so the markers of a producer keep their order.
+    code_probe<"a new leader writes the marker that the old one did not">(inherited &&
+                                                                          ranges.closed(transaction) == nullptr);
     if (ranges.closed(transaction) == nullptr) complete_ = complete_ && append_marker(transaction);
     if (const auto* range = ranges.closed(transaction)) unreported_.emplace(range->marker, transaction.key());
   }
@@ -150,6 +154,7 @@ Status Participant::check(const ProducerStamp& stamp, const TransactionTicket& t
     return fail(ErrorCode::kUnavailable, "the partition's leader has not caught up with the transaction");
   }
   if (transaction == nullptr || !transaction->open() || transaction->producer.epoch != stamp.epoch) {
+    code_probe<"a batch arrives after its transaction has ended">();
     if (planted(PlantedBug::kLateBatchIsAppended)) return {};
     return fail(ErrorCode::kInvalidTransactionState, "the transaction has ended");
   }

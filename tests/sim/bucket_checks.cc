@@ -36,7 +36,8 @@ backup::CheckReport check_kept_checkpoints(const SimCluster& cluster) {
   for (const metadata::PartitionPtr& partition : backup::all_partitions(*view)) {
     for (const metadata::SegmentInfo& segment : partition->segments) {
       if (segment.evicted && !segment.evictable()) {
-        report.faults.push_back(fmt::format("S1: {} segment {} is evicted, and not uploaded", partition->name, segment.id));
+        report.faults.push_back(
+            fmt::format("S1: {} segment {} is evicted, and not uploaded", partition->name, segment.id));
       }
       if (segment.uploaded_end() == segment.base) continue;
       const auto index = BlockingBucket::run(backup::download_index(blocking, *segment.upload));
@@ -75,7 +76,8 @@ Result<std::int64_t> restore_checkpoint(SimCluster& cluster, const backup::Check
                                        .random = checkpoint.timeline + 1};
   WALRUS_ASSIGN(const backup::Restored restored, BlockingBucket::run(backup::restore_cluster(blocking, options)));
   WALRUS_TRY(metadata::found_cluster(cluster.disk(node), "/node/raft", restored.state));
-  WALRUS_TRY(cluster.disk(node).replace_file("/node/cluster", metadata::uuid_from_bytes(restored.state.cluster_id()).hex()));
+  WALRUS_TRY(
+      cluster.disk(node).replace_file("/node/cluster", metadata::uuid_from_bytes(restored.state.cluster_id()).hex()));
   if (!cluster.form()) return fail(ErrorCode::kUnavailable, "the restored cluster did not form");
   return checkpoint.complete ? restored.recovery_point_ms : 0;
 }

@@ -7,8 +7,8 @@
 #include <cstdlib>
 
 #include "storage/transaction_batch.h"
-#include "tests/sim/text_client.h"
 #include "tests/sim/bucket_checks.h"
+#include "tests/sim/text_client.h"
 
 namespace walrus::sim {
 namespace {

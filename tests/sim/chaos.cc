@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <array>
-#include <optional>
 #include <functional>
+#include <optional>
 
 #include "peer.pb.h"
 #include "tests/sim/nemesis.h"
@@ -17,8 +17,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto kWholeAgain = 180s;    // a node was lost for so long at most; then all copies are there
-constexpr auto kSpaceIsBack = 30s;    // copies too many are gone
+constexpr auto kWholeAgain = 180s;  // a node was lost for so long at most; then all copies are there
+constexpr auto kSpaceIsBack = 30s;  // copies too many are gone
 constexpr std::size_t kMaxViolationBytes = 4'000;
 constexpr double kLateShare = 0.3;  // of the sides of broken connections
 constexpr auto kLatest = 3s;
@@ -71,7 +71,8 @@ class Chaos {
 
   std::string setup() {
     const auto has_level = [this, level = cluster_for(options_, bucket_).level] {
-      return std::ranges::all_of(cluster_.ids(), [&](NodeId id) { return cluster_.node(id)->view()->level() == level; });
+      return std::ranges::all_of(cluster_.ids(),
+                                 [&](NodeId id) { return cluster_.node(id)->view()->level() == level; });
     };
     if (!cluster_.form() || !cluster_.world().run_until(has_level, 30s)) return "the cluster did not form";
     invariants_.watch();
@@ -96,7 +97,8 @@ class Chaos {
 
   /// Of the whole cluster: each segment has the copies that it should have, and no others.
   std::string check_copies() {
-    if (nemesis_->rotted() && cluster_.world().now() < run_.healed + kScrubbed) cluster_.world().run_for(io::Duration(kScrubbed));
+    if (nemesis_->rotted() && cluster_.world().now() < run_.healed + kScrubbed)
+      cluster_.world().run_for(io::Duration(kScrubbed));
     const std::string missing = run_.until_none([this] { return cluster_.missing_copy(); }, kWholeAgain);
     if (!missing.empty()) return "L1: copies are still missing: " + missing;
     const std::string uncut = run_.until_none([this] { return cluster_.uncut_copy(); }, kScrubbed);

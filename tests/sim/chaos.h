@@ -16,7 +16,7 @@ struct ChaosOptions {
   std::uint64_t seed = 1;
   std::size_t nodes = 0;                             ///< 0: 3 to 7, as the seed says
   io::Duration duration = std::chrono::seconds(30);  ///< of faults, virtual
-  std::vector<std::string> workloads = {};  ///< their names, or "all"; none: those that the seed draws
+  std::vector<std::string> workloads = {};           ///< their names, or "all"; none: those that the seed draws
   std::optional<std::vector<Fault>> faults = {};     ///< else those that the seed draws
   bool verbose = false;                              ///< print each fault
   std::string* trace = nullptr;                      ///< gets a line for each message and fault
@@ -29,7 +29,7 @@ struct ChaosReport {
   std::uint64_t refused = 0;
   std::uint64_t delivered = 0;
   std::uint64_t faults = 0;
-  std::uint64_t healed = 0;  ///< rotten copies that were found and made anew
+  std::uint64_t healed = 0;    ///< rotten copies that were found and made anew
   std::uint64_t restores = 0;  ///< of clusters and topics, which were checked
   std::uint64_t tasks = 0;
   std::uint64_t fingerprint = 0;  ///< equal for equal runs

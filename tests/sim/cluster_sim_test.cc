@@ -25,7 +25,8 @@ class ClusterSim : public testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(ClusterSim, NothingAcknowledgedIsLostUnderFaultsOfAllKinds) {
   SCOPED_TRACE(testing::Message() << "seed " << GetParam());
-  const ChaosReport report = run_chaos({.seed = GetParam(), .duration = 30s, .workloads = {"cursors", "classic-groups"}});
+  const ChaosReport report =
+      run_chaos({.seed = GetParam(), .duration = 30s, .workloads = {"cursors", "classic-groups"}});
   EXPECT_EQ(report.wrong, "");
   EXPECT_GT(report.acknowledged, 100u) << "the run must have done something";
   EXPECT_GT(report.faults, 10u);
@@ -35,7 +36,8 @@ INSTANTIATE_TEST_SUITE_P(Seeds, ClusterSim, testing::Range<std::uint64_t>(1, 5))
 
 TEST(ClusterSim, APartitionHasOneOwnerAndNoRecordIsDoneWithoutAnAcknowledgement) {
   for (std::uint64_t seed = 1; seed <= 2; ++seed) {
-    const ChaosReport report = run_chaos({.seed = seed, .duration = 15s, .workloads = {"consumer-groups", "share-groups"}});
+    const ChaosReport report =
+        run_chaos({.seed = seed, .duration = 15s, .workloads = {"consumer-groups", "share-groups"}});
     EXPECT_EQ(report.wrong, "") << "walrus-sim --groups --time 15 --seed " << seed;
     EXPECT_GT(report.delivered, 10u);
   }

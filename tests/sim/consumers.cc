@@ -337,7 +337,8 @@ std::string Consumers::check_restored(SimCluster& restored) {
   for (const metadata::PartitionPtr& partition : backup::all_partitions(*view)) {
     const auto* position = group ? group->positions.find(partition->id) : nullptr;
     if (position == nullptr || position->offset <= partition->last().base) continue;
-    return fmt::format("B1: {} is restored up to {}, and its group goes on at {}", partition->name, partition->last().base, position->offset);
+    return fmt::format("B1: {} is restored up to {}, and its group goes on at {}", partition->name,
+                       partition->last().base, position->offset);
   }
   return {};
 }

@@ -130,7 +130,8 @@ bool Invariants::note_view(NodeId node, const metadata::ViewPtr& view) {
   topics_.clear();
   for (const auto& bucket : view->buckets()) {
     for (const auto& [name, topic] : bucket.partitions) {
- if (!restored_.contains(name)) topics_.push_back(topic); }
+      if (!restored_.contains(name)) topics_.push_back(topic);
+    }
   }
   return true;
 }
@@ -144,7 +145,8 @@ void Invariants::check_view(const metadata::View& view) {
   }
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, topic] : bucket.partitions) {
- if (!restored_.contains(name)) check_topic(view, *topic); }
+      if (!restored_.contains(name)) check_topic(view, *topic);
+    }
   }
 }
 

@@ -5,10 +5,10 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
-#include <set>
 
 #include "tests/sim/history.h"
 #include "tests/sim/promises.h"

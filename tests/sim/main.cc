@@ -8,6 +8,7 @@
 #include <chrono>
 #include <fstream>
 
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "base/planted_bug.h"
 #include "commit.h"
@@ -70,8 +71,9 @@ int run(std::uint64_t seeds, const ChaosOptions& base, std::size_t shrink_runs) 
   }
   const double minutes =
       std::chrono::duration<double, std::ratio<60>>(std::chrono::steady_clock::now() - started).count();
-  fmt::print("{} seeds, {} red, {} faults, {} records, {} restores, {} steps, {:.2f} virtual hours, {:.1f} seeds per minute\n",
-             seeds, red, faults, acknowledged, restores, steps, hours, static_cast<double>(seeds) / minutes);
+  fmt::print(
+      "{} seeds, {} red, {} faults, {} records, {} restores, {} steps, {:.2f} virtual hours, {:.1f} seeds per minute\n",
+      seeds, red, faults, acknowledged, restores, steps, hours, static_cast<double>(seeds) / minutes);
   return red == 0 ? 0 : 1;
 }
 
@@ -108,6 +110,7 @@ struct Told {
   std::string bug = "none";
   std::string hunted;
   std::string trace;
+  std::string probes;
 };
 
 int execute(const Told& told, const ChaosOptions& options) {
@@ -120,7 +123,14 @@ int execute(const Told& told, const ChaosOptions& options) {
   if (!told.hunted.empty()) return walrus::sim::hunt(told.hunted, told.seeds, options) == 0 ? 0 : 1;
   if (!told.scenario.empty()) return run_scenarios(told.scenario, options.seed, told.seeds);
   if (!told.trace.empty()) return trace(options, told.trace);
-  return run(told.seeds, options, told.shrink_runs);
+  const int status = run(told.seeds, options, told.shrink_runs);
+  if (!told.probes.empty()) {
+    std::ofstream file(told.probes);
+    for (const auto* probe = walrus::CodeProbe::first; probe != nullptr; probe = probe->next) {
+      file << probe->hits << '\t' << probe->name << '\n';
+    }
+  }
+  return status;
 }
 
 }  // namespace
@@ -154,8 +164,11 @@ int main(int argc, char** argv) {
   for (const std::string name : {"compaction", "transactions"}) {
     app.add_flag_callback("--" + name, [&options, name] { options.workloads.push_back(name); }, "adds this workload");
   }
-  const auto add_groups = [&] { options.workloads.insert(options.workloads.end(), {"consumer-groups", "share-groups"}); };
+  const auto add_groups = [&] {
+    options.workloads.insert(options.workloads.end(), {"consumer-groups", "share-groups"});
+  };
   app.add_flag_callback("--groups", add_groups, "adds the workloads consumer-groups and share-groups");
+  app.add_option("--probes-to", told.probes, "writes to this file how often each code probe was reached");
   app.add_option("--shrink", told.shrink_runs, "runs in which to find the faults that a red seed takes")
       ->capture_default_str();
   app.add_option("--planted-bug", told.bug, "run with a bug that walrus-sim-planted contains on purpose")

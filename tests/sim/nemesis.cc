@@ -228,7 +228,8 @@ void Nemesis::heal() {
     disk.set_latency(kUsualLatency[0], kUsualLatency[1]);
     disk.set_capacity(std::numeric_limits<std::uint64_t>::max());
     cluster_.resume(node);
-    if (cluster_.is_up(node) && (poisoned_.contains(node) || cluster_.node(node)->is_stopping())) cluster_.kill_process(node);
+    if (cluster_.is_up(node) && (poisoned_.contains(node) || cluster_.node(node)->is_stopping()))
+      cluster_.kill_process(node);
     if (!cluster_.is_up(node)) cluster_.restart(node);
   }
 }

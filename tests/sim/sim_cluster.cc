@@ -19,7 +19,8 @@ SimCluster::SimCluster(const SimClusterOptions& options)
 
 SimCluster::~SimCluster() {
   for (const NodeId id : ids()) {
- if (is_up(id)) kill_process(id); }
+    if (is_up(id)) kill_process(id);
+  }
 }
 
 Uuid SimCluster::disk_id(NodeId node) const {
@@ -38,7 +39,7 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .fsync = options_.fsync,
                          .may_be_damaged = rotten_.contains(id),
                          .newer_version = newer_.contains(id),
- .known_level = newer_.contains(id) ? metadata::kKnownLevel : options_.level,
+                         .known_level = newer_.contains(id) ? metadata::kKnownLevel : options_.level,
                          .clock_ahead = clocks_ahead_.contains(id) ? clocks_ahead_.at(id) : io::Duration(0),
                          .bucket = options_.bucket,
                          .bucket_keep = options_.bucket_keep,

@@ -102,8 +102,9 @@ io::Flow<> SimNode::stop_cleanly() {
   };
   const io::Timer watchdog = loop_.after(node_->stop_timeout(), end);
   const auto close_clients = [this](io::TimePoint) -> io::Flow<> {
- takes_clients_ = false;
- co_return; };
+    takes_clients_ = false;
+    co_return;
+  };
   const auto close_peers = [this]() -> io::Flow<> {
     for (Shard& shard : shards_) {
       shard.transport->set_handler([](NodeId, const io::Message&, io::Reply reply) {

@@ -5,10 +5,10 @@
 #include <string>
 #include <vector>
 
+#include "base/assert.h"
 #include "protocol/record.h"
 #include "protocol/text.h"
 #include "tests/sim/sim_cluster.h"
-#include "base/assert.h"
 
 namespace walrus::sim {
 

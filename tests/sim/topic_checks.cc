@@ -75,14 +75,16 @@ std::string TopicClients::check_restored(SimCluster& restored, std::int64_t sinc
     if (!scan) return "B1: " + scan.error().message();
     std::set<std::string_view> present;
     for (const auto& [offset, record] : scan->records) {
-      if (offset.value() != present.size() || present.size() >= topic.log.size() || record.value != topic.log[present.size()]) {
+      if (offset.value() != present.size() || present.size() >= topic.log.size() ||
+          record.value != topic.log[present.size()]) {
         return fmt::format("B1: {} is restored with another record at {}", topic.name, present.size());
       }
       present.insert(*record.value);
     }
     for (const auto& [producer, records] : topic.sent) {
       for (const Record& record : records) {
-        if (record.fate != Fate::kAcknowledged || record.known_ms >= since_ms || present.contains(record.payload)) continue;
+        if (record.fate != Fate::kAcknowledged || record.known_ms >= since_ms || present.contains(record.payload))
+          continue;
         return fmt::format("B1: {} is restored without {}", topic.name, record.payload);
       }
     }

@@ -69,7 +69,9 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
     if (producer_) note(Fate::kUnknown);
   }
 
-  void make_payload() { payload_ = fmt::format("{}:{}", *producer_, number_++) + std::string(workload_.options_.padding, ' '); }
+  void make_payload() {
+    payload_ = fmt::format("{}:{}", *producer_, number_++) + std::string(workload_.options_.padding, ' ');
+  }
   const std::string& payload() const { return payload_; }
   const Topic& topic() const { return topic_; }
   TopicClients& workload() { return workload_; }
@@ -279,7 +281,8 @@ class TopicClients::WaitingClient : public Client {
   }
 };
 
-TopicClients::TopicClients(SimCluster& cluster, TopicClientsOptions options) : cluster_(cluster), options_(std::move(options)) {
+TopicClients::TopicClients(SimCluster& cluster, TopicClientsOptions options)
+    : cluster_(cluster), options_(std::move(options)) {
   for (std::size_t i = 0; i < options_.topics; ++i) {
     topics_.push_back({.name = fmt::format("{}-{}", options_.name, i)});
   }

@@ -55,8 +55,8 @@ class TopicClients {
   /// No new requests; what is in flight is given its time.
   void stop();
 
-  /// The records of a topic, from its segments' copies, which must be equal, or from the bucket; in front of them those that expect_trim()
-  /// has kept.
+  /// The records of a topic, from its segments' copies, which must be equal, or from the bucket; in front of them those
+  /// that expect_trim() has kept.
   Result<std::vector<std::string>> read_log(const std::string& name);
   /// What lies before this offset, where a segment begins, is about to be trimmed: keeps it, to judge what clients
   /// know.
@@ -89,7 +89,7 @@ class TopicClients {
     std::string payload;
     Fate fate;
     std::optional<std::uint64_t> offset;  // that was told
-    std::int64_t known_ms = 0;  // when its fate was
+    std::int64_t known_ms = 0;            // when its fate was
   };
   struct Topic {
     std::string name;

@@ -19,8 +19,8 @@ Status TopicScan::take(const SharedBytes& batch) {
     if (!view) break;
     if (view->offset < end) continue;
     records[view->offset] = {.key = std::optional<std::string>(view->key),
-                                  .value = view->null_value ? std::nullopt : std::optional<std::string>(view->value),
-                                  .timestamp_ms = view->timestamp_ms};
+                             .value = view->null_value ? std::nullopt : std::optional<std::string>(view->value),
+                             .timestamp_ms = view->timestamp_ms};
   }
   end = header.end_offset();
   return {};
@@ -38,7 +38,8 @@ Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition) 
     const auto part = std::make_shared<std::optional<Part>>();
     cluster.node(up[world.random().below(up.size())])
         ->reader()
-        .read({{partition, scan.end, limits::kMiB}}, {.max_bytes = limits::kMiB, .isolation = Isolation::kReadCommitted}, part,
+        .read({{partition, scan.end, limits::kMiB}},
+              {.max_bytes = limits::kMiB, .isolation = Isolation::kReadCommitted}, part,
               [weak = std::weak_ptr(part)](std::vector<Part> parts) {
                 if (const auto wanted = weak.lock()) *wanted = std::move(parts.front());
               });

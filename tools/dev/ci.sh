@@ -52,10 +52,7 @@ ci_gate() {
 
 ci_full() {
   step "planted bugs that the simulator must find" "$ROOT/dev" sim --planted-bugs
-  step "100 seeds of simulated clusters" "$ROOT/dev" sim --all-cores 100 --time 10
-  step "40 seeds with a compacted topic" "$ROOT/dev" sim --all-cores 40 --time 10 --compaction
-  step "40 seeds with transactions" "$ROOT/dev" sim --all-cores 40 --time 15 --transactions
-  step "40 seeds with the groups of Kafka 4" "$ROOT/dev" sim --all-cores 40 --time 15 --groups
+  step "200 seeds of simulated clusters, which must reach every probe" "$ROOT/dev" sim --probes 200 --time 20
   step "a minute of real nodes under real faults" "$ROOT/dev" chaos
   step "missing includes" lint_includes sources
   step "missing includes of tests" lint_includes tests

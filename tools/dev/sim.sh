@@ -1,23 +1,38 @@
 # shellcheck shell=bash
 # ./dev sim [args…]: whole clusters on virtual time (walrus-sim --help); without arguments 200 seeds, on all cores.
 # ./dev sim --all-cores N [args…]: N seeds, on all cores.
+# ./dev sim --probes N [args…]: the same; also fails if a probe of base/code_probe.h is never reached.
 # ./dev sim --crash-points [args…]: power cuts of the storage engine, one at every change of its disk (walrus-crash-points
 # --help). Without arguments also of the embedded store, which takes longer (WALRUS_POWER_CUT_RUNS=n: n programs).
 # ./dev sim --planted-bugs: with the bugs of base/planted_bug.h built in, one at a time; fails when one of them is not
 # found within 200 seeds.
 
 # sim_on_all_cores <program> <seeds> [arguments…]: divides the seeds among the cores. Fails if one of them fails.
+# With $probes, each core writes the counts of its probes to a file in that folder.
 sim_on_all_cores() {
   local program=$1 seeds=$2 cores job pids=() status=0
   shift 2
   cores=$(nproc)
   local each=$(((seeds + cores - 1) / cores))
   for ((job = 0; job < cores; ++job)); do
-    "$program" --seed $((1 + job * each)) --seeds "$each" "$@" &
+    "$program" --seed $((1 + job * each)) --seeds "$each" ${probes:+--probes-to "$probes/$job"} "$@" &
     pids+=($!)
   done
   for job in "${pids[@]}"; do wait "$job" || status=1; done
   return $status
+}
+
+# sim_with_probes <program> <seeds> [arguments…]: prints how often each probe was reached, the rarest first.
+sim_with_probes() {
+  local probes=$BUILD_ROOT/probes
+  rm -rf "$probes"
+  mkdir -p "$probes"
+  sim_on_all_cores "$@" || return
+  awk -F'\t' '{ hits[$2] += $1 } END { for (name in hits) printf "%9d  %s\n", hits[name], name }' "$probes"/* |
+    sort -n | tee "$probes.txt"
+  if [ ! -s "$probes.txt" ] || grep -q '^ *0 ' "$probes.txt"; then
+    fail "no seed has reached the probes with a count of 0" "give a workload of tests/sim/workloads a way to reach them"
+  fi
 }
 
 # The program of tests/unit/embedded/power_cuts.h, with the power cut at every change.
@@ -29,7 +44,7 @@ cut_embedded_store() {
 }
 
 dev_sim() {
-  local program=walrus-sim embedded=no
+  local program=walrus-sim embedded=no probes=
   if [ "${1:-}" = --planted-bugs ]; then
     program=walrus-sim-planted
     shift
@@ -46,6 +61,8 @@ dev_sim() {
   program=$(program dev "$program")
   if [ "${1:-}" = --all-cores ]; then
     sim_on_all_cores "$program" "${@:2}"
+  elif [ "${1:-}" = --probes ]; then
+    sim_with_probes "$program" "${@:2}"
   else
     "$program" "$@"
   fi

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 
+#include "base/code_probe.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/segment_table.h"
@@ -27,6 +28,7 @@ Result<Snapshot> settled(const metadata::StoredCheckpoint& checkpoint) {
     WALRUS_TRY(state.apply(state.version() + 1, command));
   }
   for (const Snapshot::TransactionalId& id : checkpoint.state().transactional_ids()) {
+    code_probe<"a checkpoint is restored with an unfinished transaction">(id.unfinished_size() > 0);
     metadata::Command command;
     auto& change = *command.mutable_change_transactions()->add_changes();
     *change.mutable_producer() = id.producer();

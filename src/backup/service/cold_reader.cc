@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/code_probe.h"
 #include "storage/record_batch.h"
 #include "storage/record_search.h"
 
@@ -38,6 +39,8 @@ void ColdReader::load_block(const metadata::SegmentInfo& segment, Offset from, B
     if (!index) return done(fail(index.error()));
     const std::size_t i = index->find(from);
     if (i == index->size()) return done(fail(ErrorCode::kUnavailable, "the index in the bucket lacks the offset"));
+    code_probe<"a cleaned segment is read from the bucket">(segment.cleaned());
+    code_probe<"a segment that has holders is read from the bucket">(!segment.remote());
     Loaded block{.index = Extent::index_of(*segment.upload),
                  .extent = (*index)[i].extent(*segment.upload),
                  .base = i > 0 ? (*index)[i - 1].end : segment.base,

@@ -1,5 +1,6 @@
 #include "backup/service/download_cache.h"
 
+#include "base/code_probe.h"
 #include "base/log.h"
 
 namespace walrus::backup {
@@ -114,6 +115,7 @@ io::Flow<> DownloadCache::download(Position entry) {
     ++context_.counters.failures;
     if (context_.loop.now() >= next_warning_) {
       next_warning_ = context_.loop.now() + kWarningInterval;
+      code_probe<"a read from the bucket fails">();
       log::warn("bucket: a read has failed: {}", result.error().message());
     }
     result = fail(ErrorCode::kUnavailable, "the bucket cannot be read");

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "backup/service/segment_upload.h"
+#include "base/code_probe.h"
 #include "metadata/state/backup/backup_claims.h"
 
 namespace walrus::backup {
@@ -126,6 +127,8 @@ io::Flow<Status> Uploader::upload(storage::SegmentKey key) {
   const metadata::SegmentInfo* const segment = partition ? partition->segments.find(key.segment) : nullptr;
   const auto end = segment != nullptr ? due_end(*context_.metadata.view(), *partition, *segment) : std::nullopt;
   if (!end) co_return Status();
+  code_probe<"an upload continues after its segment was transferred">(segment->transferred() && segment->upload);
+  code_probe<"a segment that only the bucket has is copied to a new timeline">(segment->remote());
   SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key));
   Status uploaded = co_await upload.run();
   if (!uploaded) {

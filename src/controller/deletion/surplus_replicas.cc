@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "controller/repair/repair_plan.h"
 #include "metadata/state/nodes/placement.h"
@@ -114,6 +115,7 @@ bool SurplusReplicas::delete_replica(const metadata::PartitionInfo& partition, s
   shard_.replicas.forget(key);
   const Status deleted = shard_.store.discard(key);
   if (deleted) {
+    code_probe<"a surplus replica is deleted">();
     log::info("topic {} segment {}: the surplus replica here is deleted", partition.name, key.segment);
   } else {
     log::error("topic {} segment {}: the surplus replica here cannot be deleted: {}", partition.name, key.segment,

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "controller/repair/repair_plan.h"
@@ -119,6 +120,7 @@ void Scrubber::on_checked(storage::SegmentKey key, const Status& status) {
   shard_.loop.post([checked = std::exchange(verifier_, {})] {});
   const bool kept = target_of(key).segment != nullptr;  // otherwise it was trimmed or deleted meanwhile
   if (kept && !status && (status.error().code == ErrorCode::kCorrupt || status.error().code == ErrorCode::kIo)) {
+    code_probe<"the scrubber finds damage">();
     ++counters_.damage_found;
     give_up(key, status.error());
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "io/message.h"
@@ -198,6 +199,7 @@ void MetadataCore::raise_level() {
   const std::uint32_t common = std::min(state_.view()->common_level(), options_.known_level);
   if (common <= state_.view()->level()) return;
   raising_level_ = true;
+  code_probe<"the level of the metadata rises while there are partitions">(state_.view()->partition_count() > 0);
   log::info("metadata: raising the level to {}, which all nodes support", common);
   Command command;
   command.mutable_raise_level()->set_level(common);

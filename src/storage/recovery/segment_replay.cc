@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/log.h"
 #include "storage/layout.h"
 #include "storage/recovery/recovery.h"
@@ -84,6 +85,7 @@ Status SegmentReplay::add_reference(std::uint64_t position, bool lost_groups) {
                 fmt::format("{}: was synced up to position {}, but ends at {}", data_path_, position, size_));
   }
   if (size_ == 0) return {};
+  code_probe<"recovery follows a reference to batches that bypassed the WAL">();
   // One WAL file can refer to gigabytes. The index names only synced batches, so the check can begin at its end.
   first_ = position;
   end_ = std::max(end_, position);
@@ -111,6 +113,7 @@ Result<bool> SegmentReplay::truncate(std::uint64_t position, bool lost_groups) {
   WALRUS_TRY(write_gathered());
   // No entry of the index may outlive the batch that it names.
   WALRUS_TRY(remove_if_there(disk_, layout::segment_index(directory_, key_)));
+  code_probe<"recovery repeats the cut of a segment">();
   truncated_ = true;
   if (position > size_) return false;
   if (size_ == 0) return true;

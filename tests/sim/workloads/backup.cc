@@ -1,5 +1,6 @@
-// The workloads of the bucket. It fails now and then, and stays sound all the same (S1, S2, S4, S6). Topics are restored
-// under new names while faults go on. Some checkpoints are restored as clusters, which all workloads check (B1).
+// The workloads of the bucket. It fails now and then, and stays sound all the same (S1, S2, S4, S6). Topics are
+// restored under new names while faults go on. Some checkpoints are restored as clusters, which all workloads check
+// (B1).
 #include <fmt/core.h>
 
 #include <list>
@@ -40,7 +41,8 @@ class BackupWorkload : public Workload {
   }
   std::string check() override {
     if (std::string wrong = await_sweep(cluster_); !wrong.empty()) return wrong;
-    if (timeline_ != 0 && cluster_.newest_view()->backup().state.timeline() != timeline_) return "S6: the cluster has left its timeline";
+    if (timeline_ != 0 && cluster_.newest_view()->backup().state.timeline() != timeline_)
+      return "S6: the cluster has left its timeline";
     save_newest_checkpoint();
     for (Saved& saved : saved_) {
       if (const std::string wrong = check_restore(saved); !wrong.empty()) return wrong + ", from " + saved.name.key();
@@ -134,7 +136,8 @@ class EvictionWorkload : public Workload {
   std::string setup() override {
     for (const std::string& topic : run_.partitions()) {
       if (run_.cluster.newest_view()->find_partition(topic)->topic->options.compacted) continue;
-      const std::string reply = ask(run_.cluster, NodeId(1), fmt::format("ALTER {} segment_entries=8 local.retention.ms=0", topic));
+      const std::string reply =
+          ask(run_.cluster, NodeId(1), fmt::format("ALTER {} segment_entries=8 local.retention.ms=0", topic));
       if (reply != "OK") return fmt::format("{} could not be altered: {}", topic, reply);
     }
     return {};

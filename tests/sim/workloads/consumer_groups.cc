@@ -98,6 +98,8 @@ class ConsumerGroupsWorkload : public PollingClients {
 
 }  // namespace
 
-std::unique_ptr<Workload> consumer_groups_workload(SimRun& run) { return std::make_unique<ConsumerGroupsWorkload>(run); }
+std::unique_ptr<Workload> consumer_groups_workload(SimRun& run) {
+  return std::make_unique<ConsumerGroupsWorkload>(run);
+}
 
 }  // namespace walrus::sim

@@ -28,7 +28,8 @@ class RecordsWorkload : public Workload {
     constexpr auto kWritableAgain = 10s;
     io::SimWorld& world = run_.cluster.world();
     const auto has_written = [this] { return clients_.oldest_progress() > run_.healed; };
-    const bool alive = world.run_until(has_written, std::max<io::Duration>(0s, run_.healed + kWritableAgain + pause_ - world.now()));
+    const bool alive =
+        world.run_until(has_written, std::max<io::Duration>(0s, run_.healed + kWritableAgain + pause_ - world.now()));
     clients_.begin_nothing_new();
     return alive ? "" : "L1: a topic is not writable again" + run_.cluster.open_segments();
   }
@@ -84,7 +85,9 @@ class ClassicGroupsWorkload : public Workload {
     }
     return consumers_.finish(logs);
   }
-  std::string check_restored(SimCluster& restored, std::int64_t) override { return Consumers::check_restored(restored); }
+  std::string check_restored(SimCluster& restored, std::int64_t) override {
+    return Consumers::check_restored(restored);
+  }
 
  private:
   TopicClients& records_;
@@ -100,7 +103,8 @@ std::unique_ptr<Workload> records_workload(SimRun& run) {
 }
 
 std::unique_ptr<Workload> large_batches_workload(SimRun& run) {
-  const TopicClientsOptions options{.producers = 1, .idempotent = 0, .readers = 1, .topics = 1, .name = "large", .padding = limits::kWalBypassBytes};
+  const TopicClientsOptions options{
+      .producers = 1, .idempotent = 0, .readers = 1, .topics = 1, .name = "large", .padding = limits::kWalBypassBytes};
   return std::make_unique<RecordsWorkload>(run, options, 2s);
 }
 

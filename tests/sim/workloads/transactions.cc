@@ -4,9 +4,9 @@
 #include <list>
 #include <map>
 
+#include "tests/sim/topic_scan.h"
 #include "tests/sim/transactions/testbed.h"
 #include "tests/sim/workloads/workload.h"
-#include "tests/sim/topic_scan.h"
 
 namespace walrus::sim {
 
@@ -45,7 +45,8 @@ class TransactionsWorkload : public Workload {
       const Result<TopicScan> scan = scan_topic(restored, topic);
       if (!scan) return "B1: " + scan.error().message();
       Ledger::Records& records = topics[topic];
-      for (const auto& [offset, record] : scan->records) records[static_cast<std::int64_t>(offset.value())] = *record.value;
+      for (const auto& [offset, record] : scan->records)
+        records[static_cast<std::int64_t>(offset.value())] = *record.value;
     }
     std::set<Ledger::Number> due;
     for (const auto& [transaction, ms] : commit_times_) {

@@ -17,17 +17,22 @@ void keep_clocks(const ChaosOptions&, std::vector<Fault>& faults) {
 
 // Compaction is first, since it may begin with a long absence of one node. The backup comes after those that it checks.
 constexpr auto kKinds = std::to_array<WorkloadKind>({
-    {"compaction", "idempotent producers write and delete keys, in all codecs; readers scan the topic", compaction_workload, "", 6},
+    {"compaction", "idempotent producers write and delete keys, in all codecs; readers scan the topic",
+     compaction_workload, "", 6},
     {"records", "PUT, idempotent MPUT, Kafka's batches with and without idempotence, GET", records_workload},
     {"large-batches", "the same with records that bypass the write-ahead log", large_batches_workload},
-    {"transfers", "partitions that are mostly idle, and clean stops of nodes", idle_partitions_workload, "", 2, add_clean_stops},
+    {"transfers", "partitions that are mostly idle, and clean stops of nodes", idle_partitions_workload, "", 2,
+     add_clean_stops},
     {"cursors", "a group and a work queue of the text protocol", cursors_workload, "records", 6},
-    {"classic-groups", "a consumer group of Kafka's classic protocol reads and commits", classic_groups_workload, "records"},
+    {"classic-groups", "a consumer group of Kafka's classic protocol reads and commits", classic_groups_workload,
+     "records"},
     {"consumer-groups", "members of a group of KIP-848 come and go", consumer_groups_workload, "records", 6},
     {"share-groups", "workers of a share group accept, release and renew", share_groups_workload, "records", 6},
     {"transactions", "producers of both protocols, zombies, offsets, committed readers", transactions_workload, "", 6},
-    {"upgrade", "the nodes begin at a released level of the metadata, and are upgraded one by one", upgrade_workload, "", 2, add_upgrades},
-    {"backup", "a bucket that fails; restores of topics and of the whole cluster", backup_workload, "records", 6, keep_clocks},
+    {"upgrade", "the nodes begin at a released level of the metadata, and are upgraded one by one", upgrade_workload,
+     "", 2, add_upgrades},
+    {"backup", "a bucket that fails; restores of topics and of the whole cluster", backup_workload, "records", 6,
+     keep_clocks},
     {"eviction", "short segments, which the nodes delete once the bucket has them", eviction_workload, "backup", 6},
 });
 
@@ -68,7 +73,8 @@ std::vector<std::string> SimRun::partitions() const {
   return names;
 }
 
-std::string SimRun::until_none(const std::function<std::string()>& find, io::Duration limit, io::Duration interval) const {
+std::string SimRun::until_none(const std::function<std::string()>& find, io::Duration limit,
+                               io::Duration interval) const {
   for (const io::TimePoint deadline = cluster.world().now() + limit;; cluster.world().run_for(interval)) {
     std::string found = find();
     if (found.empty() || cluster.world().now() >= deadline) return found;

@@ -43,7 +43,7 @@ struct SimRun {
   SimCluster& cluster;
   Invariants& invariants;
   std::vector<std::unique_ptr<Workload>> workloads = {};
-  io::TimePoint healed = {};  ///< when the faults ended
+  io::TimePoint healed = {};        ///< when the faults ended
   TopicClients* records = nullptr;  ///< those of the workload "records"
 
   /// The partitions that there are now.
@@ -57,8 +57,8 @@ struct WorkloadKind {
   std::string_view name;
   std::string_view what;
   std::unique_ptr<Workload> (*make)(SimRun& run) = nullptr;
-  std::string_view needs = {};                                ///< the name of an earlier kind
-  std::uint32_t level = 2;                                    ///< of the oldest release that can run it
+  std::string_view needs = {};  ///< the name of an earlier kind
+  std::uint32_t level = 2;      ///< of the oldest release that can run it
   void (*change_faults)(const ChaosOptions& options, std::vector<Fault>& faults) = nullptr;
 };
 

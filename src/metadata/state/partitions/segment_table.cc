@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "metadata/state/cursors/cursor_table.h"
 #include "metadata/state/nodes/placement.h"
@@ -133,6 +134,7 @@ std::shared_ptr<PartitionInfo> transfer_last(const Draft& draft, Version index, 
   if (leader == NodeId()) return nullptr;
   auto partition = std::make_shared<PartitionInfo>(before);
   SegmentInfo& open = partition->segments.change_back();
+  code_probe<"an idle segment is transferred">();
   open.first_epoch = last.opened();
   open.epoch = Epoch(index);
   open.transferred_end = seal.end;

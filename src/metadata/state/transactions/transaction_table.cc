@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/planted_bug.h"
 #include "metadata/state/change_results.h"
@@ -235,6 +236,7 @@ class TransactionChange {
     const bool is_newest = origin.connection() == known_->connection ? origin.request() > known_->request
                                                                      : origin.connected_at() >= known_->requested;
     if (is_newest || planted(PlantedBug::kDelayedRequestCounts)) return {};
+    code_probe<"a delayed request of a transaction is refused">();
     return fail(ErrorCode::kConflict, "a newer connection or request has used its transactional id");
   }
 
