@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "base/log.h"
-#include "metadata/state/access/access.h"
 #include "server/early_signal.h"
 #include "server/listen_host.h"
 #include "server/setting.h"
@@ -171,84 +170,6 @@ void Server::remind_until_ready() {
       log::warn("no Raft leader is known yet; a majority of the voters must be up");
     }
     remind_until_ready();
-  });
-}
-
-void Server::sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done) {
-  const metadata::ViewPtr view = node_->view();
-  const bool knows_leader = node_->metadata().status().leader_id.has_value();
-  std::set<NodeId> unreachable;
-  for (const auto& [id, node] : view->nodes()) {
-    if (!knows_leader && id != config_.node_id && !transport_->connected(id)) unreachable.insert(id);
-  }
-  health_.get(view, std::move(unreachable),
-              [this, done = std::move(done)](metadata::PartitionHealth health) mutable { done(metrics(health)); });
-}
-
-stats::NodeMetrics Server::metrics(metadata::PartitionHealth health) {
-  const metadata::ViewPtr view = node_->view();
-  if (view->version() == 0) health.unavailable = partitions_at_start_;
-  raft::Metrics raft = node_->metadata().status();
-  if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
-  const auto space = disk_.space(config_.node_directory()).value_or(io::DiskSpace());
-  const metadata::NodeInfo* self = view->find_node(config_.node_id);
-  const controller::RepairCounters& repair = node_->repair_counters();
-  const cleaner::SharedState& cleaners = node_->cleaners();
-  std::optional<stats::BackupFigures> backup = stats::backup_figures(*view, health);
-  if (backup) {
-    const backup::BucketCounters& bucket = node_->bucket_counters();
-    backup->uploaded_bytes = bucket.uploaded_bytes;
-    backup->downloaded_bytes = bucket.downloaded_bytes;
-    backup->deleted_objects = bucket.deleted_objects;
-    backup->failures = bucket.failures;
-    backup->cache_bytes = bucket.cache_bytes;
-  }
-  return {.raft = std::move(raft),
-          .cluster_id = identity_.cluster_id,
-          .metadata_version = view->version(),
-          .metadata_level = view->level(),
-          .topics = view->topic_count(),
-          .voters = static_cast<std::uint64_t>(std::ranges::count_if(
-              std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
-          .members = stats::members_of(*view),
-          .health = health,
-          .disk_free_bytes = space.free_bytes,
-          .clock_ms = loop_.wall_ms(),
-          .connections = connections_->open.load(std::memory_order_relaxed),
-          .shards = config_.shards,
-          .open_to_all =
-              !config_.require_login &&
-              metadata::is_open_to_all(view->version() == 0 ? thread_context_->access_at_start.stored : view->access()),
-          .logins = security_->logins().succeeded,
-          .failed_logins = security_->logins().failed,
-          .certificate_expires = security_->certificates().expires(),
-          .io_uring = disk_.uses_io_uring(),
-          .lost_segments = view->lost_segments(),
-          .repair = {.copies_made = repair.copies_made,
-                     .copies_failed = repair.copies_failed,
-                     .copied_bytes = repair.copied_bytes,
-                     .scrubbed_segments = repair.scrubbed_segments,
-                     .scrubbed_bytes = repair.scrubbed_bytes,
-                     .damage_found = repair.damage_found,
-                     .healed = repair.healed},
-          .cleaner = {.paused = cleaners.paused,
-                      .passes = cleaners.passes,
-                      .failed_passes = cleaners.failed_passes,
-                      .input_bytes = cleaners.input_bytes,
-                      .output_bytes = cleaners.output_bytes,
-                      .removed_records = cleaners.removed_records,
-                      .microseconds = cleaners.microseconds},
-          .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
-          .started_ms = started_ms_,
-          .disk_size_bytes = space.size_bytes,
-          .draining = self != nullptr && self->draining,
-          .backup = std::move(backup)};
-}
-
-void Server::collect_metrics(ThreadContext::TextDone done) {
-  loop_.post([this, done = std::move(done)]() mutable {
-    sample_metrics(
-        [done = std::move(done)](const stats::NodeMetrics& sampled) mutable { done(stats::metrics_json(sampled)); });
   });
 }
 

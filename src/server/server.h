@@ -35,10 +35,9 @@
 #include "server/config.h"
 #include "server/first_user.h"
 #include "server/identity.h"
+#include "server/metrics_sampler.h"
 #include "server/node_security.h"
-#include "server/peer_probes.h"
 #include "server/shard_thread.h"
-#include "stats/health_scan.h"
 
 namespace walrus::server {
 
@@ -84,10 +83,6 @@ class Server {
   std::string fault(http::Probe probe) const;
   void check_join_addresses();
   void check_foreign_join();
-  /// Any thread; `done` runs on the node loop.
-  void collect_metrics(ThreadContext::TextDone done);
-  void sample_metrics(std::move_only_function<void(stats::NodeMetrics)> done);
-  stats::NodeMetrics metrics(metadata::PartitionHealth health);
 
   /// Handles signals from now on, and one that has come during the start.
   void catch_signals();
@@ -121,12 +116,12 @@ class Server {
   metadata::MetadataClient::Subscription readiness_;
   std::unique_ptr<CatchUp> catch_up_;      // from when the node is ready
   std::unique_ptr<FirstUser> first_user_;  // null unless --admin-user-file is given
-  std::unique_ptr<PeerProbes> peer_probes_;
   std::shared_ptr<net::ConnectionCount> connections_ = std::make_shared<net::ConnectionCount>();
   std::map<std::string, std::string> foreign_join_;  ///< address → reason of the refusal, for check_foreign_join()
   std::set<std::string> reported_founders_;          ///< addresses that check_foreign_join() has logged
   io::LogRateLimiter repeated_warnings_;
   std::unique_ptr<ThreadContext> thread_context_;
+  std::unique_ptr<MetricsSampler> sampler_;
   std::vector<std::unique_ptr<ShardThread>> shards_;
   std::unique_ptr<AdminLoop> admin_;
   std::unique_ptr<net::Listener> admin_listener_;  // null unless --admin-port is given
@@ -134,14 +129,10 @@ class Server {
   std::unique_ptr<net::Listener> listener_;
   std::vector<std::unique_ptr<net::Listener>> kafka_ports_;
   boost::asio::signal_set signals_;
-  io::TimePoint started_{};
-  std::int64_t started_ms_ = 0;
   bool ready_logged_ = false;
   bool serves_kafka_ = false;
   bool admin_stopped_ = false;
-  stats::HealthScan health_{loop_};
-  std::size_t partitions_at_start_ = 0;  // by its data directory
-  bool status_only_ = false;             // status_only.h
+  bool status_only_ = false;  // status_only.h
   io::Timer reminder_;
   io::RunningFlow stop_;
 };

@@ -41,9 +41,7 @@ std::expected<std::unique_ptr<Server>, StartFailure> Server::open(const Config& 
 }
 
 Status Server::lock_directory() {
-  started_ = loop_.now();
-  started_ms_ = loop_.wall_ms();
-  connections_->next_id->store(static_cast<std::uint64_t>(started_ms_) * kConnectionIdsPerMs);
+  connections_->next_id->store(static_cast<std::uint64_t>(loop_.wall_ms()) * kConnectionIdsPerMs);
   const std::string directory = config_.node_directory();
   WALRUS_TRY(disk_.make_durable_directories(directory));
   auto lock = disk_.lock(directory + "/lock");
@@ -119,8 +117,12 @@ Status Server::open_node() {
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
   const metadata::ViewPtr stored =
       metadata::read_stored_view(disk_, config_.node_directory() + "/raft").value_or(nullptr);
-  if (stored) partitions_at_start_ = stored->partition_count();
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored.get()));
+  const auto metrics = [this](ThreadContext::TextDone done) {
+    loop_.post([this, done = std::move(done)]() mutable {
+      sampler_->sample([done = std::move(done)](const auto& sampled) mutable { done(stats::metrics_json(sampled)); });
+    });
+  };
   thread_context_ = std::make_unique<ThreadContext>(ThreadContext{
       .config = config_,
       .self = self,
@@ -128,10 +130,12 @@ Status Server::open_node() {
       .connections = connections_,
       .security = *security_,
       .access_at_start = access_at_start(stored.get()),
-      .metrics = [this](auto done) { collect_metrics(std::move(done)); },
+      .metrics = metrics,
       .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
   thread_context_->self.cluster_id = identity_.cluster_id;
+  sampler_ = std::make_unique<MetricsSampler>(loop_, disk_, *transport_, *thread_context_,
+                                              stored ? stored->partition_count() : 0);
   return open_bucket(stored.get());
 }
 
@@ -201,12 +205,11 @@ void Server::open_ports() {
 }
 
 void Server::open_admin_loop() {
-  peer_probes_ = std::make_unique<PeerProbes>(loop_, *transport_, config_.node_id);
   const std::size_t max_connections =
       std::clamp(disk_.max_open_files() / 8, limits::kMonitoringConnections * 3 / 2, limits::kMaxHttpConnections);
   const auto sample = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
-    sample_metrics([this, done = std::move(done)](stats::NodeMetrics sampled) mutable {
-      sampled.peers = peer_probes_->sample(*node_->view());
+    sampler_->sample([this, done = std::move(done)](stats::NodeMetrics sampled) mutable {
+      sampled.peers = sampler_->sample_peers();
       done(std::move(sampled));
     });
   };

@@ -1,0 +1,108 @@
+#include "server/metrics_sampler.h"
+
+#include <algorithm>
+#include <chrono>
+#include <ranges>
+#include <set>
+#include <utility>
+
+#include "metadata/state/access/access.h"
+#include "peer.pb.h"
+
+namespace walrus::server {
+namespace {
+
+constexpr auto kProbeInterval = std::chrono::seconds(1);
+
+}  // namespace
+
+void MetricsSampler::sample(std::move_only_function<void(stats::NodeMetrics)> done) {
+  const metadata::ViewPtr view = context_.node.view();
+  const bool knows_leader = context_.node.metadata().status().leader_id.has_value();
+  std::set<NodeId> unreachable;
+  for (const auto& [id, node] : view->nodes()) {
+    if (!knows_leader && id != context_.config.node_id && !transport_.connected(id)) unreachable.insert(id);
+  }
+  health_.get(view, std::move(unreachable),
+              [this, done = std::move(done)](metadata::PartitionHealth health) mutable { done(metrics(health)); });
+}
+
+stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) const {
+  const metadata::ViewPtr view = context_.node.view();
+  if (view->version() == 0) health.unavailable = stored_partitions_;
+  raft::Metrics raft = context_.node.metadata().status();
+  if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
+  const auto space = disk_.space(context_.config.node_directory()).value_or(io::DiskSpace());
+  const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
+  const controller::RepairCounters& repair = context_.node.repair_counters();
+  const cleaner::SharedState& cleaners = context_.node.cleaners();
+  std::optional<stats::BackupFigures> backup = stats::backup_figures(*view, health);
+  if (backup) {
+    const backup::BucketCounters& bucket = context_.node.bucket_counters();
+    backup->uploaded_bytes = bucket.uploaded_bytes;
+    backup->downloaded_bytes = bucket.downloaded_bytes;
+    backup->deleted_objects = bucket.deleted_objects;
+    backup->failures = bucket.failures;
+    backup->cache_bytes = bucket.cache_bytes;
+  }
+  return {
+      .raft = std::move(raft),
+      .cluster_id = context_.self.cluster_id,
+      .metadata_version = view->version(),
+      .metadata_level = view->level(),
+      .topics = view->topic_count(),
+      .voters = static_cast<std::uint64_t>(std::ranges::count_if(
+          std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
+      .members = stats::members_of(*view),
+      .health = health,
+      .disk_free_bytes = space.free_bytes,
+      .clock_ms = loop_.wall_ms(),
+      .connections = context_.connections->open.load(std::memory_order_relaxed),
+      .shards = context_.config.shards,
+      .open_to_all = !context_.config.require_login &&
+                     metadata::is_open_to_all(view->version() == 0 ? context_.access_at_start.stored : view->access()),
+      .logins = context_.security.logins().succeeded,
+      .failed_logins = context_.security.logins().failed,
+      .certificate_expires = context_.security.certificates().expires(),
+      .io_uring = disk_.uses_io_uring(),
+      .lost_segments = view->lost_segments(),
+      .repair = {.copies_made = repair.copies_made,
+                 .copies_failed = repair.copies_failed,
+                 .copied_bytes = repair.copied_bytes,
+                 .scrubbed_segments = repair.scrubbed_segments,
+                 .scrubbed_bytes = repair.scrubbed_bytes,
+                 .damage_found = repair.damage_found,
+                 .healed = repair.healed},
+      .cleaner = {.paused = cleaners.paused,
+                  .passes = cleaners.passes,
+                  .failed_passes = cleaners.failed_passes,
+                  .input_bytes = cleaners.input_bytes,
+                  .output_bytes = cleaners.output_bytes,
+                  .removed_records = cleaners.removed_records,
+                  .microseconds = cleaners.microseconds},
+      .uptime_ms = std::chrono::duration_cast<std::chrono::milliseconds>(loop_.now() - started_).count(),
+      .started_ms = started_ms_,
+      .disk_size_bytes = space.size_bytes,
+      .draining = self != nullptr && self->draining,
+      .backup = std::move(backup)};
+}
+
+std::map<NodeId, stats::NodeMetrics::Peer> MetricsSampler::sample_peers() {
+  const metadata::ViewPtr view = context_.node.view();
+  const io::TimePoint now = loop_.now();
+  const bool is_due = now >= next_probe_;
+  if (is_due) next_probe_ = now + kProbeInterval;
+  std::map<NodeId, stats::NodeMetrics::Peer> peers;
+  for (const auto& [id, node] : view->nodes()) {
+    if (id == context_.config.node_id || node.state == metadata::NodeState::kRemoved) continue;
+    peers[id].up = transport_.connected(id);
+    if (const auto known = round_trips_.find(id); known != round_trips_.end()) peers[id].round_trip = known->second;
+    if (!is_due) continue;
+    transport_.call(id, {.type = peer::ROUND_TRIP}, kProbeInterval, [this, id, now](const Result<io::Message>& reply) {
+      reply ? void(round_trips_[id] = loop_.now() - now) : void(round_trips_.erase(id));
+    });
+  }
+  return peers;
+}
+
+}  // namespace walrus::server

@@ -1,0 +1,41 @@
+// Takes the figures of the node as a whole, for METRICS and for the admin loop's statistics. Node loop only.
+#pragma once
+
+#include <functional>
+#include <map>
+
+#include "io/posix_disk.h"
+#include "server/shard_thread.h"
+#include "stats/health_scan.h"
+#include "stats/node_metrics.h"
+
+namespace walrus::server {
+
+class MetricsSampler {
+ public:
+  /// All of them outlive it, and the transport has stopped before it is destroyed. `stored_partitions`: as many as the
+  /// data directory names.
+  MetricsSampler(io::Loop& loop, io::PosixDisk& disk, io::Transport& transport, const ThreadContext& context,
+                 std::size_t stored_partitions)
+      : loop_(loop), disk_(disk), transport_(transport), context_(context), stored_partitions_(stored_partitions) {}
+
+  void sample(std::move_only_function<void(stats::NodeMetrics)> done);
+  /// Measures the round trip to each other node, but not more than once a second. The times are those measured last.
+  std::map<NodeId, stats::NodeMetrics::Peer> sample_peers();
+
+ private:
+  stats::NodeMetrics metrics(metadata::PartitionHealth health) const;
+
+  io::Loop& loop_;
+  io::PosixDisk& disk_;
+  io::Transport& transport_;
+  const ThreadContext& context_;
+  const std::size_t stored_partitions_;
+  const io::TimePoint started_ = loop_.now();
+  const std::int64_t started_ms_ = loop_.wall_ms();
+  stats::HealthScan health_{loop_};
+  std::map<NodeId, io::Duration> round_trips_;
+  io::TimePoint next_probe_{};
+};
+
+}  // namespace walrus::server
