@@ -157,7 +157,7 @@ std::vector<Fault> faults_of(const ChaosOptions& options) {
   for (const WorkloadKind* kind : workloads_of(options)) {
     if (kind->change_faults != nullptr) kind->change_faults(options, faults);
   }
-  std::ranges::stable_sort(faults, {}, &Fault::at);
+  std::ranges::sort(faults, {}, &Fault::at);
   return faults;
 }
 

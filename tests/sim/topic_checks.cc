@@ -9,48 +9,9 @@
 
 namespace walrus::sim {
 
-Result<std::optional<std::vector<std::string>>> TopicClients::read_copies(const std::string& name, SegmentId id) {
-  std::optional<std::vector<std::string>> content;
-  const metadata::PartitionPtr topic = cluster_.newest_view()->find_partition(name);
-  const metadata::SegmentInfo& segment = *topic->find(id);
-  const auto is_evicted = [&] { return cluster_.newest_view()->find_partition(name)->find(id)->remote(); };
-  for (const NodeId holder : segment.replicas) {
-    if (!segment.sealed() && holder != segment.leader) continue;
-    auto payloads = cluster_.node(holder)->read_segment(*topic, segment, cluster_.world());
-    if (is_evicted()) return std::nullopt;
-    if (!payloads) return fail(payloads.error());
-    if (content && *content != *payloads) return fail(ErrorCode::kCorrupt, "I4: two copies of a segment differ");
-    content = std::move(*payloads);
-  }
-  if (!content && !is_evicted()) return fail(ErrorCode::kCorrupt, "I1: nobody has a segment any more");
-  return content;
-}
-
 Result<std::vector<std::string>> TopicClients::read_log(const std::string& name) {
-  SimNode* any = cluster_.node(cluster_.up().front());
-  const metadata::PartitionPtr topic = any->view()->find_partition(name);
-  if (!topic) return fail(ErrorCode::kTopicNotFound, name);
   const auto known = std::ranges::find(topics_, name, &Topic::name);
-  std::vector<std::string> log = known != topics_.end() ? known->trimmed : std::vector<std::string>();
-  Offset next(log.size());
-  if (topic->start() != next) return fail(ErrorCode::kCorrupt, "what was trimmed is not what should be");
-  std::optional<TopicScan> scan;
-  for (const metadata::SegmentInfo& segment : topic->segments) {
-    if (segment.base != next) return fail(ErrorCode::kCorrupt, "I6: a gap between segments");
-    WALRUS_ASSIGN(auto content, read_copies(name, segment.id));
-    if (!content) {
-      if (!scan) {
-        WALRUS_ASSIGN(scan, scan_topic(cluster_, name));
-      }
-      content.emplace();
-      for (auto at = scan->records.lower_bound(segment.base); at != scan->records.lower_bound(segment.end); ++at) {
-        content->push_back(at->second.value.value());
-      }
-    }
-    next = segment.base + content->size();
-    std::ranges::move(*content, std::back_inserter(log));
-  }
-  return log;
+  return read_replicas(cluster_, name, known != topics_.end() ? known->trimmed : std::vector<std::string>());
 }
 
 Status TopicClients::expect_trim(const std::string& name, Offset before) {

@@ -101,8 +101,6 @@ class TopicClients {
   };
 
   bool register_topic(const std::string& name);
-  /// Empty if no node holds it any more.
-  Result<std::optional<std::vector<std::string>>> read_copies(const std::string& name, SegmentId id);
   std::string check_topic(Topic& topic);
 
   SimCluster& cluster_;

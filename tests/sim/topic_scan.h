@@ -1,9 +1,10 @@
-// Reads the committed records of a partition from its start to its end, through any node, as a client does.
+// Reads a partition of a simulated cluster from its start to its end. Both ways let the world run.
 #pragma once
 
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "tests/sim/sim_cluster.h"
 
@@ -25,7 +26,12 @@ struct TopicScan {
   Status take(const SharedBytes& batch);
 };
 
-/// Lets the world run. It waits for open transactions, and retries errors, for two minutes.
+/// The committed records, through any node, as a client gets them. It waits for open transactions, and retries errors,
+/// for two minutes.
 Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition);
+/// Appends the values to `log`, which has those that were trimmed. They come from each replica, and these must be
+/// equal; those of evicted segments come from the bucket. REQUIRES: all nodes are up.
+Result<std::vector<std::string>> read_replicas(SimCluster& cluster, const std::string& name,
+                                               std::vector<std::string> log);
 
 }  // namespace walrus::sim

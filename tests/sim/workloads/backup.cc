@@ -136,9 +136,10 @@ class EvictionWorkload : public Workload {
   std::string setup() override {
     for (const std::string& topic : run_.partitions()) {
       if (run_.cluster.newest_view()->find_partition(topic)->topic->options.compacted) continue;
-      const std::string reply =
-          ask(run_.cluster, NodeId(1), fmt::format("ALTER {} segment_entries=8 local.retention.ms=0", topic));
-      if (reply != "OK") return fmt::format("{} could not be altered: {}", topic, reply);
+      for (const char* change : {"segment_entries=8", "local.retention.ms=0"}) {
+        const std::string reply = ask(run_.cluster, NodeId(1), fmt::format("ALTER {} {}", topic, change));
+        if (reply != "OK") return fmt::format("{} could not be altered: {}", topic, reply);
+      }
     }
     return {};
   }
