@@ -24,7 +24,7 @@ lint_console() (
 
 lint_text() {
   local failed=0 check
-  for check in "lint_layers --self-test" lint_layers "lint_test_names --self-test" lint_test_names \
+  for check in "lint_layers --self-test" lint_layers "lint_tests --self-test" lint_tests \
     "lint_sizes --self-test" lint_sizes lint_links lint_words; do
     # shellcheck disable=SC2086  # a command with its argument
     "$ROOT"/tools/$check || failed=1
