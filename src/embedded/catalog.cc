@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <variant>
 
+#include "storage/record_batch.h"
+
 namespace walrus::embedded {
 namespace {
 
@@ -19,6 +21,15 @@ Status Catalog::apply(const catalog::Record& record) {
     return fail(ErrorCode::kCorrupt, "catalog: does not begin with a snapshot");
   }
   return std::visit([this](const auto& known) { return apply_record(known); }, record);
+}
+
+Status Catalog::apply_batch(std::string_view batch) {
+  for (storage::BatchReader records(batch);;) {
+    WALRUS_ASSIGN(const auto record, records.next());
+    if (!record) return {};
+    WALRUS_ASSIGN(const catalog::Record decoded, catalog::decode(record->value));
+    WALRUS_TRY(apply(decoded));
+  }
 }
 
 Status Catalog::apply_record(const catalog::SnapshotBegins& record) {

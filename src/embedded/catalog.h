@@ -4,6 +4,7 @@
 
 #include <map>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "base/ids.h"
@@ -29,6 +30,8 @@ class Catalog {
   /// kCorrupt when the record contradicts the catalog; then nothing has changed. A record about a removed topic has no
   /// effect: a removal may overtake, say, the position of a cursor.
   Status apply(const catalog::Record& record);
+  /// Applies the records of a batch of the catalog's log, up to the first error.
+  Status apply_batch(std::string_view batch);
   std::vector<catalog::Record> snapshot() const;
 
   const std::map<PartitionId, Topic>& topics() const { return topics_; }

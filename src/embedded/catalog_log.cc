@@ -87,15 +87,10 @@ void CatalogLog::read_from(Offset from, io::Done done) {
 
 Status CatalogLog::apply_batches(const storage::Batches& batches, Offset& next) {
   for (const SharedBytes& batch : batches) {
-    storage::BatchReader reader(batch.view());
-    while (true) {
-      WALRUS_ASSIGN(const auto record, reader.next());
-      if (!record) break;
-      WALRUS_ASSIGN(const catalog::Record decoded, catalog::decode(record->value));
-      WALRUS_TRY(catalog_.apply(decoded));
-    }
-    next = reader.header().end_offset();
-    changed_ms_ = reader.header().max_timestamp_ms;
+    WALRUS_TRY(catalog_.apply_batch(batch.view()));
+    WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
+    next = header.end_offset();
+    changed_ms_ = header.max_timestamp_ms;
   }
   return {};
 }
