@@ -93,11 +93,6 @@ bool Stream::has_gone() const {
   return got >= 0 || (errno != EAGAIN && errno != EINTR);
 }
 
-bool Stream::closed_by_server() const {
-  pollfd socket{.fd = socket_, .events = POLLRDHUP, .revents = 0};
-  return ::poll(&socket, 1, 0) > 0;
-}
-
 void Stream::forget_unsent() const {
   const linger at_once{.l_onoff = 1, .l_linger = 0};
   (void)::setsockopt(socket_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);

@@ -47,8 +47,6 @@ class Stream {
   bool holds_input() const { return tls_ && tls_->holds_input(); }
   /// The server has closed the connection, or sent what nobody asked for.
   bool has_gone() const;
-  /// The server has closed the connection, though there may be replies left to receive.
-  bool closed_by_server() const;
   /// At the next close the kernel drops what it has not delivered.
   void forget_unsent() const;
 

@@ -11,6 +11,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "greeting.h"
+#include "io/hang_up.h"
 #include "protocol/text.h"
 
 namespace walrus::client {
@@ -121,7 +122,7 @@ void Connection::Wire::break_off(ErrorKind kind, std::string reason) {
 
 void Connection::Wire::send_some() {
   // A request that is not sent can go to another node. With no reply due, ensure_connected() has looked already.
-  if (sent_ > answered_ && stream_->closed_by_server()) return;
+  if (sent_ > answered_ && io::has_hung_up(stream_->descriptor())) return;
   while (out_sent_ < out_.size()) {
     const Stream::Moved taken = stream_->send(std::string_view(out_).substr(out_sent_));
     if (taken.end == Stream::End::kBroken) break_off(ErrorKind::kOutcomeUnknown, stream_->why());

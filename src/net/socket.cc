@@ -9,9 +9,9 @@
 
 #include <algorithm>
 #include <array>
-#include <poll.h>
 
 #include "base/ip_address.h"
+#include "io/hang_up.h"
 
 namespace walrus::net {
 
@@ -167,9 +167,6 @@ int Socket::unacknowledged() const {
 }
 
 /// Should the descriptor belong to another connection by now, a reader hears too early that there is nothing for it.
-bool Socket::other_side_has_ended() const {
-  pollfd socket{.fd = descriptor_, .events = POLLRDHUP, .revents = 0};
-  return ::poll(&socket, 1, 0) > 0 && (socket.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0;
-}
+bool Socket::other_side_has_ended() const { return io::has_hung_up(descriptor_); }
 
 }  // namespace walrus::net
