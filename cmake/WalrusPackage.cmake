@@ -4,14 +4,14 @@
 include(GNUInstallDirs)
 include(CMakePackageConfigHelpers)
 
-# walrus_package(<name> DESCRIPTION text ROOMS module... HEADERS directory... LIBS lib... PC_REQUIRES package...)
+# walrus_package(<name> DESCRIPTION text MODULES module... HEADERS directory... LIBS lib... PC_REQUIRES package...)
 function(walrus_package name)
-  cmake_parse_arguments(ARG "" "DESCRIPTION;HEADERS" "ROOMS;LIBS;PC_REQUIRES" ${ARGN})
+  cmake_parse_arguments(ARG "" "DESCRIPTION;HEADERS" "MODULES;LIBS;PC_REQUIRES" ${ARGN})
   if(NOT WALRUS_PORTABLE)
     list(APPEND ARG_LIBS fmt::fmt spdlog::spdlog)
     list(APPEND ARG_PC_REQUIRES fmt spdlog)
   endif()
-  list(TRANSFORM ARG_ROOMS REPLACE "(.+)" "$<TARGET_OBJECTS:walrus_\\1>" OUTPUT_VARIABLE objects)
+  list(TRANSFORM ARG_MODULES REPLACE "(.+)" "$<TARGET_OBJECTS:walrus_\\1>" OUTPUT_VARIABLE objects)
   add_library(walrus_${name}_package STATIC ${objects})
   add_library(walrus::${name} ALIAS walrus_${name}_package)
   set_target_properties(walrus_${name}_package PROPERTIES OUTPUT_NAME walrus-${name} EXPORT_NAME ${name}
