@@ -1,1 +1,2 @@
-walrus_test(bucket_test SOURCES bucket_test.cc directories_test.cc ${PROJECT_SOURCE_DIR}/tests/harness/temp_dir.cc LIBS walrus_backup_format)
+file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*_test.cc)
+walrus_test(object_store_test SOURCES ${sources} ${PROJECT_SOURCE_DIR}/tests/harness/temp_dir.cc LIBS walrus_object_store)

@@ -1,7 +1,8 @@
 // Which reports of birth times show that a cluster runs on copies of its directories.
+#include "metadata/state/backup/backup_claims.h"
+
 #include <gtest/gtest.h>
 
-#include "metadata/state/backup/backup_claims.h"
 #include "tests/unit/metadata/segments_fixture.h"
 
 namespace walrus::metadata {
