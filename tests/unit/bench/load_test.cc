@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <chrono>
-#include <thread>
 
 #include "tests/unit/client/fake_server.h"
 
@@ -104,10 +103,7 @@ TEST_F(Load, AnOpenLoopShowsAStallInEveryRequestThatItDelayed) {
   server_.add_topic("t-0");
   constexpr auto kStall = std::chrono::milliseconds(50);
   std::atomic<bool> stalled = false;
-  server_.set_script([&](auto) {
-    if (!stalled.exchange(true)) std::this_thread::sleep_for(kStall);
-    return Action{};
-  });
+  server_.set_script([&](auto) { return stalled.exchange(true) ? Action{} : Action{.latency = kStall}; });
   auto wanted = plan(200);
   wanted.connections = wanted.depth = 1;
   wanted.rate = 1e6;  // all 200 are due within 0.2 ms, one is in flight: each waits for the stall of the first

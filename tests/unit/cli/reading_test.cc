@@ -9,7 +9,6 @@
 #include <chrono>
 #include <memory>
 #include <signal.h>
-#include <thread>
 
 #include "tests/unit/cli/fake_log.h"
 #include "tests/unit/cli/program.h"
@@ -103,8 +102,9 @@ TEST_F(Reading, TailStopsWhereTheTopicEndedWhenItBegan) {
 TEST_F(Reading, AServerThatIsAskedToWaitMayDoSoBeyondTheTimeout) {
   log_.add({"0"});
   server_.set_script([this](std::string_view request) {
-    if (request.ends_with("wait=1000")) std::this_thread::sleep_for(std::chrono::milliseconds(200));
-    return log_.answer(request);
+    Action answer = log_.answer(request);
+    if (request.ends_with("wait=1000")) answer.latency = std::chrono::milliseconds(200);
+    return answer;
   });
   const Outcome tail = run({"--timeout", "0.05", "tail", "logs", "--from", "earliest", "--follow", "--max", "1"});
   EXPECT_EQ(tail.status, 0) << tail.err;

@@ -148,9 +148,8 @@ TEST(Client, ManyThatAServerAnswersSlowlyAreGivenUpInTheirTime) {
   FakeServer server;
   server.add_topic("t");
   server.set_script([&served](std::string_view) -> Action {
-    std::this_thread::sleep_for(20ms);
     ++served;
-    return {};
+    return {.latency = 20ms};
   });
   ClientOptions options = options_for(server.address());
   options.connections = 1;
@@ -352,8 +351,7 @@ TEST(Client, ANodeThatIsCutOffIsLeftAlsoWhenThereIsAlwaysSomethingUnderWay) {
   FakeServer alone;
   alone.set_script([](std::string_view request) {
     if (request.starts_with("HELLO")) return Action{};
-    std::this_thread::sleep_for(20ms);  // it looks for a leader first
-    return Action{Action::Kind::kAnswer, "ERR raft cluster not initialized"};
+    return Action{Action::Kind::kAnswer, "ERR raft cluster not initialized", 20ms};  // it looks for a leader first
   });
   FakeServer server;
   server.add_topic("logs");

@@ -161,6 +161,7 @@ void FakeServer::receive(Peer& peer) {
 void FakeServer::answer(Peer& peer, std::string_view request) {
   requests_.emplace_back(request);
   const Action action = script_ ? script_(request) : Action{};
+  std::this_thread::sleep_for(action.latency);
   switch (action.kind) {
     case Action::Kind::kServe:
       protocol::append_frame(peer.out, serve(request));

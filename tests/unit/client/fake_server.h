@@ -3,6 +3,7 @@
 // 127.0.0.1, a port of its own. Its functions may be called from any thread.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -31,6 +32,7 @@ class FakeServer {
     enum class Kind : std::uint8_t { kServe, kAnswer, kSilence, kHangUp };
     Kind kind = Kind::kServe;
     std::string answer{};
+    std::chrono::milliseconds latency{};  ///< the server is busy for so long first, and serves nobody else
   };
   using Script = std::function<Action(std::string_view request)>;
 

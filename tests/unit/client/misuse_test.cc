@@ -2,10 +2,11 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <atomic>
 #include <future>
 #include <stdexcept>
-#include <thread>
 
+#include "tests/harness/eventually.h"
 #include "tests/unit/client/fake_server.h"
 #include "walrus/client/client.h"
 #include "walrus/client/connection.h"
@@ -69,14 +70,22 @@ Pending<bool> ask_in_a_coroutine(Client& client) { co_return (co_await client.me
 
 TEST(Misuse, ACallbackThatWaitsForItsOwnThreadEndsTheProgram) {
   const auto in_callback = [](void (*call)(Client&)) {
+    std::atomic<bool> returned = false;
     Client client(kNobody, {.request_timeout = 1s});
-    client.metrics().then([&](const auto&) { call(client); });
-    std::this_thread::sleep_for(60s);
+    client.metrics().then([&](const auto&) {
+      call(client);
+      returned = true;
+    });
+    test::eventually([&] { return returned.load(); });
   };
   const auto in_done = [](void (*call)(Producer&)) {
+    std::atomic<bool> returned = false;
     Producer producer(kNobody, {.delivery_timeout = 10ms});
-    producer.send("logs", {"x"}, [&](const auto&) { call(producer); });
-    std::this_thread::sleep_for(60s);
+    producer.send("logs", {"x"}, [&](const auto&) {
+      call(producer);
+      returned = true;
+    });
+    test::eventually([&] { return returned.load(); });
   };
   const char* const sentence = "must not wait for its own client or producer";
   EXPECT_DEATH(in_callback([](Client& client) { (void)client.metrics().get(); }), sentence);

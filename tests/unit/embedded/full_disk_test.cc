@@ -93,7 +93,9 @@ TEST_F(FullDisk, GoesOnWhereItStoodWhenThereIsSpaceWhateverRetentionHasTriedMean
   store::Retention retention;
   retention.time = std::chrono::milliseconds(1);
   ASSERT_EQ(outcome(topic_->set_retention(retention)), "ok");
-  std::this_thread::sleep_for(std::chrono::milliseconds(300));  // it tries every millisecond
+  // Retention tries every millisecond, on the loop on which the log asks for space every kStorageRetryInterval.
+  const std::size_t refusals = held_.refused_space();
+  ASSERT_TRUE(eventually([&] { return held_.refused_space() >= refusals + 2; }));
   held_.fill_disk(false);
   EXPECT_EQ(topic_->append("3").value(), 3u);
 }

@@ -13,6 +13,8 @@
 #include <thread>
 
 #include "embedded/store_environment.h"
+#include "tests/harness/eventually.h"
+#include "tests/harness/idle_threads.h"
 #include "tests/unit/embedded/disk_replay.h"
 #include "tests/unit/embedded/holding_disk.h"
 #include "tests/unit/embedded/open_store.h"
@@ -117,9 +119,9 @@ TEST_F(LostTail, ATrimHidesNothingThatIsAppendedInPlaceOfWhatItMeant) {
   ASSERT_EQ(outcome(store.sync()), "ok");
   held.hold("shard_1/wal");
   append_all(topic, {"lost", "lost, too"});
-  while (held.count() == 0) std::this_thread::yield();
+  EXPECT_TRUE(eventually([&] { return held.count() > 0; }));
   std::thread trimmer([&] { (void)topic.trim(4); });
-  std::this_thread::sleep_for(std::chrono::milliseconds(30));  // it waits for the log by then; before it, all is well
+  EXPECT_TRUE(eventually([&] { return topic.stats()->start == 2; }));  // for the rest it waits for the log
   held.fail();
   trimmer.join();
   auto offset = topic.append("instead");
@@ -216,7 +218,7 @@ TEST_F(LostTail, IsToldThoughThePolicyHasBecomeStricterMeanwhile) {
     for (int i = 0; i < 4; ++i) ASSERT_TRUE(cursor.next().value());
     ASSERT_EQ(outcome(store.topic("t", {.fsync = store::Fsync::kAlways})), "ok");
     EXPECT_EQ(topic.stats()->end, 4u) << "what append() has returned for is seen";
-    while (held.count() == 0) std::this_thread::yield();
+    EXPECT_TRUE(eventually([&] { return held.count() > 0; }));
     held.fail();
     EXPECT_NE(outcome(store.sync()), "ok");
     EXPECT_EQ(topic.append("instead").value(), 2u);
@@ -240,7 +242,7 @@ struct HeldStore {
     held.hold("/wal");
     std::latch answered(1);
     topic->append_async(std::array{store::Record{.value = "refused"}}, [&](const auto&) { answered.count_down(); });
-    while (held.count() == 0) std::this_thread::yield();
+    EXPECT_TRUE(eventually([&] { return held.count() > 0; }));
     meanwhile();
     held.fail();
     answered.wait();
@@ -259,9 +261,9 @@ TEST_F(LostTail, IsToldByCloseWhenNoOtherCallHasToldOfIt) {
     on.held.hold("/wal");
     append_all(*on.topic, {"lost"});
     ASSERT_EQ(on.topic->stats()->end, 1u);  // the log has it
-    while (on.held.count() == 0) std::this_thread::yield();
+    EXPECT_TRUE(eventually([&] { return on.held.count() > 0; }));
     std::thread disk([&] {
-      if (closing) std::this_thread::sleep_for(std::chrono::milliseconds(30));  // close() waits for the log by then
+      EXPECT_TRUE(other_threads_become_idle());  // close() waits for the log, if it was called
       on.held.fail();
     });
     if (!closing) disk.join();
@@ -278,9 +280,9 @@ TEST_F(LostTail, IsToldByCloseThoughSomebodyElseHearsOfTheFailureFirst) {
   on.topic->append_async(std::array{store::Record{.value = "awaited"}}, [](const auto&) {});
   append_all(*careless, {"lost"});
   ASSERT_EQ(careless->stats()->end, 1u);
-  while (on.held.count() == 0) std::this_thread::yield();
+  EXPECT_TRUE(eventually([&] { return on.held.count() > 0; }));
   std::thread disk([&] {
-    std::this_thread::sleep_for(std::chrono::milliseconds(30));  // close() waits for the log by then
+    EXPECT_TRUE(other_threads_become_idle());  // close() waits for the log
     on.held.fail();
   });
   EXPECT_NE(outcome(on.store->close()), "ok");
@@ -298,13 +300,13 @@ TEST_F(LostTail, WhoWaitsForTheDiskDoesSoThoughThePolicyHasBecomeWeakerMeanwhile
   });
   busy.wait();
   std::thread changing([&] { EXPECT_EQ(outcome(on.store->topic("t", {.fsync = store::Fsync::kNever})), "ok"); });
-  std::this_thread::sleep_for(std::chrono::milliseconds(30));  // it has asked by then; after the append, all is well
+  EXPECT_TRUE(other_threads_become_idle());  // it has asked, and waits for the answer
   on.held.hold("/wal");
   std::promise<std::string> answer;
   on.topic->append_async(std::array{store::Record{.value = "refused"}},
                          [&](const auto& offset) { answer.set_value(outcome(offset)); });
   go_on.count_down();
-  while (on.held.count() == 0) std::this_thread::yield();
+  EXPECT_TRUE(eventually([&] { return on.held.count() > 0; }));
   on.held.fail();
   EXPECT_NE(answer.get_future().get(), "ok");
   changing.join();

@@ -60,9 +60,13 @@ TEST(StoreInAProgram, TryAppendIsRefusedWhileTheDiskHangsAndTheLogTellsOfItsFail
 TEST(StoreInAProgram, ADoneThatWaitsForItsStoreEndsTheProgram) {
   const TempDir directory;
   const auto in_done = [&](const std::function<void(store::Store&)>& call) {
+    std::atomic<bool> returned = false;
     store::Store store = open_store(small_options(directory));
-    topic_of(store, "t").append_async(kOneRecord, [&](const auto&) { call(store); });
-    std::this_thread::sleep_for(kTimeout);
+    topic_of(store, "t").append_async(kOneRecord, [&](const auto&) {
+      call(store);
+      returned = true;
+    });
+    eventually([&] { return returned.load(); });
   };
   const char* const sentence = "must not wait for its own store";
   EXPECT_DEATH(in_done([](store::Store& store) { (void)store.find_topic("t")->append("y"); }), sentence);

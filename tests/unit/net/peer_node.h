@@ -15,10 +15,12 @@
 #include "io/asio_loop.h"
 #include "net/peer/peer_acceptor.h"
 #include "net/peer/peer_transport.h"
+#include "tests/harness/eventually.h"
 
 namespace walrus::net {
 
 using std::chrono::milliseconds;
+using test::eventually;
 
 inline constexpr Uuid kCluster(1, 1);
 
@@ -152,17 +154,6 @@ class PeerNode {
   std::uint16_t port_ = 0;
   std::thread thread_;
 };
-
-/// Waits until `condition()` holds; false after ten seconds.
-template <class Condition>
-bool eventually(Condition condition) {
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > deadline) return false;
-    std::this_thread::sleep_for(milliseconds(1));
-  }
-  return true;
-}
 
 inline io::Message text_message(std::string header, std::string body = {}) {
   return {.type = 20, .header = std::move(header), .body = SharedBytes(std::move(body))};

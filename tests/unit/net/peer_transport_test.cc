@@ -329,7 +329,13 @@ TEST(PeerTransport, AnIdleConnectionStaysOpen) {
   PeerNode two(identity(2), quick_pings());
   one.meet(2, two.port());
   ASSERT_TRUE(one.call(2, text_message("x")));
-  std::this_thread::sleep_for(milliseconds(500));  // more than twice the silence that closes
+  for (PeerNode* node : {&one, &two}) {  // it outlives two later connections that send no pings
+    RawClient silent(node->port());
+    ASSERT_TRUE(silent.send(hello_bytes(identity(3), node == &one ? 1 : 2)));
+    ASSERT_FALSE(silent.rest().empty()) << "the answer to the hello, and pings";
+    ASSERT_TRUE(silent.closed_by_server());
+    ASSERT_TRUE(node->refusals().empty());
+  }
   EXPECT_TRUE(one.connected(2));
 }
 

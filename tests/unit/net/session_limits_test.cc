@@ -1,5 +1,6 @@
 // What one client can cost: time, memory, connections.
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <gtest/gtest.h>
 
 #include <chrono>
@@ -7,6 +8,7 @@
 #include <vector>
 
 #include "base/bytes.h"
+#include "tests/harness/idle_threads.h"
 #include "tests/unit/net/raw_client.h"
 #include "tests/unit/net/session_server.h"
 
@@ -24,16 +26,15 @@ SessionOptions impatient() {
   return options;
 }
 
-/// Writes `bytes` over and over until nothing has been taken for a while; returns how much went. A slow server may
-/// still be at work on them.
+/// Writes `bytes` over and over until the server is idle and still takes none; returns how much went.
 std::size_t send_until_stuck(RawClient& client, const std::string& bytes) {
   std::size_t sent = 0;
   int refused = 0;
-  while (refused < 50 && sent < 512 * limits::kMiB) {
+  while (refused < 3 && sent < 512 * limits::kMiB) {
     const std::size_t size = client.send_without_waiting(std::string_view(bytes).substr(sent % bytes.size()));
     sent += size;
     refused = size == 0 ? refused + 1 : 0;
-    if (size == 0) std::this_thread::sleep_for(milliseconds(2));
+    EXPECT_TRUE(size > 0 || test::other_threads_become_idle());
   }
   return sent;
 }
@@ -65,7 +66,7 @@ TEST(SessionLimits, ASlowSenderIsServedAsLongAsItSends) {
   slow.set_no_delay();
   for (const char byte : frame("GET slow")) {
     ASSERT_TRUE(slow.send({&byte, 1}));
-    std::this_thread::sleep_for(milliseconds(60));
+    ASSERT_TRUE(server.wait_for_sweeps(6));
   }
   EXPECT_EQ(slow.reply(), "OK slow");
 }
@@ -140,7 +141,7 @@ TEST(SessionLimits, AReaderWhoIsSlowIsServedAsLongAsHeReads) {
   send_until_stuck(client, requests);
   for (int i = 0; i < 50; ++i) {
     ASSERT_EQ(client.reply().value_or("").size(), 10'003u) << i;
-    std::this_thread::sleep_for(milliseconds(20));
+    ASSERT_TRUE(server.wait_for_sweeps(2));
   }
   EXPECT_EQ(server.open_connections(), 1u);
 }
@@ -233,10 +234,12 @@ TEST(SessionStop, AnswersWhatIsInFlightAndThenCloses) {
   EXPECT_TRUE(client.closed_by_server());
 }
 
-/// A client that has sent more than is answered, and reads again after `pause`, gets a reply to all that was carried
-/// out.
-void expect_all_replies_at_a_stop(std::chrono::milliseconds pause) {
-  SessionServer server;
+/// A client that has sent more than is answered, and reads again after so many checks of the stop, gets a reply to
+/// all that was carried out.
+void expect_all_replies_at_a_stop(std::uint64_t paused_checks) {
+  SessionOptions options;
+  options.sweep_interval = kStopCheckInterval;
+  SessionServer server(options);
   server.run([](auto& s) { s.sink().record = std::string(60'000, 'r'); });
   RawClient client(server.port(), 4096);
   std::string requests;
@@ -244,7 +247,7 @@ void expect_all_replies_at_a_stop(std::chrono::milliseconds pause) {
   send_until_stuck(client, requests);
   std::thread stopping([&] { server.stop_group(std::chrono::seconds(10)); });
   EXPECT_TRUE(server.wait_until([](auto& s) { return s.group().stopping(); }));
-  std::this_thread::sleep_for(pause);
+  EXPECT_TRUE(server.wait_for_sweeps(paused_checks));
   std::size_t replies = 0;
   while (client.reply()) ++replies;
   EXPECT_EQ(replies, server.run([](auto& s) { return s.sink().submitted; }));
@@ -256,7 +259,12 @@ TEST(SessionStop, AnswersARequestThatHasComeButIsUnread) {
   SessionServer server;
   RawClient client(server.port());
   ASSERT_EQ(client.ask("GET logs"), "OK logs");
-  server.stop_group(std::chrono::seconds(10), [&] { client.send_frame("PUT logs last"); });
+  // This timer is due just before the one that ends the goodbye time, so the loop does not poll the socket in between.
+  boost::asio::steady_timer last_moment(server.group().context());
+  server.stop_group(std::chrono::seconds(10), [&] {
+    last_moment.expires_after(limits::kGoodbyeTime);
+    last_moment.async_wait([&](auto) { client.send_frame("PUT logs last"); });
+  });
   EXPECT_EQ(client.reply(), "OK");
   EXPECT_TRUE(client.closed_by_server());
 }
@@ -265,17 +273,16 @@ TEST(SessionStop, AnswersAClientThatHasSentNothingSinceTheLastSweep) {
   SessionServer server(impatient());
   RawClient client(server.port());
   ASSERT_EQ(client.ask("GET logs"), "OK logs");
-  const auto sweep = server.run([](auto& s) { return s.group().sweep_number(); });
-  ASSERT_TRUE(server.wait_until([&](auto& s) { return s.group().sweep_number() > sweep; }));
+  ASSERT_TRUE(server.wait_for_sweeps(1));
   server.stop_group(std::chrono::seconds(10),
                     [&] { boost::asio::post(server.group().context(), [&] { client.send_frame("GET late"); }); });
   EXPECT_EQ(client.reply(), "OK late");
 }
 
-TEST(SessionStop, AClientThatHasSentMoreGetsAllAnswersThereAre) { expect_all_replies_at_a_stop(milliseconds(0)); }
+TEST(SessionStop, AClientThatHasSentMoreGetsAllAnswersThereAre) { expect_all_replies_at_a_stop(0); }
 
 TEST(SessionStop, WaitsForAReaderThatPausesWhenItsRecordsCountAsRead) {
-  expect_all_replies_at_a_stop(2 * kMaxStopChecks * kStopCheckInterval);  // as for a collection of garbage
+  expect_all_replies_at_a_stop(std::uint64_t{2} * kMaxStopChecks);  // as for a collection of garbage
 }
 
 TEST(SessionStop, DoesNotWaitLongerThanItIsTold) {

@@ -16,6 +16,7 @@
 
 #include "net/client/listener.h"
 #include "net/client/session_group.h"
+#include "tests/harness/eventually.h"
 #include "tests/unit/net/loop_thread.h"
 #include "text/connection.h"
 
@@ -98,15 +99,15 @@ class SessionServer {
     return loop_.run([&] { return call(*this); });
   }
 
-  /// Waits until `condition(*this)`, asked on the loop's thread, holds; false after ten seconds.
+  /// Waits until `condition(*this)`, asked on the loop's thread, holds; false after test::kTimeout.
   template <class Condition>
   bool wait_until(Condition condition) {
-    const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(10);
-    while (!run(condition)) {
-      if (std::chrono::steady_clock::now() > deadline) return false;
-      std::this_thread::sleep_for(std::chrono::milliseconds(1));
-    }
-    return true;
+    return test::eventually([&] { return run(condition); });
+  }
+  /// Sweeps are the clock by which sessions time out.
+  bool wait_for_sweeps(std::uint64_t count) {
+    const std::uint64_t last = run([](auto& s) { return s.group().sweep_number(); }) + count;
+    return wait_until([last](auto& s) { return s.group().sweep_number() >= last; });
   }
 
   /// `before`: called on the loop's thread, so nothing that it sends is read before the stop begins.

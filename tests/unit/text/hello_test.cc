@@ -229,12 +229,12 @@ TEST(LargeFrames, ThatComeTooSlowlyAreGivenUpOnlyWhenOthersWaitForTheRoom) {
   const auto begin = std::chrono::steady_clock::now();
   while (std::chrono::steady_clock::now() - begin < 2 * options.partial_frame_timeout) {
     ASSERT_TRUE(client.send("x"));
-    std::this_thread::sleep_for(milliseconds(5));
+    ASSERT_TRUE(server.wait_for_sweeps(1));
   }
   ASSERT_TRUE(waiting.send(length));
   while (client.send("x")) {
     ASSERT_LT(std::chrono::steady_clock::now() - begin, std::chrono::seconds(10));
-    std::this_thread::sleep_for(milliseconds(5));
+    ASSERT_TRUE(server.wait_for_sweeps(1));
   }
 }
 
