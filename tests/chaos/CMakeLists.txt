@@ -5,8 +5,7 @@ add_library(walrus_chaos STATIC call_log.cc chaos_run.cc checker.cc clients.cc d
   replica_reader.cc transaction_checker.cc transaction_clients.cc)
 target_link_libraries(walrus_chaos PUBLIC walrus_harness walrus_protocol walrus_storage walrus_io fmt::fmt PRIVATE PkgConfig::RDKAFKA)
 walrus_compile_as(walrus_chaos test)
-add_dependencies(walrus_chaos walrus_stalled_disk)
-target_compile_definitions(walrus_chaos PRIVATE STALLED_DISK="$<TARGET_FILE:walrus_stalled_disk>")
+target_link_libraries(walrus_chaos PRIVATE walrus_harness_disk)
 
 add_executable(walrus-chaos main.cc)
 target_link_libraries(walrus-chaos PRIVATE walrus_chaos CLI11::CLI11)

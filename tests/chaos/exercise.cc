@@ -7,6 +7,7 @@
 #include <thread>
 
 #include "tests/chaos/disk_filler.h"
+#include "tests/harness/stalled_disk.h"
 
 namespace walrus::chaos {
 namespace {
@@ -30,9 +31,7 @@ void give_small_disk(FaultyCluster& cluster, Id node) {
 }
 
 void give_switched_disk(FaultyCluster& cluster, Id node) {
-  cluster.node(node).options().environment = {{"LD_PRELOAD", STALLED_DISK},
-                                              {"SLOW_DISK_SWITCH", beside(cluster, node, ".slow")},
-                                              {"WALRUS_DISABLE_IO_URING", "1"}};
+  cluster.node(node).options().environment = test::switched_disk({.slow = beside(cluster, node, ".slow")});
 }
 
 void take_snapshot(FaultyCluster& cluster, Id node) {

@@ -3,7 +3,6 @@ walrus_process_test(conformance_test LABELS threads
   SOURCES requests_test.cc settings_test.cc read_test.cc group_test.cc frames_test.cc state_metrics_test.cc startup_test.cc durability_test.cc
           stop_test.cc cli_test.cc client_test.cc application_test.cc
   LIBS walrus_protocol walrus_client)
-if(NOT WALRUS_SANITIZE)  # a sanitizer's library must be the first that is loaded
-  add_dependencies(conformance_test walrus_stalled_disk)
-  target_compile_definitions(conformance_test PRIVATE STALLED_DISK="$<TARGET_FILE:walrus_stalled_disk>")
+if(NOT WALRUS_SANITIZE)
+  target_link_libraries(conformance_test PRIVATE walrus_harness_disk)
 endif()

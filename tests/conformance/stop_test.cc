@@ -11,6 +11,9 @@
 
 #include "base/limits.h"
 #include "tests/harness/single_node.h"
+#ifdef STALLED_DISK
+#include "tests/harness/stalled_disk.h"
+#endif
 
 namespace walrus::test {
 namespace {
@@ -107,10 +110,7 @@ TEST_F(CleanStop, DoesNotWaitForTheRestOfAFrame) {
 TEST_F(CleanStop, RefusesRequestsForAsLongAsAnEarlierOneWaitsForTheDisk) {
   const auto stalled = folder_ / "stalled";
   node_.stop();
-  node_.options().environment = {{"LD_PRELOAD", STALLED_DISK},
-                                 {"STALLED_DISK_SWITCH", stalled},
-                                 {"STALLED_DISK_PATH", "/wal/"},
-                                 {"WALRUS_DISABLE_IO_URING", "1"}};
+  node_.options().environment = switched_disk({.stalled = stalled, .part_of_path = "/wal/"});
   node_.start_and_wait();
   Connection writer = node_.connect();
   ASSERT_EQ(writer.request("PUT logs first"), "OK");

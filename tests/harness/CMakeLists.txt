@@ -11,4 +11,12 @@ walrus_compile_as(walrus_harness test)
 target_compile_definitions(walrus_harness PRIVATE WALRUSD_BUILT="$<TARGET_FILE:walrusd>" WALRUS_CLI_BUILT="$<TARGET_FILE:walrus-cli>")
 add_dependencies(walrus_harness walrusd walrus-cli)
 
+if(NOT WALRUS_SANITIZE)  # a sanitizer's library must be the first that is loaded
+  add_library(walrus_stalled_disk MODULE stalled_disk.cc)
+  target_link_libraries(walrus_stalled_disk PRIVATE walrus_options ${CMAKE_DL_LIBS})
+  add_library(walrus_harness_disk INTERFACE)
+  target_compile_definitions(walrus_harness_disk INTERFACE STALLED_DISK="$<TARGET_FILE:walrus_stalled_disk>")
+  add_dependencies(walrus_harness_disk walrus_stalled_disk)
+endif()
+
 walrus_test(harness_test SOURCES harness_test.cc LIBS walrus_harness)

@@ -12,6 +12,7 @@
 #include "base/limits.h"
 #include "net/client/response_budget.h"
 #include "tests/harness/single_node.h"
+#include "tests/harness/stalled_disk.h"
 #include "tests/memory/resident.h"
 
 namespace walrus::test {
@@ -157,8 +158,7 @@ TEST_F(Memory, RepliesThatNobodyTakesHaveABoundForAllReadersTogether) {
 class StalledDisk : public Memory {
  protected:
   void SetUp() override {
-    node_.options().environment = {
-        {"LD_PRELOAD", STALLED_DISK}, {"STALLED_DISK_SWITCH", switch_}, {"WALRUS_DISABLE_IO_URING", "1"}};
+    node_.options().environment = switched_disk({.stalled = switch_});
     Memory::SetUp();
   }
   void stall() const { std::ofstream(switch_).put('\n'); }
