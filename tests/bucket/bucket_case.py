@@ -16,6 +16,7 @@ from servers import KEY_ID, SECRET
 for variable in [name for name in os.environ if name.startswith("AWS_")]:
     del os.environ[variable]
 OFTEN = ["--backup-interval-s", "1"]
+SHORT = [*OFTEN, "--bucket-keep-s", "1"]
 GOLDEN = pathlib.Path(__file__).resolve().parent.parent / "golden" / "bucket"
 
 
@@ -105,3 +106,12 @@ class BucketCase(NodeCase):
         self.assertIn("can be restored", self.cli(node, "bucket", "check", bucket, *flags))
         self.assertEqual(Client([node]).values("t"), list(range(count)))
         return node
+
+
+class DirectoryCase(BucketCase):
+    """With an empty directory for a bucket."""
+
+    def setUp(self):
+        super().setUp()
+        self.bucket = self.folder / "bucket"
+        self.bucket.mkdir()

@@ -5,18 +5,14 @@ import re
 import shutil
 import subprocess
 
-from bucket_case import OFTEN, BucketCase, http, kcat, slowly
-
-SHORT = [*OFTEN, "--bucket-keep-s", "1"]
+from bucket_case import SHORT, DirectoryCase, http, kcat, slowly
 
 
-class CopyTest(BucketCase):
+class CopyTest(DirectoryCase):
     def setUp(self):
         super().setUp()
         if subprocess.check_output(["stat", "--format=%W", self.folder], text=True).strip() in ("0", "-"):
             self.skipTest(f"needs birth times, which the file system of {self.folder} does not record: set TMPDIR")
-        self.bucket = self.folder / "bucket"
-        self.bucket.mkdir()
 
     def move_by_copying(self, node):
         """The node goes on with a copy of its directory. Gives the original."""

@@ -7,7 +7,7 @@ import subprocess
 import confluent_kafka
 from kafka.protocol.fetch import FetchRequest
 
-from bucket_case import GOLDEN, OFTEN, BucketCase, http, kcat, put, slowly
+from bucket_case import GOLDEN, OFTEN, DirectoryCase, http, kcat, put, slowly
 from node_case import WALRUSD
 from nodes import Client, until
 
@@ -16,11 +16,9 @@ def content(folder):
     return {path: path.read_bytes() for path in folder.rglob("*") if path.is_file()}
 
 
-class DirectoryTest(BucketCase):
+class DirectoryTest(DirectoryCase):
     def setUp(self):
         super().setUp()
-        self.bucket = self.folder / "bucket"
-        self.bucket.mkdir()
         self.flags = ["--bucket", self.bucket, *OFTEN]
 
     def consumer(self, node, group):

@@ -2,18 +2,11 @@
 
 import shutil
 
-from bucket_case import GOLDEN, OFTEN, BucketCase, put
+from bucket_case import GOLDEN, OFTEN, SHORT, DirectoryCase, put
 from nodes import Client
 
-SHORT = [*OFTEN, "--bucket-keep-s", "1"]
 
-
-class ForkTest(BucketCase):
-    def setUp(self):
-        super().setUp()
-        self.bucket = self.folder / "bucket"
-        self.bucket.mkdir()
-
+class ForkTest(DirectoryCase):
     def test_a_rollback_is_noticed_in_the_bucket_and_a_restore_asks(self):
         node = self.start("--bucket", self.bucket, *SHORT)
         self.cli(node, "topic", "create", "t")
