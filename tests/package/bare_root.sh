@@ -24,6 +24,36 @@ bare_root() {
 
 inside() { unshare --mount --pid --fork --mount-proc="$root/proc" chroot "$root" "$@"; }
 
+# follow_dockerfile <file> <context>: executes it line by line, each stage in a bare root. $root is the last stage.
+follow_dockerfile() {
+  local instruction arguments words stage directory target
+  stages=$(mktemp -d "$build/stages.XXXXXX")
+  while read -r -u 3 instruction arguments; do
+    read -r -a words <<<"$arguments"
+    case $instruction in
+      FROM)
+        [ "${words[0]}" = debian:13-slim ]
+        [ -z "${root:-}" ] || mv "$root" "$stages/$stage"
+        bare_root trixie
+        trap 'rm -rf --one-file-system "$root" "$stages"' EXIT
+        stage=${words[2]:-} directory=/
+        ;;
+      WORKDIR) directory=$arguments && mkdir -p "$root$directory" ;;
+      COPY)
+        if [[ ${words[0]} = --from=* ]]; then
+          cp -a "$stages/${words[0]#--from=}${words[1]}" "$root${words[2]}"
+        else
+          target=$root$directory/${words[-1]}
+          mkdir -p "${target%/*}"
+          # shellcheck disable=SC2068  # the sources are patterns
+          (cd "$2" && cp -a ${words[@]:0:${#words[@]}-1} "$target")
+        fi
+        ;;
+      RUN) inside env -i PATH=/usr/sbin:/usr/bin sh -ec "cd $directory && $arguments" ;;
+    esac
+  done 3<"$1"
+}
+
 # quietly <command…>: its output is shown when it fails.
 quietly() {
   local said

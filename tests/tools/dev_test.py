@@ -61,6 +61,15 @@ class Packages(InFolder):
             self.assertRegex(done.stderr, rf"\Aerror: ./dev needs Debian 12 or 13.* {name}\n.*docker compose up.*\n\Z")
 
 
+class Images(unittest.TestCase):
+    def test_both_dockerfiles_end_with_the_same_stage(self):
+        """Docker has no include, and the second file is released without the sources."""
+        stages = [re.sub(r"--from=\w+", "", (ROOT / name).read_text().split("\nFROM ")[-1])
+                  for name in ("Dockerfile", "packaging/container/Dockerfile")]
+        self.assertIn("ENTRYPOINT", stages[0])
+        self.assertEqual(*stages)
+
+
 class Progress(InFolder):
     def build(self, last_command):
         self.write("build.ninja", "rule run\n  command = $command_line\n"
