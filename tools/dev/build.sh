@@ -43,10 +43,14 @@ configure() {
 
 # build <preset> [target…]
 build() {
+  configure "$1"
+  build_configured "$@"
+}
+
+build_configured() {
   local preset=$1 dir started=$SECONDS
   shift
   dir=$(build_dir "$preset")
-  configure "$preset"
   say "building ${*:-everything} in $dir, $JOBS jobs"
   ninja_with_progress -C "$dir" -j "$JOBS" "$@" ||
     fail "the build of $preset failed" "the compiler's messages are above; compile commands: $dir/compile_commands.json"
@@ -54,9 +58,9 @@ build() {
 }
 
 clean() {
-  local preset
-  for preset in dev release package released lint asan tsan fuzz; do
-    [ ! -d "$(build_dir "$preset")" ] || rm -r "$(build_dir "$preset")"
+  local name
+  for name in dev release package released lint console-lint mypy asan tsan fuzz; do
+    [ ! -d "$(build_dir "$name")" ] || rm -r "$(build_dir "$name")"
   done
   say "removed the builds in $BUILD_ROOT (data in ./data is left alone)"
 }

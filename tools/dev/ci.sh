@@ -31,9 +31,9 @@ ci_readme() {
   step "./dev test" "$ROOT/dev" test
 }
 
-# The script needs Python, which ./dev run does not install.
+# The script needs Python, which ./dev run does not install. Nothing else of the tests is there, as for a new user.
 ci_readme_examples() {
-  command -v python3 >/dev/null || ensure_deps test
+  ensure_deps python
   "$ROOT/tests/tools/readme_test"
 }
 

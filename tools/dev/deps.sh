@@ -114,10 +114,11 @@ require_debian() {
 
 # ensure_deps <group…>
 ensure_deps() {
-  ! has_packages "$@" || return 0
-  require_debian
+  [ "${WALRUS_NO_DEPS:-}" != 1 ] || return 0
   local missing
   missing=$(missing_packages "$@")
+  [ -n "$missing" ] || return 0
+  require_debian
   say "installing missing packages: $(cut -d' ' -f1 <<<"$missing" | tr '\n' ' ')"
   apt_get update
   local names version name plain=() versioned=()

@@ -28,6 +28,6 @@ dev_test() {
     fail "configuring dev failed" "$(tail -n 30 "$(build_dir dev)/configure.log")"
   targets=$("$ROOT/tools/dev/test_targets.py" "$(build_dir dev)" "$regex")
   # shellcheck disable=SC2086  # targets are words
-  [ -z "$targets" ] || build dev $targets
+  [ -z "$targets" ] || build_configured dev $targets
   run_ctest dev --tests-regex "$regex" --exclude-regex '_NOT_BUILT$' "$@"
 }
