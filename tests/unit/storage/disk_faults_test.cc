@@ -4,18 +4,8 @@
 #include "storage/layout.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using Operation = io::SimDisk::Operation;
-using test::append;
-using test::filler;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
-using Strings = std::vector<std::string>;
-using namespace std::chrono_literals;
 
 TEST(DiskFaults, AFailedLogWritePoisonsWhatWasInItAndNothingElse) {
   SimStore store(12);
@@ -159,7 +149,7 @@ TEST(DiskFaults, AnyPartOfALargeWriteThatFailsPoisonsTheSegmentAndLosesNothing) 
 }
 
 TEST(DiskFaults, WhatAFailedFileWillNeverTakeHoldsNobodyBack) {
-  EngineOptions options = test::small_files();
+  EngineOptions options = small_files();
   options.segment_write_bytes = 1 * limits::kMiB;
   options.max_unwritten_bytes = 24 * limits::kKiB;
   options.max_unwritten_stalled_bytes = 48 * limits::kKiB;  // more than half of it holds callers back
@@ -283,7 +273,7 @@ TEST(DiskFaults, ATopicWhoseDirectoryVanishesIsPoisonedAndOthersGoOnBeyondAllFil
 }
 
 TEST(DiskFaults, ASegmentFileThatIsShorterThanTheLogSaysIsSuspect) {
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.segment_write_bytes = 1 * limits::kMiB;
   SimStore store(21, engine);
   ASSERT_TRUE(store.open());
@@ -293,7 +283,7 @@ TEST(DiskFaults, ASegmentFileThatIsShorterThanTheLogSaysIsSuspect) {
   ASSERT_TRUE(append(store.segment(), {"in the log only"}));
   ASSERT_TRUE(store.wait_durable(store.segment()));
   store.crash(io::CrashModel::kLoseUnsynced);
-  const std::uint64_t batch = test::make_batch(Offset(0), {filler(0)}).size();
+  const std::uint64_t batch = make_batch(Offset(0), {filler(0)}).size();
   const auto file =
       store.disk->open(layout::segment_log(kNode, kFirst), {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr);
   ASSERT_TRUE((*file)->truncate(5 * batch));
@@ -347,7 +337,7 @@ class Rot : public ::testing::Test {
 
 TEST_F(Rot, InTheMiddleOfTheLogIsReportedAndNeverSilentlyShortens) {
   SimStore store(15);
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.wal_file_bytes = 1 * limits::kMiB;
   engine.segment_write_bytes = 1 * limits::kMiB;  // nothing is in the segment file yet
   write_and_crash(store, engine);
@@ -374,7 +364,7 @@ TEST_F(Rot, InTheMiddleOfTheLogIsReportedAndNeverSilentlyShortens) {
 
 TEST_F(Rot, InTheLastAcknowledgedBatchIsToldFromATornWrite) {
   SimStore store(16);
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.wal_file_bytes = 1 * limits::kMiB;
   engine.segment_write_bytes = 1 * limits::kMiB;
   write_and_crash(store, engine);
@@ -396,7 +386,7 @@ TEST_F(Rot, InASegmentFileIsReportedByTheReadThatMeetsIt) {
   ASSERT_TRUE(store.wait_durable(store.segment()));
   ASSERT_TRUE(store.close());
   const std::string log = layout::segment_log(kNode, kFirst);
-  const std::uint64_t batch = test::make_batch(Offset(0), {filler(0)}).size();
+  const std::uint64_t batch = make_batch(Offset(0), {filler(0)}).size();
   store.disk->flip_bits(log, 20 * batch + 500);
 
   ASSERT_TRUE(store.open());
@@ -416,7 +406,7 @@ TEST_F(Rot, AfterTheLastIndexEntryIsFoundWhenTheSegmentIsOpened) {
   ASSERT_TRUE(store.open());
   for (std::size_t i = 0; i < 10; ++i) ASSERT_TRUE(append(store.segment(), {filler(i)}));
   ASSERT_TRUE(store.close());
-  const std::uint64_t batch = test::make_batch(Offset(0), {filler(0)}).size();
+  const std::uint64_t batch = make_batch(Offset(0), {filler(0)}).size();
   store.disk->flip_bits(layout::segment_log(kNode, kFirst), 9 * batch + 500);
   ASSERT_TRUE(store.open());
   EXPECT_EQ(store.segment().status().error().code, ErrorCode::kCorrupt);
@@ -450,4 +440,4 @@ TEST_F(Rot, OfTheIndexCostsNothingButTime) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

@@ -5,18 +5,8 @@
 #include "storage/volume.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using Operation = io::SimDisk::Operation;
-using test::append;
-using test::filler;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
-using Strings = std::vector<std::string>;
-using namespace std::chrono_literals;
 
 TEST(FullDisk, AFullDiskRefusesAppendsAndTheLogResumesWhenThereIsSpace) {
   SimStore store(11);
@@ -106,7 +96,7 @@ TEST(FullDisk, AStoreWithSuchAWriteUnderWayClosesAndKeepsWhatItHasAcknowledged) 
 TEST(FullDisk, WhatMakesRoomIsWrittenOnAFullDisk) {
   for (const std::size_t size : {100, 3'000, 14'000}) {
     SCOPED_TRACE(size);
-    EngineOptions options = test::small_files();
+    EngineOptions options = small_files();
     options.wal_file_bytes = 4 * limits::kMiB;  // so that zeros are ahead of the log
     SimStore store(12, options);
     store.disk->set_capacity(5 * limits::kMiB);
@@ -199,7 +189,7 @@ TEST(FullDisk, ASegmentFileThatCannotBeWrittenForWantOfSpaceIsWrittenLater) {
 }
 
 TEST(FullDisk, APartOfAWriteOnAFullDiskIsNotLeftAfterACut) {
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.segment_direct_bytes = 4096;
   SimStore store(15, engine);
   ASSERT_TRUE(store.open());
@@ -262,7 +252,7 @@ TEST(FullDisk, ASegmentCanBeRemovedWhileAWriteOfItFindsNoSpace) {
 }
 
 TEST(FullDisk, CallersThatWaitToWriteAreToldOfAFullDiskAndResume) {
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.max_unwritten_stalled_bytes = 64 * limits::kKiB;
   SimStore store(20, engine);
   ASSERT_TRUE(store.open());
@@ -328,4 +318,4 @@ TEST(FullDisk, AVolumeThatOthersHaveFilledOpensWithTheSpaceOfTheLog) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

@@ -5,14 +5,8 @@
 #include "storage/layout.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
 
 class Inspect : public ::testing::Test {
  protected:
@@ -76,7 +70,7 @@ TEST_F(Inspect, VerifyFindsDamageAndGoesOnAfterIt) {
   ASSERT_TRUE(store_.open());
   ASSERT_TRUE(store_.close());
   const std::string log = layout::segment_log(kNode, kFirst);
-  const std::uint64_t size = test::make_batch(Offset(0), {std::string(1000, 'x'), "y"}).size();
+  const std::uint64_t size = make_batch(Offset(0), {std::string(1000, 'x'), "y"}).size();
   store_.disk->flip_bits(log, 3 * size + 300);
   EXPECT_FALSE(look(false).damaged()) << "not read";
   const Inspection found = look(true);
@@ -131,4 +125,4 @@ TEST_F(Inspect, NamesWhatItDoesNotKnow) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

@@ -5,18 +5,8 @@
 #include "storage/layout.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using Operation = io::SimDisk::Operation;
-using test::append;
-using test::filler;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
-using Strings = std::vector<std::string>;
-using namespace std::chrono_literals;
 
 constexpr std::uint64_t kForEver = 1'000'000;
 
@@ -143,4 +133,4 @@ TEST(VanishedDirectory, OfTheLogStopsAppendsInWordsUntilItIsBack) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

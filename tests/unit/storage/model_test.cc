@@ -3,15 +3,12 @@
 
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::SimStore;
-using namespace std::chrono_literals;
 
 class ModelRun {
  public:
-  explicit ModelRun(std::uint64_t seed) : store_(seed, test::small_files()), random_(seed ^ 0x9e3779b97f4a7c15) {
+  explicit ModelRun(std::uint64_t seed) : store_(seed, small_files()), random_(seed ^ 0x9e3779b97f4a7c15) {
     store_.engine.wal_writes_in_flight = 1 + random_.below(4);
     if (seed % 2 == 0) store_.engine.wal_bypass_bytes = 100 + random_.below(1500);
     store_.engine.open_segment_files = 2 + random_.below(4);
@@ -126,7 +123,7 @@ class ModelRun {
 };
 
 TEST(Model, RandomRunsAgreeWithAVector) {
-  const std::uint64_t seed = test::fresh_seed();
+  const std::uint64_t seed = fresh_seed();
   for (std::uint64_t run = 0; run < 16; ++run) {
     SCOPED_TRACE("WALRUS_TEST_SEED=" + std::to_string(seed + run));
     ModelRun(seed + run).run(1500);
@@ -140,8 +137,7 @@ TEST(Model, AThousandTopicsShareTheLog) {
   const auto key = [](std::uint64_t i) { return SegmentKey{PartitionId(i), SegmentId(0)}; };
   for (int round = 0; round < 5; ++round) {
     for (std::uint64_t i = 1; i <= 1000; ++i) {
-      ASSERT_TRUE(
-          test::append(store.segment(key(i)), {"topic " + std::to_string(i), "round " + std::to_string(round)}));
+      ASSERT_TRUE(append(store.segment(key(i)), {"topic " + std::to_string(i), "round " + std::to_string(round)}));
       if (i % 50 == 0) store.world.run_for(2ms);
     }
   }
@@ -159,4 +155,4 @@ TEST(Model, AThousandTopicsShareTheLog) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

@@ -5,13 +5,8 @@
 #include "storage/segment/file_cache.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::key_of;
-using test::kNode;
-using test::SimStore;
 
 constexpr std::uint64_t kSegments = 400;
 constexpr std::size_t kMaxFiles = 200;
@@ -19,7 +14,7 @@ constexpr std::size_t kMaxFiles = 200;
 void write_to_all(SimStore& store) {
   for (int round = 0; round < 20; ++round) {
     for (std::uint64_t i = 0; i < kSegments; ++i) {
-      const Status appended = append(store.segment(key_of(1 + i)), {test::filler(i)});
+      const Status appended = append(store.segment(key_of(1 + i)), {filler(i)});
       ASSERT_TRUE(appended) << appended.error().message();
       if (i % 20 == 19) ASSERT_TRUE(store.wait_durable(store.segment(key_of(1 + i))));
     }
@@ -32,7 +27,7 @@ void write_to_all(SimStore& store) {
 }
 
 TEST(OpenFiles, OfManySegmentsAreSyncedAndClosedInTime) {
-  EngineOptions options = test::small_files();
+  EngineOptions options = small_files();
   options.max_unwritten_bytes = 16 * limits::kKiB;
   options.wal_file_bytes = 1 * limits::kMiB;
   options.max_segment_files = kMaxFiles / 4;
@@ -44,7 +39,7 @@ TEST(OpenFiles, OfManySegmentsAreSyncedAndClosedInTime) {
 }
 
 TEST(OpenFiles, ThatCannotBeOpenedNowAreWrittenLater) {
-  EngineOptions options = test::small_files();
+  EngineOptions options = small_files();
   options.max_unwritten_bytes = 16 * limits::kKiB;
   options.wal_file_bytes = 64 * limits::kMiB;  // the log needs no other
   SimStore store(22, options);
@@ -76,4 +71,4 @@ TEST(OpenFiles, AreClosedAmongManyThatAreHeld) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

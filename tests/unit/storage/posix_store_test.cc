@@ -10,12 +10,8 @@
 #include "io/posix_disk.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::kFirst;
-using Strings = std::vector<std::string>;
 
 /// One life of a process: disk, loop on its own thread, store.
 class RealStore {
@@ -27,7 +23,7 @@ class RealStore {
     if (recovered) report = *recovered;
     thread_ = std::thread([this] { loop_.run(); });
     on_loop([&] {
-      auto opened = open_shard_store(disk_, loop_, {.directory = directory, .engine = test::small_files()});
+      auto opened = open_shard_store(disk_, loop_, {.directory = directory, .engine = small_files()});
       EXPECT_TRUE(opened) << opened.error().message();
       if (opened) store = std::move(*opened);
     });
@@ -173,4 +169,4 @@ INSTANTIATE_TEST_SUITE_P(Disks, PosixStore,
                          });
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

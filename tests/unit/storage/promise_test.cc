@@ -9,16 +9,8 @@
 #include "tests/unit/storage/golden.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::key_of;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
-using namespace std::chrono_literals;
 
 /// Promises and waits for the answer.
 Status promise(SimStore& store, Segment& segment, Epoch epoch) {
@@ -35,7 +27,7 @@ TEST(PromiseTable, HasItsGoldenBytesAndReadsBack) {
   table.promise({PartitionId(9), SegmentId(0)}, Epoch(0x1122334455667788));
   table.lose(PartitionId(9));
   const std::string bytes = table.encode();
-  EXPECT_EQ(bytes, test::read_golden("promises"));
+  EXPECT_EQ(bytes, read_golden("promises"));
   const auto read = PromiseTable::decode(bytes);
   ASSERT_TRUE(read);
   EXPECT_EQ(*read, table);
@@ -303,7 +295,7 @@ TEST_F(LostPromises, RotInALogThatHeldPromisesMayHaveTakenOne) {
 }
 
 TEST(Promises, InADamagedLogOutliveAStartThatIsCutShort) {
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.segment_write_bytes = 1 * limits::kMiB;  // nothing is in the segment file yet
   SimStore store(31, engine);
   ASSERT_TRUE(store.open());
@@ -367,7 +359,7 @@ TEST(Promises, StayWhenACopyIsDiscardedAndNothingElseDoes) {
   EXPECT_THAT(*store.store->list(kFirst.partition), testing::IsEmpty());
   // The discard does not wait for the segment's data in the log.
   for (std::size_t i = 0; i < 500; ++i) {
-    ASSERT_TRUE(append(store.segment(kSecond), {test::filler(i)}));
+    ASSERT_TRUE(append(store.segment(kSecond), {filler(i)}));
     ASSERT_TRUE(store.wait_durable(store.segment(kSecond)));
   }
   EXPECT_LE(store.disk->list(layout::wal_directory(kNode, 0))->size(), 5u);
@@ -401,4 +393,4 @@ TEST(Promises, StayWithTheNodeWhenTheNumberOfShardsChanges) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

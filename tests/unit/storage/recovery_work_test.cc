@@ -7,13 +7,8 @@
 #include "storage/wal/wal_reader.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::key_of;
-using test::kNode;
-using test::SimStore;
 
 constexpr std::uint64_t kTopics = 20;
 constexpr std::uint64_t kBatchBytes = 4 * limits::kKiB;
@@ -53,7 +48,7 @@ void write_rounds(SimStore& store, std::uint64_t rounds) {
 /// Writes `rounds` batches to each topic, kills the program, and counts what recovery and the opening of all segments
 /// ask of the disk.
 Work work_of_start(std::uint64_t rounds, std::uint64_t& data) {
-  SimStore store(test::fresh_seed(), options());
+  SimStore store(fresh_seed(), options());
   EXPECT_TRUE(store.open());
   write_rounds(store, rounds);
   store.finish_writes();  // what can be written out is
@@ -95,7 +90,7 @@ TEST(RecoveryWork, DoesNotGrowWithTheDataThatIsSafeInSegmentFiles) {
 }
 
 TEST(RecoveryWork, SyncsEachSegmentThatTheLogNamesOnceAndNoOther) {
-  SimStore store(test::fresh_seed(), options());
+  SimStore store(fresh_seed(), options());
   ASSERT_TRUE(store.open());
   write_rounds(store, 100);
   ASSERT_TRUE(store.close());
@@ -142,4 +137,4 @@ TEST(RecoveryWork, IsOnePassOverAFileOfTheLogThoughRecordsInItLookLikeLargeGroup
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

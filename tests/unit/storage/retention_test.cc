@@ -6,13 +6,8 @@
 #include "tests/fakes/compressed_batch.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::kNode;
-using test::SimStore;
-using namespace std::chrono_literals;
 
 /// Ten records a batch, 100 ms from one to the next; every seventh batch is late by a minute.
 void append_timed(Segment& segment, std::size_t number, Codec codec = Codec::kNone) {
@@ -134,17 +129,17 @@ TEST(Space, ComesBackWhenSegmentsGoAndTheLogIsQuiet) {
 TEST(Space, InMemoryComesBackWhenASegmentGoesBeforeItsFileIsWritten) {
   SimStore store(85);
   ASSERT_TRUE(store.open());
-  auto batch = std::make_shared<const std::string>(test::make_batch(Offset(0), {"in memory and in the log"}));
+  auto batch = std::make_shared<const std::string>(make_batch(Offset(0), {"in memory and in the log"}));
   const std::weak_ptr<const std::string> in_memory = batch;
-  Segment& segment = store.segment(test::kSecond);
+  Segment& segment = store.segment(kSecond);
   ASSERT_TRUE(segment.append(SharedBytes(batch, *batch)));
   batch.reset();
   ASSERT_TRUE(store.wait_durable(segment));
   EXPECT_FALSE(in_memory.expired());
-  ASSERT_TRUE(store.store->remove(test::kSecond));
+  ASSERT_TRUE(store.store->remove(kSecond));
   // The store remembers which segments a file of the log has data of, until the log has moved on.
   for (std::size_t i = 0; i < 200; ++i) {
-    ASSERT_TRUE(append(store.segment(), {test::filler(i)}));
+    ASSERT_TRUE(append(store.segment(), {filler(i)}));
     ASSERT_TRUE(store.wait_durable(store.segment()));
   }
   EXPECT_TRUE(in_memory.expired());
@@ -222,4 +217,4 @@ TEST(Space, ManySegmentsKeepMoreOfTheLogAndSyncLess) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

@@ -7,16 +7,8 @@
 #include "storage/layout.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
-using namespace std::chrono_literals;
-using Strings = std::vector<std::string>;
 
 TEST(ShardStore, WhatWasAppendedBecomesDurableAndReadable) {
   SimStore store(1);
@@ -95,7 +87,7 @@ TEST(ShardStore, ACleanStopThatTakesLongerThanTheLogWaitsForItsMarkEndsCleanly) 
 TEST(ShardStore, ADiskThatHangsIsNotWaitedFor) {
   for (const std::size_t size : {2'000, 15'000}) {  // larger ones need the next file, which hangs as well
     SimStore store(4, [] {
-      EngineOptions options = test::small_files();
+      EngineOptions options = small_files();
       options.wal_max_queued_bytes = 256 * limits::kKiB;
       return options;
     }());
@@ -183,7 +175,7 @@ TEST(ShardStore, AScanOfOldRecordsLeavesTheTailInMemory) {
 
 TEST(ShardStore, ARecordThatIsWaitedForCostsOneWriteAlsoWhereTheLogIsNew) {
   EngineOptions options;  // files that are not filled with zeros in one go
-  SimStore store(test::fresh_seed(), options);
+  SimStore store(fresh_seed(), options);
   ASSERT_TRUE(store.open());
   store.finish_writes();
   std::uint64_t writes = 0;
@@ -201,7 +193,7 @@ TEST(ShardStore, ARecordThatIsWaitedForCostsOneWriteAlsoWhereTheLogIsNew) {
 }
 
 TEST(ShardStore, ASecondSmallWriteOfTheLogCarriesAsMuchAsTheFirst) {
-  SimStore store(test::fresh_seed(), EngineOptions());
+  SimStore store(fresh_seed(), EngineOptions());
   ASSERT_TRUE(store.open());
   store.finish_writes();
   std::uint64_t writes = 0;
@@ -228,7 +220,7 @@ TEST(ShardStore, ASecondSmallWriteOfTheLogCarriesAsMuchAsTheFirst) {
 }
 
 TEST(ShardStore, CallersThatWaitForALogThatRunsAheadOfTheSegmentFilesAreWokenAgain) {
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.max_unwritten_stalled_bytes = 24 * limits::kKiB;
   SimStore store(8, engine);
   ASSERT_TRUE(store.open());
@@ -251,7 +243,7 @@ TEST(ShardStore, CallersThatWaitForALogThatRunsAheadOfTheSegmentFilesAreWokenAga
 }
 
 TEST(ShardStore, CallersThatWaitForSegmentFilesAreWokenThoughTheOldestHoldNextToNothing) {
-  EngineOptions engine = test::small_files();
+  EngineOptions engine = small_files();
   engine.wal_file_bytes = 4 * limits::kMiB;
   engine.max_unwritten_bytes = 8 * limits::kKiB;
   engine.max_unwritten_stalled_bytes = 32 * limits::kKiB;
@@ -279,7 +271,7 @@ TEST(ShardStore, TheNamesOfManyNewTopicsAreSyncedAFewAtATime) {
   });
   for (std::uint64_t topic = 0; topic < 300; ++topic) {
     Segment& segment = store.segment({PartitionId(100 + topic), SegmentId(0)});
-    ASSERT_TRUE(append(segment, {test::filler(topic)}));
+    ASSERT_TRUE(append(segment, {filler(topic)}));
     ASSERT_TRUE(store.wait_durable(segment));
   }
   store.world.run_for(30s);
@@ -295,11 +287,11 @@ TEST(ShardStore, RefusesWhatDoesNotFit) {
   SimStore store(4);
   ASSERT_TRUE(store.open());
   Segment& segment = store.segment();
-  EXPECT_EQ(segment.append(SharedBytes(test::make_batch(Offset(1), {"x"}))).error().code, ErrorCode::kGap);
-  std::string damaged = test::make_batch(Offset(0), {"x"});
+  EXPECT_EQ(segment.append(SharedBytes(make_batch(Offset(1), {"x"}))).error().code, ErrorCode::kGap);
+  std::string damaged = make_batch(Offset(0), {"x"});
   damaged.back() = static_cast<char>(damaged.back() ^ 1);
   EXPECT_EQ(segment.append(SharedBytes(damaged)).error().code, ErrorCode::kCorrupt);
-  EXPECT_EQ(segment.append(SharedBytes(test::make_batch(Offset(0), {std::string(70'000, 'x')}))).error().code,
+  EXPECT_EQ(segment.append(SharedBytes(make_batch(Offset(0), {std::string(70'000, 'x')}))).error().code,
             ErrorCode::kTooLarge);
   EXPECT_EQ(segment.end(), Offset(0));
   EXPECT_EQ(store.store->open_segment(kFirst, Offset(9)).error().code, ErrorCode::kConflict);
@@ -370,4 +362,4 @@ TEST(ShardStore, ARefilledSegmentHoldsOnlyItsNewBatches) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

@@ -19,6 +19,8 @@
 namespace walrus::storage::test {
 
 using namespace std::chrono_literals;
+using Operation = io::SimDisk::Operation;
+using Strings = std::vector<std::string>;
 
 inline const std::string kNode = "/node_1";
 inline constexpr SegmentKey kFirst{PartitionId(7), SegmentId(0)};

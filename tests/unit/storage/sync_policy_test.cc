@@ -7,22 +7,14 @@
 #include "storage/layout.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
-using namespace std::chrono_literals;
-using Strings = std::vector<std::string>;
 
 constexpr SyncPolicy kNever{.kind = SyncPolicy::Kind::kNever};
 constexpr SyncPolicy kInterval{.kind = SyncPolicy::Kind::kInterval, .interval = 50ms};
 
 EngineOptions with(SyncPolicy sync) {
-  EngineOptions options = test::small_files();
+  EngineOptions options = small_files();
   options.sync = sync;
   return options;
 }
@@ -249,4 +241,4 @@ TEST(WeakSegment, OfAStrictEngineLosesOnlyATail) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test

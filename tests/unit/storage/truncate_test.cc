@@ -5,15 +5,8 @@
 #include "storage/segment/content_hash.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using test::append;
-using test::kFirst;
-using test::kNode;
-using test::SimStore;
-using Strings = std::vector<std::string>;
-using namespace std::chrono_literals;
 
 Status truncate(SimStore& store, Segment& segment, Offset end) {
   std::optional<Status> answer;
@@ -285,7 +278,7 @@ TEST(ContentHash, IsTheSameHoweverTheBatchesCame) {
   SimStore store(79);
   ASSERT_TRUE(store.open());
   Segment& first = store.segment();
-  Segment& second = store.segment(test::kSecond);
+  Segment& second = store.segment(kSecond);
   (void)fill(store, first, 120, "x ");
   for (Offset from(0); from < first.end();) {
     const auto batches = store.read(first, from, first.end(), 3000);
@@ -300,13 +293,13 @@ TEST(ContentHash, IsTheSameHoweverTheBatchesCame) {
   ASSERT_TRUE(store.close());
   ASSERT_TRUE(store.open());
   EXPECT_TRUE(store.segment().sealed());
-  EXPECT_EQ(store.segment().hash(), store.segment(test::kSecond).hash()) << "from a footer, and from an index entry";
+  EXPECT_EQ(store.segment().hash(), store.segment(kSecond).hash()) << "from a footer, and from an index entry";
   const std::string index = layout::segment_index(kNode, kFirst);
   ASSERT_TRUE(store.close());
   ASSERT_TRUE(store.disk->remove(index));
   ASSERT_TRUE(store.open());
-  EXPECT_EQ(store.segment().hash(), store.segment(test::kSecond).hash()) << "and from the batches alone";
+  EXPECT_EQ(store.segment().hash(), store.segment(kSecond).hash()) << "and from the batches alone";
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test
