@@ -59,21 +59,25 @@ class Inspector {
   /// The newest promises and batches are in the WALs only.
   Status take_entry(const wal::EntryView& entry) {
     const SegmentKey key = entry.header.key;
-    if (entry.header.kind == wal::EntryKind::kRemove) result_.logged_ends.erase(key);
-    if (entry.header.kind == wal::EntryKind::kBatch) {
-      if (const auto batch = parse_batch_header(entry.batch)) result_.logged_ends[key] = batch->end_offset();
+    switch (entry.header.kind) {
+      case wal::EntryKind::kBatch:
+        if (const auto batch = parse_batch_header(entry.batch)) result_.logged_ends[key] = batch->end_offset();
+        if (torn_from_.contains(key)) torn_from_[key] = entry.header.position + entry.batch.size();
+        break;
+      case wal::EntryKind::kReference:
+        torn_from_[key] = entry.header.position;
+        break;
+      case wal::EntryKind::kPromise:
+        promises_.promise(key, Epoch(entry.header.position));
+        break;
+      case wal::EntryKind::kRemove:
+        result_.logged_ends.erase(key);
+        promises_.remove(key);
+        if (entry.header.position != 0) promises_.promise(key, Epoch(entry.header.position));
+        [[fallthrough]];
+      case wal::EntryKind::kTruncate:
+        torn_from_.erase(key);
     }
-    if (entry.header.kind == wal::EntryKind::kReference ||
-        (entry.header.kind == wal::EntryKind::kBatch && torn_from_.contains(key))) {
-      torn_from_[key] = entry.header.position + entry.batch.size();
-    }
-    if (entry.header.kind == wal::EntryKind::kRemove || entry.header.kind == wal::EntryKind::kTruncate) {
-      torn_from_.erase(key);
-    }
-    const Epoch epoch(entry.header.position);
-    if (entry.header.kind == wal::EntryKind::kRemove) promises_.remove(key);
-    const bool promise = entry.header.kind == wal::EntryKind::kPromise;
-    if (promise || (entry.header.kind == wal::EntryKind::kRemove && epoch != Epoch())) promises_.promise(key, epoch);
     return {};
   }
 

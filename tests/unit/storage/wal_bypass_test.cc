@@ -2,24 +2,15 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "storage/inspect.h"
 #include "storage/layout.h"
 #include "storage/offline_reader.h"
 #include "tests/unit/storage/sim_store.h"
 
-namespace walrus::storage {
+namespace walrus::storage::test {
 namespace {
-
-using Operation = io::SimDisk::Operation;
-using test::append;
-using test::filler;
-using test::kFirst;
-using test::kNode;
-using test::kSecond;
-using test::SimStore;
-using Strings = std::vector<std::string>;
-using namespace std::chrono_literals;
 
 class WalBypassTest : public ::testing::Test {
  protected:
@@ -35,7 +26,7 @@ class WalBypassTest : public ::testing::Test {
     EXPECT_EQ(store_.report.damage, Strings{});
   }
 
-  SimStore store_{1, test::small_runs()};
+  SimStore store_{1, small_runs()};
   const std::string path_ = layout::segment_log(kNode, kFirst);
 };
 
@@ -89,6 +80,27 @@ TEST_F(WalBypassTest, DamageInAnAcknowledgedRunIsNoTornEnd) {
   ASSERT_TRUE(store_.open());
   EXPECT_EQ(store_.report.torn_bytes_cut, 0u);
   EXPECT_TRUE(store_.segment().damaged());
+}
+
+TEST_F(WalBypassTest, AnInspectionExpectsATornEndAfterAReferenceButNotAfterATruncation) {
+  for (const SegmentKey key : {kFirst, kSecond}) {
+    write(filler(0), key);
+    write(filler(1), key);
+  }
+  bool truncated = false;
+  store_.segment(kSecond).truncate(Offset(1), [&](const Status& status) { truncated = status.has_value(); });
+  ASSERT_TRUE(store_.world.run_until([&] { return truncated; }, 10s));
+  for (const SegmentKey key : {kFirst, kSecond}) write("small", key);
+  store_.kill();
+  for (const auto& [key, runs] : {std::pair{kFirst, 2U}, {kSecond, 1U}}) {
+    const std::string path = layout::segment_log(kNode, key);
+    const auto file = store_.disk->open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr);
+    const std::string end = make_batch(Offset(runs), {"small"}) + "half a batch";
+    ASSERT_TRUE((*file)->write(runs * make_batch(Offset(), {filler(0)}).size(), end));
+  }
+  const Inspection found = inspect(*store_.disk, kNode, {.verify = true}).value();
+  EXPECT_EQ(found.segments.at(0).damage, Strings{});
+  EXPECT_EQ(found.segments.at(1).damage.size(), 1u);
 }
 
 TEST_F(WalBypassTest, AFileThatLacksAnAcknowledgedRunIsDamaged) {
@@ -145,7 +157,7 @@ TEST_F(WalBypassTest, RunsDoNotKeepTheFilesOfTheLog) {
 }
 
 TEST(WalBypass, HeldBatchesAreBounded) {
-  SimStore store(1, test::small_runs());
+  SimStore store(1, small_runs());
   store.engine.max_unwritten_stalled_bytes = 20'000;
   ASSERT_TRUE(store.open());
   for (std::size_t i = 0; i < 10; ++i) ASSERT_TRUE(append(store.segment(), {filler(i)}));
@@ -170,7 +182,7 @@ Strings read_offline(io::Disk& disk) {
 /// One fault, then a crash. The tools for a stopped node and the next start find all that was acknowledged.
 void run_with_a_fault(std::uint64_t seed) {
   io::Random random(seed);
-  SimStore store(seed, test::small_runs());
+  SimStore store(seed, small_runs());
   ASSERT_TRUE(store.open());
   const std::array operations{Operation::kWrite, Operation::kSync, Operation::kSyncDirectory, Operation::kCreate};
   store.disk->fail_nth(operations[random.below(4)], 1 + random.below(random.chance(0.5) ? 4 : 60), {}, 1,
@@ -200,7 +212,7 @@ void run_with_a_fault(std::uint64_t seed) {
 }
 
 TEST(WalBypass, AFaultAndACrashLoseNothingAcknowledged) {
-  const std::uint64_t first = test::fresh_seed();
+  const std::uint64_t first = fresh_seed();
   for (std::uint64_t seed = first; seed < first + 300 && !HasFailure(); ++seed) {
     SCOPED_TRACE("WALRUS_TEST_SEED=" + std::to_string(seed));
     run_with_a_fault(seed);
@@ -208,4 +220,4 @@ TEST(WalBypass, AFaultAndACrashLoseNothingAcknowledged) {
 }
 
 }  // namespace
-}  // namespace walrus::storage
+}  // namespace walrus::storage::test
