@@ -1,0 +1,87 @@
+#include "stats/findings.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "tests/fakes/fake_metadata.h"
+
+namespace walrus::stats {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+/// One healthy node, which took a second to answer.
+class Findings : public testing::Test {
+ protected:
+  static constexpr std::int64_t kNowS = 1'700'000'000;
+  static constexpr std::int64_t kDayS = 86'400;
+
+  Findings() {
+    cluster_.add_node(NodeId(1));
+    own_.raft.leader_id = NodeId(1);
+    figures_.asked_ms = (kNowS - 1) * 1'000;
+    figures_.answered_ms = kNowS * 1'000;
+    report_.set_clock_ms(kNowS * 1'000);
+  }
+  /// Critical ones begin with "!".
+  std::vector<std::string> texts() {
+    std::vector<std::string> found;
+    for (const Finding& finding : find_problems(*cluster_.view(), own_, figures_)) {
+      EXPECT_FALSE(finding.advice.empty());
+      found.push_back((finding.critical ? "!" : "") + finding.text);
+    }
+    return found;
+  }
+
+  testing_fakes::FakeMetadata cluster_;
+  NodeMetrics own_;
+  ClusterFigures figures_;
+  Report& report_ = figures_.reports[NodeId(1)];
+};
+
+TEST_F(Findings, ADiskIsFullAboveNineTenths) {
+  report_.set_disk_size_bytes(1'000);
+  report_.set_disk_free_bytes(100);
+  EXPECT_THAT(texts(), IsEmpty());
+  report_.set_disk_free_bytes(99);
+  EXPECT_THAT(texts(), ElementsAre("The disk of node 1 is more than 90 % full."));
+}
+
+TEST_F(Findings, TheTimeThatAnAnswerTookIsNotBlamedOnTheClock) {
+  for (const std::int64_t clock_ms : {figures_.asked_ms - 2'000, figures_.answered_ms + 2'000}) {
+    report_.set_clock_ms(clock_ms);
+    EXPECT_THAT(texts(), IsEmpty());
+  }
+  report_.set_clock_ms(figures_.asked_ms - 2'001);
+  EXPECT_THAT(texts(), ElementsAre("The clock of node 1 differs from this node's by -2 s."));
+  report_.set_clock_ms(figures_.answered_ms + 5'000);
+  EXPECT_THAT(texts(), ElementsAre("The clock of node 1 differs from this node's by 5 s."));
+}
+
+TEST_F(Findings, ACertificateIsNamedInItsLastThirtyDaysAndIsCriticalAfterThem) {
+  report_.set_certificate_expires(kNowS + 30 * kDayS);
+  EXPECT_THAT(texts(), IsEmpty());
+  report_.set_certificate_expires(kNowS + 30 * kDayS - 1);
+  EXPECT_THAT(texts(), ElementsAre("The certificate of node 1 expires within 30 days."));
+  report_.set_certificate_expires(kNowS - 1);
+  EXPECT_THAT(texts(), ElementsAre("!The certificate of node 1 has expired."));
+}
+
+TEST_F(Findings, TheCriticalOnesComeFirst) {
+  cluster_.add_node(NodeId(2));
+  own_.raft.leader_id.reset();
+  own_.backup.emplace().error = "no space";
+  own_.lost_segments = 1;
+  own_.health.under_replicated = 2;
+  EXPECT_THAT(texts(),
+              ElementsAre("!This node knows no Raft leader.", "!1 segment is lost.", "The backup is held up: no space.",
+                          "Node 2 does not answer.", "2 partitions are under-replicated."));
+}
+
+}  // namespace
+}  // namespace walrus::stats
