@@ -184,17 +184,15 @@ void handle_list_transactions(const Context& context, const Caller& caller, cons
                                                             ListTransactionsResponse& response, std::size_t i, Steps&) {
     if (!caught_up) return refuse(response, KafkaError::kCoordinatorLoadInProgress, {});
     const metadata::ViewPtr view = context.metadata.view();
-    const auto& bucket = view->transactions().ids.buckets[i];
-    if (!bucket) return;
-    for (const auto& id : *bucket) {
+    for (const auto& [name, id] : view->transactions().ids.bucket(i)) {
       if (transaction_coordinator(*view, *id->name) != context.self) continue;
       if (!requester.may(Operation::kDescribe, Resource::kTransactionalId, *id->name) || !filter.passes(*id)) continue;
       response.transactions.push_back(
           {*id->name, static_cast<std::int64_t>(id->producer.id.value()), std::string(id->state_name())});
     }
   };
-  respond_after_barrier(context, caller, std::move(outline), std::move(responder),
-                        metadata::SharedTable<metadata::TransactionalId>::kBuckets, std::move(list_bucket));
+  respond_after_barrier(context, caller, std::move(outline), std::move(responder), metadata::TransactionalIds::kBuckets,
+                        std::move(list_bucket));
 }
 
 }  // namespace walrus::kafka

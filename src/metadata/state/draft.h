@@ -2,7 +2,6 @@
 // published views never change. The tables (node_table.h and the others) apply commands to it. One thread at a time.
 #pragma once
 
-#include <bitset>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -33,16 +32,19 @@ class Draft : public View {
   void put_partition(PartitionPtr partition);
   /// With its cursors.
   void erase_partition(const PartitionInfo& partition);
-  Bucket& bucket_for_writing(std::string_view name);
-  Ids& ids_for_writing(auto id) { return own_ids(bucket_of(id)); }
-  Groups& groups_for_writing(const PartitionInfo& partition);
-  std::map<NodeId, NodeInfo>& nodes_for_writing();
-  std::map<PartitionId, DeletedPartition>& deleted_for_writing();
+  Bucket& bucket_for_writing(std::string_view name) { return for_writing(buckets_[bucket_of(name)]); }
+  Ids& ids_for_writing(auto id) { return for_writing(ids_[bucket_of(id)]); }
+  Groups& groups_for_writing(const PartitionInfo& partition) {
+    return for_writing(bucket_for_writing(partition.name).groups, partition.id);
+  }
+  std::map<NodeId, NodeInfo>& nodes_for_writing() { return for_writing(nodes_); }
+  std::map<PartitionId, DeletedPartition>& deleted_for_writing() { return for_writing(deleted_); }
   ConfiguredGroups& configured_groups_for_writing() { return for_writing(configured_groups_); }
   SegmentsLed& segments_led_for_writing() { return for_writing(segments_led_); }
   Backup& backup_for_writing() { return for_writing(backup_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
   /// Replaces `part` by a copy, unless no view shares it; a null one is created. Its owner must be writable.
+  /// References into the part that was replaced are invalid afterwards.
   template <class Part>
   Part& for_writing(std::shared_ptr<const Part>& part) {
     if (!own_parts_.contains(part.get())) {
@@ -50,6 +52,12 @@ class Draft : public View {
       own_parts_.insert(part.get());
     }
     return const_cast<Part&>(*part);
+  }
+  /// The same for the part that a map has under `key`.
+  template <class Key, class Part>
+  Part& for_writing(SharedMap<Key, std::shared_ptr<const Part>>& map, const Key& key) {
+    const auto* const part = map.find(key);
+    return part != nullptr && own_parts_.contains(part->get()) ? const_cast<Part&>(**part) : for_writing(map[key]);
   }
   std::uint64_t& lost_segments_for_writing() { return lost_segments_; }
 
@@ -68,16 +76,7 @@ class Draft : public View {
   std::size_t stored_members_bytes = 0;  ///< likewise
 
  private:
-  Ids& own_ids(std::size_t bucket);
-
-  // The parts that no view shares, so that they may be written in place.
-  std::bitset<kBuckets> own_buckets_;
-  std::bitset<kBuckets> own_ids_;
-  std::unordered_set<PartitionId> own_groups_;
-  std::unordered_set<const void*> own_parts_;
-  bool own_nodes_ = false;
-  bool own_deleted_ = false;
-  std::shared_ptr<const std::map<NodeId, NodeInfo>> replaced_nodes_;  // by the copy that is written now
+  std::unordered_set<const void*> own_parts_;  // no view shares these, so they are written in place
 };
 
 }  // namespace walrus::metadata

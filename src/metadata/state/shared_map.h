@@ -56,6 +56,12 @@ class SharedMap {
     return entry != end() && entry->first == key ? &entry->second : nullptr;
   }
 
+  /// A copy of the value; Value() when there is none.
+  Value get(const auto& key) const {
+    const Value* const found = find(key);
+    return found != nullptr ? *found : Value();
+  }
+
   Iterator lower_bound(const auto& key) const {
     if (leaves_.empty()) return end();
     const LeafPtr& leaf = leaves_[leaf_for(key)];

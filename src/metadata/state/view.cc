@@ -83,14 +83,10 @@ std::uint32_t View::common_level() const {
 }
 
 PartitionPtr View::find_partition(std::string_view name) const {
-  const PartitionPtr* const found = buckets_[bucket_of(name)]->partitions.find(name);
-  return found != nullptr ? *found : nullptr;
+  return buckets_[bucket_of(name)]->partitions.get(name);
 }
 
-PartitionPtr View::find_partition(PartitionId id) const {
-  const PartitionPtr* const found = ids_[bucket_of(id)]->partitions.find(id);
-  return found != nullptr ? *found : nullptr;
-}
+PartitionPtr View::find_partition(PartitionId id) const { return ids_[bucket_of(id)]->partitions.get(id); }
 
 PartitionPtr View::find_partition(const TopicInfo& topic, std::uint32_t index) const {
   if (index >= topic.partitions) return nullptr;
@@ -107,17 +103,9 @@ TopicPtr View::find_topic(PartitionId id) const {
   return first && first->index == 0 ? first->topic : nullptr;
 }
 
-ProducerPtr View::find_producer(std::string_view name) const {
-  const auto& producers = buckets_[bucket_of(name)]->producers;
-  const auto found = producers.find(name);
-  return found == producers.end() ? nullptr : found->second;
-}
+ProducerPtr View::find_producer(std::string_view name) const { return buckets_[bucket_of(name)]->producers.get(name); }
 
-ProducerPtr View::find_producer(ProducerId id) const {
-  const auto& producers = ids_[bucket_of(id)]->producers;
-  const auto found = producers.find(id);
-  return found == producers.end() ? nullptr : found->second;
-}
+ProducerPtr View::find_producer(ProducerId id) const { return ids_[bucket_of(id)]->producers.get(id); }
 
 Offset View::shared_cursor(const PartitionInfo& partition) const {
   const std::shared_ptr<const Groups> all = groups(partition);

@@ -13,7 +13,6 @@
 #include <set>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "base/ids.h"
@@ -186,8 +185,8 @@ class View {
   struct Bucket {
     SharedMap<std::string, PartitionPtr> partitions;
     SharedMap<PartitionId, std::shared_ptr<const Groups>> groups;
-    std::map<std::string, ProducerPtr, std::less<>> producers;
-    std::map<std::string, std::shared_ptr<const ConsumerGroup>, std::less<>> consumer_groups;  ///< of Kafka clients
+    SharedMap<std::string, ProducerPtr> producers;
+    SharedMap<std::string, std::shared_ptr<const ConsumerGroup>> consumer_groups;  ///< of Kafka clients
   };
 
   Version version() const { return version_; }
@@ -251,7 +250,7 @@ class View {
   friend class Draft;  // copies on write: an unchanged bucket is shared with the view before
   struct Ids {
     SharedMap<PartitionId, PartitionPtr> partitions;
-    std::unordered_map<ProducerId, ProducerPtr> producers;
+    SharedMap<ProducerId, ProducerPtr> producers;
   };
   View();
   /// Partitions that were created together have ids that differ only in the partition's index.

@@ -83,9 +83,7 @@ bool ConsumerGroup::is_pending(PartitionId partition) const {
 }
 
 ConsumerGroupPtr find_consumer_group(const View& view, std::string_view name) {
-  const auto& groups = view.bucket(View::bucket_of(name)).consumer_groups;
-  const auto found = groups.find(name);
-  return found == groups.end() ? nullptr : found->second;
+  return view.bucket(View::bucket_of(name)).consumer_groups.get(name);
 }
 
 NodeId coordinator_of(const View& view, std::string_view name) {

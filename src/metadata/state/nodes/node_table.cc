@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -157,7 +158,7 @@ Status set_node_state(Draft& draft, const SetNodeState& command) {
     remove_from_holders(draft, node->id);
     forget_deletions_of(draft, node->id);
   }
-  NodeInfo& changed = draft.nodes_for_writing().at(node->id);
+  NodeInfo& changed = draft.nodes_for_writing().at(NodeId(command.node_id()));
   changed.state = state;
   changed.degradation = degradation;
   return {};
@@ -181,7 +182,7 @@ Status set_draining(Draft& draft, const SetDraining& command) {
                 fmt::format("cannot drain node {}: 0 of {} other nodes are up and not draining; start one first",
                             node->id, others));
   }
-  draft.nodes_for_writing().at(node->id).draining = command.draining();
+  draft.nodes_for_writing().at(NodeId(command.node_id())).draining = command.draining();
   return {};
 }
 
@@ -193,7 +194,7 @@ Status set_listener(Draft& draft, const SetListener& command) {
   if (node->kafka_address == command.kafka_address() && node->listeners == listeners && node->rack == command.rack()) {
     return {};
   }
-  NodeInfo& changed = draft.nodes_for_writing().at(node->id);
+  NodeInfo& changed = draft.nodes_for_writing().at(NodeId(command.node_id()));
   changed.kafka_address = command.kafka_address();
   changed.listeners = std::move(listeners);
   changed.rack = command.rack();
@@ -213,7 +214,8 @@ Status raise_level(Draft& draft, const RaiseLevel& command) {
 
 void set_members(Draft& draft, const raft::Members& members) {
   draft.members = members;
-  for (const auto& [id, node] : draft.nodes()) {
+  const std::map<NodeId, NodeInfo> before = draft.nodes();
+  for (const auto& [id, node] : before) {
     NodeInfo changed = node;
     update_membership_flags(draft, changed);
     if (changed.member != node.member || changed.voter != node.voter) {

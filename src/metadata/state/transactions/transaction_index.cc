@@ -3,25 +3,21 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 namespace walrus::metadata {
 namespace {
 
-template <class Item>
-Item& item_for_writing(Draft& draft, SharedTable<Item>& table, typename SharedTable<Item>::Key key) {
-  auto& bucket = draft.for_writing(table.buckets[table.bucket_of(key)]);
-  auto at = std::ranges::lower_bound(bucket, key, {}, &Item::key);
-  if (at == bucket.end() || (*at)->key() != key) {
-    at = bucket.emplace(at);
-    ++table.size;
-  }
-  return draft.for_writing(*at);
+template <class Key, class Item>
+Item& item_for_writing(Draft& draft, BucketedMap<Key, Item>& table, Key key) {
+  auto& bucket = draft.for_writing(table.buckets[BucketedMap<Key, Item>::bucket_of(key)]);
+  if (bucket.find(key) == nullptr) ++table.size;
+  return draft.for_writing(bucket, key);
 }
 
-template <class Item>
-void erase_item(Draft& draft, SharedTable<Item>& table, typename SharedTable<Item>::Key key) {
-  auto& bucket = draft.for_writing(table.buckets[table.bucket_of(key)]);
-  bucket.erase(std::ranges::lower_bound(bucket, key, {}, &Item::key));
+template <class Key, class Item>
+void erase_item(Draft& draft, BucketedMap<Key, Item>& table, Key key) {
+  draft.for_writing(table.buckets[BucketedMap<Key, Item>::bucket_of(key)]).erase(key);
   --table.size;
 }
 
@@ -120,8 +116,10 @@ bool is_listed_everywhere(const Draft& draft, const Transaction& transaction) {
 }  // namespace
 
 TransactionalId& id_for_writing(Draft& draft, std::string_view name) {
-  TransactionalId& id = item_for_writing(draft, draft.transactions_for_writing().ids, name);
-  if (!id.name) id.name = std::make_shared<const std::string>(name);
+  const auto known = draft.transactions().ids.find(name);
+  auto kept = known ? known->name : std::make_shared<const std::string>(name);
+  TransactionalId& id = item_for_writing(draft, draft.transactions_for_writing().ids, std::string_view(*kept));
+  id.name = std::move(kept);
   return id;
 }
 

@@ -79,9 +79,11 @@ class TransactionChange {
     if (name.empty() || name.size() > limits::kMaxTransactionalIdBytes) return fail(ErrorCode::kInvalidArgument);
     const auto& ids = draft_.transactions().ids;
     if (ids.size < limits::kMaxTransactionalIds) return {};
-    const auto& bucket = ids.buckets[SharedTable<TransactionalId>::bucket_of(name)];
     const auto rank = [](const auto& id) { return std::pair(!id->unfinished.empty(), id->changed); };
-    const auto oldest = bucket && !bucket->empty() ? *std::ranges::min_element(*bucket, {}, rank) : nullptr;
+    std::shared_ptr<const TransactionalId> oldest;
+    for (const auto& [key, id] : ids.bucket(TransactionalIds::bucket_of(name))) {
+      if (!oldest || rank(id) < rank(oldest)) oldest = id;
+    }
     if (!oldest || !oldest->unfinished.empty()) {
       return fail(ErrorCode::kOverloaded, fmt::format("{} transactional ids are in use", ids.size));
     }

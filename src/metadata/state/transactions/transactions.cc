@@ -2,21 +2,10 @@
 
 #include <algorithm>
 
-#include "base/name_hash.h"
 #include "metadata.pb.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
-
-template <>
-std::size_t SharedTable<TransactionalId>::bucket_of(std::string_view key) {
-  return name_hash(key) % kBuckets;
-}
-
-template <>
-std::size_t SharedTable<PartitionTransactions>::bucket_of(PartitionId key) {
-  return key.value() % kBuckets;
-}
 
 TransactionalProducer producer_message(std::string_view transactional_id, ProducerEpoch producer) {
   TransactionalProducer message;

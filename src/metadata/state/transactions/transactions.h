@@ -15,8 +15,10 @@
 #include <string_view>
 #include <vector>
 
+#include "base/name_hash.h"
 #include "base/transaction.h"
 #include "metadata/state/partitions/segments.h"
+#include "metadata/state/shared_map.h"
 
 namespace walrus::metadata {
 
@@ -80,7 +82,6 @@ struct TransactionalId {
   Version requested = 0;
   std::vector<std::shared_ptr<const Transaction>> unfinished = {};  ///< oldest first; only the last can be open
 
-  std::string_view key() const { return *name; }
   /// Null when there is none.
   const Transaction* open() const {
     return !unfinished.empty() && unfinished.back()->open() ? unfinished.back().get() : nullptr;
@@ -113,51 +114,47 @@ struct PartitionTransactions {
   std::shared_ptr<const AbortEntries> aborts = std::make_shared<const AbortEntries>();  ///< of finished transactions
   Version aborts_version = 0;                                                           ///< when the last one was added
 
-  PartitionId key() const { return partition; }
   std::span<const ListedTransaction> of(ProducerId producer) const;
   /// Null when it is not listed.
   const ListedTransaction* find(ProducerId producer, std::uint64_t serial) const;
 };
 using PartitionTransactionsPtr = std::shared_ptr<const PartitionTransactions>;
 
-/// Items by their key(), in buckets that views share as long as they do not change.
-template <class Item>
-struct SharedTable {
+/// A SharedMap in buckets, so that a copy is cheap at any size. The buckets are fixed for all versions: they decide the
+/// order in a snapshot, and which transactional id is forgotten at the limit.
+template <class Key, class Item>
+struct BucketedMap {
   static constexpr std::size_t kBuckets = 127;
-  using Key = decltype(std::declval<Item>().key());
-  using Bucket = std::vector<std::shared_ptr<const Item>>;  ///< sorted
+  using Bucket = SharedMap<Key, std::shared_ptr<const Item>>;
 
   std::array<std::shared_ptr<const Bucket>, kBuckets> buckets;  ///< null: empty
   std::size_t size = 0;
 
-  static std::size_t bucket_of(Key key);
-  /// Null when there is none.
-  std::shared_ptr<const Item> find(Key key) const {
-    const auto& bucket = buckets[bucket_of(key)];
-    if (!bucket) return nullptr;
-    const auto found = std::ranges::lower_bound(*bucket, key, {}, &Item::key);
-    return found != bucket->end() && (*found)->key() == key ? *found : nullptr;
+  static std::size_t bucket_of(std::string_view name) { return name_hash(name) % kBuckets; }
+  static std::size_t bucket_of(PartitionId id) { return id.value() % kBuckets; }
+  const Bucket& bucket(std::size_t i) const {
+    static const Bucket empty;
+    return buckets[i] ? *buckets[i] : empty;
   }
+  /// Null when there is none.
+  std::shared_ptr<const Item> find(Key key) const { return bucket(bucket_of(key)).get(key); }
   void each(auto visit) const { each_changed({}, visit); }
   /// Visits the items that `before` lacks or has in another state.
-  void each_changed(const SharedTable& before, auto visit) const {
+  void each_changed(const BucketedMap& before, auto visit) const {
     for (std::size_t i = 0; i < kBuckets; ++i) {
-      if (!buckets[i] || buckets[i] == before.buckets[i]) continue;
-      for (const auto& item : *buckets[i]) {
-        if (!before.buckets[i] || before.find(item->key()) != item) visit(*item);
-      }
+      if (buckets[i] == before.buckets[i]) continue;
+      bucket(i).each_changed(before.bucket(i), [&](const auto*, const auto& item) { visit(*item); });
     }
   }
 };
-template <>
-std::size_t SharedTable<TransactionalId>::bucket_of(std::string_view key);
-template <>
-std::size_t SharedTable<PartitionTransactions>::bucket_of(PartitionId key);
+
+/// A key points into the name of its item.
+using TransactionalIds = BucketedMap<std::string_view, TransactionalId>;
 
 struct Transactions {
-  SharedTable<TransactionalId> ids;
-  SharedTable<PartitionTransactions> partitions;  ///< all that have ever been in a transaction
-  std::size_t entries = 0;                        ///< partitions and groups of all unfinished transactions
+  TransactionalIds ids;
+  BucketedMap<PartitionId, PartitionTransactions> partitions;  ///< all that have ever been in a transaction
+  std::size_t entries = 0;                                     ///< partitions and groups of all unfinished transactions
 };
 
 }  // namespace walrus::metadata
