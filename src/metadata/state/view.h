@@ -19,11 +19,11 @@
 #include "base/partition_id.h"
 #include "base/principal.h"
 #include "base/producer.h"
-#include "base/sync_policy.h"
 #include "metadata/state/cursors/cursors.h"
 #include "metadata/state/nodes/degradation.h"
 #include "metadata/state/partitions/cleaning.h"
 #include "metadata/state/partitions/segments.h"
+#include "metadata/state/partitions/topics.h"
 #include "metadata/state/shared_map.h"
 
 namespace walrus::metadata {
@@ -65,40 +65,6 @@ struct NodeInfo {
   /// Up and not degraded: it can lead.
   bool serves() const { return state == NodeState::kUp && degradation == Degradation::kNone; }
 };
-
-/// Options of a topic that can be changed, besides the size and replicas of its next segments. Retention deletes whole
-/// sealed segments, oldest first; 0: no limit.
-struct TopicOptions {
-  std::optional<SyncPolicy> fsync;  ///< none: the policy of the node
-  std::uint64_t retention_ms = 0;
-  std::uint64_t retention_bytes = 0;
-  std::uint64_t retention_records = 0;
-  std::uint64_t max_bytes_per_second = 0;  ///< that each node accepts for the topic
-  std::uint32_t max_message_bytes = 0;     ///< of a Kafka client's batch; 0: the protocol's limit
-  bool log_append_time = false;            ///< records of Kafka clients get the time of the leader, not their own
-  bool compacted = false;                  ///< see compaction.h; records of Kafka clients must have a key
-
-  bool retains_all() const { return retention_ms == 0 && retention_bytes == 0 && retention_records == 0; }
-  friend bool operator==(const TopicOptions&, const TopicOptions&) = default;
-};
-
-/// Topic configs by name, as Kafka clients set them.
-using TopicConfigs = std::map<std::string, std::string, std::less<>>;
-
-/// What all partitions of a topic have in common.
-struct TopicInfo {
-  PartitionId id = {};  ///< the same as that of its partition 0
-  std::string name = {};
-  std::uint32_t partitions = 1;
-  std::uint64_t segment_entries = 0;  ///< 0: the node's default
-  std::uint32_t replicas_wanted = 1;  ///< for each new segment, capped by the nodes that are up
-  TopicOptions options = {};
-  TopicConfigs configs = {};
-  Version options_version = 0;  ///< Raft index of the command that set the options or configs last
-  bool rotates_leader = true;   ///< each new segment is led by the next node; else a partition keeps its leader
-};
-
-using TopicPtr = std::shared_ptr<const TopicInfo>;
 
 /// A seal that may have dropped records which clients had read, so that their offsets are used again (leader_epochs.h).
 struct Truncation {
