@@ -1,6 +1,6 @@
-// A topic's Kafka configs (`retention.ms`). Some map to options of the topic, others are read where they take effect
-// (metadata::config_of). A value that promises something Walrus does not do is rejected with the reason. Values stored
-// by earlier versions are shown and kept unchecked. Pure; any thread.
+// A topic's Kafka configs (`retention.ms`). Some map to options of the topic, others are parsed into
+// metadata::EffectiveConfigs. A value that promises something Walrus does not do is rejected with the reason. Values
+// stored by earlier versions are shown and kept unchecked. Pure; any thread.
 #pragma once
 
 #include <cstdint>

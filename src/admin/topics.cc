@@ -142,6 +142,7 @@ Result<metadata::TopicPtr> preview(const Result<Command>& command) {
   metadata::TopicInfo topic{.name = create.name(), .partitions = create.count(), .replicas_wanted = create.replicas()};
   WALRUS_TRY(metadata::apply_settings(create.settings(), topic.options));
   WALRUS_ASSIGN(topic.configs, metadata::read_configs(create.configs()));
+  topic.effective = metadata::parse_configs(topic);
   return std::make_shared<const metadata::TopicInfo>(std::move(topic));
 }
 
@@ -202,7 +203,7 @@ Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange
   *set.mutable_settings() = change.settings;
   if (change.segment_entries) set.set_segment_entries(*change.segment_entries);
   if (change.replicas) {
-    WALRUS_TRY(check_min_insync(metadata::min_insync_replicas(topic), *change.replicas));
+    WALRUS_TRY(check_min_insync(topic.effective.min_insync_replicas, *change.replicas));
     set.set_replicas(*change.replicas);
   }
   return command;
@@ -254,7 +255,7 @@ void delete_records(const Call& call, RecordDeletion deletion, std::move_only_fu
   auto plan = [deletion](const View& view) -> Result<Command> {
     WALRUS_ASSIGN(const metadata::PartitionPtr partition, partition_named(view, deletion.partition));
     if (deletion.id != PartitionId() && deletion.id != partition->id) return fail(ErrorCode::kTopicNotFound);
-    if (deletion.high_watermark && metadata::config_of(*partition->topic, "cleanup.policy") == "compact") {
+    if (deletion.high_watermark && partition->topic->effective.compact_only) {
       return fail(ErrorCode::kRefused, "cleanup.policy=compact keeps the newest record of each key");
     }
     if (deletion.high_watermark && deletion.before > *deletion.high_watermark) {

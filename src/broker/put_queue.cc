@@ -7,7 +7,6 @@
 #include <set>
 #include <utility>
 
-#include "metadata/state/partitions/topic_settings.h"
 #include "producers/kafka_producer_ids.h"
 
 namespace walrus::broker {
@@ -128,8 +127,7 @@ void PutQueue::follow_options(const metadata::PartitionInfo& partition) {
   segment_entries_ =
       partition.topic->segment_entries != 0 ? partition.topic->segment_entries : context_.segment_entries;
   throttle_.set_limit(partition.topic->options.max_bytes_per_second);
-  if (std::exchange(options_version_, partition.topic->options_version) == partition.topic->options_version) return;
-  min_insync_ = metadata::min_insync_replicas(*partition.topic);
+  min_insync_ = partition.topic->effective.min_insync_replicas;
 }
 
 /// Clients of a throttled partition may time out, close the connection and send the same records over another one.

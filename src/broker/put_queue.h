@@ -75,7 +75,6 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   std::size_t in_flight_ = 0;
   std::size_t awaiting_outcome_ = 0;  // of those, with an outcome_wait
   io::Timer held_check_;
-  metadata::Version options_version_ = 0;
   std::uint32_t min_insync_ = 1;
   leader::StreamPosition next_;  // of the next batch to send
   Epoch epoch_;                  // of the leader that the stream goes to

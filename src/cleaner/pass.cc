@@ -12,7 +12,6 @@
 #include "cleaner/segment_output.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/nodes/placement.h"
-#include "metadata/state/partitions/compaction.h"
 
 namespace walrus::cleaner {
 namespace {
@@ -37,7 +36,7 @@ Pass::Pass(const CleanerContext& context, metadata::PartitionPtr partition)
     : context_(context),
       partition_(std::move(partition)),
       plan_(*partition_->cleaning->pass),
-      merged_bytes_(std::min(context.merged_bytes, metadata::compaction_configs(*partition_->topic).merged_bytes)),
+      merged_bytes_(std::min(context.merged_bytes, partition_->topic->effective.merged_bytes)),
       next_id_(partition_->cleaning->next_id) {}
 
 void Pass::address(auto& command) const {

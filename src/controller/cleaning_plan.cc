@@ -34,7 +34,7 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
                                 const PassedTime& time) {
   const metadata::Cleaning& cleaning = *partition.cleaning;
   if (partition.segments.size() == 1 || pauses_after_failure(cleaning, time)) return std::nullopt;
-  const metadata::CompactionConfigs configs = metadata::compaction_configs(*partition.topic);
+  const metadata::EffectiveConfigs& configs = partition.topic->effective;
   const Offset limit = metadata::cleanable_end(view, partition);
   DuePass due{.partition = &partition, .dirty_end = partition.segments.front().base};
   std::uint64_t bytes = 0;
@@ -46,9 +46,9 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
     const std::uint64_t size = std::max<std::uint64_t>(segment.bytes, 1);  // 0: not known
     if (segment.end > cleaning.clean_end) {
       // Its records were written between the command that opened it and the one that opened the next.
-      if (time.ms_since(partition.after(segment).opened().value()) < configs.min_lag_ms) break;
+      if (time.ms_since(partition.after(segment).opened().value()) < configs.min_compaction_lag_ms) break;
       const bool left_unfinished = segment.cleaned();
-      overdue = overdue || left_unfinished || time.ms_since(segment.opened().value()) >= configs.max_lag_ms;
+      overdue = overdue || left_unfinished || time.ms_since(segment.opened().value()) >= configs.max_compaction_lag_ms;
       dirty_bytes += size;
     }
     bytes += size;

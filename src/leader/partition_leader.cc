@@ -9,9 +9,7 @@
 #include "base/log.h"
 #include "leader/replica_identity.h"
 #include "leader/resume_decision.h"
-#include "metadata/state/partitions/compaction.h"
 #include "metadata/state/partitions/known_end.h"
-#include "metadata/state/partitions/topic_settings.h"
 #include "peer.pb.h"
 #include "storage/record_search.h"
 #include "storage/transaction_batch.h"
@@ -453,14 +451,12 @@ Result<std::string> PartitionLeader::state_json() const {
 void PartitionLeader::follow(const metadata::PartitionInfo& partition) {
   options_ = partition.topic->options;
   if (std::exchange(options_version_, partition.topic->options_version) != partition.topic->options_version) {
-    min_insync_ = metadata::min_insync_replicas(*partition.topic);
+    const metadata::EffectiveConfigs& configs = partition.topic->effective;
+    min_insync_ = configs.min_insync_replicas;
     leader_.require_replicas(min_insync_);
-    // Earlier versions have stored any number.
-    const auto bytes = metadata::number_config(*partition.topic, "segment.bytes", limits::kSegmentBytes);
-    max_bytes_ = static_cast<std::uint64_t>(std::max(bytes, limits::kMinSegmentBytes));
-    const auto age = metadata::number_config(*partition.topic, "segment.ms", limits::kSegmentAge.count());
-    max_age_ = age > 0 ? std::chrono::milliseconds(age) : limits::kSegmentAge;
-    const std::chrono::milliseconds max_lag(metadata::compaction_configs(*partition.topic).max_lag_ms);
+    max_bytes_ = configs.segment_bytes;
+    max_age_ = configs.segment_age;
+    const std::chrono::milliseconds max_lag(configs.max_compaction_lag_ms);
     if (options_.compacted) max_age_ = std::min(max_age_, max_lag);
   }
   segment_.set_sync(options_.fsync.value_or(context_.options.fsync));

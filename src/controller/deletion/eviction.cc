@@ -3,7 +3,6 @@
 #include <map>
 
 #include "base/limits.h"
-#include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::controller {
 namespace {
@@ -21,7 +20,7 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
                                     const PassedTime& time) {
   constexpr std::uint64_t kRetryMs = limits::kKafkaProducerRetryTime / std::chrono::milliseconds(1);
   std::vector<Evictable> found;
-  if (metadata::config_of(*partition.topic, "remote.storage.enable") == "false") return found;
+  if (!partition.topic->effective.remote_storage) return found;
   const metadata::SegmentList& segments = partition.segments;
   const Offset stable = view.stable_base(partition);
   std::uint64_t later_bytes = 0;
@@ -55,12 +54,12 @@ std::vector<metadata::Command> plan_evictions(const metadata::View& view, const 
   std::vector<Evictable> chosen;
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      const std::int64_t ms = metadata::number_config(*partition->topic, "local.retention.ms", -1);
-      const std::int64_t bytes = metadata::number_config(*partition->topic, "local.retention.bytes", -1);
-      if (ms < 0 && bytes < 0) continue;
+      const auto ms = partition->topic->effective.local_retention_ms;
+      const auto bytes = partition->topic->effective.local_retention_bytes;
+      if (!ms && !bytes) continue;
       for (const Evictable& each : evictable_of(view, *partition, time) | std::views::reverse) {
-        if ((ms >= 0 && std::cmp_greater_equal(each.age_ms, ms)) ||
-            (bytes >= 0 && std::cmp_greater_equal(each.later_bytes, bytes))) {
+        if ((ms && std::cmp_greater_equal(each.age_ms, *ms)) ||
+            (bytes && std::cmp_greater_equal(each.later_bytes, *bytes))) {
           chosen.push_back(each);
         }
       }

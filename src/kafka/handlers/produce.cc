@@ -16,7 +16,6 @@
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "kafka/slow_lane.h"
-#include "metadata/state/partitions/topic_settings.h"
 #include "storage/checked_batch.h"
 #include "transactions/coordinator.h"
 
@@ -72,21 +71,13 @@ KafkaError admission_error(ErrorCode code, std::int16_t version) {
 }
 
 storage::BatchRules rules_of(const metadata::TopicInfo& topic, std::int64_t now_ms) {
-  storage::BatchRules rules{.needs_keys = topic.options.compacted, .latest_ms = now_ms + limits::kTimestampAheadMs};
+  const metadata::EffectiveConfigs& configs = topic.effective;
+  const std::int64_t after_ms = std::min(configs.timestamp_after_ms, std::numeric_limits<std::int64_t>::max() - now_ms);
+  storage::BatchRules rules{.needs_keys = topic.options.compacted,
+                            .latest_ms = now_ms + after_ms,
+                            .max_compressed_record_bytes = configs.max_decompressed_bytes};
+  if (configs.timestamp_before_ms) rules.earliest_ms = now_ms - *configs.timestamp_before_ms;
   if (topic.options.log_append_time) rules.append_time_ms = now_ms;
-  if (topic.configs.empty()) return rules;
-  constexpr std::int64_t kEndless = std::numeric_limits<std::int64_t>::max();
-  const auto config = [&](std::string_view name, std::int64_t otherwise) {
-    const std::int64_t number = metadata::number_config(topic, name, otherwise);
-    return number < 0 ? otherwise : number;  // older Walrus versions stored any number
-  };
-  const std::int64_t both = config("message.timestamp.difference.max.ms", -1);
-  const std::int64_t after = config("message.timestamp.after.max.ms", both < 0 ? limits::kTimestampAheadMs : both);
-  const std::int64_t before = config("message.timestamp.before.max.ms", both < 0 ? kEndless : both);
-  rules.latest_ms = now_ms + std::min(after, kEndless - now_ms);
-  rules.earliest_ms = now_ms - before;
-  rules.max_compressed_record_bytes =
-      static_cast<std::size_t>(config("max.decompressed.message.bytes", limits::kMaxRecordBytes));
   return rules;
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "admin/topics.h"
+#include "base/limits.h"
 #include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::admin {
@@ -23,6 +24,7 @@ metadata::TopicInfo topic_with(const TopicConfigs& configs, std::uint32_t replic
   topic.replicas_wanted = replicas;
   EXPECT_TRUE(metadata::apply_settings(settings_from(configs, {}), topic.options));
   topic.configs = configs;
+  topic.effective = metadata::parse_configs(topic);
   return topic;
 }
 
@@ -148,6 +150,31 @@ TEST(TopicConfigs, OfATopicThatIsOlderThanTheDefaultsAreShownAndKeptAsTheyHold) 
                 .settings()
                 .retention_ms(),
             1'000U);
+}
+
+TEST(TopicConfigs, ChangeATopicExactlyIfTheyAreListedAsHavingAnEffect) {
+  const TopicConfigs other_values{{"cleanup.policy", "compact"}, {"message.timestamp.type", "LogAppendTime"}};
+  const metadata::TopicInfo plain = topic_with({});
+  EXPECT_EQ(plain.effective, metadata::EffectiveConfigs());
+  for (const KnownConfig& config : known_configs()) {
+    const std::string name(config.name);
+    const std::string usual = config.type == ConfigType::kBoolean ? "false" : "2000000";
+    const metadata::TopicInfo topic = topic_with({{name, other_values.contains(name) ? other_values.at(name) : usual}});
+    const bool changes = topic.options != plain.options || topic.effective != plain.effective;
+    EXPECT_EQ(changes, config.effect == KnownConfig::Effect::kActs) << name;
+  }
+}
+
+TEST(TopicConfigs, OfAnEarlierVersionMayBeAnyText) {
+  const metadata::EffectiveConfigs parsed = topic_with({{"delete.retention.ms", "7 days"},
+                                                        {"local.retention.ms", "-2"},
+                                                        {"message.timestamp.after.max.ms", "-5"},
+                                                        {"message.timestamp.difference.max.ms", "9"},
+                                                        {"segment.bytes", "14"},
+                                                        {"segment.ms", "0"}})
+                                                .effective;
+  EXPECT_EQ(parsed, (metadata::EffectiveConfigs{
+                        .segment_bytes = limits::kMinSegmentBytes, .timestamp_after_ms = 9, .timestamp_before_ms = 9}));
 }
 
 TEST(TopicConfigs, AreInTheManualUnderWhatTheyDo) {

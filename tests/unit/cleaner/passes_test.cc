@@ -129,7 +129,7 @@ TEST_F(Passes, ATopicOfAnEarlierVersionIsCleanedOnceAllNodesCanAndInvalidConfigs
   EXPECT_FALSE(plan());
   upgrade();
   EXPECT_TRUE(plan());
-  EXPECT_EQ(compaction_configs(*topic()->topic).delete_retention_ms, 86'400'000u);
+  EXPECT_EQ(topic()->topic->effective.delete_retention_ms, 86'400'000u);
 }
 
 class UpgradedPasses : public Passes {

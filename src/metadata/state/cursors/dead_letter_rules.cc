@@ -5,6 +5,7 @@
 #include <string>
 
 #include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/partitions/topic_settings.h"
 
 namespace walrus::metadata {
 namespace {
@@ -32,7 +33,7 @@ bool principal_may(const View& view, const Principal& principal, Operation opera
 
 Status check_takes_dead_letters(const View& view, std::string_view dead_topic) {
   const PartitionPtr dead = view.find_partition(dead_topic);
-  if (!dead || text_in(dead->topic->configs, kTakesDeadLettersConfig) != "false") return {};
+  if (!dead || dead->topic->effective.takes_dead_letters) return {};
   return fail(ErrorCode::kRefused, fmt::format("topic {} has {}=false: change that, or name another dead-letter topic",
                                                dead->topic->name, kTakesDeadLettersConfig));
 }

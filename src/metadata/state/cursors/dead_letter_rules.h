@@ -11,9 +11,6 @@
 
 namespace walrus::metadata {
 
-/// A topic on which this config is set to false takes no dead letters.
-inline constexpr std::string_view kTakesDeadLettersConfig = "errors.deadletterqueue.group.enable";
-
 /// The user exists, and the ACLs allow the operation. `topic` may be the name of a partition.
 bool principal_may(const View& view, const Principal& principal, Operation operation, std::string_view topic);
 

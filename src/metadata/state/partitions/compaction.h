@@ -10,16 +10,6 @@ namespace walrus::metadata {
 /// From this metadata level on, compacted topics are cleaned.
 inline constexpr std::uint32_t kCompactionLevel = 5;
 
-/// A topic's Kafka configs. Earlier versions have stored any text: what is not valid counts as not set.
-struct CompactionConfigs {
-  std::uint64_t delete_retention_ms;
-  std::uint64_t min_lag_ms;
-  std::uint64_t max_lag_ms;
-  double min_dirty_ratio;
-  std::uint64_t merged_bytes;  ///< segments are merged up to this size
-};
-CompactionConfigs compaction_configs(const TopicInfo& topic);
-
 /// A node serves a compacted topic only from a view that was current at most so long ago. An older view may list
 /// records whose tombstones are gone. Tombstones are kept this much longer than `delete.retention.ms`.
 std::uint64_t max_view_age_ms(const TopicInfo& topic);

@@ -2,7 +2,10 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <charconv>
+#include <limits>
+#include <optional>
 
 #include "base/limits.h"
 
@@ -40,6 +43,31 @@ TopicSettings::Fsync fsync_number(SyncPolicy::Kind kind) {
   }
   return TopicSettings::ALWAYS;
 }
+
+struct ConfigValues {
+  const TopicConfigs& configs;
+
+  std::string_view text(std::string_view name) const {
+    const auto found = configs.find(name);
+    return found == configs.end() ? std::string_view() : found->second;
+  }
+  /// The number that the value begins with, unless it is below `min`.
+  std::optional<std::int64_t> number(std::string_view name,
+                                     std::int64_t min = std::numeric_limits<std::int64_t>::min()) const {
+    const std::string_view value = text(name);
+    std::int64_t parsed = 0;
+    const bool valid = std::from_chars(value.data(), value.data() + value.size(), parsed).ec == std::errc();
+    return valid && parsed >= min ? std::optional(parsed) : std::nullopt;
+  }
+  /// Leaves `to` alone unless the whole value is a number of at least `min`: "7 days" must not delete after 7 ms.
+  template <class Number, class To>
+  void read_exactly(std::string_view name, Number min, To& to) const {
+    const std::string_view value = text(name);
+    Number parsed = 0;
+    const auto [end, error] = std::from_chars(value.data(), value.data() + value.size(), parsed);
+    if (error == std::errc() && end == value.data() + value.size() && parsed >= min) to = static_cast<To>(parsed);
+  }
+};
 
 }  // namespace
 
@@ -102,19 +130,39 @@ void write_configs(const TopicConfigs& configs, ConfigList& list) {
   }
 }
 
-std::string_view config_of(const TopicInfo& topic, std::string_view name) {
-  const auto found = topic.configs.find(name);
-  return found == topic.configs.end() ? std::string_view() : found->second;
-}
+EffectiveConfigs parse_configs(const TopicInfo& topic) {
+  const ConfigValues set{topic.configs};
+  EffectiveConfigs to;
+  to.min_insync_replicas = static_cast<std::uint32_t>(set.number("min.insync.replicas").value_or(1));
+  to.segment_bytes = static_cast<std::uint64_t>(
+      std::max(set.number("segment.bytes").value_or(limits::kSegmentBytes), limits::kMinSegmentBytes));
+  if (const auto age = set.number("segment.ms", 1)) to.segment_age = std::chrono::milliseconds(*age);
 
-std::int64_t number_config(const TopicInfo& topic, std::string_view name, std::int64_t otherwise) {
-  const std::string_view value = config_of(topic, name);
-  std::from_chars(value.data(), value.data() + value.size(), otherwise);
-  return otherwise;
-}
+  const auto either_way = set.number("message.timestamp.difference.max.ms", 0);
+  to.timestamp_after_ms =
+      set.number("message.timestamp.after.max.ms", 0).value_or(either_way.value_or(to.timestamp_after_ms));
+  to.timestamp_before_ms = set.number("message.timestamp.before.max.ms", 0).or_else([&] { return either_way; });
+  if (const auto bytes = set.number("max.decompressed.message.bytes", 0)) {
+    to.max_decompressed_bytes = static_cast<std::size_t>(*bytes);
+  }
 
-std::uint32_t min_insync_replicas(const TopicInfo& topic) {
-  return static_cast<std::uint32_t>(number_config(topic, "min.insync.replicas", 1));
+  to.remote_storage = set.text("remote.storage.enable") != "false";
+  to.local_retention_ms = set.number("local.retention.ms", 0);
+  to.local_retention_bytes = set.number("local.retention.bytes", 0);
+
+  to.compact_only = set.text("cleanup.policy") == "compact";
+  set.read_exactly("delete.retention.ms", std::int64_t{0}, to.delete_retention_ms);
+  set.read_exactly("min.compaction.lag.ms", std::int64_t{0}, to.min_compaction_lag_ms);
+  set.read_exactly("max.compaction.lag.ms", std::int64_t{1}, to.max_compaction_lag_ms);
+  set.read_exactly("min.cleanable.dirty.ratio", 0.0, to.min_dirty_ratio);
+  set.read_exactly("segment.bytes", limits::kMinSegmentBytes, to.merged_bytes);
+  to.merged_bytes = std::min(to.merged_bytes, limits::kCleanedSegmentBytes);
+  if (const std::uint64_t retained = topic.options.retention_bytes; retained != 0) {
+    to.merged_bytes = std::min(to.merged_bytes, retained / limits::kRetentionShares);
+  }
+
+  to.takes_dead_letters = set.text(kTakesDeadLettersConfig) != "false";
+  return to;
 }
 
 }  // namespace walrus::metadata

@@ -2,13 +2,16 @@
 // any thread.
 #pragma once
 
-#include <memory>
+#include <string_view>
 
 #include "base/result.h"
 #include "metadata.pb.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
+
+/// A topic on which this config is set to false takes no dead letters.
+inline constexpr std::string_view kTakesDeadLettersConfig = "errors.deadletterqueue.group.enable";
 
 /// Overwrites `options` with those that `settings` has. kInvalidArgument for a value that is not possible.
 Status apply_settings(const TopicSettings& settings, TopicOptions& options);
@@ -23,11 +26,7 @@ TopicSettings to_settings(const TopicOptions& options);
 Result<TopicConfigs> read_configs(const ConfigList& list);
 void write_configs(const TopicConfigs& configs, ConfigList& list);
 
-/// The value that Kafka's clients have set for the topic; empty when they have not.
-std::string_view config_of(const TopicInfo& topic, std::string_view name);
-/// The same as a number; `otherwise` when it is not set, or no number.
-std::int64_t number_config(const TopicInfo& topic, std::string_view name, std::int64_t otherwise);
-/// `min.insync.replicas`: the minimum replicas that have a record before it is acknowledged; 1 by default.
-std::uint32_t min_insync_replicas(const TopicInfo& topic);
+/// From the topic's configs and options. Earlier versions have stored any text, so it never fails.
+EffectiveConfigs parse_configs(const TopicInfo& topic);
 
 }  // namespace walrus::metadata

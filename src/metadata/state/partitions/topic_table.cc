@@ -70,6 +70,7 @@ Status check_count(const Draft& draft, const TopicInfo& topic, std::uint32_t cou
 /// Stores the topic with `count` partitions, and creates those that it lacks.
 Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t count) {
   const std::uint32_t before = std::exchange(changed.partitions, count);
+  changed.effective = parse_configs(changed);
   const auto topic = std::make_shared<const TopicInfo>(std::move(changed));
   const std::uint64_t first_epoch = first_epoch_of(draft, topic->name);
   // The nodes stay the same meanwhile, so only the first new partition can be refused, before anything has changed.
@@ -141,6 +142,7 @@ Result<TopicPtr> topic_of(const Draft& draft, const Snapshot::Topic& from) {
                   .rotates_leader = !from.keeps_leader()};
   WALRUS_TRY(apply_settings(from.settings(), topic.options));
   WALRUS_ASSIGN(topic.configs, read_configs(from.configs()));
+  topic.effective = parse_configs(topic);
   if (from.head() == 0) return std::make_shared<const TopicInfo>(std::move(topic));
   const PartitionPtr first = draft.find_partition(PartitionId(from.head()));
   if (first == nullptr || first->index != 0 || !split_partition_name(from.name())) {

@@ -1,13 +1,17 @@
 // A topic as a view has it (view.h): its options, and the configs that Kafka clients have set. Plain values.
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/sync_policy.h"
 #include "metadata/state/partitions/segments.h"
 
@@ -32,6 +36,32 @@ struct TopicOptions {
 /// Topic configs by name, as Kafka clients set them.
 using TopicConfigs = std::map<std::string, std::string, std::less<>>;
 
+/// The configs that take effect and have no option, parsed (topic_settings.h).
+struct EffectiveConfigs {
+  std::uint32_t min_insync_replicas = 1;
+  std::uint64_t segment_bytes = limits::kSegmentBytes;
+  std::chrono::milliseconds segment_age = limits::kSegmentAge;
+  // Of the records that Kafka clients write.
+  std::int64_t timestamp_after_ms = limits::kTimestampAheadMs;
+  std::optional<std::int64_t> timestamp_before_ms = {};
+  std::size_t max_decompressed_bytes = limits::kMaxRecordBytes;
+  // Of eviction.
+  bool remote_storage = true;
+  std::optional<std::int64_t> local_retention_ms = {};
+  std::optional<std::int64_t> local_retention_bytes = {};
+  // Of compaction.
+  bool compact_only = false;  ///< `cleanup.policy` has no `delete`
+  std::uint64_t delete_retention_ms = limits::kDeleteRetentionMs;
+  std::uint64_t min_compaction_lag_ms = 0;
+  std::uint64_t max_compaction_lag_ms = std::numeric_limits<std::int64_t>::max();
+  double min_dirty_ratio = limits::kMinDirtyRatio;
+  std::uint64_t merged_bytes = limits::kCleanedSegmentBytes;  ///< segments are merged up to this size
+
+  bool takes_dead_letters = true;
+
+  friend bool operator==(const EffectiveConfigs&, const EffectiveConfigs&) = default;
+};
+
 /// What all partitions of a topic have in common.
 struct TopicInfo {
   PartitionId id = {};  ///< the same as that of its partition 0
@@ -40,7 +70,8 @@ struct TopicInfo {
   std::uint64_t segment_entries = 0;  ///< 0: the node's default
   std::uint32_t replicas_wanted = 1;  ///< for each new segment, capped by the nodes that are up
   TopicOptions options = {};
-  TopicConfigs configs = {};
+  TopicConfigs configs = {};  ///< only for describing and changing them
+  EffectiveConfigs effective = {};
   Version options_version = 0;  ///< Raft index of the command that set the options or configs last
   bool rotates_leader = true;   ///< each new segment is led by the next node; else a partition keeps its leader
 };
