@@ -28,32 +28,51 @@ struct GroupConfig {
 
 std::vector<GroupConfig> make_group_configs() {
   using enum ConfigType;
-  const auto number = [](std::string_view name, std::int64_t value, std::int64_t min, std::int64_t max) {
-    return GroupConfig{{.name = name, .type = kInt, .value = std::to_string(value), .min = min, .max = max}};
-  };
+  const auto number = [](std::string_view name, std::int64_t value, std::int64_t min, std::int64_t max,
+                         ConfigHelp help) { return GroupConfig{{name, kInt, std::to_string(value), help, min, max}}; };
   const std::int64_t session = metadata::kGroupSessionTimeout.count();
   const std::int64_t heartbeat = metadata::kGroupHeartbeatInterval.count();
   const metadata::QueueSettings queue = metadata::share_queue_settings();
   constexpr std::string_view kPaced = "the size of a group decides how often its partitions are assigned";
   constexpr std::string_view kInline = "the coordinator assigns on its own thread";
+  constexpr std::string_view kPacedBySize =
+      "Always 0: the size of a group decides how often its partitions are assigned.";
+  constexpr std::string_view kAssignsInline = "Always false: the coordinator assigns on its own thread.";
+  constexpr std::string_view kHeartbeats = "The time between a member's heartbeats.";
+  constexpr std::string_view kSession = "The time without a heartbeat after which a member is removed.";
   return {
-      {{"consumer.assignment.interval.ms", kInt, "0"}, kPaced},
-      {{"consumer.assignor.offload.enable", kBoolean, "false"}, kInline},
-      number(metadata::kConsumerHeartbeatConfig, heartbeat, 100, 60'000),
-      number(metadata::kConsumerSessionConfig, session, 1'000, 1'800'000),
-      {{"errors.deadletterqueue.copy.record.enable", kBoolean, "true"}, "a dead letter is a copy of the record"},
-      {{metadata::kDeadTopicConfig, kString, ""}},
-      {{"share.assignment.interval.ms", kInt, "0"}, kPaced},
-      {{"share.assignor.offload.enable", kBoolean, "false"}, kInline},
-      {{metadata::kShareStartConfig, kString, "latest"}},
-      number(metadata::kShareAttemptsConfig, queue.max_attempts, 1, limits::kMaxAttempts),
-      number(metadata::kShareHeartbeatConfig, heartbeat, 100, 60'000),
-      {{"share.isolation.level", kString, "read_committed"}, "work queues deliver committed records only"},
-      number(metadata::kShareInFlightConfig, queue.in_flight, 1, limits::kMaxQueueExceptions),
-      number(metadata::kShareLeaseConfig, queue.lease_ms, 100,
-             std::chrono::milliseconds(limits::kMaxLeaseTime).count()),
-      {{metadata::kShareRenewConfig, kBoolean, "true"}},
-      number(metadata::kShareSessionConfig, session, 1'000, 1'800'000),
+      {{"consumer.assignment.interval.ms", kInt, "0", {kPacedBySize, "group.consumer.assignment.interval.ms"}}, kPaced},
+      {{"consumer.assignor.offload.enable",
+        kBoolean,
+        "false",
+        {kAssignsInline, "group.consumer.assignor.offload.enable"}},
+       kInline},
+      number(metadata::kConsumerHeartbeatConfig, heartbeat, 100, 60'000,
+             {kHeartbeats, "group.consumer.heartbeat.interval.ms"}),
+      number(metadata::kConsumerSessionConfig, session, 1'000, 1'800'000,
+             {kSession, "group.consumer.session.timeout.ms"}),
+      {{"errors.deadletterqueue.copy.record.enable",
+        kBoolean,
+        "true",
+        {"Whether a dead letter has the key and value of its record."}},
+       "a dead letter is a copy of the record"},
+      {{metadata::kDeadTopicConfig, kString, "", {"The topic for records that a share group gives up."}}},
+      {{"share.assignment.interval.ms", kInt, "0", {kPacedBySize, "group.share.assignment.interval.ms"}}, kPaced},
+      {{"share.assignor.offload.enable", kBoolean, "false", {kAssignsInline, "group.share.assignor.offload.enable"}},
+       kInline},
+      {{metadata::kShareStartConfig, kString, "latest", {"Where a share group begins to read a topic."}}},
+      number(metadata::kShareAttemptsConfig, queue.max_attempts, 1, limits::kMaxAttempts,
+             {"How often a record is delivered before it is given up.", "group.share.delivery.count.limit"}),
+      number(metadata::kShareHeartbeatConfig, heartbeat, 100, 60'000,
+             {kHeartbeats, "group.share.heartbeat.interval.ms"}),
+      {{"share.isolation.level", kString, "read_committed", {"Always read_committed."}},
+       "work queues deliver committed records only"},
+      number(metadata::kShareInFlightConfig, queue.in_flight, 1, limits::kMaxQueueExceptions,
+             {"How many records of a partition may be in flight.", "group.share.partition.max.record.locks"}),
+      number(metadata::kShareLeaseConfig, queue.lease_ms, 100, std::chrono::milliseconds(limits::kMaxLeaseTime).count(),
+             {"How long a member may keep a record without acknowledging it.", "group.share.record.lock.duration.ms"}),
+      {{metadata::kShareRenewConfig, kBoolean, "true", {"Whether members may renew their locks."}}},
+      number(metadata::kShareSessionConfig, session, 1'000, 1'800'000, {kSession, "group.share.session.timeout.ms"}),
   };
 }
 
@@ -188,7 +207,8 @@ std::vector<TopicConfig> all_group_configs(const metadata::View& view, std::stri
     all.push_back({.name = std::string(known.name),
                    .value = value ? std::string(*value) : default_beside(configs, known),
                    .is_default = !value,
-                   .type = known.type});
+                   .type = known.type,
+                   .help = known.help});
   }
   return all;
 }

@@ -21,54 +21,100 @@ constexpr std::int64_t kMaxLong = std::numeric_limits<std::int64_t>::max();
 constexpr std::int64_t kMinLong = std::numeric_limits<std::int64_t>::min();
 constexpr std::int64_t kMaxInt = std::numeric_limits<std::int32_t>::max();
 
-std::vector<KnownConfig> make_known_configs() {
+std::vector<KnownConfig> configs_with_effect() {
   using enum ConfigType;
   using std::to_string;
-  constexpr auto kActs = KnownConfig::Effect::kActs;
-  constexpr auto kNone = KnownConfig::Effect::kNone;
+  constexpr std::string_view kSyncs = "With any value, every record is synced before it is acknowledged.";
   const std::string endless = to_string(kMaxLong);
+  // clang-format off
   return {
-      {"cleanup.policy", kList, "delete", kActs, 0, 0, "compact,delete"},
-      {"compression.gzip.level", kInt, "-1", kNone, -1, 9},
-      {"compression.lz4.level", kInt, "9", kNone, 1, 17},
-      {"compression.type", kString, "producer", kNone, 0, 0, "uncompressed,zstd,lz4,snappy,gzip,producer"},
-      {"compression.zstd.level", kInt, "3", kNone, -131'072, 22},
-      {"delete.retention.ms", kLong, to_string(limits::kDeleteRetentionMs), kActs, 0},
-      {"errors.deadletterqueue.group.enable", kBoolean, "false", kActs},
-      {"file.delete.delay.ms", kLong, "60000", kNone, 0},
-      {"flush.messages", kLong, endless, kActs, 1},
-      {"flush.ms", kLong, endless, kActs, 0},
-      {"follower.replication.throttled.replicas", kList, ""},
-      {"index.interval.bytes", kInt, "4096", kNone, 0, kMaxInt},
-      {"leader.replication.throttled.replicas", kList, ""},
-      {"local.retention.bytes", kLong, "-2", kActs, -2},
-      {"local.retention.ms", kLong, "-2", kActs, -2},
-      {"max.compaction.lag.ms", kLong, endless, kActs, 1},
-      {"max.decompressed.message.bytes", kInt, to_string(limits::kMaxRecordBytes), kActs, 1, kMaxInt - 8},
-      {"max.message.bytes", kInt, to_string(limits::kMessageBytes), kActs, 0, kMaxInt},
-      {"message.downconversion.enable", kBoolean, "true", kNone, 0, 0, "", true},
-      {"message.format.version", kString, "3.0-IV1", kNone, 0, 0, "", true},
-      {"message.timestamp.after.max.ms", kLong, to_string(limits::kTimestampAheadMs), kActs, 0},
-      {"message.timestamp.before.max.ms", kLong, endless, kActs, 0},
-      {"message.timestamp.difference.max.ms", kLong, endless, kActs, 0, kMaxLong, "", true},
-      {"message.timestamp.type", kString, "CreateTime", kActs, 0, 0, "CreateTime,LogAppendTime"},
-      {"min.cleanable.dirty.ratio", kDouble, fmt::to_string(limits::kMinDirtyRatio), kActs, 0, 1},
-      {"min.compaction.lag.ms", kLong, "0", kActs, 0},
-      {"min.insync.replicas", kInt, "1", kActs, 1, kMaxInt},
-      {"preallocate", kBoolean, "false"},
-      {"remote.copy.lag.bytes", kLong, "-1", kNone, -1},
-      {"remote.copy.lag.ms", kLong, "0", kNone, -1},
-      {"remote.log.copy.disable", kBoolean, "false"},
-      {"remote.log.delete.on.disable", kBoolean, "false"},
-      {"remote.storage.enable", kBoolean, "false", kActs},
-      {"retention.bytes", kLong, "-1", kActs, kMinLong},
-      {"retention.ms", kLong, "-1", kActs, -1},
-      {"segment.bytes", kInt, to_string(limits::kSegmentBytes), kActs, limits::kMinSegmentBytes, kMaxInt},
-      {"segment.index.bytes", kInt, "10485760", kNone, 4, kMaxInt},
-      {"segment.jitter.ms", kLong, "0", kNone, 0},
-      {"segment.ms", kLong, to_string(limits::kSegmentAge.count()), kActs, 1},
-      {"unclean.leader.election.enable", kBoolean, "false"},
+      {"cleanup.policy", kList, "delete",
+       {"Whether old records are deleted, compacted, or both.", "log.cleanup.policy"}, 0, 0, "compact,delete"},
+      {"delete.retention.ms", kLong, to_string(limits::kDeleteRetentionMs),
+       {"How long compaction keeps a tombstone.", "log.cleaner.delete.retention.ms"}, 0},
+      {"errors.deadletterqueue.group.enable", kBoolean, "false", {"If set to false, the topic takes no dead letters."}},
+      {"flush.messages", kLong, endless, {kSyncs, "log.flush.interval.messages"}, 1},
+      {"flush.ms", kLong, endless, {kSyncs, "log.flush.interval.ms"}, 0},
+      {"local.retention.bytes", kLong, "-2",
+       {"With a bucket: the bytes of sealed segments that a partition keeps on the nodes.",
+       "log.local.retention.bytes"}, -2},
+      {"local.retention.ms", kLong, "-2",
+       {"With a bucket: how long a sealed segment stays on the nodes.", "log.local.retention.ms"}, -2},
+      {"max.compaction.lag.ms", kLong, endless,
+       {"The time after which a record is compacted, whatever the dirty ratio.", "log.cleaner.max.compaction.lag.ms"},
+       1},
+      {"max.decompressed.message.bytes", kInt, to_string(limits::kMaxRecordBytes),
+       {"The largest record in a compressed batch.", "max.decompressed.message.bytes"}, 1, kMaxInt - 8},
+      {"max.message.bytes", kInt, to_string(limits::kMessageBytes),
+       {"The largest batch that a Kafka client may send, after compression.", "message.max.bytes"}, 0, kMaxInt},
+      {"message.timestamp.after.max.ms", kLong, to_string(limits::kTimestampAheadMs),
+       {"How far a record's timestamp may be after the node's time.", "log.message.timestamp.after.max.ms"}, 0},
+      {"message.timestamp.before.max.ms", kLong, endless,
+       {"How far a record's timestamp may be before the node's time.", "log.message.timestamp.before.max.ms"}, 0},
+      {"message.timestamp.difference.max.ms", kLong, endless,
+       {"How far a record's timestamp may be from the node's time, either way."}, 0, kMaxLong, "", true},
+      {"message.timestamp.type", kString, "CreateTime", {"Whether records have their producer's time or the node's.",
+       "log.message.timestamp.type"}, 0, 0, "CreateTime,LogAppendTime"},
+      {"min.cleanable.dirty.ratio", kDouble, fmt::to_string(limits::kMinDirtyRatio),
+       {"The uncompacted share of a partition at which compaction begins.", "log.cleaner.min.cleanable.ratio"}, 0, 1},
+      {"min.compaction.lag.ms", kLong, "0",
+       {"How long a record is safe from compaction.", "log.cleaner.min.compaction.lag.ms"}, 0},
+      {"min.insync.replicas", kInt, "1",
+       {"With fewer replicas than this, writes are refused. At most a majority.", "min.insync.replicas"}, 1, kMaxInt},
+      {"remote.storage.enable", kBoolean, "false",
+       {"If set to false, no further segments of the topic are evicted from the nodes."}},
+      {"retention.bytes", kLong, "-1",
+       {"The size of a partition above which its oldest segments are deleted; -1: no limit.", "log.retention.bytes"},
+       kMinLong},
+      {"retention.ms", kLong, "-1",
+       {"The age at which a sealed segment is deleted; -1: never.", "log.retention.ms"}, -1},
+      {"segment.bytes", kInt, to_string(limits::kSegmentBytes),
+       {"The size at which a segment is sealed.", "log.segment.bytes"}, limits::kMinSegmentBytes, kMaxInt},
+      {"segment.ms", kLong, to_string(limits::kSegmentAge.count()),
+       {"The age of its first record at which a segment is sealed.", "log.roll.ms"}, 1},
   };
+  // clang-format on
+}
+
+std::vector<KnownConfig> configs_without_effect() {
+  using enum ConfigType;
+  constexpr std::string_view kAsProduced = "Has no effect: batches are stored as their producer has compressed them.";
+  constexpr std::string_view kTunesFiles = "Has no effect: it tunes the files of Apache Kafka.";
+  constexpr std::string_view kOwnRate = "Has no effect: repair has a rate limit of its own.";
+  constexpr std::string_view kOneFormat = "Has no effect: there is one record format.";
+  constexpr std::string_view kUploadsAtOnce = "Has no effect: with a bucket, every sealed segment is uploaded at once.";
+  // clang-format off
+  return {
+      {"compression.gzip.level", kInt, "-1", {kAsProduced, "compression.gzip.level"}, -1, 9},
+      {"compression.lz4.level", kInt, "9", {kAsProduced, "compression.lz4.level"}, 1, 17},
+      {"compression.type", kString, "producer",
+       {kAsProduced, "compression.type"}, 0, 0, "uncompressed,zstd,lz4,snappy,gzip,producer"},
+      {"compression.zstd.level", kInt, "3", {kAsProduced, "compression.zstd.level"}, -131'072, 22},
+      {"file.delete.delay.ms", kLong, "60000", {kTunesFiles, "log.segment.delete.delay.ms"}, 0},
+      {"follower.replication.throttled.replicas", kList, "", {kOwnRate}},
+      {"index.interval.bytes", kInt, "4096", {kTunesFiles, "log.index.interval.bytes"}, 0, kMaxInt},
+      {"leader.replication.throttled.replicas", kList, "", {kOwnRate}},
+      {"message.downconversion.enable", kBoolean, "true", {kOneFormat}, 0, 0, "", true},
+      {"message.format.version", kString, "3.0-IV1", {kOneFormat}, 0, 0, "", true},
+      {"preallocate", kBoolean, "false", {kTunesFiles, "log.preallocate"}},
+      {"remote.copy.lag.bytes", kLong, "-1", {kUploadsAtOnce, "log.remote.copy.lag.bytes"}, -1},
+      {"remote.copy.lag.ms", kLong, "0", {kUploadsAtOnce, "log.remote.copy.lag.ms"}, -1},
+      {"remote.log.copy.disable", kBoolean, "false", {kUploadsAtOnce}},
+      {"remote.log.delete.on.disable", kBoolean, "false", {kUploadsAtOnce}},
+      {"segment.index.bytes", kInt, "10485760", {kTunesFiles, "log.index.size.max.bytes"}, 4, kMaxInt},
+      {"segment.jitter.ms", kLong, "0", {kTunesFiles, "log.roll.jitter.ms"}, 0},
+      {"unclean.leader.election.enable", kBoolean, "false",
+       {"Has no effect: only an operator can give up acknowledged records.", "unclean.leader.election.enable"}},
+  };
+  // clang-format on
+}
+
+std::vector<KnownConfig> make_known_configs() {
+  std::vector<KnownConfig> all = configs_with_effect();
+  for (KnownConfig& config : all) config.effect = KnownConfig::Effect::kActs;
+  std::ranges::move(configs_without_effect(), std::back_inserter(all));
+  std::ranges::sort(all, {}, &KnownConfig::name);
+  return all;
 }
 
 std::string_view without_blanks(std::string_view text) {

@@ -1,5 +1,5 @@
-// The topic configs that Kafka has: their names, types, defaults and bounds, and which of them have an effect in
-// Walrus. Pure; any thread.
+// The topic configs that Kafka has: their names, types, defaults, bounds and documentation, and which of them have an
+// effect in Walrus. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -24,17 +24,25 @@ enum class ConfigType : std::int8_t {
   kList = 7,
 };
 
+/// What DescribeConfigs says about a config besides its value.
+struct ConfigHelp {
+  std::string_view documentation = {};
+  /// Of a topic's or group's config: the broker config that is its default in Kafka; empty if there is none.
+  std::string_view broker_name = {};
+};
+
 struct KnownConfig {
   enum class Effect : std::uint8_t { kActs, kNone };
 
   std::string_view name;
   ConfigType type;
   std::string value;  ///< the default
-  Effect effect = Effect::kNone;
+  ConfigHelp help;
   std::int64_t min = std::numeric_limits<std::int64_t>::min();
   std::int64_t max = std::numeric_limits<std::int64_t>::max();
   std::string_view choices = {};  ///< with commas between; empty: any
   bool retired = false;           ///< removed in Kafka 4: accepted, and shown only where it is set
+  Effect effect = Effect::kNone;
 };
 
 /// Sorted by name.

@@ -131,11 +131,13 @@ std::vector<TopicConfig> all_configs(const metadata::View& view, const TopicConf
     all[known.name] = {.name = std::string(known.name),
                        .value = std::string(value_of(unset, known.name)),
                        .is_default = true,
-                       .type = known.type};
+                       .type = known.type,
+                       .help = known.help};
   }
   for (const auto& [name, value] : set) {
     const KnownConfig* const known = find_config(name);
-    all[name] = {.name = name, .value = value, .type = known != nullptr ? known->type : ConfigType::kUnknown};
+    all[name] = known != nullptr ? TopicConfig{.name = name, .value = value, .type = known->type, .help = known->help}
+                                 : TopicConfig{.name = name, .value = value};
   }
   std::vector<TopicConfig> list;
   list.reserve(all.size());

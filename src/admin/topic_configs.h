@@ -35,6 +35,7 @@ struct TopicConfig {
   std::string value;
   bool is_default = false;
   ConfigType type = ConfigType::kUnknown;
+  ConfigHelp help = {};  ///< empty for a name that only an earlier version has accepted
 };
 /// The effective configs of a topic with the overrides `set`: all that Kafka knows, and others that are set, by name.
 std::vector<TopicConfig> all_configs(const metadata::View& view, const metadata::TopicConfigs& set,

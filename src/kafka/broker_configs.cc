@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "base/limits.h"
 #include "consumer_groups/group_members.h"
-#include "kafka/config_help.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
@@ -18,40 +18,48 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   using enum admin::ConfigType;
   const Options& own = context.options;
   std::vector<admin::TopicConfig> configs;
-  const auto setting = [&](const char* name, admin::ConfigType type, const auto& value) {
-    configs.push_back({.name = name, .value = fmt::to_string(value), .type = type});
+  const auto setting = [&](const char* name, admin::ConfigType type, const auto& value, std::string_view help) {
+    configs.push_back({.name = name, .value = fmt::to_string(value), .type = type, .help = {help}});
   };
-  const auto constant = [&](const char* name, admin::ConfigType type, const auto& value) {
-    setting(name, type, value);
+  const auto constant = [&](const char* name, admin::ConfigType type, const auto& value, std::string_view help) {
+    setting(name, type, value, help);
     configs.back().is_default = true;
   };
   const auto in_ms = [](auto time) { return std::chrono::milliseconds(time).count(); };
-  setting("auto.create.topics.enable", kBoolean, own.creates_topics);
-  setting("broker.id", kInt, context.self.value());
-  setting("node.id", kInt, context.self.value());
-  if (!own.rack.empty()) setting("broker.rack", kString, own.rack);
-  setting("default.replication.factor", kInt, own.topic_defaults.replicas);
-  setting("num.partitions", kInt, own.topic_defaults.partitions);
-  setting("transaction.max.timeout.ms", kInt, own.max_transaction_timeout_ms);
-  constant("transactional.id.expiration.ms", kInt, in_ms(limits::kTransactionalIdLife));
-  setting("log.dirs", kList, own.directory);
-  constant("delete.topic.enable", kBoolean, true);
-  constant("log.cleaner.enable", kBoolean, true);
-  constant("fetch.max.bytes", kInt, limits::kMaxReadBytes);
-  constant("socket.request.max.bytes", kInt, limits::kMaxKafkaFrameBytes);
-  constant("group.coordinator.rebalance.protocols", kList, "classic,consumer,share");
-  constant("group.initial.rebalance.delay.ms", kInt, in_ms(consumer_groups::kInitialRebalanceDelay));
-  constant("group.min.session.timeout.ms", kInt, in_ms(consumer_groups::kMinSessionTimeout));
-  constant("group.max.session.timeout.ms", kInt, in_ms(consumer_groups::kMaxSessionTimeout));
-  constant("group.max.size", kInt, consumer_groups::kMaxMembers);
-  constant("offset.metadata.max.bytes", kInt, metadata::kMaxPositionMetadataBytes);
-  constant("offsets.retention.minutes", kInt, std::chrono::minutes(limits::kConsumerPositionLife).count());
+  setting("auto.create.topics.enable", kBoolean, own.creates_topics,
+          "Whether an unknown topic is created at its first use.");
+  setting("broker.id", kInt, context.self.value(), "The id of this node.");
+  setting("node.id", kInt, context.self.value(), "The id of this node.");
+  if (!own.rack.empty()) setting("broker.rack", kString, own.rack, "The rack of this node.");
+  setting("default.replication.factor", kInt, own.topic_defaults.replicas, "The replicas of a new topic.");
+  setting("num.partitions", kInt, own.topic_defaults.partitions, "The partitions of a new topic.");
+  setting("transaction.max.timeout.ms", kInt, own.max_transaction_timeout_ms,
+          "The longest timeout that a transactional producer may ask for.");
+  constant("transactional.id.expiration.ms", kInt, in_ms(limits::kTransactionalIdLife),
+           "How long an unused transactional id is kept.");
+  setting("log.dirs", kList, own.directory, "The data directory of this node.");
+  constant("delete.topic.enable", kBoolean, true, "Whether topics can be deleted.");
+  constant("log.cleaner.enable", kBoolean, true, "Whether topics can be compacted.");
+  constant("fetch.max.bytes", kInt, limits::kMaxReadBytes, "The most bytes in the response to a Fetch.");
+  constant("socket.request.max.bytes", kInt, limits::kMaxKafkaFrameBytes, "The largest request.");
+  constant("group.coordinator.rebalance.protocols", kList, "classic,consumer,share",
+           "The kinds of groups that are served.");
+  constant("group.initial.rebalance.delay.ms", kInt, in_ms(consumer_groups::kInitialRebalanceDelay),
+           "How long a new classic group waits for more members.");
+  constant("group.min.session.timeout.ms", kInt, in_ms(consumer_groups::kMinSessionTimeout),
+           "The shortest session of a classic group's member.");
+  constant("group.max.session.timeout.ms", kInt, in_ms(consumer_groups::kMaxSessionTimeout),
+           "The longest session of a classic group's member.");
+  constant("group.max.size", kInt, consumer_groups::kMaxMembers, "The most members of a group.");
+  constant("offset.metadata.max.bytes", kInt, metadata::kMaxPositionMetadataBytes,
+           "The most bytes of metadata with a committed offset.");
+  constant("offsets.retention.minutes", kInt, std::chrono::minutes(limits::kConsumerPositionLife).count(),
+           "How long the offsets of an unused group are kept.");
   for (admin::TopicConfig& config :
        admin::all_configs(*context.metadata.view(), {}, own.topic_defaults.replicas, own.topic_defaults)) {
-    const std::string_view name = find_config_help(config.name)->broker_name;
-    if (name.empty()) continue;
+    if (config.help.broker_name.empty()) continue;
     config.is_default = config.value == admin::find_config(config.name)->value;
-    config.name = name;
+    config.name = config.help.broker_name;
     configs.push_back(std::move(config));
   }
   std::ranges::sort(configs, {}, &admin::TopicConfig::name);

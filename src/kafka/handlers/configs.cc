@@ -13,7 +13,6 @@
 #include "admin/topics.h"
 #include "kafka/broker_configs.h"
 #include "kafka/brokers.h"
-#include "kafka/config_help.h"
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
@@ -54,10 +53,9 @@ void add_synonyms(DescribeConfigsResponse::Config& config, std::span<const admin
   if (!config.is_default || defaults.empty()) {
     config.synonyms.push_back({.name = config.name, .value = config.value, .source = config.source});
   }
-  const ConfigHelp* const help = find_config_help(config.name);
   const auto fallback = std::ranges::find(defaults, config.name, &admin::TopicConfig::name);
-  if (help == nullptr || help->broker_name.empty() || fallback == defaults.end()) return;
-  config.synonyms.push_back({.name = std::string(help->broker_name),
+  if (fallback == defaults.end() || fallback->help.broker_name.empty()) return;
+  config.synonyms.push_back({.name = std::string(fallback->help.broker_name),
                              .value = config.is_default ? config.value : fallback->value,
                              .source = ConfigSource::kDefault});
 }
@@ -213,8 +211,8 @@ void handle_describe_configs(const Context& context, const Caller& caller, Owned
       if (!keys.empty() && !keys.contains(config.name)) continue;
       auto& described = resource_response.configs.emplace_back(describe(config, resource_request.type));
       if (request->wants_synonyms) add_synonyms(described, defaults);
-      const ConfigHelp* const help = request->wants_documentation ? find_config_help(config.name) : nullptr;
-      if (help != nullptr) described.documentation = help->documentation;
+      const std::string_view documentation = config.help.documentation;
+      if (request->wants_documentation && !documentation.empty()) described.documentation = documentation;
     }
   };
   respond_in_steps(context, caller, DescribeConfigsResponse(), std::move(responder), request->resources.size(),
