@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -99,10 +100,8 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 
   void add(ProduceResponse::Partition& partition_response, metadata::PartitionPtr partition,
            const storage::BatchRules& rules, std::string_view records) {
-    unchecked_.push_back({.partition_response = &partition_response,
-                          .partition = std::move(partition),
-                          .rules = rules,
-                          .records = records});
+    parts_.push_back(
+        {.response = &partition_response, .partition = std::move(partition), .rules = rules, .records = records});
     request_bytes_ += records.size();
   }
   void refuse_part(ProduceResponse::Partition& partition_response, KafkaError error, std::string message = {}) {
@@ -115,24 +114,28 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     const std::uint64_t inline_budget =
         std::min(kUsualCompressionRatio * request_bytes_ + kMinCheckBytes, kCheckStepBytes);
     if (!context_.slow_lane.has_job_of(connection_) && check_within(inline_budget)) return write();
-    for (std::size_t i = checked_; i < unchecked_.size(); ++i) {
-      unchecked_[i].records = unchecked_[i].kept.assign(unchecked_[i].records);
+    for (std::size_t i = checked_; i < parts_.size(); ++i) {
+      parts_[i].records = parts_[i].kept.assign(parts_[i].records);
     }
     context_.slow_lane.add(connection_, [self = shared_from_this()] { return self->step(); });
   }
 
  private:
-  struct Unchecked {
-    ProduceResponse::Partition* partition_response;
+  /// The batch for one partition.
+  struct Part {
+    ProduceResponse::Partition* response;
     metadata::PartitionPtr partition;
     storage::BatchRules rules;
     std::string_view records;
-    std::string kept = {};  // owns `records` once the request is gone
+    std::string kept = {};                            // owns `records` once the request is gone
+    std::optional<storage::CheckedBatch> batch = {};  // none: not checked yet, or refused
+    PartitionId id = {};                              // as in BatchWriter::Write
+    TransactionTicket ticket = {};
   };
 
   /// False when the remaining batches need more than `bytes`.
   bool check_within(std::uint64_t bytes) {
-    while (checked_ < unchecked_.size()) {
+    while (checked_ < parts_.size()) {
       if (!check_next(bytes)) return false;
     }
     return true;
@@ -140,52 +143,47 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 
   bool step() {
     const std::uint64_t before = request_budget_;
-    while (checked_ < unchecked_.size() && before - request_budget_ < kCheckStepBytes) {
+    while (checked_ < parts_.size() && before - request_budget_ < kCheckStepBytes) {
       if (check_next(request_budget_)) continue;
       refuse_part(
-          *unchecked_[checked_++].partition_response, KafkaError::kMessageTooLarge,
+          *parts_[checked_++].response, KafkaError::kMessageTooLarge,
           fmt::format("a request may have {} MiB once inflated", limits::kMaxDecompressedRequestBytes / limits::kMiB));
     }
-    if (checked_ < unchecked_.size()) return false;
+    if (checked_ < parts_.size()) return false;
     write();
     return true;
   }
 
   /// Validates the next batch and subtracts the cost from `budget`. False when the budget is too small.
   bool check_next(std::uint64_t& budget) {
-    Unchecked& next = unchecked_[checked_];
+    Part& next = parts_[checked_];
     storage::InvalidRecords invalid{.max_count = kMaxRecordErrors - record_errors_};
     auto batch = storage::CheckedBatch::check(next.records, next.rules, budget, &invalid);
     if (!batch && budget == 0) return false;
     ++checked_;
     const KafkaError error = batch ? KafkaError::kNone : check_error(batch.error().code, next.records);
     if (batch || has_start_offset(error, next.records)) {
-      next.partition_response->start_offset = static_cast<std::int64_t>(next.partition->start().value());
+      next.response->start_offset = static_cast<std::int64_t>(next.partition->start().value());
     }
     std::string().swap(next.kept);
     if (!batch) {
-      list_record_errors(std::move(invalid), *next.partition_response);
-      refuse_part(*next.partition_response, error, batch.error().message());
+      list_record_errors(std::move(invalid), *next.response);
+      refuse_part(*next.response, error, batch.error().message());
       return true;
     }
     if (batch->header().codec() == storage::Codec::kZstd && responder_.version() < kFirstZstdProduce) {
-      refuse_part(*next.partition_response, KafkaError::kUnsupportedCompressionType, "zstd needs version 7 of Produce");
+      refuse_part(*next.response, KafkaError::kUnsupportedCompressionType, "zstd needs version 7 of Produce");
       return true;
     }
-    if (const KafkaError refused = note_transaction(batch->header(), *next.partition); refused != KafkaError::kNone) {
-      refuse_outside_transaction(*next.partition_response, refused,
+    if (const KafkaError refused = note_transaction(batch->header()); refused != KafkaError::kNone) {
+      refuse_outside_transaction(*next.response, refused,
                                  "its transactional id is missing, or it has batches of two producers");
       return true;
     }
-    next.partition_response->append_time_ms = next.rules.append_time_ms.value_or(-1);
-    partition_responses_.push_back(next.partition_response);
-    // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
-    const bool idempotent = storage::producer_of(batch->header()).has_value();
-    writes_.push_back({.partition = next.partition->name,
-                       .batch = std::move(*batch),
-                       .outcome_wait = idempotent || acks_ == 0 ? io::Duration(0) : timeout_,
-                       .needs_min_insync = acks_ == -1,
-                       .id = responder_.version() >= ProduceRequest::kByIdSince ? next.partition->id : PartitionId()});
+    next.response->append_time_ms = next.rules.append_time_ms.value_or(-1);
+    const bool by_id = responder_.version() >= ProduceRequest::kByIdSince;
+    if (by_id || batch->header().transactional()) next.id = next.partition->id;
+    next.batch = std::move(*batch);
     return true;
   }
 
@@ -205,7 +203,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     refuse_part(partition_response, error, std::move(message));
   }
 
-  KafkaError note_transaction(const storage::BatchHeader& batch, const metadata::PartitionInfo& partition) {
+  KafkaError note_transaction(const storage::BatchHeader& batch) {
     if (!batch.transactional()) return KafkaError::kNone;
     if (!transactional_id_) return KafkaError::kTransactionalIdAuthorizationFailed;
     if (!producer_) producer_ = producer_in(*transactional_id_, batch);
@@ -213,12 +211,15 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
         std::cmp_not_equal(producer_->epoch(), batch.producer_epoch)) {
       return KafkaError::kInvalidProducerIdMapping;
     }
-    transactional_.push_back(partition.id);
     return KafkaError::kNone;
   }
 
+  void drop_refused() {
+    std::erase_if(parts_, [](const Part& part) { return !part.batch; });
+  }
+
   void write() {
-    unchecked_.clear();
+    drop_refused();
     const std::shared_ptr<ProduceOrder> order = order_.lock();
     if (!order) return;  // the connection is gone
     if (!producer_ && order->idle()) return send_to_partitions();
@@ -227,42 +228,51 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
 
   void admit() {
     if (!producer_) return on_admitted({});
-    context_.transactions.admit(*producer_, transactional_,
-                                responder_.version() >= ProduceRequest::kAddsPartitionsSince,
+    std::vector<PartitionId> partitions;
+    for (const Part& part : parts_) {
+      if (part.batch->header().transactional()) partitions.push_back(part.id);
+    }
+    context_.transactions.admit(*producer_, partitions, responder_.version() >= ProduceRequest::kAddsPartitionsSince,
                                 std::bind_front(&PendingProduce::on_admitted, shared_from_this()));
   }
 
   void on_admitted(const transactions::Coordinator::Tickets& tickets) {
-    auto writes = std::exchange(writes_, {});
-    const auto responses = std::exchange(partition_responses_, {});
     const std::shared_ptr<ProduceOrder> order = order_.lock();
-    for (std::size_t i = 0, next = 0; i < writes.size(); ++i) {
-      Result<TransactionTicket> ticket;
-      if (const storage::BatchHeader& batch = writes[i].batch.header(); batch.transactional()) {
-        ticket = tickets[next];
-        writes[i].id = transactional_[next++];
-        const bool awaits_first =
-            order && order->awaits_first(writes[i].id, batch.base_sequence, context_.loop.turn_time());
-        if (ticket && awaits_first) ticket->starts_at_zero = true;
-      }
-      if (!ticket) {
-        refuse_outside_transaction(*responses[i], admission_error(ticket.error().code, responder_.version()),
+    for (std::size_t next = 0; Part & part : parts_) {
+      if (!part.batch->header().transactional()) continue;
+      const Result<TransactionTicket>& ticket = tickets[next++];
+      const bool awaits_first =
+          order && order->awaits_first(part.id, part.batch->header().base_sequence, context_.loop.turn_time());
+      if (ticket) {
+        part.ticket = *ticket;
+        part.ticket.starts_at_zero |= awaits_first;
+      } else {
+        part.batch.reset();
+        refuse_outside_transaction(*part.response, admission_error(ticket.error().code, responder_.version()),
                                    ticket.error().message());
-        continue;
       }
-      writes[i].transaction = *ticket;
-      admitted_.push_back(writes[i].id);
-      writes_.push_back(std::move(writes[i]));
-      partition_responses_.push_back(responses[i]);
     }
+    drop_refused();
     send_to_partitions();
     if (order) order->next();
   }
 
   void send_to_partitions() {
-    if (writes_.empty()) return finish();
+    if (parts_.empty()) return finish();
+    std::vector<broker::BatchWriter::Write> writes;
+    writes.reserve(parts_.size());
+    for (Part& part : parts_) {
+      // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
+      const bool idempotent = storage::producer_of(part.batch->header()).has_value();
+      writes.push_back({.partition = std::exchange(part.partition, nullptr)->name,
+                        .batch = *std::move(part.batch),
+                        .outcome_wait = idempotent || acks_ == 0 ? io::Duration(0) : timeout_,
+                        .needs_min_insync = acks_ == -1,
+                        .id = part.id,
+                        .transaction = part.ticket});
+    }
     context_.writer.write(
-        std::move(writes_),
+        std::move(writes),
         [self = shared_from_this()](const std::vector<Result<Offset>>& offsets) { self->on_written(offsets); },
         connection_);
   }
@@ -270,13 +280,13 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   void on_written(const std::vector<Result<Offset>>& offsets) {
     for (std::size_t i = 0; i < offsets.size(); ++i) {
       if (offsets[i]) {
-        partition_responses_[i]->base_offset = static_cast<std::int64_t>(offsets[i]->value());
-        if (const auto order = producer_ ? order_.lock() : nullptr) order->note_written(admitted_[i]);
+        parts_[i].response->base_offset = static_cast<std::int64_t>(offsets[i]->value());
+        if (const auto order = producer_ ? order_.lock() : nullptr) order->note_written(parts_[i].id);
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
         // The ticket came from a view that lagged. The retry gets a new one, or the reason why not.
-        refuse_part(*partition_responses_[i], KafkaError::kNotEnoughReplicas, offsets[i].error().message());
+        refuse_part(*parts_[i].response, KafkaError::kNotEnoughReplicas, offsets[i].error().message());
       } else {
-        refuse_part(*partition_responses_[i], batch_error(offsets[i].error().code), offsets[i].error().message());
+        refuse_part(*parts_[i].response, batch_error(offsets[i].error().code), offsets[i].error().message());
       }
     }
     finish();
@@ -293,18 +303,14 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   const std::weak_ptr<ProduceOrder> order_;
   const std::optional<std::string> transactional_id_;
   std::optional<metadata::TransactionalProducer> producer_;  // of the transactional batches
-  std::vector<PartitionId> transactional_;                   // their partitions, in the order of writes_
-  std::vector<PartitionId> admitted_;                        // one for each write, with producer_
   Responder responder_;
   const std::int16_t acks_;
   const io::Duration timeout_;
-  std::vector<Unchecked> unchecked_;
-  std::size_t checked_ = 0;        // index of the next one in unchecked_
+  std::vector<Part> parts_;
+  std::size_t checked_ = 0;        // index of the next one in parts_
   std::size_t record_errors_ = 0;  // in the response
   std::uint64_t request_bytes_ = 0;
   std::uint64_t request_budget_ = limits::kMaxDecompressedRequestBytes;  // what the slow lane may still spend
-  std::vector<broker::BatchWriter::Write> writes_;
-  std::vector<ProduceResponse::Partition*> partition_responses_;  // into `response`, one for each write
   bool refused_ = false;
 };
 
