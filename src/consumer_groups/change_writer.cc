@@ -1,6 +1,5 @@
 #include "consumer_groups/change_writer.h"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
 
@@ -12,14 +11,11 @@
 namespace walrus::consumer_groups {
 namespace {
 
-constexpr std::size_t kMaxQueuedBytes = 32 * limits::kMiB;
-// Small changes, such as the commits of other clients, have a reserve beyond that, which large ones cannot fill.
+// Small changes, such as the commits of other clients, have a reserve in the queue, which large ones cannot fill.
 constexpr std::size_t kSmallChangeBytes = 16 * limits::kKiB;
-constexpr std::size_t kReservedQueueBytes = 8 * limits::kMiB;
-// Larger changes are split. A command that exceeds kMaxBatchBytes by one change still fits the limit.
-constexpr std::size_t kMaxChangeBytes = 64 * limits::kKiB;
-constexpr std::size_t kMaxBatchBytes = 128 * limits::kKiB;
-static_assert(kMaxBatchBytes + kMaxChangeBytes + 2 * metadata::kMaxPositionMetadataBytes < limits::kMaxCommandBytes);
+constexpr std::size_t kLargeChangesQueueBytes = GroupChanges::kMaxQueuedBytes - 8 * limits::kMiB;
+constexpr std::size_t kMaxChangeBytes = 64 * limits::kKiB;  // larger changes are split
+static_assert(kMaxChangeBytes + 2 * metadata::kMaxPositionMetadataBytes < limits::kMaxCommandBytes);
 
 GroupError group_error_of(const Status& status, const ChangeWriter::Change& change) {
   if (status) return GroupError::kNone;
@@ -39,19 +35,6 @@ GroupError group_error_of(const Status& status, const ChangeWriter::Change& chan
     default:
       return GroupError::kInvalidCommitOffsetSize;
   }
-}
-
-/// The outcome of one change in a command that was applied but partly rejected. A Raft leader of an earlier version
-/// sends no `result`.
-GroupError outcome_of_change(const metadata::View& view, const ChangeWriter::Change& change,
-                             const metadata::ChangeResults::Result* result) {
-  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, change.group());
-  if (change.forget() && group == nullptr) return GroupError::kNone;
-  if (result != nullptr) return group_error_of(metadata::status_of(*result), change);
-  if (group == nullptr || group->epoch != Epoch(change.epoch())) return GroupError::kNotCoordinator;
-  if (change.if_empty() && group->members > 0) return GroupError::kNonEmptyGroup;
-  if (change.revision() <= group->revision) return GroupError::kNone;
-  return GroupError::kInvalidCommitOffsetSize;
 }
 
 /// Completes a change that was split into several. The first error of a part is the error of the whole.
@@ -78,6 +61,21 @@ class Parts : public std::enable_shared_from_this<Parts> {
 };
 
 }  // namespace
+
+GroupError GroupChanges::outcome(const metadata::View& view, const Change& change,
+                                 const Result<metadata::Applied>& applied,
+                                 const metadata::ChangeResults::Result* result) {
+  if (!applied) return GroupError::kCoordinatorNotAvailable;
+  if (applied->status) return GroupError::kNone;
+  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, change.group());
+  if (change.forget() && group == nullptr) return GroupError::kNone;
+  if (result != nullptr) return group_error_of(metadata::status_of(*result), change);
+  // A Raft leader of an earlier version sends no results.
+  if (group == nullptr || group->epoch != Epoch(change.epoch())) return GroupError::kNotCoordinator;
+  if (change.if_empty() && group->members > 0) return GroupError::kNonEmptyGroup;
+  if (change.revision() <= group->revision) return GroupError::kNone;
+  return GroupError::kInvalidCommitOffsetSize;
+}
 
 void ChangeWriter::write_with_members(Change change, std::string_view members, Done done) {
   const auto parts = std::make_shared<Parts>(std::move(done));
@@ -113,45 +111,11 @@ void ChangeWriter::write(Change change, Done done) {
 
 void ChangeWriter::enqueue(Change change, Done done) {
   const std::size_t bytes = change.ByteSizeLong();
-  const std::size_t limit = kMaxQueuedBytes + (bytes <= kSmallChangeBytes ? kReservedQueueBytes : 0);
-  if (queued_bytes_ + bytes > limit) return done(GroupError::kCoordinatorNotAvailable);
-  queued_bytes_ += bytes;
+  if (bytes > kSmallChangeBytes && proposer_.queued_bytes() + bytes > kLargeChangesQueueBytes) {
+    return done(GroupError::kCoordinatorNotAvailable);
+  }
   change.set_revision(++revision_);
-  queue_.push_back({.change = std::move(change), .bytes = bytes, .done = std::move(done)});
-  // Deferred to the end of this loop iteration, so that changes that arrive together share a proposal.
-  if (!std::exchange(proposing_, true)) loop_.post(guard_.wrap([this] { propose(); }));
-}
-
-void ChangeWriter::propose() {
-  metadata::Command command;
-  std::vector<QueuedChange> batch;
-  for (std::size_t bytes = 0; !queue_.empty() && bytes < kMaxBatchBytes;) {
-    batch.push_back(std::move(queue_.front()));
-    queue_.pop_front();
-    bytes += batch.back().bytes;
-    *command.mutable_commit_offsets()->add_changes() = batch.back().change;
-  }
-  metadata_.propose(std::move(command),
-                    guard_.wrap([this, batch = std::move(batch)](const Result<metadata::Applied>& applied) mutable {
-                      on_applied(std::move(batch), applied);
-                    }));
-}
-
-void ChangeWriter::on_applied(std::vector<QueuedChange> batch, const Result<metadata::Applied>& applied) {
-  for (const QueuedChange& one : batch) queued_bytes_ -= one.bytes;
-  proposing_ = !queue_.empty();
-  if (proposing_) propose();
-  const metadata::ViewPtr view = metadata_.view();
-  metadata::ChangeResults results;
-  if (applied && !applied->status) results.ParseFromString(applied->results);
-  for (int i = 0; QueuedChange & one : batch) {
-    const auto* const result = i < results.results_size() ? &results.results(i++) : nullptr;
-    if (!applied) {
-      one.done(GroupError::kCoordinatorNotAvailable);
-    } else {
-      one.done(applied->status ? GroupError::kNone : outcome_of_change(*view, one.change, result));
-    }
-  }
+  proposer_.propose(std::move(change), std::move(done));
 }
 
 }  // namespace walrus::consumer_groups

@@ -9,23 +9,36 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
-#include <functional>
+#include <limits>
 #include <string_view>
-#include <vector>
 
+#include "base/limits.h"
 #include "consumer_groups/group_messages.h"
-#include "io/callback_guard.h"
-#include "metadata/metadata_client.h"
+#include "metadata/batching_proposer.h"
 
 namespace walrus::consumer_groups {
 
+struct GroupChanges {
+  using Change = metadata::CommitOffsets::Change;
+  using Outcome = GroupError;
+  static constexpr std::size_t kCommandsInFlight = 1;
+  static constexpr std::size_t kChangesInCommand = std::numeric_limits<std::size_t>::max();
+  static constexpr std::size_t kMaxQueuedBytes = 40 * limits::kMiB;
+  static constexpr bool kResultsOfSuccess = false;
+
+  static void add(metadata::Command& command, const Change& change) {
+    *command.mutable_commit_offsets()->add_changes() = change;
+  }
+  static GroupError outcome(const metadata::View& view, const Change& change, const Result<metadata::Applied>& applied,
+                            const metadata::ChangeResults::Result* result);
+};
+
 class ChangeWriter {
  public:
-  using Done = std::move_only_function<void(GroupError)>;
-  using Change = metadata::CommitOffsets::Change;
+  using Done = metadata::BatchingProposer<GroupChanges>::Done;
+  using Change = GroupChanges::Change;
 
-  ChangeWriter(io::Loop& loop, metadata::MetadataClient& metadata) : loop_(loop), metadata_(metadata) {}
+  ChangeWriter(io::Loop& loop, metadata::MetadataClient& metadata) : proposer_(loop, metadata) {}
 
   /// Changes take effect in the order of the calls.
   void write(Change change, Done done);
@@ -33,22 +46,10 @@ class ChangeWriter {
   void write_with_members(Change change, std::string_view members, Done done);
 
  private:
-  struct QueuedChange {
-    Change change;
-    std::size_t bytes = 0;
-    Done done;
-  };
   void enqueue(Change change, Done done);
-  void propose();
-  void on_applied(std::vector<QueuedChange> batch, const Result<metadata::Applied>& applied);
 
-  io::Loop& loop_;
-  metadata::MetadataClient& metadata_;
-  std::deque<QueuedChange> queue_;
-  std::size_t queued_bytes_ = 0;
+  metadata::BatchingProposer<GroupChanges> proposer_;
   std::uint64_t revision_ = 0;  // of the last change
-  bool proposing_ = false;      // or about to
-  io::CallbackGuard guard_;
 };
 
 }  // namespace walrus::consumer_groups

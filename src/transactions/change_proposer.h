@@ -5,49 +5,39 @@
 // may be repeated. Loop thread only; `done` never runs before the call returns.
 #pragma once
 
-#include <deque>
-#include <functional>
-#include <string_view>
-#include <vector>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
 
-#include "io/callback_guard.h"
-#include "metadata/metadata_client.h"
+#include "base/limits.h"
+#include "base/producer.h"
+#include "metadata/batching_proposer.h"
+#include "metadata/state/change_results.h"
 #include "metadata/state/transactions/transactions.h"
 
 namespace walrus::transactions {
 
-class ChangeProposer {
- public:
+struct TransactionChanges {
   using Change = metadata::ChangeTransactions::Change;
   /// After Init and End: the producer of the transactional id from then on.
-  using Done = std::move_only_function<void(Result<metadata::ProducerEpoch>)>;
+  using Outcome = Result<metadata::ProducerEpoch>;
+  static constexpr std::size_t kCommandsInFlight = 2;
+  static constexpr std::size_t kChangesInCommand = kIdsOfACommand;
+  static constexpr std::size_t kMaxQueuedBytes = 16 * limits::kMiB;
+  static constexpr bool kResultsOfSuccess = true;
 
-  ChangeProposer(io::Loop& loop, metadata::MetadataClient& metadata) : loop_(loop), metadata_(metadata) {}
-
-  void propose(Change change, Done done);
-  /// For a change that nobody waits for: it joins the next command, and causes one only after a few milliseconds.
-  void propose_later(Change change, Done done);
-
- private:
-  struct Queued {
-    Change change;
-    std::size_t bytes = 0;
-    Done done;
-  };
-
-  void enqueue(Change change, Done done);
-  void send_soon();
-  void send();
-  void on_applied(std::vector<Done> waiting, const Result<metadata::Applied>& applied);
-
-  io::Loop& loop_;
-  metadata::MetadataClient& metadata_;
-  std::deque<Queued> queue_;
-  std::size_t queued_bytes_ = 0;
-  std::size_t in_flight_ = 0;  // commands
-  bool due_ = false;           // the queue is sent as soon as possible
-  io::Timer later_;
-  io::CallbackGuard guard_;
+  static void add(metadata::Command& command, Change& change) {
+    *command.mutable_change_transactions()->add_changes() = std::move(change);
+  }
+  static Outcome outcome(const metadata::View&, const Change&, const Result<metadata::Applied>& applied,
+                         const metadata::ChangeResults::Result* result) {
+    WALRUS_TRY(metadata::outcome_of(applied));
+    if (result == nullptr) return fail(ErrorCode::kOutcomeUnknown, "malformed results from the Raft leader");
+    WALRUS_TRY(metadata::status_of(*result));
+    return metadata::ProducerEpoch{ProducerId(result->producer_id()), static_cast<std::uint16_t>(result->epoch())};
+  }
 };
+
+using ChangeProposer = metadata::BatchingProposer<TransactionChanges>;
 
 }  // namespace walrus::transactions

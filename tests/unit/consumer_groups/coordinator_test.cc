@@ -246,12 +246,13 @@ TEST_F(CoordinatorTest, LargeChangesLeaveSpaceInTheQueueForASmallOne) {
   Node& node = *nodes_.at(where());
   ChangeWriter writer(node.loop, node.metadata);
   const auto refused = std::make_shared<int>(0);
-  const auto count = [refused](GroupError) { ++*refused; };  // the loop never runs
+  const auto count = [refused](GroupError error) { *refused += error == GroupError::kCoordinatorNotAvailable ? 1 : 0; };
   for (const std::size_t size : {std::size_t{60'000}, std::size_t{20'000}}) {
     for (*refused = 0; *refused == 0;) writer.write_with_members({}, std::string(size, 's'), count);
   }
   *refused = 0;
   for (int i = 0; i < 1'000; ++i) writer.write_with_members({}, std::string(1'000, 's'), count);
+  world_.run_for(1ms);
   EXPECT_EQ(*refused, 0);
 }
 
