@@ -177,7 +177,7 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
       return reply(fail(ErrorCode::kNotLeader, "a later leader knows the last stable offset"));
     }
     const auto make_message = [marks](const storage::Batches& read) { return batches_message(read, marks); };
-    return reader_.read_local(*partition, *segment, from, max_bytes,
+    return reader_.read_local(partition->id, *segment, from, max_bytes,
                               replying<storage::Batches>(std::move(reply), make_message));
   }
   auto leader = leaders_.find(*partition);
@@ -204,7 +204,8 @@ void PeerService::locate(const io::Message& message, io::Reply reply) {
   storage::OffsetDone done =
       replying<Offset>(std::move(reply), offset_message(peer::LOCATE_REPLY, &peer::LocateReply::set_offset));
   if (segment->sealed() && request->end()) return done(fail(ErrorCode::kNotLeader, "a later segment holds the end"));
-  if (segment->sealed()) return reader_.find_time_local(*partition, *segment, request->timestamp_ms(), std::move(done));
+  if (segment->sealed())
+    return reader_.find_time_local(partition->id, *segment, request->timestamp_ms(), std::move(done));
   auto leader = leaders_.find(*partition);
   if (!leader) return done(fail(leader.error()));
   if (request->end()) return (*leader)->find_end(isolation_of(*request), std::move(done));

@@ -3,70 +3,147 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <optional>
 #include <utility>
-#include <vector>
 
 #include "base/limits.h"
 #include "io/message.h"
-#include "metadata/state/nodes/racks.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
+#include "sealed/segment_sources.h"
 #include "storage/record_search.h"
 #include "storage/transaction_batch.h"
 
 namespace walrus::sealed {
 namespace {
 
-std::unexpected<Error> no_bucket() {
-  return fail(ErrorCode::kUnavailable, "the records are in the bucket, and this node has no --bucket");
-}
+/// A request says how it is put to each kind of source.
+struct ReadRequest {
+  using Value = storage::Batches;
+  using Done = storage::BatchesDone;
+  static constexpr auto kMessageType = peer::FETCH;
+  Offset from;
+  std::size_t max_bytes;
+
+  void to_store(SealedReader& reader, PartitionId partition, const metadata::SegmentInfo& segment, Done done) const {
+    reader.read_local(partition, segment, from, max_bytes, std::move(done));
+  }
+  void to_bucket(ColdSource& cold, PartitionId partition, const metadata::SegmentInfo& segment, Done done) const {
+    cold.read(partition, segment, from, max_bytes, std::move(done));
+  }
+  peer::Fetch to_peer() const {
+    peer::Fetch fetch;
+    fetch.set_from(from.value());
+    fetch.set_max_bytes(static_cast<std::uint32_t>(max_bytes));
+    return fetch;
+  }
+  static std::optional<Value> from_peer(const io::Message& reply) {
+    auto batches = replication::split_batches(reply.body);
+    return batches && !batches->empty() ? std::optional(*std::move(batches)) : std::nullopt;
+  }
+};
+
+struct TimeRequest {
+  using Value = Offset;
+  using Done = storage::OffsetDone;
+  static constexpr auto kMessageType = peer::LOCATE;
+  std::int64_t timestamp_ms;
+
+  void to_store(SealedReader& reader, PartitionId partition, const metadata::SegmentInfo& segment, Done done) const {
+    reader.find_time_local(partition, segment, timestamp_ms, std::move(done));
+  }
+  void to_bucket(ColdSource& cold, PartitionId, const metadata::SegmentInfo& segment, Done done) const {
+    cold.find_time(segment, timestamp_ms, std::move(done));
+  }
+  peer::Locate to_peer() const {
+    peer::Locate locate;
+    locate.set_timestamp_ms(timestamp_ms);
+    return locate;
+  }
+  static std::optional<Value> from_peer(const io::Message& reply) {
+    const auto header = io::parse_header<peer::LocateReply>(reply, peer::LOCATE_REPLY);
+    return header ? std::optional(Offset(header->offset())) : std::nullopt;
+  }
+};
+
+std::unexpected<Error> no_holder() { return fail(ErrorCode::kUnavailable, "no node that holds the segment answers"); }
 
 }  // namespace
 
-bool SealedReader::is_cold(const metadata::SegmentInfo& segment) const {
-  if (cold_ == nullptr || !segment.fully_uploaded()) return segment.remote();
-  const metadata::ViewPtr view = metadata_.view();
-  return std::ranges::none_of(segment.replicas, [&](NodeId node) { return node == self_ || view->is_up(node); });
-}
+template <class Request>
+struct SealedReader::Attempt {
+  Request request;
+  PartitionId partition;
+  metadata::SegmentInfo segment;
+  Sources sources;
+  typename Request::Done done;
+  std::size_t next = 0;
+  bool all_damaged = true;  // of the sources so far; another holder may have an intact replica
+};
 
-void SealedReader::read_sealed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
-                               Offset from, std::size_t max_bytes, storage::BatchesDone done) {
-  if (is_cold(segment)) {
-    return cold_ != nullptr ? cold_->read(partition.id, segment, from, max_bytes, std::move(done)) : done(no_bucket());
-  }
-  if (cold_ == nullptr || !segment.fully_uploaded())
-    return read_held(partition, segment, from, max_bytes, std::move(done));
-  read_held(partition, segment, from, max_bytes,
-            [this, id = partition.id, segment, from, max_bytes,
-             done = std::move(done)](Result<storage::Batches> batches) mutable {
-              batches || cold_ == nullptr ? done(std::move(batches))
-                                          : cold_->read(id, segment, from, max_bytes, std::move(done));
-            });
-}
-
-void SealedReader::read_held(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
-                             Offset from, std::size_t max_bytes, storage::BatchesDone done) {
+template <class Request>
+void SealedReader::ask_sources(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
+                               Request request, typename Request::Done done) {
   if (segment.lost()) {
     return done(fail(ErrorCode::kCorrupt, fmt::format("topic {} segment {} is lost: the disks of all that held it are "
                                                       "gone",
                                                       partition.name, segment.id)));
   }
-  std::vector<NodeId> others = segment.replicas;
-  if (std::erase(others, self_) == 0) return fetch(partition.id, segment.id, others, from, max_bytes, std::move(done));
-  auto or_elsewhere = [this, id = partition.id, segment = segment.id, others = std::move(others), from, max_bytes,
-                       done = std::move(done)](Result<storage::Batches> batches) mutable {
-    if (batches || others.empty()) return done(std::move(batches));
-    fetch(id, segment, std::move(others), from, max_bytes, std::move(done), batches.error().code);
-  };
-  read_local(partition, segment, from, max_bytes, std::move(or_elsewhere));
+  Sources sources = segment.sealed() ? sources_of(*metadata_.view(), segment, self_, cold_ != nullptr)
+                                     : Sources{Source{Source::kOtherRack, segment.leader}};
+  if (sources.empty()) return done(no_holder());
+  ask_next(std::make_unique<Attempt<Request>>(request, partition.id, segment, std::move(sources), std::move(done)));
 }
 
-Result<storage::Segment*> SealedReader::open_local(const metadata::PartitionInfo& partition,
-                                                   const metadata::SegmentInfo& segment, Offset from) {
+/// The store and the bucket fail with their own error if they are the last source.
+template <class Request>
+void SealedReader::ask_next(std::unique_ptr<Attempt<Request>> attempt) {
+  const Source source = attempt->sources[attempt->next++];
+  const Attempt<Request>& asked = *attempt;  // valid until `ended` runs
+  auto ended = [this, attempt = std::move(attempt)](Result<typename Request::Value> result) mutable {
+    if (result) return attempt->done(std::move(result));
+    attempt->all_damaged &= result.error().code == ErrorCode::kCorrupt;
+    if (attempt->next < attempt->sources.size()) return ask_next(std::move(attempt));
+    const Source::Place last = attempt->sources.back().place;
+    if (last == Source::kThisNode || last == Source::kBucket) return attempt->done(std::move(result));
+    attempt->done(attempt->all_damaged ? fail(ErrorCode::kCorrupt, "every copy is damaged there") : no_holder());
+  };
+  if (source.place == Source::kThisNode) {
+    return asked.request.to_store(*this, asked.partition, asked.segment, std::move(ended));
+  }
+  if (source.place == Source::kBucket) {
+    if (cold_ != nullptr) return asked.request.to_bucket(*cold_, asked.partition, asked.segment, std::move(ended));
+    return ended(fail(ErrorCode::kUnavailable, "the records are in the bucket, and this node has no --bucket"));
+  }
+  auto header = asked.request.to_peer();
+  header.set_topic_id(asked.partition.value());
+  header.set_segment_id(asked.segment.id.value());
+  header.set_version(metadata_.view()->version());
+  transport_.call(source.node, io::make_message(Request::kMessageType, header), limits::kCallTimeout,
+                  [ended = std::move(ended)](const Result<io::Message>& reply) mutable {
+                    if (!reply) return ended(fail(reply.error()));
+                    auto value = Request::from_peer(*reply);
+                    value ? ended(*std::move(value)) : ended(no_holder());
+                  });
+}
+
+bool SealedReader::is_cold(const metadata::SegmentInfo& segment) const {
+  if (!segment.upload) return false;
+  const Sources sources = sources_of(*metadata_.view(), segment, self_, cold_ != nullptr);
+  return !sources.empty() && sources.front().place == Source::kBucket;
+}
+
+void SealedReader::read_sealed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
+                               Offset from, std::size_t max_bytes, storage::BatchesDone done) {
+  ask_sources(partition, segment, ReadRequest{.from = from, .max_bytes = max_bytes}, std::move(done));
+}
+
+Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const metadata::SegmentInfo& segment,
+                                                   Offset from) {
   if (!segment.has_replica(self_)) return fail(ErrorCode::kNotFound, "this node holds no replica of the segment");
-  const storage::SegmentKey key{partition.id, segment.id};
+  const storage::SegmentKey key{partition, segment.id};
   // The caller may have an earlier view. Files that were deleted since then are not damaged.
-  const metadata::PartitionPtr now = metadata_.view()->find_partition(partition.id);
+  const metadata::PartitionPtr now = metadata_.view()->find_partition(partition);
   if (now && now->has_left_nodes(segment.id)) {
     return fail(ErrorCode::kUnavailable, "the segment was cleaned or trimmed meanwhile");
   }
@@ -76,11 +153,11 @@ Result<storage::Segment*> SealedReader::open_local(const metadata::PartitionInfo
   // No other node has a replica, so the remaining records are read from this one.
   if (segment.replicas.size() == 1 && from < opened->end()) return opened;
   return fail(ErrorCode::kCorrupt, fmt::format("topic {} segment {}: the file here ends at {}, not at {}",
-                                               partition.name, segment.id, opened->end(), segment.end));
+                                               now ? now->name : "(deleted)", segment.id, opened->end(), segment.end));
 }
 
-void SealedReader::read_local(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
-                              Offset from, std::size_t max_bytes, storage::BatchesDone done) {
+void SealedReader::read_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from,
+                              std::size_t max_bytes, storage::BatchesDone done) {
   auto opened = open_local(partition, segment, from);
   if (!opened) return done(fail(opened.error()));
   (*opened)->read(from, std::min(segment.end, (*opened)->end()), max_bytes,
@@ -111,8 +188,9 @@ void SealedReader::empty_aborted(PartitionId partition, Result<storage::Batches>
 
 void SealedReader::read_batch(const metadata::PartitionInfo& partition, Offset offset, storage::BatchesDone done) {
   const metadata::SegmentInfo& segment = *partition.holding(offset);
-  if (segment.sealed()) return read_sealed(partition, segment, offset, 1, std::move(done));
-  if (segment.leader != self_) return fetch(partition.id, segment.id, {segment.leader}, offset, 1, std::move(done));
+  if (segment.sealed() || segment.leader != self_) {
+    return ask_sources(partition, segment, ReadRequest{.from = offset, .max_bytes = 1}, std::move(done));
+  }
   const auto opened = store_.open_segment({partition.id, segment.id}, segment.base);
   if (!opened || (*opened)->end() <= offset) {
     return done(fail(ErrorCode::kUnavailable, "the open segment is being recovered"));
@@ -142,20 +220,10 @@ std::uint64_t SealedReader::bytes_here(const metadata::PartitionInfo& partition)
 
 void SealedReader::find_time(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                              std::int64_t timestamp_ms, storage::OffsetDone done) {
-  if (segment.remote()) {
-    return cold_ != nullptr ? cold_->find_time(segment, timestamp_ms, std::move(done)) : done(no_bucket());
-  }
-  std::vector<NodeId> others = segment.replicas;
-  if (std::erase(others, self_) == 0) return locate(partition.id, segment.id, others, timestamp_ms, std::move(done));
-  auto or_elsewhere = [this, id = partition.id, segment = segment.id, others = std::move(others), timestamp_ms,
-                       done = std::move(done)](Result<Offset> found) mutable {
-    if (found || others.empty()) return done(std::move(found));
-    locate(id, segment, std::move(others), timestamp_ms, std::move(done));
-  };
-  find_time_local(partition, segment, timestamp_ms, std::move(or_elsewhere));
+  ask_sources(partition, segment, TimeRequest{timestamp_ms}, std::move(done));
 }
 
-void SealedReader::find_time_local(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
+void SealedReader::find_time_local(PartitionId partition, const metadata::SegmentInfo& segment,
                                    std::int64_t timestamp_ms, storage::OffsetDone done) {
   auto opened = open_local(partition, segment, segment.base);
   if (!opened) return done(fail(opened.error()));
@@ -165,65 +233,6 @@ void SealedReader::find_time_local(const metadata::PartitionInfo& partition, con
     done(std::move(found));
   };
   storage::find_record(**opened, timestamp_ms, end, decompressed_, std::move(on_found));
-}
-
-/// Nodes that are marked down come last: a call to a lost host ends only after a timeout. This node's rack comes first.
-NodeId SealedReader::take_next(std::vector<NodeId>& holders) const {
-  const metadata::ViewPtr view = metadata_.view();
-  const auto next = std::ranges::min_element(holders, {}, [&](NodeId node) {
-    return std::pair(!view->is_up(node), metadata::count_in_rack(view->nodes(), {&node, 1}, self_) == 0);
-  });
-  const NodeId holder = *next;
-  holders.erase(next);
-  return holder;
-}
-
-void SealedReader::fetch(PartitionId partition, SegmentId segment, std::vector<NodeId> holders, Offset from,
-                         std::size_t max_bytes, storage::BatchesDone done, std::optional<ErrorCode> so_far) {
-  if (holders.empty() && so_far == ErrorCode::kCorrupt) return done(fail(*so_far, "every copy is damaged there"));
-  if (holders.empty()) return done(fail(ErrorCode::kUnavailable, "no node that holds the segment answers"));
-  const NodeId holder = take_next(holders);
-  peer::Fetch request;
-  request.set_topic_id(partition.value());
-  request.set_segment_id(segment.value());
-  request.set_from(from.value());
-  request.set_max_bytes(static_cast<std::uint32_t>(max_bytes));
-  request.set_version(metadata_.view()->version());
-  auto on_reply = [this, partition, segment, holders = std::move(holders), from, max_bytes, done = std::move(done),
-                   so_far](Result<io::Message> reply) mutable {
-    // kCorrupt only if all replicas are damaged: another holder may have an intact one.
-    if (!reply) {
-      const ErrorCode code = reply.error().code;
-      so_far = so_far.value_or(code) == code ? code : ErrorCode::kUnavailable;
-      return fetch(partition, segment, std::move(holders), from, max_bytes, std::move(done), so_far);
-    }
-    auto batches = replication::split_batches(reply->body);
-    if (!batches || batches->empty()) {
-      return fetch(partition, segment, std::move(holders), from, max_bytes, std::move(done), ErrorCode::kUnavailable);
-    }
-    done(std::move(*batches));
-  };
-  transport_.call(holder, io::make_message(peer::FETCH, request), limits::kCallTimeout, std::move(on_reply));
-}
-
-void SealedReader::locate(PartitionId partition, SegmentId segment, std::vector<NodeId> holders,
-                          std::int64_t timestamp_ms, storage::OffsetDone done) {
-  if (holders.empty()) return done(fail(ErrorCode::kUnavailable, "no node that holds the segment answers"));
-  const NodeId holder = take_next(holders);
-  peer::Locate request;
-  request.set_topic_id(partition.value());
-  request.set_segment_id(segment.value());
-  request.set_version(metadata_.view()->version());
-  request.set_timestamp_ms(timestamp_ms);
-  auto on_reply = [this, partition, segment, holders = std::move(holders), timestamp_ms,
-                   done = std::move(done)](Result<io::Message> reply) mutable {
-    if (reply) {
-      const auto header = io::parse_header<peer::LocateReply>(*reply, peer::LOCATE_REPLY);
-      if (header) return done(Offset(header->offset()));
-    }
-    locate(partition, segment, std::move(holders), timestamp_ms, std::move(done));
-  };
-  transport_.call(holder, io::make_message(peer::LOCATE, request), limits::kCallTimeout, std::move(on_reply));
 }
 
 }  // namespace walrus::sealed

@@ -1,11 +1,11 @@
-// Reads a partition's sealed segments: from this node's store, with FETCH from another holder, or from the bucket. The
-// open segment is read through its SegmentLeader.
+// Reads a partition's sealed segments: from this node's store, from another holder, or from the bucket. Reads and
+// searches try the same sources in turn (segment_sources.h). The open segment is read through its SegmentLeader.
 //
 // Failure: kUnavailable when no holder responds, kCorrupt, kOffsetOutOfRange. Loop thread only.
 #pragma once
 
 #include <functional>
-#include <optional>
+#include <memory>
 
 #include "base/ids.h"
 #include "io/transport.h"
@@ -28,7 +28,7 @@ class SealedReader {
   /// Null: this node has no bucket.
   void set_cold_source(ColdSource* cold) { cold_ = cold; }
   ColdSource* cold_source() const { return cold_; }
-  /// The segment is read from the bucket: it is evicted, or all its holders are down.
+  /// The segment's first source is the bucket: it is evicted, or all its holders are down.
   bool is_cold(const metadata::SegmentInfo& segment) const;
 
   /// Batches of a sealed segment with records from `from` on, up to about `max_bytes` but at least one. `done` may run
@@ -37,8 +37,8 @@ class SealedReader {
                    std::size_t max_bytes, storage::BatchesDone done);
 
   /// The same from this node's store only; kNotFound if this node does not hold the segment.
-  void read_local(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
-                  std::size_t max_bytes, storage::BatchesDone done);
+  void read_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from, std::size_t max_bytes,
+                  storage::BatchesDone done);
 
   /// As read_sealed(), but aborted batches are empty. REQUIRES: the segment is before View::transaction_floor().
   void read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
@@ -59,27 +59,25 @@ class SealedReader {
   void find_time(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                  std::int64_t timestamp_ms, storage::OffsetDone done);
   /// The same from this node's store only; kNotFound if this node does not hold the segment.
-  void find_time_local(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
-                       std::int64_t timestamp_ms, storage::OffsetDone done);
+  void find_time_local(PartitionId partition, const metadata::SegmentInfo& segment, std::int64_t timestamp_ms,
+                       storage::OffsetDone done);
 
   /// The budget shared by everything on this shard that reads individual records.
   storage::DecompressionBudget& decompressed() { return decompressed_; }
 
  private:
-  void read_held(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
-                 std::size_t max_bytes, storage::BatchesDone done);
+  template <class Request>
+  struct Attempt;
+  /// The only source of an open segment is its leader, which must be another node.
+  template <class Request>
+  void ask_sources(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Request request,
+                   typename Request::Done done);
+  template <class Request>
+  void ask_next(std::unique_ptr<Attempt<Request>> attempt);
   /// One batch of any segment. REQUIRES: the offset is not trimmed, and below the high watermark.
   void read_batch(const metadata::PartitionInfo& partition, Offset offset, storage::BatchesDone done);
   /// This node's replica of a sealed segment. It is complete, or it is the only one and has the record at `from`.
-  Result<storage::Segment*> open_local(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
-                                       Offset from);
-  void locate(PartitionId partition, SegmentId segment, std::vector<NodeId> holders, std::int64_t timestamp_ms,
-              storage::OffsetDone done);
-  /// Removes the holder to ask next and returns it. REQUIRES: `holders` is not empty.
-  NodeId take_next(std::vector<NodeId>& holders) const;
-  /// `so_far`: the error that all holders asked before have in common; kUnavailable if their errors differ.
-  void fetch(PartitionId partition, SegmentId segment, std::vector<NodeId> holders, Offset from, std::size_t max_bytes,
-             storage::BatchesDone done, std::optional<ErrorCode> so_far = {});
+  Result<storage::Segment*> open_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from);
 
   storage::ShardStore& store_;
   metadata::MetadataClient& metadata_;

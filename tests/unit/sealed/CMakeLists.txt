@@ -1,0 +1,1 @@
+walrus_test(sealed_test SOURCES sealed_reader_test.cc LIBS walrus_sealed)
