@@ -10,6 +10,7 @@
 #include "cleaner/batch_rewriter.h"
 #include "cleaner/segment_input.h"
 #include "cleaner/segment_output.h"
+#include "metadata/await_proposal.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/nodes/placement.h"
 
@@ -58,13 +59,14 @@ io::Flow<> Pass::run() {
       end.set_found_tombstones(filter_->found_tombstones());
     }
   }
-  (void)co_await propose(std::move(command));  // without its effect the view still has the pass, which is run again
+  // Without its effect the view still has the pass, which is run again.
+  (void)co_await metadata::await_proposal(context_.metadata, std::move(command));
 }
 
 io::Flow<Status> Pass::clean() {
   metadata::Command claim;
   address(*claim.mutable_claim_cleaning());
-  WALRUS_CO_TRY(co_await propose(std::move(claim)));
+  WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(claim)));
   next_id_ = SegmentId(next_id_.value() + 1);
   WALRUS_CO_TRY(co_await map_keys());
   for (std::size_t position = 0; partition_->segments[position].base < filter_->mapped_end();) {
@@ -128,12 +130,12 @@ io::Flow<Result<std::size_t>> Pass::clean_from(std::size_t position) {
   staged.set_hash(output.hash());
   staged.set_bytes(output.bytes());
   staged.set_latest_ms(output.latest_ms());
-  WALRUS_CO_TRY(co_await propose(std::move(stage)));
+  WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(stage)));
   co_await await_copies(output.bytes());
   co_await await_uploads(last.end);
   metadata::Command swap;
   address(*swap.mutable_swap_cleaned());
-  WALRUS_CO_TRY(co_await propose(std::move(swap)));
+  WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(swap)));
 
   next_id_ = SegmentId(next_id_.value() + 1);
   input_bytes_ += input_bytes;
@@ -197,11 +199,6 @@ io::Flow<> Pass::await_uploads(Offset end) {
     if (!same || !partition || !metadata::checkpoint_awaits(*view, *partition, end)) co_return;
     co_await io::delay(context_.loop, kCopyPollInterval);
   }
-}
-
-io::Flow<Status> Pass::propose(metadata::Command command) {
-  co_return metadata::outcome_of(co_await io::completion<Result<metadata::Applied>>(
-      [&](auto done) { context_.metadata.propose(std::move(command), std::move(done)); }));
 }
 
 bool Pass::is_trimmed(const metadata::SegmentInfo& segment) const {

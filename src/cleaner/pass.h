@@ -38,7 +38,6 @@ class Pass {
   io::Flow<Result<bool>> has_obsolete_records(const metadata::SegmentInfo& segment);
   io::Flow<> await_copies(std::uint64_t bytes);
   io::Flow<> await_uploads(Offset end);
-  io::Flow<Status> propose(metadata::Command command);
   bool is_trimmed(const metadata::SegmentInfo& segment) const;
   /// Names the partition and the next cleaned segment in a command.
   void address(auto& command) const;

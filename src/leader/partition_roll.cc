@@ -6,6 +6,7 @@
 #include "base/code_probe.h"
 #include "base/log.h"
 #include "leader/partition_leader.h"
+#include "metadata/await_proposal.h"
 #include "metadata/state/nodes/placement.h"
 
 namespace walrus::leader {
@@ -173,9 +174,7 @@ io::Flow<> PartitionLeader::roll() {
   }
 
   for (;;) {
-    const auto applied = co_await io::completion<Result<metadata::Applied>>(
-        [this](auto done) { context_.metadata.propose(seal_command(), std::move(done)); });
-    const Status outcome = metadata::outcome_of(applied);
+    const auto outcome = co_await metadata::await_proposal(context_.metadata, seal_command());
     // Applied, or another command came first: either way the new view retires this leader.
     if (outcome || outcome.error().code == ErrorCode::kConflict) co_return;
     report_delay(outcome.error(), ++failures);

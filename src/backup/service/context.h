@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "metadata/await_proposal.h"
 #include "metadata/metadata_client.h"
 #include "metadata/state/backup/backup.h"
 #include "object_store/bucket.h"
@@ -43,10 +44,7 @@ struct Context {
   io::Flow<Result<metadata::Version>> propose(metadata::ChangeBackup change) const {
     metadata::Command command;
     *command.mutable_change_backup() = std::move(change);
-    const auto applied = co_await io::completion<Result<metadata::Applied>>(
-        [&](auto done) { metadata.propose(std::move(command), std::move(done)); });
-    WALRUS_CO_TRY(metadata::outcome_of(applied));
-    co_return applied->version;
+    return metadata::await_proposal(metadata, std::move(command));
   }
   /// Afterwards the view has all that was committed before the call.
   io::Flow<Status> barrier() const {

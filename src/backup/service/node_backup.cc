@@ -10,6 +10,7 @@
 #include "backup/service/sweep.h"
 #include "backup/service/timeline.h"
 #include "base/log.h"
+#include "metadata/await_proposal.h"
 #include "metadata/state/backup/backup_claims.h"
 #include "metadata/state/backup/backup_notices.h"
 
@@ -34,8 +35,7 @@ io::Flow<bool> report_bucket(metadata::MetadataClient& metadata, NodeId self, me
   if (report.SerializeAsString() == metadata::bucket_of_node(*view, self).SerializeAsString()) co_return true;
   metadata::Command command;
   *command.mutable_change_backup()->mutable_node() = report;
-  co_await io::completion<Result<metadata::Applied>>(
-      [&](auto done) { metadata.propose(std::move(command), std::move(done)); });
+  (void)co_await metadata::await_proposal(metadata, std::move(command));
   co_return false;
 }
 
