@@ -17,13 +17,19 @@
 namespace walrus::cleaner {
 namespace {
 
-constexpr auto kCopyPollInterval = std::chrono::milliseconds(10);
 /// How long a quorum waits for the other copies, besides the time that its own have taken.
 constexpr auto kLastCopyWait = std::chrono::seconds(1);
 constexpr std::uint64_t kSlowestCopyBytesPerSecond = limits::kMiB;
 
 Offset dirty_start(const metadata::PartitionInfo& partition) {
   return std::max(partition.cleaning->clean_end, partition.segments.front().base);
+}
+
+/// Lasts until there is a view after `seen`, or for `longest`.
+io::Flow<Status> await_change(metadata::MetadataClient& metadata, metadata::Version seen, io::Duration longest) {
+  const Status changed =
+      co_await io::completion<Status>([&](auto done) { metadata.wait_for(seen + 1, longest, std::move(done)); });
+  co_return changed || changed.error().code == ErrorCode::kTimedOut ? Status() : changed;
 }
 
 }  // namespace
@@ -131,8 +137,8 @@ io::Flow<Result<std::size_t>> Pass::clean_from(std::size_t position) {
   staged.set_bytes(output.bytes());
   staged.set_latest_ms(output.latest_ms());
   WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(stage)));
-  co_await await_copies(output.bytes());
-  co_await await_uploads(last.end);
+  WALRUS_CO_TRY(co_await await_copies(output.bytes()));
+  WALRUS_CO_TRY(co_await await_uploads(last.end));
   metadata::Command swap;
   address(*swap.mutable_swap_cleaned());
   WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(swap)));
@@ -171,7 +177,7 @@ io::Flow<Result<bool>> Pass::has_obsolete_records(const metadata::SegmentInfo& s
 }
 
 /// The swap needs a quorum. Waiting a little for the others keeps the partition from being under-replicated.
-io::Flow<> Pass::await_copies(std::uint64_t bytes) {
+io::Flow<Status> Pass::await_copies(std::uint64_t bytes) {
   const io::TimePoint started = context_.loop.now();
   io::TimePoint deadline = started + 2 * limits::kRepairTurn + std::chrono::seconds(bytes / kSlowestCopyBytesPerSecond);
   const std::uint32_t wanted = partition_->topic->replicas_wanted;
@@ -179,25 +185,26 @@ io::Flow<> Pass::await_copies(std::uint64_t bytes) {
     const metadata::ViewPtr view = context_.metadata.view();
     const metadata::PartitionPtr partition = view->find_partition(partition_->id);
     const metadata::SegmentInfo* staged = partition ? partition->find(next_id_) : nullptr;
-    if (staged == nullptr) co_return;
+    if (staged == nullptr) co_return Status();
     if (staged->replicas.size() >= metadata::fewest_replicas(view->nodes(), wanted)) {
       const auto nodes = std::ranges::count_if(std::views::values(view->nodes()), &metadata::NodeInfo::stays);
-      if (std::ssize(staged->replicas) >= std::min<std::ptrdiff_t>(wanted, nodes)) co_return;
+      if (std::ssize(staged->replicas) >= std::min<std::ptrdiff_t>(wanted, nodes)) co_return Status();
       deadline = std::min(deadline, now + (now - started) + kLastCopyWait);
     }
-    co_await io::delay(context_.loop, kCopyPollInterval);
+    WALRUS_CO_TRY(co_await await_change(context_.metadata, view->version(), deadline - now));
   }
+  co_return Status();
 }
 
 /// For the checkpoint in flight only, which ends in time also when the bucket fails.
-io::Flow<> Pass::await_uploads(Offset end) {
+io::Flow<Status> Pass::await_uploads(Offset end) {
   const metadata::Version checkpoint = context_.metadata.view()->backup().state.in_flight();
   for (;;) {
     const metadata::ViewPtr view = context_.metadata.view();
     const metadata::PartitionPtr partition = view->find_partition(partition_->id);
     const bool same = view->backup().state.in_flight() == checkpoint && metadata::bucket_is_usable(*view);
-    if (!same || !partition || !metadata::checkpoint_awaits(*view, *partition, end)) co_return;
-    co_await io::delay(context_.loop, kCopyPollInterval);
+    if (!same || !partition || !metadata::checkpoint_awaits(*view, *partition, end)) co_return Status();
+    WALRUS_CO_TRY(co_await await_change(context_.metadata, view->version(), limits::kCallTimeout));
   }
 }
 

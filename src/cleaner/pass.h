@@ -36,8 +36,8 @@ class Pass {
   /// Whether `next` joins a cleaned segment that begins at `base` and has `bytes` so far.
   bool merges(Offset base, std::uint64_t bytes, const metadata::SegmentInfo& next) const;
   io::Flow<Result<bool>> has_obsolete_records(const metadata::SegmentInfo& segment);
-  io::Flow<> await_copies(std::uint64_t bytes);
-  io::Flow<> await_uploads(Offset end);
+  io::Flow<Status> await_copies(std::uint64_t bytes);
+  io::Flow<Status> await_uploads(Offset end);
   bool is_trimmed(const metadata::SegmentInfo& segment) const;
   /// Names the partition and the next cleaned segment in a command.
   void address(auto& command) const;
