@@ -59,9 +59,8 @@ bool LeaderTable::wake(const metadata::View& view, const metadata::PartitionInfo
     storage::ShardStore& store = context_.store;
     // A leader with followers writes nothing before its promise, and promises are known without reading the disk.
     const bool replicated = last.replicas.size() > 1;
-    const bool rolls_by_age = partition.topic->options.retention_ms != 0 || partition.topic->options.compacted;
     const bool may_have_records = last.transferred_end > last.base || store.promised(key) >= last.epoch;
-    if (replicated ? !may_have_records : !rolls_by_age) return false;
+    if (replicated ? !may_have_records : !RollPolicy::rolls_by_age(*partition.topic)) return false;
     const bool was_open = store.find(key) != nullptr;
     const auto segment = store.open_segment(key, last.base);
     if (segment && std::max((*segment)->end(), last.transferred_end) == last.base) return !was_open;

@@ -109,8 +109,7 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
       partition_(partition.id),
       name_(partition.name),
       segment_id_(partition.last().id),
-      max_entries_(partition.topic->segment_entries != 0 ? partition.topic->segment_entries
-                                                         : context.options.segment_entries),
+      policy_(*partition.topic, context.options.segment_entries),
       opened_(context.loop.now()),
       filled_since_(opened_ - age_of(segment, context.loop)),
       segment_(segment),
@@ -190,7 +189,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
                                replication::SegmentLeader::AppendDone& done) {
   if (conditions.transaction) {
     transactions_.follow();  // the marker of the producer's last transaction comes first
-    max_bytes_ = std::min(max_bytes_, limits::kTransactionalSegmentBytes);
+    policy_.note_transaction();
   }
   if (state_ != State::kLeading) return fail(ErrorCode::kNotLeader);
   if (missing_records_) return fail(*missing_records_);
@@ -198,8 +197,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
     WALRUS_ASSIGN(const bool handled, answered_unwritten(conditions, done));
     if (handled) return {};
   }
-  if (entries() > 0 &&
-      (!has_capacity_for(conditions.records) || (exceeds_configs(batch.size()) && may_roll_when_full()))) {
+  if (rolls_at(policy_.before_append(fill(), conditions.records, batch.size()))) {
     start_roll();
     return fail(ErrorCode::kNotLeader);
   }
@@ -212,7 +210,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   if (first == leader_.base()) filled_since_ = context_.loop.turn_time();
   if (conditions.producer) producers_.note(*conditions.producer, conditions.records, first);
   if (conditions.transaction) transactions_.note(conditions.producer->id, first);
-  if (!has_capacity_for(1)) start_roll();
+  if (rolls_at(policy_.by_records(entries() + 1))) start_roll();
   return {};
 }
 
@@ -449,17 +447,13 @@ Result<std::string> PartitionLeader::state_json() const {
 }
 
 void PartitionLeader::follow(const metadata::PartitionInfo& partition) {
-  options_ = partition.topic->options;
-  if (std::exchange(options_version_, partition.topic->options_version) != partition.topic->options_version) {
-    const metadata::EffectiveConfigs& configs = partition.topic->effective;
-    min_insync_ = configs.min_insync_replicas;
+  if (topic_ != partition.topic) {
+    topic_ = partition.topic;
+    policy_.follow(*topic_);
+    min_insync_ = topic_->effective.min_insync_replicas;
     leader_.require_replicas(min_insync_);
-    max_bytes_ = configs.segment_bytes;
-    max_age_ = configs.segment_age;
-    const std::chrono::milliseconds max_lag(configs.max_compaction_lag_ms);
-    if (options_.compacted) max_age_ = std::min(max_age_, max_lag);
   }
-  segment_.set_sync(options_.fsync.value_or(context_.options.fsync));
+  segment_.set_sync(partition.topic->options.fsync.value_or(context_.options.fsync));
 }
 
 }  // namespace walrus::leader

@@ -1,7 +1,7 @@
 // The leader of a partition's open segment: it accepts appends, owns the partition's groups and rolls the segment.
 //
-// The roll (docs/internals/paths/roll.md) begins when the next batch does not fit, or when the monitor finds a reason
-// for it. From then on appends are refused with kNotLeader; callers hold them until the view changes. When everything
+// The roll (docs/internals/paths/roll.md) begins when RollPolicy says so, at an append or at a check of the monitor.
+// From then on appends are refused with kNotLeader; callers hold them until the view changes. When everything
 // appended is committed, the leader freezes the groups, syncs the segment and proposes SealAndOpen with the exact end
 // and cursor position. The command is a compare-and-set, so it is proposed again until the view shows its effect, or
 // that of another command. That view retires this object. Nothing is appended or acknowledged meanwhile.
@@ -30,6 +30,7 @@
 #include "leader/high_watermark_waiters.h"
 #include "leader/options.h"
 #include "leader/partition_state.h"
+#include "leader/roll_policy.h"
 #include "leader/seal_requests.h"
 #include "metadata/metadata_client.h"
 #include "producers/partition_producers.h"
@@ -131,9 +132,9 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// The topic's options may have changed.
   void follow(const metadata::PartitionInfo& partition);
 
-  /// Called by the monitor, and when the cluster's nodes have changed. Starts the roll if the segment is full, due for
-  /// retention, or could be placed better and has been open for `regrow_delay`; frees memory that groups do not use.
-  /// An idle segment keeps its replicas on the nodes in `restarting`. True if a roll has begun.
+  /// Called by the monitor, and when the cluster's nodes have changed; also frees memory that groups do not use. A
+  /// better placement counts once the segment has been open for `regrow_delay`. An idle segment keeps its replicas on
+  /// the nodes in `restarting`. True if a roll has begun.
   bool check(io::Duration regrow_delay, std::span<const NodeId> restarting);
   /// Nothing was appended lately.
   bool idle() const { return context_.loop.turn_time() >= idle_from_; }
@@ -175,26 +176,20 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// kCorrupt if records are missing and the group is past the end of the remaining ones. Also as serves().
   Status may_read(std::string_view group) const;
   std::uint64_t entries() const { return leader_.end() - leader_.base(); }
-  /// A full segment keeps accepting records while no other one can be opened.
-  bool has_capacity_for(std::uint64_t records) const {
-    return entries() + records <= max_entries_ ||
-           (!may_roll_when_full() && entries() + records <= limits::kMaxSegmentEntriesSetting);
-  }
-  /// With so many bytes more, the segment is past the topic's `segment.bytes` or `segment.ms`.
-  bool exceeds_configs(std::size_t bytes) const {
+  SegmentFill fill() const {
     const auto age = std::chrono::floor<std::chrono::milliseconds>(context_.loop.turn_time() - filled_since_);
-    return segment_.bytes() + bytes > max_bytes_ || age > max_age_;
+    return {.records = entries(), .bytes = segment_.bytes(), .age = age};
+  }
+  bool rolls_at(Fullness fullness) const {
+    return fullness != Fullness::kNotFull && (fullness == Fullness::kOverfull || may_roll_when_full());
   }
   /// As far as this node knows, the next segment can be opened.
   bool may_roll() const;
   /// Not while open transactions are being read. Each leader would start over, and under fast writes none might finish.
   bool may_roll_when_full() const { return may_roll() && transactions_.knows_last_stable(); }
   io::Flow<bool> next_can_open();
-  /// The segment has its share of a retention bound. It is sealed now so that it can be deleted in time.
-  bool due_for_retention() const;
-  /// A new segment would have more replicas that are up, or none on a draining node.
+  // These two as in RollFacts.
   bool better_placement_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const;
-  /// This node is degraded, and another one can lead.
   bool must_hand_over() const;
   bool can_leave_full_disk() const;
   /// An append found no space. Rolls the segment if another node can lead the next one; false if not.
@@ -238,14 +233,11 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   const PartitionId partition_;
   const std::string name_;
   const SegmentId segment_id_;
-  const std::uint64_t max_entries_;
+  RollPolicy policy_;
   const io::TimePoint opened_;
   io::TimePoint filled_since_;  // when the segment got its first record
-  metadata::TopicOptions options_;
-  metadata::Version options_version_ = 0;
+  metadata::TopicPtr topic_;    // as of the last follow()
   std::uint32_t min_insync_ = 1;
-  std::uint64_t max_bytes_ = limits::kSegmentBytes;
-  std::chrono::milliseconds max_age_ = limits::kSegmentAge;
   storage::Segment& segment_;
   replication::SegmentLeader leader_;
   producers::PartitionProducers producers_;

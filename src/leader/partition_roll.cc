@@ -16,12 +16,6 @@ constexpr auto kSealRetryDelay = std::chrono::milliseconds(50);
 constexpr std::uint64_t kPromiseAttempts = 10;
 // Between segments on the same replicas of which one has failed.
 constexpr auto kSameReplicasDelay = std::chrono::minutes(1);
-constexpr std::uint64_t kMinRolledBytes = 64 * limits::kKiB;
-constexpr std::uint64_t kMinRolledMs = 1000;
-
-std::uint64_t share_of(std::uint64_t bound, std::uint64_t min) {
-  return std::max(bound / limits::kRetentionShares, min);
-}
 }  // namespace
 
 bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> restarting) {
@@ -29,12 +23,13 @@ bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> r
   producers_.forget_silent();
   if (missing_records_ || state_ != State::kLeading || !may_roll()) return false;
   if (!idle()) restarting = {};
-  const bool full = entries() >= max_entries_ || (entries() > 0 && exceeds_configs(0));
-  const bool ends =
-      ((full || due_for_retention()) && may_roll_when_full()) || better_placement_exists(regrow_delay, restarting);
-  if (!ends && !must_hand_over()) return false;
-  start_roll(!ends && std::ranges::count(restarting, context_.options.self) > 0);
-  return true;
+  const Roll decided = policy_.at_check({.fill = fill(),
+                                         .may_roll_when_full = may_roll_when_full(),
+                                         .better_placement = better_placement_exists(regrow_delay, restarting),
+                                         .must_hand_over = must_hand_over(),
+                                         .restarting = std::ranges::count(restarting, context_.options.self) > 0});
+  if (decided != Roll::kNo) start_roll(decided == Roll::kTransfer);
+  return decided != Roll::kNo;
 }
 
 bool PartitionLeader::move_elsewhere(std::vector<NodeId> avoid) {
@@ -74,17 +69,6 @@ bool PartitionLeader::leave_full_disk() {
   avoid_ = {self};
   start_roll();
   return true;
-}
-
-bool PartitionLeader::due_for_retention() const {
-  if (options_.retains_all() || entries() == 0) return false;
-  if (options_.retention_records != 0 && entries() >= share_of(options_.retention_records, 1)) return true;
-  if (options_.retention_bytes != 0 && segment_.bytes() >= share_of(options_.retention_bytes, kMinRolledBytes)) {
-    return true;
-  }
-  if (options_.retention_ms == 0) return false;
-  const auto age = std::chrono::floor<std::chrono::milliseconds>(context_.loop.now() - filled_since_);
-  return static_cast<std::uint64_t>(age.count()) >= share_of(options_.retention_ms, kMinRolledMs);
 }
 
 bool PartitionLeader::better_placement_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const {

@@ -1,0 +1,73 @@
+// Decides when an open segment ends (docs/internals/paths/roll.md): by its size and age, for retention, and for a
+// better placement. The leader supplies the facts, and rolls. Pure; any thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+
+#include "base/limits.h"
+#include "metadata/state/view.h"
+
+namespace walrus::leader {
+
+struct SegmentFill {
+  std::uint64_t records = 0;
+  std::uint64_t bytes = 0;
+  std::chrono::milliseconds age = {};  ///< of its first record
+};
+
+/// What the monitor knows of a segment whose successor can be opened.
+struct RollFacts {
+  SegmentFill fill = {};
+  bool may_roll_when_full = true;
+  bool better_placement = false;  ///< a new segment would have more replicas that are up, or none on a draining node
+  bool must_hand_over = false;    ///< this node is degraded, and another one can lead
+  bool restarting = false;        ///< this node will be back soon, and the segment is idle
+};
+
+/// A full segment goes on accepting records while no other one can be opened, until it is overfull.
+enum class Fullness : std::uint8_t { kNotFull, kFull, kOverfull };
+enum class Roll : std::uint8_t { kNo, kSeal, kTransfer };
+
+class RollPolicy {
+ public:
+  /// The segment's limit of records is fixed here: that of the topic, or else `default_records`.
+  RollPolicy(const metadata::TopicInfo& topic, std::uint64_t default_records);
+
+  /// The topic's options may have changed.
+  void follow(const metadata::TopicInfo& topic);
+  /// A segment with transactions stays smaller, since the next leader may have to read it.
+  void note_transaction() { transactional_ = true; }
+
+  /// With so many records, the segment has no room for the last of them.
+  Fullness by_records(std::uint64_t records) const {
+    if (records <= max_records_) return Fullness::kNotFull;
+    return records <= limits::kMaxSegmentEntriesSetting ? Fullness::kFull : Fullness::kOverfull;
+  }
+  /// Whether the segment has room for a batch. An empty one has room for any.
+  Fullness before_append(const SegmentFill& fill, std::uint64_t records, std::uint64_t bytes) const {
+    if (fill.records == 0) return Fullness::kNotFull;
+    if (fill.records + records > max_records_) return by_records(fill.records + records);
+    const std::uint64_t size = fill.bytes + bytes;
+    const bool too_large = size > max_bytes_ || (transactional_ && size > limits::kTransactionalSegmentBytes);
+    return too_large || fill.age > max_age_ ? Fullness::kFull : Fullness::kNotFull;
+  }
+  Roll at_check(const RollFacts& facts) const;
+
+  /// The topic's segments must be sealed in time even if no client uses them.
+  static bool rolls_by_age(const metadata::TopicInfo& topic) {
+    return topic.options.retention_ms != 0 || topic.options.compacted;
+  }
+
+ private:
+  /// The segment has its share of a retention bound. It is sealed now so that it can be deleted in time.
+  bool due_for_retention(const SegmentFill& fill) const;
+
+  const std::uint64_t max_records_;
+  std::uint64_t max_bytes_ = 0;
+  std::chrono::milliseconds max_age_ = {};
+  metadata::TopicOptions options_;
+  bool transactional_ = false;
+};
+
+}  // namespace walrus::leader
