@@ -15,12 +15,6 @@ namespace {
 
 constexpr std::size_t kMaxJoinedSpans = 1'000;
 
-/// LEASE is not idempotent: records whose response was lost are delivered again only later.
-bool is_idempotent(const cursors::GroupCall& call) {
-  if (call.verb == Verb::kAcquire || call.verb == Verb::kAcknowledge) return false;
-  return call.verb == Verb::kRead ? !call.advance : call.verb != Verb::kLease && call.verb != Verb::kNack;
-}
-
 bool reads(const cursors::GroupCall& call) { return call.verb == Verb::kRead || call.verb == Verb::kLease; }
 
 std::uint64_t count_of(const std::vector<protocol::OffsetSpan>& spans) {
@@ -177,7 +171,7 @@ void GroupQueue::on_response(Pending request, Result<cursors::GroupResponse> res
   }
   const ErrorCode code = response.error().code;
   const bool unknown = code == ErrorCode::kOutcomeUnknown;
-  if (was_not_executed(code) || (unknown && is_idempotent(request.call))) {
+  if (was_not_executed(code) || (unknown && request.call.idempotent())) {
     request.in_doubt |= unknown;
     return hold(std::move(request));
   }

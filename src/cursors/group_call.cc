@@ -47,9 +47,7 @@ namespace {
 /// The client's node has checked these bounds already.
 bool within_bounds(const GroupCall& call) {
   const auto max_ms = static_cast<std::uint32_t>(limits::kMaxLeaseTime / std::chrono::milliseconds(1));
-  const bool reads = call.verb == GroupCall::Verb::kRead || call.verb == GroupCall::Verb::kLease ||
-                     call.verb == GroupCall::Verb::kAcquire;
-  if (reads && (call.records == 0 || call.bytes == 0)) return false;
+  if (call.delivers() && (call.records == 0 || call.bytes == 0)) return false;
   if (call.wait > limits::kMaxReadWait) return false;
   Offset next;
   for (const Acknowledgement& one : call.share.acknowledgements) {

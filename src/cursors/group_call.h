@@ -79,6 +79,17 @@ struct GroupCall {
   /// READ, LEASE: the client that waits; at the leader, the node that asks for it.
   std::shared_ptr<const Requester> reader = {};
   ShareArguments share = {};
+
+  /// It responds with records.
+  bool delivers() const { return verb == Verb::kRead || verb == Verb::kLease || verb == Verb::kAcquire; }
+  /// A quorum confirms that the leader still leads before the call is executed: its response is the leader's own state.
+  bool confirmed_first() const { return delivers() || verb == Verb::kList; }
+  /// A crash ends leases anyway, and a watch promises nothing.
+  bool never_confirmed() const { return verb == Verb::kExtend || verb == Verb::kWatch; }
+  /// It may be sent again after an unknown outcome. Records whose lease was lost are delivered again only later.
+  bool idempotent() const {
+    return verb == Verb::kRead ? !advance : !delivers() && verb != Verb::kNack && verb != Verb::kAcknowledge;
+  }
 };
 
 struct GroupResponse {

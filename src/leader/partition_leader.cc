@@ -331,9 +331,8 @@ void PartitionLeader::group(cursors::GroupCall call, cursors::GroupDone done) {
   if (over()) return done(fail(ErrorCode::kNotLeader));
   // Moving or deleting the group would hide that there were more records.
   if (Status may = may_read(call.group); !may) return done(fail(may.error()));
-  const bool reads = call.verb == cursors::GroupCall::Verb::kRead || call.verb == cursors::GroupCall::Verb::kList ||
-                     call.verb == cursors::GroupCall::Verb::kLease || call.verb == cursors::GroupCall::Verb::kAcquire;
-  if (!reads) return change_group(call, std::move(done));
+  if (call.never_confirmed()) return groups_.execute(call, std::move(done));
+  if (!call.confirmed_first()) return change_group(call, std::move(done));
   when_confirmed([call = std::move(call), done = std::move(done)](Result<PartitionLeader*> self) mutable {
     if (!self) return done(fail(self.error()));
     (*self)->groups_.execute(call, std::move(done));
@@ -342,11 +341,7 @@ void PartitionLeader::group(cursors::GroupCall call, cursors::GroupDone done) {
 
 /// A change that goes through Raft needs no confirmation: the epoch keeps a replaced leader out. An immediate response
 /// (a refusal, or "already so") comes from this node's state alone, so a quorum confirms first that this node leads.
-/// EXTEND needs no confirmation, because a crash ends leases anyway; nor does a watch, which promises nothing.
 void PartitionLeader::change_group(const cursors::GroupCall& call, cursors::GroupDone done) {
-  if (call.verb == cursors::GroupCall::Verb::kExtend || call.verb == cursors::GroupCall::Verb::kWatch) {
-    return groups_.execute(call, std::move(done));
-  }
   const auto at_once = std::make_shared<bool>(true);
   groups_.execute(call, [weak = weak_from_this(), at_once,
                          done = std::move(done)](Result<cursors::GroupResponse> response) mutable {
