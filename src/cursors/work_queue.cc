@@ -13,12 +13,7 @@ constexpr std::uint32_t kAloneFromAttempt = 8;
 WorkQueue::WorkQueue(const metadata::QueueInfo& stored, Offset offset)
     : settings_(stored.settings), offset_(offset), next_(offset) {
   for (const metadata::OffsetRange& range : stored.done) done_[range.begin] = range.end;
-  for (const metadata::QueueFailure& failure : stored.failures) {
-    failures_[failure.offset] = {.due_ms = failure.due_ms,
-                                 .attempts = failure.attempts,
-                                 .rejected = failure.rejected,
-                                 .before_last = failure.before_last};
-  }
+  for (const metadata::QueueFailure& failure : stored.failures) failures_[failure.offset] = failure;
   for (const metadata::QueueLease& lease : stored.leases) {
     for (Offset record = lease.first; record < lease.first + lease.count; record += 1) {
       if (done(record)) continue;
@@ -57,15 +52,9 @@ metadata::QueueInfo WorkQueue::state() const {
   // A record that failed before and is on lease now keeps its attempts.
   auto failures = failures_;
   for (const auto& [offset, lease] : leases_) {
-    if (lease.attempts > 1) failures[offset] = {.due_ms = 0, .attempts = lease.attempts - 1, .before_last = true};
+    if (lease.attempts > 1) failures[offset] = {.offset = offset, .attempts = lease.attempts - 1, .before_last = true};
   }
-  for (const auto& [offset, failure] : failures) {
-    state.failures.push_back({.offset = offset,
-                              .attempts = failure.attempts,
-                              .due_ms = failure.due_ms,
-                              .rejected = failure.rejected,
-                              .before_last = failure.before_last});
-  }
+  for (const auto& [offset, failure] : failures) state.failures.push_back(failure);
   return state;
 }
 
@@ -210,7 +199,8 @@ bool WorkQueue::nack(Offset offset, std::uint32_t attempts, std::int64_t due_ms)
 
 void WorkQueue::fail(Offset offset, std::int64_t due_ms) {
   const Lease lease = leases_.extract(offset).mapped();
-  failures_[offset] = {.due_ms = due_ms, .attempts = lease.attempts, .before_last = lease.before_last};
+  failures_[offset] = {
+      .offset = offset, .attempts = lease.attempts, .due_ms = due_ms, .before_last = lease.before_last};
   none_due_before_ = std::min(none_due_before_, due_ms);
 }
 
@@ -223,7 +213,8 @@ bool WorkQueue::extend(Offset offset, std::uint32_t attempts, std::int64_t until
 }
 
 void WorkQueue::reject(Offset offset) {
-  if (nack(offset, 0, 0)) failures_[offset] = {.attempts = failures_[offset].attempts, .rejected = true};
+  if (nack(offset, 0, 0))
+    failures_[offset] = {.offset = offset, .attempts = failures_[offset].attempts, .rejected = true};
 }
 
 bool WorkQueue::holds(std::uint64_t member, Offset begin, Offset end) const {
@@ -280,10 +271,7 @@ void WorkQueue::trim(Offset start) {
 std::vector<metadata::QueueFailure> WorkQueue::dead() const {
   std::vector<metadata::QueueFailure> list;
   for (const auto& [offset, failure] : failures_) {
-    if (dead(failure)) {
-      list.push_back(
-          {.offset = offset, .attempts = failure.attempts, .due_ms = failure.due_ms, .rejected = failure.rejected});
-    }
+    if (dead(failure)) list.push_back(failure);
   }
   return list;
 }

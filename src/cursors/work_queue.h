@@ -95,15 +95,9 @@ class WorkQueue {
     metadata::LeaseHolder holder = {};
     bool before_last = false;
   };
-  struct Failure {
-    std::int64_t due_ms = 0;
-    std::uint32_t attempts = 0;
-    bool rejected = false;
-    bool before_last = false;  // as in metadata::QueueFailure
-  };
   bool done(Offset offset) const;
   Offset next_after(Offset offset) const;
-  bool dead(const Failure& failure) const { return settings_.gives_up(failure); }
+  bool dead(const metadata::QueueFailure& failure) const { return settings_.gives_up(failure); }
   std::uint32_t next_attempt(Offset offset) const;
   std::uint32_t max_delivery(std::uint32_t attempt) const;
   bool may_give(Offset offset, std::int64_t now_ms) const;
@@ -117,7 +111,7 @@ class WorkQueue {
   Offset next_;                    // everything before is done, on lease or failed
   std::map<Offset, Offset> done_;  // ranges after offset_: begin to end
   std::map<Offset, Lease> leases_;
-  std::map<Offset, Failure> failures_;
+  std::map<Offset, metadata::QueueFailure> failures_;
   std::int64_t none_due_before_ = 0;      // no failure is due earlier; saves a search at each write
   std::int64_t none_expires_before_ = 0;  // likewise for leases
 };
