@@ -1,4 +1,4 @@
-#include "leader/partition_state.h"
+#include "leader/state_json.h"
 
 #include <fmt/compile.h>
 #include <fmt/format.h>

@@ -1,5 +1,5 @@
 // The text of STATE: its fields, and that cached text never differs from text that is written afresh.
-#include "leader/partition_state.h"
+#include "leader/state_json.h"
 
 #include <gtest/gtest.h>
 #include <nlohmann/json.hpp>
