@@ -4,7 +4,6 @@
 
 #include <utility>
 
-#include "admin/shared_forms.h"
 #include "base/log.h"
 
 namespace walrus::admin {
@@ -17,7 +16,7 @@ void write_audit_line(const access::Caller& caller, std::string_view change, std
   // As JSON, in which no name can end the line or the text.
   const nlohmann::ordered_json line = {
       {"user", caller.user}, {"address", caller.address}, {"change", change}, {"outcome", outcome}};
-  log::audit(json_text(line));
+  log::audit(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
 }
 
 void attempt(const Call& call, Plan plan, unsigned attempts_left, io::Done done) {
@@ -39,6 +38,10 @@ Status Call::authorize(access::Action action, std::string_view topic) const {
   const Status allowed = authorizer->check(*caller, action, topic, group);
   if (!allowed) audit_refusal(*caller, change, allowed.error());
   return allowed;
+}
+
+bool Call::may_describe(metadata::Resource resource, std::string_view name) const {
+  return authorizer == nullptr || authorizer->may(*caller, metadata::Operation::kDescribe, resource, name);
 }
 
 void Call::audit(std::string_view what, const Status& outcome) const {

@@ -32,6 +32,8 @@ struct Call {
 
   /// A front end calls this itself only to refuse a request before it decodes the rest. A refusal is audited.
   Status authorize(access::Action action, std::string_view topic = {}) const;
+  /// For what a response shows; not audited.
+  bool may_describe(metadata::Resource resource, std::string_view name) const;
   void audit(const Status& outcome) const { audit(change, outcome); }
   void audit(std::string_view what, const Status& outcome) const;
   /// With the text of the outcome: "OK", or an error's message.

@@ -5,9 +5,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "admin/call.h"
-#include "admin/shared_forms.h"
+#include "metadata/state/transactions/transactions.h"
 
 namespace walrus::admin {
 
@@ -17,8 +18,19 @@ struct OpenTransactions {
 };
 OpenTransactions open_transactions(const metadata::View& view, std::int64_t now_ms);
 
-/// The unfinished transactions whose ids the caller may describe, the oldest first; with a `topic`, those in it.
-Json transactions_json(const Call& call, const metadata::View& view, std::int64_t now_ms, std::string_view topic = {});
+/// Points into a view.
+struct UnfinishedTransaction {
+  const metadata::TransactionalId* id = nullptr;
+  const metadata::Transaction* transaction = nullptr;
+  std::int64_t begun_ms = -1;                           ///< -1 once a later transaction of the id has begun
+  std::vector<metadata::PartitionPtr> partitions = {};  ///< the first few that the caller may describe
+};
+struct TransactionPage {
+  std::vector<UnfinishedTransaction> transactions;
+  std::size_t total = 0;
+};
+/// The oldest unfinished transactions whose ids the caller may describe; with a `topic`, those in it.
+TransactionPage list_transactions(const Call& call, const metadata::View& view, std::string_view topic = {});
 
 /// Also fences the producer. kNotFound unless the id has an open transaction, with that `serial` if one is given.
 void abort_transaction(const Call& call, std::string transactional_id, std::optional<std::uint64_t> serial,

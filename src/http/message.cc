@@ -8,7 +8,7 @@
 namespace walrus::http {
 
 Response json_response(const Json& json, int status) {
-  return {.status = status, .content_type = "application/json", .body = admin::json_text(json) + '\n'};
+  return {.status = status, .content_type = "application/json", .body = api::json_text(json) + '\n'};
 }
 
 std::string head_of(const Response& response, Framing framing) {

@@ -11,12 +11,12 @@
 #include <utility>
 #include <vector>
 
-#include "admin/shared_forms.h"
+#include "api/shared_forms.h"
 #include "base/result.h"
 
 namespace walrus::http {
 
-using admin::Json;
+using api::Json;
 
 struct Request {
   std::string method = {};

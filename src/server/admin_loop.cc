@@ -129,8 +129,8 @@ void AdminLoop::overview(access::Caller caller, std::move_only_function<void(Res
   loop_.post([this, caller = std::move(caller), done = std::move(done)]() mutable {
     stats_.figures(
         [this, caller = std::move(caller), done = std::move(done)](const stats::ClusterFiguresPtr& figures) mutable {
-          done(admin::json_text(stats::overview_json(*metadata_->view(), stats_.collector().node(), *figures,
-                                                     {.authorizer = access_.authorizer, .caller = caller})));
+          done(api::json_text(stats::overview_json(*metadata_->view(), stats_.collector().node(), *figures,
+                                                   {.authorizer = access_.authorizer, .caller = caller})));
         });
   });
 }

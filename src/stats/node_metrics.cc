@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "admin/shared_forms.h"
+#include "api/shared_forms.h"
 
 namespace walrus::stats {
 namespace {
@@ -133,7 +133,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"membership_config", membership_json(metrics.members)},
                {"replication", replication_json(raft)}};
   if (metrics.backup) json["backup"] = backup_json(*metrics.backup);
-  return admin::json_text(json);
+  return api::json_text(json);
 }
 
 }  // namespace walrus::stats

@@ -9,12 +9,12 @@
 #include <string_view>
 
 #include "access/authorizer.h"
-#include "admin/shared_forms.h"
+#include "api/shared_forms.h"
 #include "stats/service.h"
 
 namespace walrus::stats {
 
-using admin::Json;
+using api::Json;
 
 /// With three decimals at most; null for NaN.
 Json rounded(double value);

@@ -79,7 +79,7 @@ Handled list_partitions(Exchange& exchange) {
     const metadata::PartitionInfo& partition = *shown[i];
     rows.push_back({{"partition", partition.index},
                     {"leader", partition.last().leader.value()},
-                    {"replicas", admin::segment_json(partition.last())["replicas"]},
+                    {"replicas", api::segment_json(partition.last())["replicas"]},
                     {"replicas_up", metadata::replicas_up(*view, partition)},
                     {"available", metadata::is_available(*view, partition)},
                     {"start", partition.start().value()},
@@ -100,7 +100,7 @@ Handled list_segments(Exchange& exchange) {
   const auto begin = end - std::min<std::ptrdiff_t>(end - all.begin(), static_cast<std::ptrdiff_t>(page.max));
   Json segments = Json::array();
   std::for_each(begin, end,
-                [&](const metadata::SegmentInfo& segment) { segments.push_back(admin::segment_json(segment)); });
+                [&](const metadata::SegmentInfo& segment) { segments.push_back(api::segment_json(segment)); });
   Json nodes = Json::array();
   for (const auto& [id, node] : view->nodes()) {
     if (node.state != metadata::NodeState::kRemoved) nodes.push_back({{"id", id.value()}, {"up", view->is_up(id)}});

@@ -173,7 +173,7 @@ Handled tail(Exchange& exchange, RecordScan& scan, const ReadOptions& options) {
     const bool has_records = page && !(*page)["records"].empty();
     WALRUS_CO_TRY(co_await exchange.channel.stream(
         std::exchange(opening, {}) + "id: " + scan.cursor() +
-        (has_records ? "\nevent: records\ndata: " + admin::json_text(*page) : "") + "\n\n"));
+        (has_records ? "\nevent: records\ndata: " + api::json_text(*page) : "") + "\n\n"));
   } while (!scan.finished() && !exchange.channel.ending());
   co_return Response();
 }

@@ -57,7 +57,7 @@ Json topic_json(const Exchange& exchange, const metadata::TopicInfo& topic, cons
     return exchange.authorizer().may(*exchange.caller, operation, metadata::Resource::kTopic, topic.name);
   };
   Json json = stats::topic_row(*exchange.context.metadata.view(), topic, figures);
-  json["options"] = admin::options_json(topic);
+  json["options"] = api::options_json(topic);
   json["configs"] = may(kDescribeConfigs) ? configs_json(exchange, topic) : Json::array();
   json["allowed"] = {{"read", may(kRead)},
                      {"write", may(kWrite)},
@@ -76,7 +76,7 @@ Handled topic_response(Exchange& exchange, int status) {
 Result<admin::TopicChange> requested_change(const Parameters& parameters) {
   WALRUS_ASSIGN(const std::string text, parameters.as_options(kOptionNames));
   WALRUS_ASSIGN(const protocol::TopicOptions options, protocol::parse_topic_options(text));
-  return admin::change_from(options, parameters.configs());
+  return api::change_from(options, parameters.configs());
 }
 
 /// Whether a topic that exists is what a request to create it asks for.

@@ -12,8 +12,8 @@ namespace walrus::http {
 Handled list_transactions(Exchange& exchange) {
   const metadata::ViewPtr view = exchange.context.metadata.view();
   if (view->version() == 0) co_return fail(ErrorCode::kRaftNotInitialized);
-  co_return json_response(admin::transactions_json(exchange.call(), *view, exchange.context.loop.wall_ms(),
-                                                   exchange.parameters.text("topic").value_or("")));
+  const auto page = admin::list_transactions(exchange.call(), *view, exchange.parameters.text("topic").value_or(""));
+  co_return json_response(api::transactions_json(page, exchange.context.loop.wall_ms()));
 }
 
 Handled abort_transaction(Exchange& exchange) {

@@ -27,11 +27,11 @@ using metadata::Resource;
 Result<metadata::Acl> acl_in(const Parameters& parameters) {
   metadata::Acl acl;
   WALRUS_ASSIGN(const std::string user, parameters.required("user"));
-  acl.user = admin::user_named(user);
+  acl.user = api::user_named(user);
   WALRUS_TRY(parameters.required("resource"));
   WALRUS_ASSIGN(const std::string resource,
                 parameters.choice("resource", {"topic", "group", "cluster", "transactional-id"}));
-  acl.resource = admin::resource_named(resource).value_or(Resource::kTopic);
+  acl.resource = api::resource_named(resource).value_or(Resource::kTopic);
   WALRUS_ASSIGN(acl.prefixed, parameters.flag("prefixed"));
   WALRUS_ASSIGN(acl.deny, parameters.flag("deny"));
   acl.host = parameters.text("host").value_or(std::string(metadata::kAny));
@@ -93,14 +93,14 @@ Handled log_out(Exchange& exchange) {
 
 Handled list_users(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await described_cluster(exchange));
-  co_return json_response(admin::users_json(view->access(), exchange.authorizer().requires_login()));
+  co_return json_response(api::users_json(view->access(), exchange.authorizer().requires_login()));
 }
 
 Handled set_user(Exchange& exchange) {
   const Parameters& parameters = exchange.parameters;
   if (!protocol::can_be_named(exchange.name)) co_return fail(ErrorCode::kInvalidArgument, "a user's name is UTF-8");
   metadata::SetUser user;
-  user.set_name(admin::user_named(exchange.name));
+  user.set_name(api::user_named(exchange.name));
   WALRUS_CO_ASSIGN(const bool administrator, parameters.flag("administrator"));
   user.set_administrator(administrator);
   WALRUS_CO_ASSIGN(const std::uint64_t rate, parameters.number("bytes_per_second", 0, UINT64_MAX, 0));
@@ -113,7 +113,7 @@ Handled set_user(Exchange& exchange) {
   WALRUS_CO_TRY(
       exchange.call().authorize(only_password ? access::Action::kChangeOwnPassword : access::Action::kAlterCluster));
   if (parameters.has("administrator") && !administrator &&
-      admin::is_administrator(exchange.authorizer().access(), user.name())) {
+      api::is_administrator(exchange.authorizer().access(), user.name())) {
     co_return fail(ErrorCode::kRefused, "the user is an administrator through ACLs; revoke those");
   }
   if (password) WALRUS_CO_TRY(add_credentials(exchange, *password, user));
@@ -126,7 +126,7 @@ Handled delete_user(Exchange& exchange) {
 
 Handled list_acls(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await described_cluster(exchange));
-  co_return json_response({{"acls", admin::acls_json(*view)}});
+  co_return json_response({{"acls", api::acls_json(*view)}});
 }
 
 Handled change_acls(Exchange& exchange) {
@@ -137,7 +137,7 @@ Handled change_acls(Exchange& exchange) {
   for (std::string_view rest = operations; !rest.empty();) {
     const std::string_view word = rest.substr(0, rest.find(','));
     rest.remove_prefix(std::min(word.size() + 1, rest.size()));
-    WALRUS_CO_ASSIGN(acl.operation, admin::parse_operation(word));
+    WALRUS_CO_ASSIGN(acl.operation, api::parse_operation(word));
     if (change == admin::AclChange::kGrant) WALRUS_CO_TRY(admin::check_new_acl(acl));
     if (std::ranges::count(acls, acl) == 0) acls.push_back(acl);
   }
@@ -149,7 +149,7 @@ Handled change_acls(Exchange& exchange) {
 Handled check_access(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const metadata::Acl asked, acl_in(exchange.parameters));
   WALRUS_CO_ASSIGN(const std::string word, exchange.parameters.required("operation"));
-  WALRUS_CO_ASSIGN(const Operation operation, admin::parse_operation(word));
+  WALRUS_CO_ASSIGN(const Operation operation, api::parse_operation(word));
   WALRUS_CO_TRY(co_await described_cluster(exchange));
   access::Caller caller{.address = asked.host, .user = asked.user};
   co_return json_response({{"allowed", exchange.authorizer().may(caller, operation, asked.resource, asked.name)}});

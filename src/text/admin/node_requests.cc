@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "admin/nodes.h"
-#include "admin/shared_forms.h"
+#include "api/shared_forms.h"
 #include "text/admin/requests.h"
 
 namespace walrus::text {
@@ -44,7 +44,7 @@ std::string nodes_json(const metadata::View& view) {
                     {"disk_id", node.disk_id.hex()}});
     if (!node.rack.empty()) list.back()["rack"] = node.rack;
   }
-  return admin::json_text(list);
+  return api::json_text(list);
 }
 
 }  // namespace

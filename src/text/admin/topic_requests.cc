@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "admin/shared_forms.h"
 #include "admin/topics.h"
+#include "api/shared_forms.h"
 #include "metadata/state/nodes/health.h"
 #include "text/admin/requests.h"
 
@@ -46,7 +46,7 @@ std::string topics_json(const admin::TopicPage& page) {
     if (topic->partitions > 1) list.back()["partitions"] = topic->partitions;
   }
   const Json total = page.total ? Json(*page.total) : Json(nullptr);
-  return admin::json_text({{"topics", std::move(list)}, {"more", page.more}, {"total", total}});
+  return api::json_text({{"topics", std::move(list)}, {"more", page.more}, {"total", total}});
 }
 
 Result<std::string> partition_json(const metadata::View& view, const std::string& name) {
@@ -54,14 +54,14 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
   if (!partition) return fail(ErrorCode::kTopicNotFound);
   const metadata::TopicInfo& topic = *partition->topic;
   auto segments = Json::array();
-  for (const metadata::SegmentInfo& segment : partition->segments) segments.push_back(admin::segment_json(segment));
+  for (const metadata::SegmentInfo& segment : partition->segments) segments.push_back(api::segment_json(segment));
   Json json{{"topic", name},
             {"topic_id", partition->id.value()},
-            {"options", admin::options_json(topic)},
+            {"options", api::options_json(topic)},
             {"start_offset", partition->start().value()},
             {"committed_cursor", view.shared_cursor(*partition).value()},
             {"segments", std::move(segments)}};
-  if (topic.options.compacted) json["compaction"] = admin::compaction_json(*partition);
+  if (topic.options.compacted) json["compaction"] = api::compaction_json(*partition);
   if (partition->index == 0 && topic.partitions > 1) {
     json["partitions"] = topic.partitions;
     for (std::uint32_t index = 0; index < topic.partitions; ++index) {
@@ -72,7 +72,7 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
     const metadata::PartitionPtr one = view.find_partition(topic, index);
     if (view.transaction_floor(*one)) json["partitions_in_transactions"].push_back(one->name);
   }
-  return admin::json_text(json);
+  return api::json_text(json);
 }
 
 /// A callback that gives `encode(result)` to `done`.
@@ -89,7 +89,7 @@ void execute_topic_request(const admin::Call& call, const protocol::Request& req
                            const admin::TopicDefaults& defaults, TextDone done) {
   std::string name(request.topic);
   const auto options = request.get<protocol::TopicOptions>();
-  const auto change = admin::change_from(options, protocol::parse_topic_configs(request.payload));
+  const auto change = api::change_from(options, protocol::parse_topic_configs(request.payload));
   if (!change) return done(fail(change.error()));
   switch (request.verb) {
     case protocol::Verb::kRegister:

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/transactions.h"
+#include "api/shared_forms.h"
 #include "text/admin/requests.h"
 
 namespace walrus::text {
@@ -14,7 +15,7 @@ void execute_transaction_request(const admin::Call& call, const protocol::Reques
     return admin::abort_transaction(call, std::string(request.name), std::nullopt, plain_ok(std::move(done)));
   }
   auto encode = [call, &loop](const metadata::View& view) {
-    return admin::json_text(admin::transactions_json(call, view, loop.wall_ms()));
+    return api::json_text(api::transactions_json(admin::list_transactions(call, view), loop.wall_ms()));
   };
   admin::current_view(call, access::Action::kListTopics, {}, encoded_by(std::move(encode), std::move(done)));
 }

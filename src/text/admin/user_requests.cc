@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "access/authorizer.h"
-#include "admin/shared_forms.h"
 #include "admin/users.h"
+#include "api/shared_forms.h"
 #include "base/text_encoding.h"
 #include "metadata/state/access/access_changes.h"
 #include "protocol/name_word.h"
@@ -22,7 +22,7 @@
 
 namespace walrus::text {
 
-using admin::user_named;
+using api::user_named;
 using metadata::Acl;
 using metadata::Resource;
 using protocol::Verb;
@@ -62,7 +62,7 @@ Status parse_resource(std::string_view word, Acl& acl) {
   const auto equals = word.find('=');
   const std::string_view kind = word.substr(0, equals);
   acl.prefixed = kind.ends_with('s');
-  const auto resource = admin::resource_named(kind.substr(0, kind.size() - (acl.prefixed ? 1 : 0)));
+  const auto resource = api::resource_named(kind.substr(0, kind.size() - (acl.prefixed ? 1 : 0)));
   if (resource && resource != Resource::kCluster && equals != std::string_view::npos) {
     acl.resource = *resource;
     acl.name = protocol::name_in(word.substr(equals + 1));
@@ -152,7 +152,7 @@ Result<std::vector<Acl>> parse_acls(std::string_view user, std::string_view text
   for (std::string_view rest = word; !rest.empty();) {
     const std::string_view operation = rest.substr(0, rest.find(','));
     rest.remove_prefix(std::min(operation.size() + 1, rest.size()));
-    WALRUS_ASSIGN(acl.operation, admin::parse_operation(operation));
+    WALRUS_ASSIGN(acl.operation, api::parse_operation(operation));
     if (std::ranges::find(acls, acl) == acls.end()) acls.push_back(acl);
   }
   return acls;
@@ -175,15 +175,14 @@ void execute_user_request(const admin::Call& call, const protocol::Request& requ
     case Verb::kUsers: {
       auto encode = [requires_login =
                          call.authorizer != nullptr && call.authorizer->requires_login()](const metadata::View& view) {
-        return admin::json_text(admin::users_json(view.access(), requires_login));
+        return api::json_text(api::users_json(view.access(), requires_login));
       };
       return admin::current_view(call, access::Action::kDescribeCluster, {}, encoded_by(encode, std::move(done)));
     }
     default:
       return admin::current_view(
           call, access::Action::kDescribeCluster, {},
-          encoded_by([](const metadata::View& view) { return admin::json_text(admin::acls_json(view)); },
-                     std::move(done)));
+          encoded_by([](const metadata::View& view) { return api::json_text(api::acls_json(view)); }, std::move(done)));
   }
 }
 

@@ -3,18 +3,21 @@
 
 #include <nlohmann/json_fwd.hpp>
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 
 #include "admin/topics.h"
+#include "admin/transactions.h"
 #include "base/result.h"
 #include "metadata.pb.h"
 #include "metadata/state/access/access.h"
 #include "metadata/state/view.h"
 #include "protocol/topic_options.h"
 
-namespace walrus::admin {
+namespace walrus::api {
 
 using Json = nlohmann::ordered_json;
 
@@ -23,11 +26,12 @@ std::string json_text(const Json& json);
 
 metadata::TopicSettings settings_from(const protocol::TopicOptions& options);
 /// A config without a value gets its default. kInvalidArgument if options and configs could contradict each other.
-Result<TopicChange> change_from(const protocol::TopicOptions& options,
-                                const std::map<std::string, std::optional<std::string>>& given_configs);
+Result<admin::TopicChange> change_from(const protocol::TopicOptions& options,
+                                       const std::map<std::string, std::optional<std::string>>& given_configs);
 Json options_json(const metadata::TopicInfo& topic);
 Json compaction_json(const metadata::PartitionInfo& partition);
 Json segment_json(const metadata::SegmentInfo& segment);
+Json transactions_json(const admin::TransactionPage& page, std::int64_t now_ms);
 
 /// ANONYMOUS is case-insensitive.
 std::string user_named(std::string_view user);
@@ -37,4 +41,4 @@ bool is_administrator(const metadata::AccessPtr& access, const std::string& user
 Json users_json(const metadata::AccessPtr& access, bool requires_login);
 Json acls_json(const metadata::View& view);
 
-}  // namespace walrus::admin
+}  // namespace walrus::api

@@ -1,8 +1,9 @@
-#include "admin/shared_forms.h"
+#include "api/shared_forms.h"
 
 #include <fmt/core.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <utility>
 
 #include "access/authorizer.h"
@@ -11,7 +12,7 @@
 #include "metadata/state/partitions/topic_settings.h"
 #include "security/scram.h"
 
-namespace walrus::admin {
+namespace walrus::api {
 namespace {
 
 using metadata::Acl;
@@ -48,18 +49,18 @@ metadata::TopicSettings settings_from(const protocol::TopicOptions& options) {
   return settings;
 }
 
-Result<TopicChange> change_from(const protocol::TopicOptions& options,
-                                const std::map<std::string, std::optional<std::string>>& given_configs) {
-  TopicChange change{.partitions = options.partitions,
-                     .replicas = options.replicas,
-                     .segment_entries = options.segment_entries,
-                     .settings = settings_from(options)};
+Result<admin::TopicChange> change_from(const protocol::TopicOptions& options,
+                                       const std::map<std::string, std::optional<std::string>>& given_configs) {
+  admin::TopicChange change{.partitions = options.partitions,
+                            .replicas = options.replicas,
+                            .segment_entries = options.segment_entries,
+                            .settings = settings_from(options)};
   if (given_configs.empty()) return change;
   if (change.settings.ByteSizeLong() > 0) {
     return fail(ErrorCode::kInvalidArgument,
                 "give fsync, retention and rate either as options or as configs, not both in one request");
   }
-  ConfigChange& configs = change.configs.emplace();
+  admin::ConfigChange& configs = change.configs.emplace();
   for (const auto& [name, value] : given_configs) {
     value ? void(configs.set.emplace(name, *value)) : configs.unset.push_back(name);
   }
@@ -107,6 +108,23 @@ Json segment_json(const metadata::SegmentInfo& segment) {
   return json;
 }
 
+Json transactions_json(const admin::TransactionPage& page, std::int64_t now_ms) {
+  Json rows = Json::array();
+  for (const auto& [id, transaction, begun_ms, shown] : page.transactions) {
+    Json partitions = Json::array();
+    for (const auto& one : shown) partitions.push_back({{"topic", one->topic->name}, {"partition", one->index}});
+    const char* const ending = transaction->outcome == metadata::Outcome::kCommit ? "committing" : "aborting";
+    rows.push_back({{"transactional_id", *id->name},
+                    {"serial", transaction->serial},
+                    {"state", transaction->open() ? "open" : ending},
+                    {"age_ms", begun_ms < 0 ? Json() : Json(std::max<std::int64_t>(0, now_ms - begun_ms))},
+                    {"timeout_ms", id->timeout_ms},
+                    {"partition_count", transaction->partitions.size()},
+                    {"partitions", std::move(partitions)}});
+  }
+  return {{"transactions", std::move(rows)}, {"total", page.total}};
+}
+
 std::string user_named(std::string_view user) {
   return lower_case(user) == lower_case(metadata::kAnonymous) ? std::string(metadata::kAnonymous) : std::string(user);
 }
@@ -151,7 +169,7 @@ Json users_json(const metadata::AccessPtr& access, bool requires_login) {
 
 Json acls_json(const metadata::View& view) {
   Json acls = Json::array();
-  for (const Acl& acl : acls_of(view)) {
+  for (const Acl& acl : admin::acls_of(view)) {
     acls.push_back({{"user", acl.user},
                     {"host", acl.host},
                     {"operation", access::word_for(acl.operation)},
@@ -163,4 +181,4 @@ Json acls_json(const metadata::View& view) {
   return acls;
 }
 
-}  // namespace walrus::admin
+}  // namespace walrus::api
