@@ -1,1 +1,1 @@
-walrus_module(cursors PUBLIC walrus_replication walrus_metadata walrus_protocol)
+walrus_module(cursors PUBLIC walrus_replication walrus_metadata walrus_protocol PRIVATE nlohmann_json::nlohmann_json)

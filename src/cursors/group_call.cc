@@ -134,7 +134,7 @@ io::Message group_reply(const GroupResponse& response) {
   header.set_first(response.first.value());
   header.set_next(response.next.value());
   header.set_end(response.end.value());
-  header.set_json(response.json);
+  if (!response.groups.empty()) header.set_json(group_list_json(response.groups));
   for (const std::uint32_t attempts : response.attempts) header.add_tries(attempts);
   for (const AcquiredRange& range : response.acquired) {
     header.add_acquired(range.first.value());
@@ -148,11 +148,10 @@ io::Message group_reply(const GroupResponse& response) {
 }
 
 Result<GroupResponse> group_response_from(const io::Message& message) {
-  WALRUS_ASSIGN(auto header, io::parse_header<peer::GroupReply>(message, peer::GROUP_REPLY));
+  WALRUS_ASSIGN(const auto header, io::parse_header<peer::GroupReply>(message, peer::GROUP_REPLY));
   GroupResponse response{.first = Offset(header.first()),
                          .next = Offset(header.next()),
                          .end = Offset(header.end()),
-                         .json = std::move(*header.mutable_json()),
                          .attempts = {header.tries().begin(), header.tries().end()},
                          .has_more = header.has_more(),
                          .lease_ms = header.lease_ms(),
@@ -161,6 +160,9 @@ Result<GroupResponse> group_response_from(const io::Message& message) {
     response.acquired.push_back({.first = Offset(header.acquired(i)),
                                  .last = Offset(header.acquired(i + 1)),
                                  .attempts = static_cast<std::uint32_t>(header.acquired(i + 2))});
+  }
+  if (!header.json().empty()) {
+    WALRUS_ASSIGN(response.groups, parse_group_list(header.json()));
   }
   if (!message.body.empty()) {
     WALRUS_ASSIGN(response.batches, replication::split_batches(message.body));

@@ -10,6 +10,7 @@
 
 #include "base/ids.h"
 #include "base/result.h"
+#include "cursors/group_list.h"
 #include "cursors/requester.h"
 #include "io/loop.h"
 #include "io/transport.h"
@@ -97,7 +98,7 @@ struct GroupResponse {
   Offset next = {};                          ///< READ, LEASE: after the last record
   Offset end = {};                           ///< READ, LEASE: of the partition at that moment
   storage::Batches batches = {};             ///< READ, LEASE: they hold the records
-  std::string json = {};                     ///< LIST
+  GroupList groups = {};                     ///< LIST
   std::vector<std::uint32_t> attempts = {};  ///< LEASE: how often each record has been delivered, this time included
   std::vector<AcquiredRange> acquired = {};  ///< kAcquire: ascending; the batches may have other records, too
   bool has_more = false;                     ///< kAcquire, kWatch: more records can be leased

@@ -1,7 +1,6 @@
 #include "cursors/group_table.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <utility>
@@ -84,7 +83,7 @@ std::size_t GroupTable::count(const metadata::Groups& stored) const {
 
 void GroupTable::execute(const GroupCall& call, GroupDone done) {
   using Verb = GroupCall::Verb;
-  if (call.verb == Verb::kList) return done(GroupResponse{.json = list()});
+  if (call.verb == Verb::kList) return done(GroupResponse{.groups = list()});
   const bool not_for_get = call.verb >= Verb::kQueue || call.verb == Verb::kForget;
   if (not_for_get && call.group == metadata::kSharedGroup) {
     return done(fail(ErrorCode::kInvalidArgument, "the group of GET stays what it is"));
@@ -113,7 +112,7 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
   (*group)->execute(seek, std::move(done));
 }
 
-std::string GroupTable::list() const {
+GroupList GroupTable::list() const {
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
   const std::shared_ptr<const metadata::Groups> stored = partition ? metadata_.view()->groups(*partition) : nullptr;
   std::map<std::string, std::pair<Offset, Offset>> rows;  // position, and the one that Raft has
@@ -125,17 +124,13 @@ std::string GroupTable::list() const {
     if (!group->record().deleted()) rows[name] = {group->position(), group->record().stored().offset};
   }
   const Offset end = context_->records.high_watermark();
-  auto list = nlohmann::ordered_json::array();
+  GroupList list;
   for (const auto& [name, row] : rows) {
-    list.push_back({{"group", name},
-                    {"offset", row.first.value()},
-                    {"committed", row.second.value()},
-                    {"end", end.value()},
-                    {"lag", end > row.first ? end - row.first : 0}});
-    if (partition) add_queue_type(*metadata_.view(), *partition, name, list.back());
+    list.push_back({.name = name, .offset = row.first, .committed = row.second, .end = end});
+    if (partition) add_queue_type(*metadata_.view(), *partition, list.back());
   }
   add_kafka_groups(*metadata_.view(), context_->partition, end, list);
-  return list.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
+  return list;
 }
 
 std::map<std::string, std::uint64_t> GroupTable::leases() const {

@@ -49,7 +49,7 @@ class GroupTable {
   std::shared_ptr<Group> open(const std::string& name, const metadata::GroupInfo& stored);
   /// The groups that Raft knows, and those that exist only here so far.
   std::size_t count(const metadata::Groups& stored) const;
-  std::string list() const;
+  GroupList list() const;
   void arm(io::TimePoint first);
   void expire();
 

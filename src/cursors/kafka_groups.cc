@@ -1,7 +1,6 @@
 #include "cursors/kafka_groups.h"
 
 #include <fmt/core.h>
-#include <nlohmann/json.hpp>
 
 #include <utility>
 
@@ -10,31 +9,29 @@
 
 namespace walrus::cursors {
 
-void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, nlohmann::ordered_json& rows) {
+void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows) {
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, group] : bucket.consumer_groups) {
       const metadata::ConsumerPosition* position = group->positions.find(partition);
       if (position == nullptr || !position->has_offset()) continue;
-      rows.push_back({{"group", name},
-                      {"offset", position->offset.value()},
-                      {"committed", position->offset.value()},
-                      {"end", end.value()},
-                      {"lag", end > position->offset ? end - position->offset : 0},
-                      {"kind", "kafka"},
-                      {"members", group->members}});
-      if (group->type != metadata::GroupType::kClassic) rows.back()["type"] = name_of(group->type);
+      rows.push_back({.name = name,
+                      .offset = position->offset,
+                      .committed = position->offset,
+                      .end = end,
+                      .of_kafka = true,
+                      .type = group->type != metadata::GroupType::kClassic ? name_of(group->type) : "",
+                      .members = group->members});
     }
   }
 }
 
-void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, std::string_view name,
-                    nlohmann::ordered_json& row) {
-  const metadata::GroupInfo* const state = metadata::find_queue(view, partition, name);
+void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, GroupRow& row) {
+  const metadata::GroupInfo* const state = metadata::find_queue(view, partition, row.name);
   if (state == nullptr) return;
-  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
+  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, row.name);
   const bool is_share = group && group->type == metadata::GroupType::kShare && state->queue->settings.of_share_group;
-  row["type"] = is_share ? "share" : "queue";
-  if (is_share) row["members"] = group->members;
+  row.type = is_share ? "share" : "queue";
+  if (is_share) row.members = group->members;
 }
 
 bool is_kafka_group(const metadata::View& view, PartitionId partition, std::string_view name) {

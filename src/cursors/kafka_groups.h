@@ -5,8 +5,6 @@
 // A text group has priority over a consumer group of its name. Loop thread only.
 #pragma once
 
-#include <nlohmann/json_fwd.hpp>
-
 #include <functional>
 #include <string_view>
 
@@ -17,11 +15,10 @@
 namespace walrus::cursors {
 
 /// A row for each consumer group with a position in the partition, which has records up to `end`.
-void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, nlohmann::ordered_json& rows);
+void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows);
 
 /// If the row's group is a work queue, adds its type, and the number of members of its share group.
-void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, std::string_view name,
-                    nlohmann::ordered_json& row);
+void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, GroupRow& row);
 
 /// There is a consumer group of this name with a position in the partition.
 bool is_kafka_group(const metadata::View& view, PartitionId partition, std::string_view name);

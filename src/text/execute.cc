@@ -117,7 +117,8 @@ Result<ReadReply> group_read_reply(protocol::ReadBounds bounds, const cursors::G
 void reply_for_group(broker::Broker& broker, std::string_view partition, GroupVerb verb,
                      const protocol::ReadBounds& bounds, const cursors::GroupResponse& response, const ReplyTo& to) {
   if (verb == GroupVerb::kCommit || verb == GroupVerb::kSeek) return to(std::to_string(response.first.value()));
-  if (verb != GroupVerb::kRead && verb != GroupVerb::kLease) return to(response.json);
+  if (verb == GroupVerb::kList) return to(cursors::group_list_json(response.groups));
+  if (verb != GroupVerb::kRead && verb != GroupVerb::kLease) return to.send({});
   const Result<ReadReply> reply = verb == GroupVerb::kRead
                                       ? group_read_reply(bounds, response)
                                       : lease_reply(response.first, response.attempts, bounds.nulls,

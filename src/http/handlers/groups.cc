@@ -53,15 +53,9 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
         }
         continue;
       }
-      for (const Json& row : Json::parse(listings[i]->json, nullptr, false)) {
-        if (!row.is_object() || row.value("group", "") != exchange.name ||
-            row.contains("kind") != kafka.value_or(row.contains("kind"))) {
-          continue;
-        }
-        found.known.push_back({.partition = some[i],
-                               .is_kafka = row.contains("kind"),
-                               .offset = Offset(row.value("offset", 0UL)),
-                               .end = Offset(row.value("end", 0UL))});
+      for (const cursors::GroupRow& row : listings[i]->groups) {
+        if (row.name != exchange.name || row.of_kafka != kafka.value_or(row.of_kafka)) continue;
+        found.known.push_back({.partition = some[i], .is_kafka = row.of_kafka, .offset = row.offset, .end = row.end});
       }
     }
   }

@@ -7,9 +7,9 @@
 #include "admin/topics.h"
 #include "base/limits.h"
 #include "broker/broker.h"
+#include "cursors/kafka_groups.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
-#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/nodes/health.h"
 
 namespace walrus::http {
@@ -34,16 +34,12 @@ Json positions_json(const Exchange& exchange, const metadata::View& view, const 
     if (!stats::is_in_use(name, group, partition)) continue;
     rows.push_back({{"name", name}, {"kind", group.queue ? "queue" : "cursor"}, {"offset", group.offset.value()}});
   }
-  for (const metadata::View::Bucket& bucket : view.buckets()) {
-    for (const auto& [name, group] : bucket.consumer_groups) {
-      const metadata::ConsumerPosition* position = group->positions.find(partition.id);
-      if (position == nullptr || !position->has_offset()) continue;
-      if (!exchange.authorizer().may(*exchange.caller, metadata::Operation::kDescribe, metadata::Resource::kGroup,
-                                     name)) {
-        continue;
-      }
-      rows.push_back({{"name", name}, {"kind", "kafka"}, {"offset", position->offset.value()}});
-    }
+  cursors::GroupList of_kafka;
+  cursors::add_kafka_groups(view, partition.id, Offset(), of_kafka);
+  const admin::Call call = exchange.call();
+  for (const cursors::GroupRow& group : of_kafka) {
+    if (!call.may_describe(metadata::Resource::kGroup, group.name)) continue;
+    rows.push_back({{"name", group.name}, {"kind", "kafka"}, {"offset", group.offset.value()}});
   }
   return rows;
 }

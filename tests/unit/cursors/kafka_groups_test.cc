@@ -54,9 +54,9 @@ class KafkaGroups : public testing::Test {
     return *answer;
   }
   nlohmann::ordered_json rows() {
-    auto rows = nlohmann::ordered_json::array();
+    GroupList rows;
     add_kafka_groups(*state_.view(), logs_, Offset(15), rows);
-    return rows;
+    return nlohmann::ordered_json::parse(group_list_json(rows));
   }
 
   io::SimWorld world_{1};
