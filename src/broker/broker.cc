@@ -77,7 +77,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
       offsets_(leader_client_, reader_),
       partition_reader_(loop, directory),
       tails_(queue_context()),
-      peer_service_(leaders_, replicas_, reader_, producers_, metadata),
+      peer_service_(leaders_, replicas_, reader_, producers_, metadata, state_texts_),
       cursor_flusher_(loop, metadata) {
   follow_level(*metadata_.view(), store_);
   replicas_.set_original([this](storage::SegmentKey key) {
@@ -155,8 +155,7 @@ void Broker::wake_leaders() {
 
 bool Broker::leads(const metadata::PartitionInfo& partition) const {
   const metadata::SegmentInfo& last = partition.last();
-  return last.leader == options_.self && last.state == metadata::SegmentState::kOpen &&
-         directory_.shard_of(partition.name) == options_.shard;
+  return last.leader == options_.self && last.state == metadata::SegmentState::kOpen && owns(partition.name);
 }
 
 QueueContext Broker::queue_context() {
@@ -230,7 +229,7 @@ void Broker::fence(std::string_view name, std::uint64_t token, ResultDone<Offset
   accepts() ? queue<FenceQueue>(name).add(token, std::move(done)) : done(fail(refusal()));
 }
 
-void Broker::state(std::string_view name, ResultDone<std::string> done) {
+void Broker::state(std::string_view name, ResultDone<leader::PartitionState> done) {
   accepts() ? queue<StateQueue>(name).add(std::move(done)) : done(fail(refusal()));
 }
 
@@ -339,7 +338,7 @@ void Broker::check_placement() {
 void Broker::balance_leaders() {
   const LeaderBalance::Moves moves = balance_.moves(*metadata_.view(), loop_.now());
   for (const metadata::PartitionPtr& led : moves.partitions) {
-    if (directory_.shard_of(led->name) == options_.shard) leaders_.move_elsewhere(*led, moves.avoid);
+    if (owns(led->name)) leaders_.move_elsewhere(*led, moves.avoid);
   }
 }
 

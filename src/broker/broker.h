@@ -54,8 +54,7 @@ class Broker {
   void group(std::string_view partition, GroupRequest request);
   /// Rejects writers with a lower token from now on. The result is an offset from which none of them has written.
   void fence(std::string_view partition, std::uint64_t token, ResultDone<Offset> done);
-  /// The segments and positions of the partition, as the JSON that its leader makes.
-  void state(std::string_view partition, ResultDone<std::string> done);
+  void state(std::string_view partition, ResultDone<leader::PartitionState> done);
   void flush();
 
   /// Gives an instance of a named producer its id and epoch; see producers::register_instance(). On any shard.
@@ -66,6 +65,9 @@ class Broker {
   PartitionReader& partition_reader() { return partition_reader_; }
   /// For any transactional id.
   transactions::Coordinator& transactions() { return transactions_; }
+  const ShardDirectory& directory() const { return directory_; }
+  bool owns(std::string_view partition) const { return directory_.shard_of(partition) == options_.shard; }
+  leader::PartitionStateTexts& state_texts() { return state_texts_; }
   io::Loop& loop() { return loop_; }
   metadata::MetadataClient& metadata() { return metadata_; }
   /// Writes and GETs are counted here by the broker; other reads by the front end, which knows what it has sent.
@@ -150,6 +152,7 @@ class Broker {
   OffsetResolver offsets_;
   PartitionReader partition_reader_;
   PartitionTails tails_;
+  leader::PartitionStateTexts state_texts_{loop_};
   leader::PeerService peer_service_;
   cursors::CursorFlusher cursor_flusher_;
   std::unordered_map<std::string, std::unique_ptr<Partition>, NameHash, std::equal_to<>> partitions_;

@@ -73,6 +73,6 @@ class SharedQueryQueue : public PartitionQueue, public std::enable_shared_from_t
   std::vector<Request> in_flight_;
 };
 
-using StateQueue = SharedQueryQueue<std::string, &leader::LeaderClient::state>;
+using StateQueue = SharedQueryQueue<leader::PartitionState, &leader::LeaderClient::state>;
 
 }  // namespace walrus::broker

@@ -1,1 +1,1 @@
-walrus_module(leader PUBLIC walrus_transactions walrus_cursors)
+walrus_module(leader PUBLIC walrus_transactions walrus_cursors PRIVATE nlohmann_json::nlohmann_json)

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "io/message.h"
+#include "leader/state_json.h"
 #include "metadata/state/nodes/health.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
@@ -15,6 +16,7 @@ namespace walrus::leader {
 namespace {
 
 constexpr auto kOutcomeRetryDelay = std::chrono::milliseconds(20);
+constexpr auto kStateCatchUpTimeout = std::chrono::seconds(1);
 
 /// The payloads of a TAKE reply as views into its body.
 Result<cursors::Taken> taken_from(const io::Message& message) {
@@ -51,6 +53,19 @@ Result<Offset> outcome_from(const Result<io::Message>& message) {
   if (reply && reply->has_first_offset()) return Offset(reply->first_offset());
   if (reply && reply->not_stored()) return fail(ErrorCode::kNotLeader, "its leader has not stored it");
   return fail(ErrorCode::kOutcomeUnknown, "the topic's leader cannot tell");
+}
+
+Result<OpenSegmentState> open_state_from(const io::Message& message) {
+  WALRUS_ASSIGN(const auto reply, io::parse_header<peer::StateReply>(message, peer::STATE_REPLY));
+  if (!message.body.empty()) return parse_open_state(message.body.view());  // from a node of an earlier version
+  WALRUS_ASSIGN(const SyncPolicy fsync, parse_sync_policy(reply.default_fsync()));
+  return OpenSegmentState{.high_watermark = Offset(reply.commit()),
+                          .cursor = Offset(reply.cursor()),
+                          .default_fsync = fsync,
+                          .damage = reply.damage(),
+                          .last_stable = Offset(reply.last_stable()),
+                          .held_back_by = reply.held_back_by(),
+                          .version = reply.version()};
 }
 
 /// Reads the reply whose header has nothing but one offset.
@@ -186,10 +201,19 @@ void LeaderClient::take(const metadata::PartitionInfo& partition, std::uint32_t 
 }
 
 void LeaderClient::state(const metadata::PartitionInfo& partition, StateDone done) {
+  auto add_segments = [this, id = partition.id, epoch = partition.last().epoch,
+                       done = std::move(done)](const Result<OpenSegmentState>& open) mutable {
+    if (!open) return done(fail(open.error()));
+    // The segments are as new as the leader's, unless this node cannot catch up.
+    metadata_.wait_for(open->version, kStateCatchUpTimeout,
+                       guard_.wrap([this, id, epoch, told = *open, done = std::move(done)](const Status&) mutable {
+                         done(PartitionState::in(*metadata_.view(), id, epoch, std::move(told)));
+                       }));
+  };
   ask<peer::State>(
-      partition, peer::STATE, std::move(done),
-      [](PartitionLeader& leader, StateDone callback) { leader.state(std::move(callback)); }, [](peer::State&) {},
-      [](const io::Message& reply) { return std::string(reply.body.view()); });
+      partition, peer::STATE, OpenStateDone(guard_.wrap(std::move(add_segments))),
+      [](PartitionLeader& leader, OpenStateDone callback) { leader.state(std::move(callback)); },
+      [](peer::State& request) { request.set_typed(true); }, open_state_from);
 }
 
 void LeaderClient::read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes,

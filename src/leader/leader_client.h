@@ -54,7 +54,7 @@ class LeaderClient {
   // These calls do what the methods of PartitionLeader with the same names do.
   void take(const metadata::PartitionInfo& partition, std::uint32_t max_records, std::size_t max_bytes,
             cursors::TakeDone done);
-  void state(const metadata::PartitionInfo& partition, StateDone done);
+  void state(const metadata::PartitionInfo& partition, StateDone done);  ///< with this node's view
   void read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes, Isolation isolation,
             TailReadDone done);
   void await_end(const metadata::PartitionInfo& partition, Isolation isolation, Offset beyond, io::Duration hold,

@@ -356,9 +356,17 @@ void PartitionLeader::change_group(const cursors::GroupCall& call, cursors::Grou
   *at_once = false;
 }
 
-void PartitionLeader::state(StateDone done) {
-  when_confirmed([done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    done(self ? (*self)->state_json() : fail(self.error()));
+void PartitionLeader::state(OpenStateDone done) {
+  when_confirmed([done = std::move(done)](Result<PartitionLeader*> confirmed) mutable {
+    if (!confirmed) return done(fail(confirmed.error()));
+    const PartitionLeader& self = **confirmed;
+    done(OpenSegmentState{.high_watermark = self.high_watermark(),
+                          .cursor = self.groups_.shared().position(),
+                          .default_fsync = self.context_.options.fsync,
+                          .damage = self.missing_records_ ? self.missing_records_->detail : std::string(),
+                          .last_stable = self.watermarks().last_stable,
+                          .held_back_by = std::string(self.transactions_.oldest_unstable()),
+                          .version = self.context_.metadata.view()->version()});
   });
 }
 
@@ -427,18 +435,6 @@ void PartitionLeader::read_anywhere(Offset from, storage::BatchesDone on_plain) 
     return done(fail(ErrorCode::kUnavailable, "the segment at the cursor is not known here yet"));
   }
   context_.reader.read_sealed(*partition, *segment, from, limits::kGroupReadBytes, std::move(done));
-}
-
-Result<std::string> PartitionLeader::state_json() const {
-  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(partition_);
-  if (over() || !partition) return fail(ErrorCode::kNotLeader);
-  return context_.states->json(partition, {.segment = segment_id_,
-                                           .high_watermark = leader_.high_watermark(),
-                                           .cursor = groups_.shared().position(),
-                                           .default_fsync = context_.options.fsync,
-                                           .damage = missing_records_ ? missing_records_->detail : std::string(),
-                                           .last_stable = watermarks().last_stable,
-                                           .held_back_by = std::string(transactions_.oldest_unstable())});
 }
 
 void PartitionLeader::follow(const metadata::PartitionInfo& partition) {

@@ -29,9 +29,9 @@
 #include "leader/append_outcomes.h"
 #include "leader/high_watermark_waiters.h"
 #include "leader/options.h"
+#include "leader/partition_state.h"
 #include "leader/roll_policy.h"
 #include "leader/seal_requests.h"
-#include "leader/state_json.h"
 #include "metadata/metadata_client.h"
 #include "producers/partition_producers.h"
 #include "replication/segment_leader.h"
@@ -58,7 +58,6 @@ struct LeaderContext {
   std::function<void(io::Done)> flush_groups;
   /// This node leads a segment that it may have followed so far.
   std::function<void(storage::SegmentKey)> stop_following = [](storage::SegmentKey) {};
-  std::shared_ptr<PartitionStateTexts> states = std::make_shared<PartitionStateTexts>(loop);
   std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
 };
 
@@ -76,7 +75,6 @@ struct TailRead {
   Watermarks watermarks() const { return {end, last_stable, aborts_version}; }
 };
 using TailReadDone = std::move_only_function<void(Result<TailRead>)>;
-using StateDone = std::move_only_function<void(Result<std::string>)>;
 
 class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
  public:
@@ -122,9 +120,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// The first committed record of the open segment that is not older, or the high watermark.
   void find_time(std::int64_t timestamp_ms, storage::OffsetDone done);
 
-  /// The JSON of STATE. kNotLeader while the next segment is being opened: records may have been acknowledged in it
-  /// already.
-  void state(StateDone done);
+  /// kNotLeader while the next segment is being opened: records may have been acknowledged in it already.
+  void state(OpenStateDone done);
 
   /// Waits until everything appended so far is committed, and returns its end offset. Later appends get no lower one.
   void await_appended(storage::OffsetDone done);
@@ -194,7 +191,6 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   bool can_leave_full_disk() const;
   /// An append found no space. Rolls the segment if another node can lead the next one; false if not.
   bool leave_full_disk();
-  Result<std::string> state_json() const;
   bool replicated() const { return leader_.replicas() > 1; }
   /// The next segment may be open already, so this leader cannot tell the end of the partition any more.
   bool over() const { return state_ == State::kSealing || state_ == State::kRetired; }

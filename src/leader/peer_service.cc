@@ -57,6 +57,18 @@ io::Message batches_message(const storage::Batches& batches, const Watermarks& m
   return io::make_message(peer::FETCH_REPLY, header, replication::join_batches(batches));
 }
 
+io::Message state_message(const OpenSegmentState& open) {
+  peer::StateReply header;
+  header.set_version(open.version);
+  header.set_commit(open.high_watermark.value());
+  header.set_cursor(open.cursor.value());
+  header.set_default_fsync(to_string(open.default_fsync));
+  header.set_damage(open.damage);
+  header.set_last_stable(open.last_stable.value());
+  header.set_held_back_by(open.held_back_by);
+  return io::make_message(peer::STATE_REPLY, header);
+}
+
 /// Makes the reply whose header has nothing but one offset.
 template <class Header>
 auto offset_message(std::uint16_t type, void (Header::*set_offset)(std::uint64_t)) {
@@ -148,13 +160,25 @@ void PeerService::ask_leader(const io::Message& message, io::Reply reply) {
           },
           offset_message(peer::SETTLE_REPLY, &peer::SettleReply::set_end));
     default:
-      return ask_leader_for<peer::State, std::string>(
-          message, std::move(reply),
-          [](PartitionLeader& leader, const peer::State&, StateDone done) { leader.state(std::move(done)); },
-          [](std::string json) {
-            return io::Message{.type = peer::STATE_REPLY, .body = SharedBytes(std::move(json))};
-          });
+      return state(message, std::move(reply));
   }
+}
+
+void PeerService::state(const io::Message& message, io::Reply reply) {
+  const auto request = io::parse_header<peer::State>(message, peer::STATE);
+  if (!request) return reply(fail(request.error()));
+  const PartitionId id(request->topic_id());
+  const Epoch epoch(request->epoch());
+  auto leader = leaders_.find(id, epoch);
+  if (!leader) return reply(fail(leader.error()));
+  if (request->typed()) return (*leader)->state(replying<OpenSegmentState>(std::move(reply), state_message));
+  // A node of an earlier version passes the body on to its client.
+  (*leader)->state(
+      replying<OpenSegmentState>(std::move(reply), [this, id, epoch](OpenSegmentState open) -> Result<io::Message> {
+        WALRUS_ASSIGN(const PartitionState whole, PartitionState::in(*metadata_.view(), id, epoch, std::move(open)));
+        return io::Message{.type = peer::STATE_REPLY,
+                           .body = SharedBytes(state_texts_.json(whole.partition, whole.open))};
+      }));
 }
 
 void PeerService::fetch(const io::Message& message, io::Reply reply) {

@@ -12,6 +12,7 @@
 #include "leader/append_streams.h"
 #include "leader/leader_client.h"
 #include "leader/leader_table.h"
+#include "leader/state_json.h"
 #include "replication/replica_table.h"
 #include "sealed/sealed_reader.h"
 
@@ -20,8 +21,14 @@ namespace walrus::leader {
 class PeerService {
  public:
   PeerService(LeaderTable& leaders, replication::ReplicaTable& replicas, sealed::SealedReader& reader,
-              const producers::ProducerHandover& producers, metadata::MetadataClient& metadata)
-      : leaders_(leaders), replicas_(replicas), reader_(reader), producers_(producers), metadata_(metadata) {}
+              const producers::ProducerHandover& producers, metadata::MetadataClient& metadata,
+              PartitionStateTexts& state_texts)
+      : leaders_(leaders),
+        replicas_(replicas),
+        reader_(reader),
+        producers_(producers),
+        metadata_(metadata),
+        state_texts_(state_texts) {}
 
   /// How long a request waits for this node to catch up with its sender's metadata.
   static constexpr io::Duration kCatchUpTimeout = std::chrono::seconds(1);
@@ -38,6 +45,7 @@ class PeerService {
   /// `make_message(response)` returns.
   template <class Request, class Response, class Ask, class MakeMessage>
   void ask_leader_for(const io::Message& message, io::Reply reply, Ask ask, MakeMessage make_message);
+  void state(const io::Message& message, io::Reply reply);
   void fetch(const io::Message& message, io::Reply reply);
   void locate(const io::Message& message, io::Reply reply);
   void producers(const io::Message& message, io::Reply reply);
@@ -47,6 +55,7 @@ class PeerService {
   sealed::SealedReader& reader_;
   const producers::ProducerHandover& producers_;
   metadata::MetadataClient& metadata_;
+  PartitionStateTexts& state_texts_;
   AppendStreams streams_{leaders_};
 };
 

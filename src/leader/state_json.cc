@@ -76,7 +76,7 @@ std::string state_of(const metadata::PartitionInfo& partition, const OpenSegment
   text += "{" + members({{"topic", partition.name}}) + ",\"segments\":[";
   sealed.append_to(text, &Lists::rows);
   fmt::memory_buffer row;
-  append_row(row, last, last.id == open.segment ? open.high_watermark - last.base : 0);
+  append_row(row, last, open.high_watermark - last.base);
   text.append(row.data(), row.size()) += "]," + fields_after_segments(partition, open) + ",\"sealed_segments\":{";
   sealed.append_to(text, &Lists::counts);
   if (text.back() == ',') text.pop_back();
@@ -92,6 +92,24 @@ std::string state_of(const metadata::PartitionInfo& partition, const OpenSegment
 }
 
 }  // namespace
+
+Result<OpenSegmentState> parse_open_state(std::string_view json) try {
+  // The lists of segments may have megabytes, so only the members between them are parsed. Quotes within a JSON string
+  // are escaped.
+  json.remove_prefix(std::min(json.find(R"("cursor_position":)"), json.size()));
+  json = json.substr(0, std::min(json.find(R"(,"sealed_segments":)"), json.rfind('}')));
+  const Fields fields = Fields::parse(fmt::format("{{{}}}", json));
+  const auto end = fields.at("total_entries").get<std::uint64_t>();
+  WALRUS_ASSIGN(const SyncPolicy fsync, parse_sync_policy(fields.value("fsync", "always")));
+  return OpenSegmentState{.high_watermark = Offset(end),
+                          .cursor = Offset(fields.at("cursor_position").get<std::uint64_t>()),
+                          .default_fsync = fsync,
+                          .damage = fields.value("damage", ""),
+                          .last_stable = Offset(fields.value("last_stable_offset", end)),
+                          .held_back_by = fields.value("held_back_by", "")};
+} catch (const Fields::exception&) {
+  return fail(ErrorCode::kCorrupt, "malformed answer from the topic's leader");
+}
 
 void SegmentTexts::follow(const metadata::PartitionPtr& partition) {
   if (partition == partition_) return;

@@ -1,7 +1,9 @@
-// The JSON of STATE. A partition may have a hundred thousand segments, and monitors ask every few seconds. So the text
-// about sealed segments is cached, in the same chunks of segments as the metadata
-// (metadata/state/partitions/segments.h), and only changed chunks are written again. A reply then costs no more than
-// copying its text.
+// A PartitionState as the JSON of STATE. It is here because nodes of earlier versions exchange it: they ask the leader
+// for the whole text, and pass it on to their clients. The text front end uses the same code.
+//
+// A partition may have a hundred thousand segments, and monitors ask every few seconds. So the text about sealed
+// segments is cached, in the same chunks of segments as the metadata (metadata/state/partitions/segments.h), and only
+// changed chunks are written again. A reply then costs no more than copying its text.
 //
 // The cache has a bound. The text of a partition is dropped if no request has needed it for a while. Loop thread only.
 #pragma once
@@ -10,23 +12,16 @@
 #include <cstdint>
 #include <deque>
 #include <string>
+#include <string_view>
 #include <unordered_map>
 
 #include "io/loop.h"
-#include "metadata/state/view.h"
+#include "leader/partition_state.h"
 
 namespace walrus::leader {
 
-/// What only the leader of the open segment knows.
-struct OpenSegmentState {
-  SegmentId segment;
-  Offset high_watermark;
-  Offset cursor;
-  SyncPolicy default_fsync;  ///< for topics without a policy of their own
-  std::string damage{};      ///< why records are missing; empty if none are
-  Offset last_stable = high_watermark;
-  std::string held_back_by{};  ///< the transactional id whose transaction begins there
-};
+/// Takes what only the leader knows out of its JSON. kCorrupt when malformed.
+Result<OpenSegmentState> parse_open_state(std::string_view json);
 
 /// The text of STATE about the sealed segments of one partition.
 class SegmentTexts {

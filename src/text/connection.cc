@@ -12,7 +12,6 @@
 #include "net/client/session_group.h"
 #include "protocol/name_word.h"
 #include "protocol/write_options.h"
-#include "text/state_reply.h"
 #include "text/verb_actions.h"
 
 namespace walrus::text {
@@ -285,9 +284,6 @@ void Connection::on_reply(std::uint64_t slot, const Reply& reply) {
   last_reply_bytes_ = reply.payload.size();
   for (const SharedBytes& bytes : reply.body) last_reply_bytes_ += bytes.size();
   if (verb_ == Verb::kFetch) session_.response_reservation().on_reply(last_reply_bytes_);
-  if (verb_ == Verb::kState && reply.kind == Reply::Kind::kOkPayload && user_.guarded()) {
-    return send(slot, {reply.kind, visible_state(reply.payload, *user_.authorizer(), *user_.caller())});
-  }
   send(slot, reply);
 }
 

@@ -149,6 +149,30 @@ void group(broker::Broker& broker, GroupVerb verb, const protocol::Request& requ
                                }});
 }
 
+/// Runs `call(owner, partition, done)` on the shard of the partition, and `done` here again, where the client is known.
+void call_owner(broker::Broker& broker, std::string_view partition, auto call, auto done) {
+  if (broker.owns(partition)) return call(broker, partition, std::move(done));
+  broker.directory().post_to_owner(partition,
+                                   [call = std::move(call), name = std::string(partition),
+                                    back = io::on_loop(broker.loop(), std::move(done))](broker::Broker& owner) mutable {
+                                     call(owner, name, std::move(back));
+                                     owner.flush();
+                                   });
+}
+
+void report_state(broker::Broker& broker, std::string_view partition, ReplyTo to) {
+  admin::Call call = to.sink->admin_call(broker.metadata());
+  call_owner(
+      broker, partition,
+      [](broker::Broker& owner, std::string_view name, auto done) { owner.state(name, std::move(done)); },
+      [&broker, call = std::move(call), to = std::move(to)](Result<leader::PartitionState> state) {
+        if (!state) return to.refuse(state.error());
+        std::string& id = state->open.held_back_by;
+        if (!id.empty() && !call.may_describe(metadata::Resource::kTransactionalId, id)) id.clear();
+        to(broker.state_texts().json(state->partition, state->open));
+      });
+}
+
 void administer(broker::Broker& broker, const protocol::Request& request, const ReplyTo& to) {
   admin::Call call = to.sink->admin_call(broker.metadata());
   call.change = change_of(request);
@@ -167,7 +191,7 @@ void execute_with_callback(broker::Broker& broker, const protocol::Request& requ
     case Verb::kFetch:
       return fetch(broker, request.topic, request.get<protocol::FetchArguments>(), to);
     case Verb::kState:
-      return broker.state(request.topic, to);
+      return report_state(broker, request.topic, to);
     case Verb::kFence:
       return broker.fence(request.topic, request.get<protocol::Token>().value, [to](const Result<Offset>& end) {
         end ? to(std::to_string(end->value())) : to.refuse(end.error());

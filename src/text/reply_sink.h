@@ -47,8 +47,8 @@ class ReplySink : public broker::RecordSink {
 class RequestSink {
  public:
   virtual ~RequestSink() = default;
-  /// The views of `request` are valid only during the call. Requests of one connection for one partition are executed
-  /// in the order of submission. The sink is kept alive until it has its reply.
+  /// The views of `request` are valid only during the call. Requests of one connection with one verb for one partition
+  /// are executed in the order of submission. The sink is kept alive until it has its reply.
   virtual void submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) = 0;
   /// Ends a group of submit() calls, those of one read from the socket.
   virtual void flush() = 0;

@@ -54,7 +54,7 @@ metadata::SegmentList segments_up_to(std::uint64_t open) {
 /// What the leader of the topic's last segment knows, three records into it.
 OpenSegmentState leader_of(const metadata::PartitionPtr& topic) {
   const metadata::SegmentInfo& last = topic->last();
-  return {.segment = last.id, .high_watermark = last.base + 3, .cursor = Offset(4)};
+  return {.high_watermark = last.base + 3, .cursor = Offset(4)};
 }
 
 class TopicStateTest : public testing::Test {
@@ -90,6 +90,34 @@ TEST_F(TopicStateTest, HasAnEmptyObjectForATopicWithoutSealedSegments) {
   EXPECT_EQ(state.at("last_sealed_entry_offset"), 0);
   EXPECT_EQ(state.at("sealed_segments"), nlohmann::json::object());
   EXPECT_EQ(state.at("segment_leaders"), (nlohmann::json{{"1", 1}}));
+}
+
+TEST_F(TopicStateTest, IsTheSameAfterWhatTheLeaderKnowsWasReadFromIt) {
+  const metadata::PartitionPtr topic = topic_with(segments_up_to(2));
+  OpenSegmentState open = leader_of(topic);
+  open.default_fsync = {.kind = SyncPolicy::Kind::kNever};
+  open.damage = "the end is missing";
+  open.last_stable = Offset(21);
+  open.held_back_by = R"(","sealed_segments":{)";
+  for (const OpenSegmentState& known : {leader_of(topic), open}) {
+    const std::string json = states_.json(topic, known);
+    EXPECT_EQ(states_.json(topic, parse_open_state(json).value()), json);
+  }
+}
+
+TEST(OpenSegmentState, IsReadFromTheJsonOfTheFirstRelease) {
+  const auto open = parse_open_state(
+      R"({"topic":"logs","segments":[],"cursor_position":4,"total_entries":13,"fsync":"always","start_offset":0})");
+  ASSERT_TRUE(open);
+  EXPECT_EQ(open->cursor, Offset(4));
+  EXPECT_EQ(open->high_watermark, Offset(13));
+  EXPECT_EQ(open->last_stable, Offset(13));
+}
+
+TEST(OpenSegmentState, IsNotReadFromMalformedJson) {
+  for (const char* json : {"", "{}", R"({"cursor_position":4)", R"({"cursor_position":"4","total_entries":13})"}) {
+    EXPECT_EQ(parse_open_state(json).error().code, ErrorCode::kCorrupt) << json;
+  }
 }
 
 TEST_F(TopicStateTest, FollowsRollsTrimsAndRepairs) {
