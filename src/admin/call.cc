@@ -48,10 +48,6 @@ void Call::audit(std::string_view what, const Status& outcome) const {
   if (caller && !validate_only) write_audit_line(*caller, what, outcome ? "OK" : outcome.error().message());
 }
 
-void Call::audit_outcome(std::string_view outcome) const {
-  if (caller) write_audit_line(*caller, change, outcome);
-}
-
 void audit_refusal(const access::Caller& caller, std::string_view change, const Error& refusal) {
   if (caller.logged_in()) write_audit_line(caller, change, refusal.message());
 }

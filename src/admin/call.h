@@ -36,8 +36,6 @@ struct Call {
   bool may_describe(metadata::Resource resource, std::string_view name) const;
   void audit(const Status& outcome) const { audit(change, outcome); }
   void audit(std::string_view what, const Status& outcome) const;
-  /// With the text of the outcome: "OK", or an error's message.
-  void audit_outcome(std::string_view outcome) const;
 };
 
 /// For a front end that has asked the authorizer itself. Clients without a login are left out: they could fill the

@@ -116,7 +116,7 @@ Result<ReadReply> group_read_reply(protocol::ReadBounds bounds, const cursors::G
 
 void reply_for_group(broker::Broker& broker, std::string_view partition, GroupVerb verb,
                      const protocol::ReadBounds& bounds, const cursors::GroupResponse& response, const ReplyTo& to) {
-  if (verb == GroupVerb::kCommit || verb == GroupVerb::kSeek) return to(std::to_string(response.first.value()));
+  if (verb == GroupVerb::kCommit) return to(std::to_string(response.first.value()));
   if (verb == GroupVerb::kList) return to(cursors::group_list_json(response.groups));
   if (verb != GroupVerb::kRead && verb != GroupVerb::kLease) return to.send({});
   const Result<ReadReply> reply = verb == GroupVerb::kRead
@@ -173,6 +173,24 @@ void report_state(broker::Broker& broker, std::string_view partition, ReplyTo to
       });
 }
 
+/// SEEK and FORGET, which are audited.
+void move_group(broker::Broker& broker, GroupVerb verb, const protocol::Request& request, ReplyTo to) {
+  admin::Call call = to.sink->admin_call(broker.metadata());
+  call.change = change_of(request);
+  const protocol::Position position = request.get<protocol::GroupArguments>().position;
+  call_owner(
+      broker, request.topic,
+      [change = cursors::GroupCall{.verb = verb, .group = std::string(request.name), .offset = Offset(position.value)},
+       position](broker::Broker& owner, std::string_view name, auto done) {
+        owner.group(name, {.call = change, .position = position, .requester = nullptr, .done = std::move(done)});
+      },
+      [call = std::move(call), verb, to = std::move(to)](const Result<cursors::GroupResponse>& response) {
+        call.audit(response ? Status() : fail(response.error()));
+        if (!response) return to.refuse(response.error());
+        to(verb == GroupVerb::kSeek ? std::to_string(response->first.value()) : std::string());
+      });
+}
+
 void administer(broker::Broker& broker, const protocol::Request& request, const ReplyTo& to) {
   admin::Call call = to.sink->admin_call(broker.metadata());
   call.change = change_of(request);
@@ -206,9 +224,9 @@ void execute_with_callback(broker::Broker& broker, const protocol::Request& requ
     case Verb::kCommit:
       return group(broker, GroupVerb::kCommit, request, to);
     case Verb::kSeek:
-      return group(broker, GroupVerb::kSeek, request, to);
+      return move_group(broker, GroupVerb::kSeek, request, to);
     case Verb::kForget:
-      return group(broker, GroupVerb::kForget, request, to);
+      return move_group(broker, GroupVerb::kForget, request, to);
     case Verb::kCursors:
       return group(broker, GroupVerb::kList, request, to);
     case Verb::kQueue:

@@ -6,6 +6,7 @@
 
 #include "broker/broker.h"
 #include "text/reply_sink.h"
+#include "text/verb_actions.h"
 
 namespace walrus::text {
 
@@ -20,9 +21,11 @@ constexpr AdminArea admin_area(protocol::Verb verb) {
   return is(kUsers, kSetUser, kDelUser, kRights, kGrant, kRevoke) ? AdminArea::kUsers : AdminArea::kNone;
 }
 
-/// Whether the request has to be executed by the shard of its partition. The others stay on that of their connection.
+/// Whether the request has to be executed by the shard of its partition. The others stay on that of their connection,
+/// which knows the client.
 constexpr bool needs_owner(protocol::Verb verb) {
-  return verb != protocol::Verb::kProducer && verb != protocol::Verb::kState && admin_area(verb) == AdminArea::kNone;
+  return verb != protocol::Verb::kProducer && verb != protocol::Verb::kState && !moves_group(verb) &&
+         admin_area(verb) == AdminArea::kNone;
 }
 
 /// Any verb but HELLO, AUTH, METRICS and STATS. On the loop of `broker`, whose flush() has to follow.

@@ -81,25 +81,6 @@ class CrossShardSink : public ReplySink, public std::enable_shared_from_this<Cro
   std::vector<SharedBytes> pieces_;
 };
 
-/// Writes the outcome of one request to the audit log on its way to the session.
-class AuditingSink : public ReplySink {
- public:
-  AuditingSink(admin::Call call, std::shared_ptr<ReplySink> origin)
-      : call_(std::move(call)), origin_(std::move(origin)) {}
-
-  void on_reply(std::uint64_t slot, const Reply& reply) override {
-    call_.audit_outcome(reply.kind == Reply::Kind::kError ? reply.payload : "OK");
-    origin_->on_reply(slot, reply);
-  }
-  bool ending() const override { return origin_->ending(); }
-  bool gone() const override { return origin_->gone(); }
-  void flush() override { origin_->flush(); }
-
- private:
-  const admin::Call call_;
-  const std::shared_ptr<ReplySink> origin_;
-};
-
 auto reply_with_json(std::shared_ptr<ReplySink> sink, std::uint64_t slot) {
   return [sink = std::move(sink), slot](const Result<std::string>& json) {
     json ? sink->on_reply(slot, {.kind = Reply::Kind::kOkPayload, .payload = *json})
@@ -139,9 +120,13 @@ Router::Router(std::uint32_t shard, const broker::ShardDirectory& directory, Met
       crossings_(directory.shards.size()) {}
 
 void Router::submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) {
-  const bool is_plain = request.verb != protocol::Verb::kMetrics && request.verb != protocol::Verb::kStats &&
-                        !needs_bucket(request.verb) && !moves_group(request.verb);
-  is_plain ? route(request, sink, slot) : submit_administrative(request, sink, slot);
+  if (request.verb == protocol::Verb::kMetrics || request.verb == protocol::Verb::kStats ||
+      needs_bucket(request.verb)) {
+    return submit_administrative(request, sink, slot);
+  }
+  const std::uint32_t owner = needs_owner(request.verb) ? directory_.shard_of(request.topic) : shard_;
+  owner == shard_ ? execute(*directory_.shards[shard_].service, request, sink, slot)
+                  : cross(owner, request, sink, slot);
 }
 
 void Router::submit_administrative(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink,
@@ -153,16 +138,7 @@ void Router::submit_administrative(const protocol::Request& request, const std::
                                  : reply_with_json(sink, slot)(fail(ErrorCode::kUnsupported, "STATS"));
   }
   call.change = change_of(request);
-  if (needs_bucket(request.verb)) {
-    return call_bucket(restorer_, checkpointer_, call, request, reply_with_json(sink, slot));
-  }
-  route(request, std::make_shared<AuditingSink>(std::move(call), sink), slot);
-}
-
-void Router::route(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) {
-  const std::uint32_t owner = needs_owner(request.verb) ? directory_.shard_of(request.topic) : shard_;
-  owner == shard_ ? execute(*directory_.shards[shard_].service, request, sink, slot)
-                  : cross(owner, request, sink, slot);
+  call_bucket(restorer_, checkpointer_, call, request, reply_with_json(sink, slot));
 }
 
 void Router::flush() {

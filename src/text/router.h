@@ -51,7 +51,6 @@ class Router : public RequestSink {
   /// Not inlined: every PUT and GET would pay for its stack frame.
   [[gnu::noinline]] void submit_administrative(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink,
                                                std::uint64_t slot);
-  void route(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot);
   void cross(std::uint32_t shard, const protocol::Request& request, const std::shared_ptr<ReplySink>& sink,
              std::uint64_t slot);
 

@@ -115,6 +115,15 @@ class Access(ApiCase):
                           ("ann", "DELETE /v1/topics/t", False)])
         self.assertNotIn("secret", text + self.log(self.root.node))
 
+    def test_seek_and_forget_of_the_text_protocol_are_audited_once(self):
+        for request in ("SEEK t g latest", "SEEK t g 5", "FORGET t g"):
+            self.try_cli(self.root.node, stdin=request + "\n")
+        text = until(lambda: "FORGET" in (written := (self.folder / "audit").read_text()) and written, "the last one is logged")
+        entries = [json.loads(line[line.index("{"):]) for line in text.splitlines() if " t g" in line]
+        self.assertEqual([(entry["user"], entry["change"], entry["outcome"]) for entry in entries],
+                         [("root", "SEEK t g latest", "OK"), ("root", "SEEK t g 5", "offset out of range: the topic ends at 0"),
+                          ("root", "FORGET t g", "OK")])
+
 
 class Tls(ApiCase):
     def test_https_with_a_password_or_a_certificate(self):

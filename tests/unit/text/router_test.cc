@@ -104,6 +104,30 @@ TEST_F(RouterTest, GetsTheRecordsOfAllPartitionsAndIsEmptyWhenAllAre) {
   EXPECT_EQ(client_->replies().back(), "OK late");
 }
 
+TEST_F(RouterTest, AnswersSeekStateAndForgetForTheTopicsOfAllShards) {
+  std::set<std::uint32_t> owners;
+  for (int i = 0; i < 12; ++i) {
+    const std::string topic = "topic-" + std::to_string(i);
+    owners.insert(directory_.shard_of(topic));
+    const auto ask = [&](Verb verb, std::string_view payload = {}) {
+      protocol::Request request{.verb = verb, .topic = topic, .payload = payload};
+      if (verb == Verb::kSeek || verb == Verb::kForget) request.name = "readers";
+      if (verb == Verb::kSeek)
+        request.arguments = protocol::GroupArguments{.position = {.kind = protocol::Position::Kind::kLatest}};
+      router_->submit(request, client_, next_slot_);
+      settle();
+      return client_->answers[next_slot_++];
+    };
+    EXPECT_EQ(ask(Verb::kState), "ERR topic not found");
+    ask(Verb::kRegister);
+    ask(Verb::kPut, "x");
+    EXPECT_EQ(ask(Verb::kSeek), "OK 1");
+    EXPECT_TRUE(ask(Verb::kState).contains(R"("total_entries":1,)"));
+    EXPECT_EQ(ask(Verb::kForget), "OK");
+  }
+  EXPECT_EQ(owners.size(), shards_.size());
+}
+
 TEST_F(RouterTest, AnswersMetricsFromTheNode) {
   submit(Verb::kMetrics, "");
   EXPECT_EQ(client_->replies(), Replies{"OK {}"});
