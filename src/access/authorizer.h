@@ -52,9 +52,6 @@ class Authorizer {
 
   /// metadata::kAny: every topic.
   bool may_see_topic(Caller& caller, std::string_view name) const;
-  Status check_sees_cluster(Caller& caller) const {
-    return check(caller, metadata::Operation::kDescribe, metadata::Resource::kCluster);
-  }
   bool knows_topic(std::string_view name) const { return metadata_.view()->find_partition(name) != nullptr; }
   /// The client may do nothing before it has logged in, or logged in again.
   bool needs_authentication(const Caller& caller) const;
