@@ -56,8 +56,8 @@ struct QueueFailure {
   std::uint32_t attempts = 0;  ///< so far
   std::int64_t due_ms = 0;     ///< earliest redelivery, in milliseconds since 1970
   bool rejected = false;       ///< it is a dead letter, whatever its attempts
-  /// The attempt was not the last by the limit of its time, so it may have failed with another record. Even under a
-  /// lower limit the record gets one more, alone. Not stored before kQueueUsersLevel.
+  /// The attempt was not the last by the limit of its time, and may have failed with another record: a lone attempt
+  /// does not set this. Even under a lower limit the record gets one more, alone. Not stored before kQueueUsersLevel.
   bool before_last = false;
   friend bool operator==(const QueueFailure&, const QueueFailure&) = default;
 };
