@@ -11,6 +11,10 @@ add_executable(walrus-chaos main.cc)
 target_link_libraries(walrus-chaos PRIVATE walrus_chaos CLI11::CLI11)
 walrus_compile_as(walrus-chaos test)
 
+add_executable(walrus-nemesis nemesis_main.cc)
+target_link_libraries(walrus-nemesis PRIVATE walrus_chaos CLI11::CLI11)
+walrus_compile_as(walrus-nemesis test)
+
 add_executable(walrus-failover failover_main.cc)
 target_link_libraries(walrus-failover PRIVATE walrus_chaos CLI11::CLI11)
 walrus_compile_as(walrus-failover test)

@@ -132,6 +132,7 @@ void FaultProxy::accept_one() {
   set_option(caller, IPPROTO_TCP, TCP_NODELAY, 1);
   set_option(target, IPPROTO_TCP, TCP_NODELAY, 1);
   links_.push_back(std::make_unique<Link>(caller, target));
+  links_.back()->caller_ = options_.caller;
 }
 
 void FaultProxy::run() {
@@ -193,7 +194,11 @@ void FaultProxy::serve(Link& link, short caller_events, short target_events) {
       link.over_ = true;
       ++resets_;
     }
-    pipe.push(std::move(piece), rule.delay);
+    std::chrono::microseconds delay = rule.delay;
+    if (rule.late > 0 && chance(random_) < rule.late) {
+      delay += std::chrono::duration_cast<std::chrono::microseconds>(rule.max_lateness * chance(random_));
+    }
+    pipe.push(std::move(piece), delay);
   };
   carry(link.up_, link.caller_socket_, caller_events, true);
   carry(link.down_, link.target_socket_, target_events, false);

@@ -1,8 +1,8 @@
-// Stands in front of one node's internal port and executes the LinkRules: the other nodes are told this address in
-// place of the node's own.
+// Stands in front of a port of one node and executes the LinkRules: the other nodes, or clients, are told this address
+// in place of the node's own.
 //
-// Who calls is read from the hello, the first frame of each connection, which is passed on as it is. From then on the
-// bytes of either direction are subject to the rule of their directed link.
+// On the internal port, who calls is read from the hello, the first frame of each connection, which is passed on as it
+// is. From then on the bytes of either direction are subject to the rule of their directed link.
 //
 // One thread of its own per proxy, ended by the destructor. reset_connections() from any thread. Throws
 // std::system_error when it cannot listen.
@@ -27,6 +27,7 @@ struct FaultProxyOptions {
   std::string listen_host;  ///< an address of the loopback network
   std::uint16_t port = 0;   ///< at listen_host, and of the node at 127.0.0.1
   std::uint64_t seed = 0;
+  std::uint64_t caller = 0;  ///< of all connections; 0: each begins with a hello
 };
 
 class FaultProxy {

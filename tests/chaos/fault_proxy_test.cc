@@ -136,6 +136,22 @@ TEST_F(Proxied, ADelayedLinkIsLate) {
   EXPECT_GE(std::chrono::steady_clock::now() - started, 200ms);
 }
 
+TEST_F(Proxied, ClientsSayNoHelloAndSomeOfTheirResponsesAreLate) {
+  const FaultProxy proxy({.node = kTarget, .listen_host = "127.0.1.3", .port = port_, .seed = 1, .caller = kClients},
+                         rules_);
+  rules_.set(kTarget, kClients, {.late = 1, .max_lateness = 1'000h});
+  const int client = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+  const sockaddr_in address = at("127.0.1.3", port_);
+  ASSERT_EQ(::connect(client, reinterpret_cast<const sockaddr*>(&address), sizeof address), 0);
+  const int there = ::accept(listener_, nullptr, nullptr);
+  say(client, "request");
+  EXPECT_EQ(hear(there, 7), "request");
+  say(there, "response");
+  EXPECT_EQ(hear(client, 8, 100ms), "");
+  ::close(client);
+  ::close(there);
+}
+
 TEST_F(Proxied, AResetEndsBothSides) {
   proxy_.reset_connections(kCaller);
   EXPECT_EQ(hear(caller_, 1), "<end>");

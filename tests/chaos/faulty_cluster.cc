@@ -27,6 +27,14 @@ FaultyCluster::Member& FaultyCluster::create(std::uint64_t id) {
   flags = options_.flags;
   member.kafka_port = test::free_port();
   flags.insert(flags.end(), {"--raft-advertise-host", host, "--kafka-port", std::to_string(member.kafka_port)});
+  if (options_.kafka_responses) {
+    client_rules_.set(id, kClients, *options_.kafka_responses);
+    member.kafka_proxy = std::make_unique<FaultProxy>(
+        FaultProxyOptions{
+            .node = id, .listen_host = host, .port = member.kafka_port, .seed = options_.seed + id, .caller = kClients},
+        client_rules_);
+    flags.insert(flags.end(), {"--kafka-advertise", host});
+  }
   for (const auto& [other, _] : members_) {
     if (other != id && member.node->options().join.empty()) member.node->options().join = proxy(other).address();
   }
@@ -43,7 +51,8 @@ void FaultyCluster::publish_ports() {
 std::string FaultyCluster::kafka_servers() const {
   std::string servers;
   for (const auto& [id, member] : members_) {
-    servers += (servers.empty() ? "127.0.0.1:" : ",127.0.0.1:") + std::to_string(member.kafka_port);
+    if (!servers.empty()) servers += ',';
+    servers += member.kafka_proxy ? member.kafka_proxy->address() : "127.0.0.1:" + std::to_string(member.kafka_port);
   }
   return servers;
 }

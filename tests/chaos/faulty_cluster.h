@@ -1,5 +1,6 @@
 // Real nodes whose internal ports are reached through fault proxies only: node N advertises 127.0.1.N, where its proxy
-// listens, and itself listens on 127.0.0.1. Clients go to the nodes directly.
+// listens, and itself listens on 127.0.0.1. Clients go to the nodes directly, unless Kafka clients are to get slow
+// responses: then the Kafka port has such a proxy, too.
 //
 // Nodes can be killed, paused, stopped, wiped, filled up, added and taken out. One thread (children die with it);
 // throws as the harness does.
@@ -9,6 +10,7 @@
 #include <filesystem>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,7 +24,8 @@ struct FaultyClusterOptions {
   std::filesystem::path folder;
   std::size_t nodes = 5;
   std::uint64_t seed = 1;
-  std::vector<std::string> flags;  ///< of every node
+  std::vector<std::string> flags;                ///< of every node
+  std::optional<LinkRule> kafka_responses = {};  ///< holds for the whole run
 };
 
 class FaultyCluster {
@@ -40,6 +43,8 @@ class FaultyCluster {
   const Ports& ports() const { return ports_; }
   /// Of the present nodes, as bootstrap.servers has them.
   std::string kafka_servers() const;
+  /// At 127.0.0.1, without a proxy.
+  std::uint16_t kafka_port(std::uint64_t id) const { return members_.at(id).kafka_port; }
 
   bool paused(std::uint64_t id) const { return members_.at(id).paused; }
   /// Ended although nobody has asked it to.
@@ -63,6 +68,7 @@ class FaultyCluster {
   struct Member {
     std::unique_ptr<test::Node> node;
     std::unique_ptr<FaultProxy> proxy;
+    std::unique_ptr<FaultProxy> kafka_proxy;
     std::uint16_t kafka_port = 0;
     bool paused = false;
     bool wanted = false;  // should be running
@@ -72,6 +78,7 @@ class FaultyCluster {
 
   const FaultyClusterOptions options_;
   LinkRules rules_;
+  LinkRules client_rules_;
   Ports ports_;
   std::map<std::uint64_t, Member> members_;
   std::uint64_t next_id_ = 1;

@@ -10,9 +10,14 @@
 
 namespace walrus::chaos {
 
+/// Stands for all clients, where a link has the id of a node.
+inline constexpr std::uint64_t kClients = ~std::uint64_t{0};
+
 /// The fate of bytes on their way from one node to another, whichever of the two opened the connection.
 struct LinkRule {
   std::chrono::microseconds delay{0};
+  double late = 0;  ///< chance per piece read that it is delayed further, by up to max_lateness
+  std::chrono::microseconds max_lateness{0};
   bool stalled = false;    ///< bytes wait and go on when it is over, as TCP does across a cut of the network
   bool swallowed = false;  ///< bytes vanish; what comes after them is out of step
   bool half_open = false;  ///< new connections are accepted and lead nowhere

@@ -81,6 +81,7 @@ void Nemesis::heal() {
 void Nemesis::begin_one() {
   static const std::vector<Kind> kinds = {
       {"kill", 6, &Nemesis::kill},
+      {"kill-all", 2, &Nemesis::kill_all},
       {"pause", 5, &Nemesis::pause},
       {"restart", 3, &Nemesis::restart},
       {"restart-all", 1, &Nemesis::restart_all},
@@ -100,6 +101,7 @@ void Nemesis::begin_one() {
   std::vector<const Kind*> possible;
   for (const Kind& kind : kinds) {
     if (!options_.kinds.empty() && !options_.kinds.contains(kind.name)) continue;
+    if (kind.begin == &Nemesis::kill_all && !options_.outages) continue;
     possible.insert(possible.end(), static_cast<std::size_t>(kind.weight), &kind);
   }
   if (possible.empty()) return;
@@ -150,6 +152,18 @@ bool Nemesis::kill() {
   tell(fmt::format("kill -9 node {}, back in {} ms", *node, down.count()));
   cluster_.kill_hard(*node);
   hold("kill", *node, down, [this, id = *node] { cluster_.start(id); });
+  return true;
+}
+
+/// Those that another fault keeps busy are down or paused already.
+bool Nemesis::kill_all() {
+  if (!free_node()) return false;
+  while (const auto node = free_node()) {
+    const auto down = between(0ms, 4s);
+    tell(fmt::format("kill -9 of all: node {}, back in {} ms", *node, down.count()));
+    cluster_.kill_hard(*node);
+    hold("kill-all", *node, down, [this, id = *node] { cluster_.start(id); });
+  }
   return true;
 }
 

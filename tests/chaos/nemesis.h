@@ -25,6 +25,7 @@ struct NemesisOptions {
   std::size_t least_nodes = 5;  ///< no removal below
   std::size_t max_nodes = 7;    ///< no addition above
   bool verbose = false;
+  bool outages = false;         ///< all nodes may be killed at once
   std::set<std::string> kinds;  ///< only these; empty: all that can be had
   std::vector<std::string> topics;
   std::map<std::uint64_t, std::filesystem::path> small_disks;  ///< nodes whose disk can be filled up
@@ -60,6 +61,7 @@ class Nemesis {
   };
 
   bool kill();
+  bool kill_all();
   bool pause();
   bool restart();
   bool restart_all();
