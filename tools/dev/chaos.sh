@@ -1,18 +1,25 @@
 # shellcheck shell=bash
-# ./dev chaos [--minutes N] [args…]: real nodes under real faults (walrus-chaos --help); for one minute by default. Data is
-# beside the build (a disk, not a tmpfs), and is kept after a failure.
+# ./dev chaos [--minutes N]: real nodes under real faults, twice for one minute by default: with the clients of walrus-chaos, and
+# with applications of Kafka's current clients (tests/histories/README.md). With other arguments only the first runs
+# (walrus-chaos --help), and with --histories only the second. Data is beside the build (a disk, not a tmpfs), and is kept after
+# a failure.
+
+chaos_histories() {
+  build dev walrusd walrus-nemesis
+  PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/harness:$ROOT/tests/differential" python3 -B "$ROOT/tests/histories/run.py" \
+    --directory "$BUILD_ROOT/ecosystem" --nemesis "$(program dev walrus-nemesis)" "$@"
+}
 
 dev_chaos() {
-  build dev walrusd walrus-cli walrus-chaos
-  local program arguments=()
-  program=$(program dev walrus-chaos)
+  local only_histories=0 length=() arguments=()
   while [ $# -gt 0 ]; do
     case $1 in
       --minutes)
         [ $# -gt 1 ] || fail "--minutes needs a number"
-        arguments+=(--seconds $(($2 * 60)))
+        length=(--seconds $(($2 * 60)))
         shift
         ;;
+      --histories) only_histories=1 ;;
       --exercises)
         shift
         "$ROOT/dev" failover --how all --trials 1 "$@"
@@ -22,5 +29,11 @@ dev_chaos() {
     esac
     shift
   done
-  "$program" --folder "$BUILD_ROOT" "${arguments[@]}"
+  if [ $only_histories -eq 1 ]; then
+    chaos_histories "${length[@]}" "${arguments[@]}"
+    return
+  fi
+  build dev walrusd walrus-cli walrus-chaos
+  "$(program dev walrus-chaos)" --folder "$BUILD_ROOT" "${length[@]}" "${arguments[@]}" || return
+  [ ${#arguments[@]} -gt 0 ] || chaos_histories "${length[@]}" --may-skip-all
 }
