@@ -102,7 +102,7 @@ void PartitionProducers::read_partition(const metadata::PartitionPtr& partition,
       table_ = std::move(*table);
       count_kafka_producers();
       loaded_();
-    } else {
+    } else if (!std::exchange(warned_, true)) {
       log::warn("topic {}: the last batches of its producers cannot be read: {}", name, table.error().message());
     }
   };

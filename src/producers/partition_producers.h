@@ -71,6 +71,7 @@ class PartitionProducers {
   std::size_t kafka_producers_ = 0;     // as counted last
   std::function<void()> loaded_ = [] {};
   bool reading_ = false;
+  bool warned_ = false;  // each retry of a producer begins another read
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -6,6 +6,7 @@
 #include <random>
 #include <set>
 
+#include "base/log.h"
 #include "io/sim/sim_loop.h"
 #include "peer.pb.h"
 #include "producers/kafka_producer_ids.h"
@@ -200,6 +201,24 @@ TEST_F(KafkaProducersOfALeader, HaveAFewPlacesWhenOtherTopicsFillTheShard) {
   EXPECT_EQ(write(1000), error_text(ErrorCode::kTooManyProducers));
   topic_.reset();
   EXPECT_EQ(handover_.kafka_producers(), limits::kMaxShardKafkaProducers) << "the topic has left";
+}
+
+TEST_F(KafkaProducersOfALeader, ThatCannotBeReadAreLoggedOnce) {
+  int reads = 0;
+  topic_ = std::make_unique<PartitionProducers>(loop_, reader_, handover_, metadata_, id_, Offset(1),
+                                                [&reads](Offset, storage::BatchesDone done) {
+                                                  ++reads;
+                                                  done(fail(ErrorCode::kUnavailable));
+                                                });
+  int lines = 0;
+  log::redirect([&lines](log::Level, std::string_view line) { lines += line.contains("cannot be read") ? 1 : 0; });
+  for (int retry = 0; retry < 10; ++retry) {
+    EXPECT_EQ(write(1), error_text(ErrorCode::kUnavailable));
+    world_.run_for(100ms);
+  }
+  log::redirect(nullptr);
+  EXPECT_EQ(reads, 10);
+  EXPECT_EQ(lines, 1);
 }
 
 TEST(KafkaProducerIds, AreUniqueAcrossShardsAndNodes) {
