@@ -20,6 +20,7 @@ class SimBucket : public Backend {
   io::Duration latency = std::chrono::milliseconds(10);
   double fault_rate = 0;
   bool down = false;
+  std::string fault_detail = "simulated fault";
   std::function<bool(const Request&)> refuses;  ///< it is down for these
 
   Result<Response> execute(const Request& request) override {
@@ -54,7 +55,7 @@ class SimBucket : public Backend {
 
     Result<Response> respond(const Request& request) {
       io::Random& random = world_.random();
-      const auto failure = fail(ErrorCode::kUnavailable, "simulated fault");
+      const auto failure = fail(ErrorCode::kUnavailable, bucket_.fault_detail);
       if (bucket_.down || (bucket_.refuses && bucket_.refuses(request))) return failure;
       if (!random.chance(bucket_.fault_rate)) return bucket_.execute(request);
       if (random.chance(0.5)) {

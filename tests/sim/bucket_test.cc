@@ -149,6 +149,18 @@ TEST(SimulatedBucket, ATopicThatIsDeletedWhileItsUploaderDiesLeavesOnlyForeignOb
   EXPECT_EQ(count_objects(site, "/data/"), 1U);
 }
 
+TEST(SimulatedBucket, AFailedUploadHasAReasonAlsoIfItsErrorHasNoDetail) {
+  BucketSite site(6, 1, 1h);
+  site.order("REGISTER t segment_entries=1");
+  site.await_checkpoint();
+  site.bucket.fault_detail.clear();
+  site.bucket.refuses = [](const object_store::Request& request) { return request.key.contains("/data/"); };
+  site.fill("t", 2);
+  site.until([&] { return metadata::bucket_error(*site.view()).contains("upload of shard"); }, "the error shows");
+  EXPECT_THAT(metadata::bucket_error(*site.view()),
+              ::testing::EndsWith("segment 0: " + std::string(error_text(ErrorCode::kUnavailable))));
+}
+
 TEST(SimulatedBucket, NoWriteWaitsForABucketThatIsDownOrSlow) {
   BucketSite site(6, 1);
   site.order("REGISTER t segment_entries=1 local.retention.ms=0");

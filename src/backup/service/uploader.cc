@@ -132,8 +132,9 @@ io::Flow<Status> Uploader::upload(storage::SegmentKey key) {
   SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key));
   Status uploaded = co_await upload.run();
   if (!uploaded) {
-    uploaded.error().detail =
-        fmt::format("partition {} segment {}: {}", key.partition, key.segment, uploaded.error().detail);
+    Error& error = uploaded.error();
+    error.detail = fmt::format("partition {} segment {}: {}", key.partition, key.segment,
+                               error.detail.empty() ? error.message() : error.detail);
   }
   co_return uploaded;
 }
