@@ -1,8 +1,12 @@
 """Share groups beside the workers of other protocols, and the groups of Kafka 4 when nodes stop."""
 
 import json
+import signal
 import urllib.request
 
+from confluent_kafka import Consumer, TopicPartition
+
+from connection import CLOSED
 from kafka_versions import VersionsCase
 from nodes import Client, until
 
@@ -145,6 +149,43 @@ class Groups(VersionsCase):
         nodes.remove(coordinator)
         _, later = self.join(nodes, MemberEpoch=joined["MemberEpoch"], SubscribedTopicRegex=None, SubscribedTopicNames=[])
         self.assertEqual(later | {"HeartbeatIntervalMs": 0}, joined | {"HeartbeatIntervalMs": 0})
+
+    def commit_second_of_two(self, nodes):
+        """For the group `audit`. Returns its coordinator."""
+        text = Client(nodes)
+        for request in ("REGISTER jobs", "PUT jobs 0", "PUT jobs 1"):
+            text.ask(request)
+        clients = {node: self.client(node.kafka_port) for node in nodes}
+        commit = {"GroupId": "audit", "Topics": [{"Name": "jobs", "Partitions": [{"CommittedOffset": 1}]}]}
+
+        def accepts(node):
+            return clients[node].ask("OffsetCommit", 9, commit)["Topics"][0]["Partitions"][0]["ErrorCode"] == 0
+        return until(lambda: next(filter(accepts, nodes), None), "a commit")
+
+    def test_each_node_tells_the_offsets_of_a_group(self):
+        nodes = self.start_cluster(3)
+        self.commit_second_of_two(nodes)
+        for node in nodes:
+            asked = {"GroupId": "audit", "Topics": [{"Name": "jobs", "PartitionIndexes": [0]}], "RequireStable": True}
+            response = until(lambda: (told := self.client(node.kafka_port).ask("OffsetFetch", 7, asked)) != CLOSED and told, "a response")
+            self.assertEqual(response["ErrorCode"], 0)
+            self.assertEqual(response["Topics"][0]["Partitions"][0]["CommittedOffset"], 1)
+
+    def test_librdkafka_reads_a_partition_that_it_got_while_its_coordinator_had_no_majority(self):
+        nodes = self.start_cluster(3)
+        coordinator = self.commit_second_of_two(nodes)
+        nodes.remove(coordinator)
+        consumer = Consumer({"bootstrap.servers": f"127.0.0.1:{coordinator.kafka_port}", "group.id": "audit", "log_level": 0,
+                             "enable.auto.commit": False})
+        self.addCleanup(consumer.close)
+        self.assertEqual(consumer.committed([TopicPartition("jobs", 0)], 60)[0].offset, 1)
+        for node in nodes:
+            self.freeze(node)
+        consumer.assign([TopicPartition("jobs", 0)])
+        until(lambda: consumer.poll(0) is not None or "cannot know the offsets" in self.log(coordinator), "OffsetFetch fails")
+        for node in nodes:
+            node.process.send_signal(signal.SIGCONT)
+        self.assertEqual(until(lambda: consumer.poll(0), "a record").value(), b"1")
 
     def test_patterns_and_dead_letters_need_the_acls_of_their_topics(self):
         node = self.start_secured()

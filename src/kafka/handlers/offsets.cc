@@ -10,6 +10,7 @@
 #include "consumer_groups/coordinator.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/steps.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -252,29 +253,44 @@ void handle_txn_offset_commit(const Context& context, const Caller& caller, cons
   commit_offsets<TxnOffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
 }
 
+/// No client is told NOT_COORDINATOR: librdkafka would not ask again, and never read the partitions that it was
+/// assigned. Any node that has caught up knows the offsets. One that cannot closes the connection, and all clients
+/// retry.
 void handle_offset_fetch(const Context& context, const Caller& caller, Owned<OffsetFetchRequest> request,
                          Responder responder) {
+  struct Pending {
+    OffsetFetchResponse response;
+    Status caught_up;
+  };
   const std::int16_t version = responder.version();
   const bool many = version >= OffsetFetchRequest::kManySince;
-  auto fetch = [&context, request, version, many](const Caller& requester, OffsetFetchResponse& response, std::size_t i,
-                                                  Steps& steps) {
+  const auto pending = std::make_shared<Pending>();
+  pending->response.groups.resize(request->groups.size());
+  auto fetch = [&context, caller, request, version, many, pending](std::size_t i, Steps& steps) {
     const OffsetFetchRequest::Group& group_request = many ? request->groups[i] : request->only;
-    OffsetFetchResponse::Group& group_response = many ? response.groups[i] : response.only;
+    OffsetFetchResponse::Group& group_response = many ? pending->response.groups[i] : pending->response.only;
     group_response.name = group_request.name;
-    group_response.error = group_error(requester, Operation::kDescribe, group_request.name);
-    if (group_response.error != KafkaError::kNone) {
-      return fetch_offsets(requester, *context.metadata.view(), group_request, version, group_response);
+    group_response.error = group_error(caller, Operation::kDescribe, group_request.name);
+    if (group_response.error != KafkaError::kNone || !pending->caught_up) {
+      return fetch_offsets(caller, *context.metadata.view(), group_request, version, group_response);
     }
-    auto done =
-        io::on_loop(context.loop, [&requester, &group_request, version, &group_response, stable = request->stable,
-                                   end = steps.call()](GroupError error, const metadata::ViewPtr& view) {
-          // Java consumers before 3.9 give up at COORDINATOR_NOT_AVAILABLE here.
-          group_response.error =
-              code_of(error == GroupError::kCoordinatorNotAvailable ? GroupError::kNotCoordinator : error);
-          fetch_offsets(requester, *view, group_request, version, group_response);
-          if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(*view, group_response);
-          end();
-        });
+    auto fill = [&caller, &group_request, version, &group_response, stable = request->stable,
+                 end = steps.call()](const metadata::View& view) {
+      fetch_offsets(caller, view, group_request, version, group_response);
+      if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(view, group_response);
+      end();
+    };
+    auto done = io::on_loop(context.loop, [&context, &group_response, &caught_up = pending->caught_up, fill](
+                                              GroupError error, const metadata::ViewPtr& view) {
+      if (error != GroupError::kNotCoordinator && error != GroupError::kCoordinatorNotAvailable) {
+        group_response.error = code_of(error);
+        return fill(*view);
+      }
+      context.metadata.barrier([&context, &caught_up, fill](const Status& status) {
+        if (!status) caught_up = status;
+        fill(*context.metadata.view());
+      });
+    });
     inspect_group(
         context, group_response.name,
         [&group_request, done = std::move(done)](GroupError error, const consumer_groups::Membership* members,
@@ -283,10 +299,11 @@ void handle_offset_fetch(const Context& context, const Caller& caller, Owned<Off
         },
         request->stable);
   };
-  OffsetFetchResponse outline;
-  outline.groups.resize(request->groups.size());
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), many ? request->groups.size() : 1,
-                   Concurrency::kChanges, std::move(fetch));
+  Steps::run(context.loop, caller.connection, many ? request->groups.size() : 1, Concurrency::kChanges,
+             std::move(fetch), [pending, responder = std::move(responder)]() mutable {
+               if (pending->caught_up) return responder.send(pending->response);
+               responder.close_connection({ErrorCode::kUnavailable, "this node cannot know the offsets of groups now"});
+             });
 }
 
 void handle_offset_delete(const Context& context, const Caller& caller, const OffsetDeleteRequest& request,
