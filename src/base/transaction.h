@@ -42,7 +42,7 @@ using AbortedRanges = std::vector<AbortedRange>;
 struct TransactionTicket {
   std::uint64_t serial = 0;     ///< of the transaction; 0: the batch belongs to none
   std::uint64_t version = 0;    ///< metadata of this version list the partition in the transaction
-  bool starts_at_zero = false;  ///< protocol v2: the transaction's first batch has the sequence 0
+  bool starts_at_zero = false;  ///< a producer that the leader does not know begins with the sequence 0
 
   explicit operator bool() const { return serial != 0; }
 };

@@ -2,9 +2,10 @@
 // connections do not wait. The connection's limit of requests in flight bounds it. Loop thread only.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <list>
-#include <set>
+#include <map>
 #include <utility>
 
 #include "base/ids.h"
@@ -35,12 +36,12 @@ class ProduceOrder {
     running_ = false;
   }
 
-  /// To be called for each transactional batch. True if the producer's first batch for the partition came a moment ago
+  /// To be called for each batch of a producer. True if the producer's first batch for the partition came a moment ago
   /// and is not written. A leader that does not know the producer would take this one for the first.
-  bool awaits_first(PartitionId partition, std::int32_t sequence, io::TimePoint now) {
+  bool awaits_first(PartitionId partition, std::int64_t producer, std::int32_t sequence, io::TimePoint now) {
     if (now >= unwritten_until_) unwritten_.clear();  // they were sent again on another connection
-    if (sequence != 0) return unwritten_.contains(partition);
-    unwritten_.insert(partition);
+    if (sequence != 0) return unwritten_.contains(partition) && unwritten_.at(partition) == producer;
+    unwritten_[partition] = producer;
     unwritten_until_ = now + kPipelineTime;
     return false;
   }
@@ -50,7 +51,7 @@ class ProduceOrder {
   /// By then a client has heard that its batch was refused, and sends no later one.
   static constexpr auto kPipelineTime = std::chrono::seconds(30);
 
-  std::set<PartitionId> unwritten_;
+  std::map<PartitionId, std::int64_t> unwritten_;  // whose first batch
   io::TimePoint unwritten_until_{};
   std::list<Turn> waiting_;
   bool busy_ = false;

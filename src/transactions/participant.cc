@@ -144,8 +144,13 @@ void Participant::report(const ListedTransaction& transaction, const producers::
 
 Status Participant::check(const ProducerStamp& stamp, const TransactionTicket& ticket) const {
   producers::ProducerTable& table = *producers_.table();
+  const auto in_sequence = [&]() -> Status {
+    const bool overtakes =
+        ticket.starts_at_zero && stamp.sequence != 0 && !table.knows(stamp.id) && !table.transactions().open(stamp.id);
+    return overtakes ? fail(ErrorCode::kOutOfSequence, "0 is the next") : Status();
+  };
   if (!ticket) {
-    if (!first_unstable_ || !table.transactions().open(stamp.id)) return {};
+    if (!first_unstable_ || !table.transactions().open(stamp.id)) return in_sequence();
     return fail(ErrorCode::kInvalidTransactionState,
                 "the producer has an open transaction, and the batch is not part of it");
   }
@@ -158,10 +163,7 @@ Status Participant::check(const ProducerStamp& stamp, const TransactionTicket& t
     if (planted(PlantedBug::kLateBatchIsAppended)) return {};
     return fail(ErrorCode::kInvalidTransactionState, "the transaction has ended");
   }
-  if (ticket.starts_at_zero && stamp.sequence != 0 && !table.knows(stamp.id) && !table.transactions().open(stamp.id)) {
-    return fail(ErrorCode::kOutOfSequence, "0 is the next");
-  }
-  return {};
+  return in_sequence();
 }
 
 void Participant::note(ProducerId producer, Offset first) {

@@ -6,11 +6,12 @@ import time
 from kafka.protocol.admin import AlterConfigsRequest
 from kafka.protocol.fetch import FetchRequest
 
+from batches import make_batch
 from kafka_port import EARLIEST, LATEST, DeleteRecords, InitProducerId, batch
 from node_case import NodeCase
 from nodes import Client, until
 
-OFFSET_OUT_OF_RANGE, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION = 1, 19, 44
+OFFSET_OUT_OF_RANGE, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OUT_OF_ORDER_SEQUENCE_NUMBER = 1, 19, 44, 45
 
 
 class OneNode(NodeCase):
@@ -48,6 +49,17 @@ class OneNode(NodeCase):
                 self.client.begin_produce("logs", records)
             self.assertEqual([self.client.end_produce() for _ in range(100)][-1], (0, others + 100))
         self.assertEqual(self.client.produce("logs", mine), (0, 0))
+
+    def test_the_second_batch_of_a_producer_does_not_overtake_a_first_one_that_was_refused(self):
+        def produce(producer, sequence, acks):
+            records = make_batch({"times": [0], "sequence": sequence}, int(time.time() * 1000), producer)
+            return self.client.produce("logs", records, acks=acks)
+        self.client.create("logs", 1, 3, [("min.insync.replicas", "2")])  # so only acks=1 gets through
+        new, forgotten = (self.client.call(InitProducerId(None, 60000)).id for _ in range(2))
+        self.assertEqual(produce(new, 0, acks=-1)[0], NOT_ENOUGH_REPLICAS)
+        self.assertEqual(produce(new, 1, acks=1)[0], OUT_OF_ORDER_SEQUENCE_NUMBER)
+        self.assertEqual(produce(forgotten, 7, acks=1), (0, 0))
+        self.assertEqual([produce(new, sequence, acks=1) for sequence in (0, 1)], [(0, 1), (0, 2)])
 
     def test_one_copy_is_not_called_two(self):
         self.assertEqual(self.client.create("logs", 2, 3), 0)

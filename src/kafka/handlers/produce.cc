@@ -131,6 +131,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     std::optional<storage::CheckedBatch> batch = {};  // none: not checked yet, or refused
     PartitionId id = {};                              // as in BatchWriter::Write
     TransactionTicket ticket = {};
+    std::optional<PartitionId> ordered = {};  // of a batch that has a producer
   };
 
   /// False when the remaining batches need more than `bytes`.
@@ -241,12 +242,10 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     for (std::size_t next = 0; Part & part : parts_) {
       if (!part.batch->header().transactional()) continue;
       const Result<TransactionTicket>& ticket = tickets[next++];
-      const bool awaits_first =
-          order && order->awaits_first(part.id, part.batch->header().base_sequence, context_.loop.turn_time());
       if (ticket) {
         part.ticket = *ticket;
-        part.ticket.starts_at_zero |= awaits_first;
       } else {
+        awaits_first(part);
         part.batch.reset();
         refuse_outside_transaction(*part.response, admission_error(ticket.error().code, responder_.version()),
                                    ticket.error().message());
@@ -257,6 +256,14 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     if (order) order->next();
   }
 
+  /// Also notes a first batch.
+  bool awaits_first(const Part& part) {
+    const std::shared_ptr<ProduceOrder> order = order_.lock();
+    const storage::BatchHeader& batch = part.batch->header();
+    return order &&
+           order->awaits_first(part.partition->id, batch.producer_id, batch.base_sequence, context_.loop.turn_time());
+  }
+
   void send_to_partitions() {
     if (parts_.empty()) return finish();
     std::vector<broker::BatchWriter::Write> writes;
@@ -264,6 +271,10 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     for (Part& part : parts_) {
       // A non-idempotent producer resends a batch whose outcome is unknown, and so stores it twice.
       const bool idempotent = storage::producer_of(part.batch->header()).has_value();
+      if (idempotent) {
+        part.ticket.starts_at_zero |= awaits_first(part);
+        part.ordered = part.partition->id;
+      }
       writes.push_back({.partition = std::exchange(part.partition, nullptr)->name,
                         .batch = *std::move(part.batch),
                         .outcome_wait = idempotent || acks_ == 0 ? io::Duration(0) : timeout_,
@@ -281,7 +292,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     for (std::size_t i = 0; i < offsets.size(); ++i) {
       if (offsets[i]) {
         parts_[i].response->base_offset = static_cast<std::int64_t>(offsets[i]->value());
-        if (const auto order = producer_ ? order_.lock() : nullptr) order->note_written(parts_[i].id);
+        if (const auto order = parts_[i].ordered ? order_.lock() : nullptr) order->note_written(*parts_[i].ordered);
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
         // The ticket came from a view that lagged. The retry gets a new one, or the reason why not.
         refuse_part(*parts_[i].response, KafkaError::kNotEnoughReplicas, offsets[i].error().message());
