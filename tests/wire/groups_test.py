@@ -106,6 +106,14 @@ class Groups(VersionsCase):
         wanted = {"visible": 30000, "tries": 9, "delay": 0, "inflight": 2000, "dead": "dead"}
         until(lambda: http(node, "topics/jobs/groups/mail")["settings"] == wanted, "the queue's own lease time")
 
+    def test_a_fetch_of_no_bytes_takes_no_record(self):
+        node = self.start()
+        self.fill([node], 2, EARLIEST)
+        worker = self.worker(node, "a")
+        self.assertEqual(worker.fetch(), [(0, 0, 1)])
+        self.assertEqual(worker.send("ShareFetch", MaxRecords=1, MaxWaitMs=200, MaxBytes=0).acquired(), [])
+        self.assertEqual(worker.send("ShareFetch", MaxRecords=1, MaxWaitMs=60000, MaxBytes=1).acquired(), [(1, 1, 1)])
+
     def test_a_group_starts_at_the_end_and_takes_or_deletes_nothing_that_is_not_its_own(self):
         node = self.start()
         text = self.fill([node], 2, {})

@@ -163,7 +163,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
       for (const std::int32_t index : topic.partitions) session_->forget({topic.id, index});
     }
     max_records_ = static_cast<std::uint32_t>(std::max(request.max_records, 0));
-    max_bytes_ = std::min(static_cast<std::size_t>(std::max(request.max_bytes, 1)), caller_.max_reply_bytes);
+    max_bytes_ = std::min(static_cast<std::size_t>(std::max(request.max_bytes, 0)), caller_.max_reply_bytes);
     whole_batches_ = request.acquire_mode == ShareFetchRequest::kWholeBatches;
     const auto wait = std::min<io::Duration>(std::chrono::milliseconds(request.max_wait_ms), limits::kMaxReadWait);
     deadline_ = context_.loop.now() + wait;
@@ -202,7 +202,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     const bool allowed = caller_.may(metadata::Operation::kRead, metadata::Resource::kGroup, session_->group());
     if (!allowed || session_->size() == 0) return false;
     if (session_->has_last_attempt()) forget_last_attempt_if_over();
-    if (session_->has_last_attempt()) return wait_for_member(wait);
+    if (session_->has_last_attempt() || max_bytes_ == 0) return wait_for_member(wait);
     if (session_->awaits_last_attempt()) return acquire_last_attempt(wait);
     if (is_late && unasked_ == 0) return false;
     const std::vector<Key> ready = session_->next_ready(std::min<std::size_t>(kPartitionsAtOnce, max_records_));
