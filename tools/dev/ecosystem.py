@@ -15,15 +15,15 @@ import signal
 import subprocess
 import sys
 import threading
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 import apache_kafka
 from bench_servers import Trouble
-from ecosystem_clusters import Cluster, KafkaNode, WalrusCluster, running
+from ecosystem_clusters import Cluster, KafkaNode, Settings, WalrusCluster, running
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ROOT / "tests" / "ecosystem"
-PATIENCE = 600  # seconds for all checks of one program
 CHECKS = ["codecs", "time", "group", "admin", "transactions", "compacted", "outage"]
 PYTHON = "../python/venv/bin/python"  # with confluent-kafka, from the folder of any language
 
@@ -68,6 +68,7 @@ LANGUAGES = {
     "node": Language(("node", "npm"), fetch=("npm install --no-audit --no-fund --ignore-scripts",)),
     "python": Language((), fetch=(f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet -r requirements.txt")),
     "rust": Language(("cargo", "cc", "make"), fetch=("cargo fetch",), build="cargo build"),
+    "librdkafka": Language(("cargo", "cc", "c++", "make", "javac"), uses=("tools",), fetch=("cargo fetch",), build="python3 build.py"),
 }
 
 
@@ -76,9 +77,11 @@ class Client:
     language: str
     command: str  # in the folder of the language
     variants: tuple[str, ...] = ("",)  # it runs once for each, as $VARIANT
-    alone: bool = False  # on a cluster of its own: it adds users, or looks at all topics
+    alone: bool = False  # each variant on a cluster of its own: it adds users, or looks at all topics
     beside_kafka: bool = False  # with one more node of Apache Kafka, at $KAFKA
     library: bool = False  # it has the CHECKS
+    settings: Settings = Settings()  # of its cluster, if it is alone
+    patience: int = 600  # seconds for all checks of one variant
 
     def languages(self) -> list[str]:
         return [self.language, *(["python"] if self.library or self.command.startswith(PYTHON) else [])]
@@ -110,6 +113,10 @@ CLIENTS = {
     "compaction-tester": Client("tools", f"{PYTHON} ../python/compaction_tester.py"),
     "franz-go-kills": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
     "franz-go-suite": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
+    "librdkafka-suite": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer", "share"), alone=True,
+                               settings=Settings(partitions=4, racks=True), patience=3600),
+    "librdkafka-noautocreate": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer"), alone=True,
+                                      settings=Settings(partitions=4, creates_topics=False)),
     "tools": Client("tools", "python3 commands.py", alone=True),
     "mirror-maker": Client("mirror", "python3 move.py", alone=True, beside_kafka=True),
 }
@@ -153,7 +160,8 @@ def serve(line: str, cluster: Cluster) -> str | None:
     return None
 
 
-def run_program(label: str, command: list[str], folder: pathlib.Path, environment: dict[str, str], cluster: Cluster) -> bool:
+def run_program(label: str, command: list[str], folder: pathlib.Path, environment: dict[str, str], cluster: Cluster,
+                patience: int) -> bool:
     # In a process group of its own, which is ended with it: it may have started others.
     with subprocess.Popen(command, cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, env=environment,
                           process_group=0) as program:
@@ -163,7 +171,7 @@ def run_program(label: str, command: list[str], folder: pathlib.Path, environmen
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(program.pid, signal.SIGKILL)
 
-        late = threading.Timer(PATIENCE, end)
+        late = threading.Timer(patience, end)
         late.start()
         try:
             for line in program.stdout:
@@ -193,7 +201,7 @@ def make_compacted(cluster: Cluster, bootstrap: str, directory: pathlib.Path) ->
     return done.stdout.strip()
 
 
-def run(name: str, cluster: Cluster, bootstrap: str, chosen: argparse.Namespace) -> bool:
+def run(name: str, variants: Sequence[str], cluster: Cluster, bootstrap: str, chosen: argparse.Namespace) -> bool:
     """Whether all checks of a client have passed."""
     client = CLIENTS[name]
     folder = prepare(client.language, chosen.directory)
@@ -206,22 +214,21 @@ def run(name: str, cluster: Cluster, bootstrap: str, chosen: argparse.Namespace)
     with contextlib.ExitStack() as others:
         if client.beside_kafka:
             environment["KAFKA"] = others.enter_context(running(KafkaNode(chosen.directory), keep=lambda: not passed))
-        for variant in client.variants:
+        for variant in variants:
             passed &= run_program(f"{name} {variant}".strip(), [*client.command.split(), *(chosen.check or [])], folder,
-                                  environment | {"VARIANT": variant}, cluster)
+                                  environment | {"VARIANT": variant}, cluster, client.patience)
             cluster.heal()
     return passed
 
 
-def run_on_new_cluster(names: list[str], chosen: argparse.Namespace) -> dict[str, str]:
-    """`passed` or `failed` for each client."""
-    cluster: Cluster = (KafkaNode(chosen.directory) if chosen.against == "kafka" else
-                        WalrusCluster(chosen.directory, chosen.walrusd, chosen.login, chosen.segment_entries))
-    results: dict[str, str] = {}
-    with running(cluster, keep=lambda: "failed" in results.values()) as bootstrap:
-        for name in names:
-            results[name] = "passed" if run(name, cluster, bootstrap, chosen) else "failed"
-    return results
+def run_on_new_cluster(variants: Mapping[str, Sequence[str]], settings: Settings, chosen: argparse.Namespace) -> set[str]:
+    """Runs these variants of each client, and gives the clients that have failed."""
+    cluster: Cluster = (KafkaNode(chosen.directory, settings) if chosen.against == "kafka" else
+                        WalrusCluster(chosen.directory, chosen.walrusd, chosen.login, chosen.segment_entries, settings))
+    failed: set[str] = set()
+    with running(cluster, keep=lambda: bool(failed)) as bootstrap:
+        failed.update(name for name in variants if not run(name, variants[name], cluster, bootstrap, chosen))
+    return failed
 
 
 def run_all(names: list[str], chosen: argparse.Namespace) -> int:
@@ -233,10 +240,14 @@ def run_all(names: list[str], chosen: argparse.Namespace) -> int:
         except Trouble as trouble:
             print(f"{name}: SKIPPED, {trouble}", flush=True)
             results[name] = "skipped"
-    ready = [name for name in names if name not in results]
-    for together in [[name for name in ready if not CLIENTS[name].alone], *([name] for name in ready if CLIENTS[name].alone)]:
-        if together:
-            results |= run_on_new_cluster(together, chosen)
+    ready = {name: variants for name in names if name not in results
+             and (variants := [each for each in CLIENTS[name].variants if each in (chosen.variant or [each])])}
+    together = {name: ready[name] for name in ready if not CLIENTS[name].alone}
+    failed = run_on_new_cluster(together, Settings(), chosen) if together else set()
+    for name in ready:
+        for variant in ready[name] if CLIENTS[name].alone else []:
+            failed |= run_on_new_cluster({name: [variant]}, CLIENTS[name].settings, chosen)
+        results[name] = "failed" if name in failed else "passed"
     listed = {result: [name for name in results if results[name] == result] for result in ("passed", "failed", "skipped")}
     for result, clients in listed.items():
         if clients:
@@ -250,8 +261,11 @@ def main() -> int:
     parser.add_argument("--against", choices=["walrus", "kafka"], default="walrus",
                         help="three nodes of walrusd (the default), or Apache Kafka, which shows that the checks are right")
     parser.add_argument("--client", action="append", choices=list(CLIENTS), help="only this one; may be repeated")
-    parser.add_argument("--check", action="append", choices=CHECKS,
-                        help="only this one, of the libraries that have it; may be repeated")
+    parser.add_argument("--variant", action="append", choices=sorted({v for each in CLIENTS.values() for v in each.variants if v}),
+                        help="only this one, and only the clients that have it; may be repeated")
+    parser.add_argument("--check", action="append",
+                        help=f"only this one; may be repeated. Of the libraries: {', '.join(CHECKS)}. Of librdkafka's suite: the "
+                             "beginning of a test's name, such as 0081, or TEST:SUBTEST")
     parser.add_argument("--segment-entries", type=int, metavar="N",
                         help="walrusd seals a segment after so many records; each new one raises the leader epoch that clients see")
     parser.add_argument("--login", choices=["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"],
@@ -259,11 +273,15 @@ def main() -> int:
     parser.add_argument("--directory", type=pathlib.Path, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--walrusd", help=argparse.SUPPRESS)
     chosen = parser.parse_args()
+    suites = {name for name, client in CLIENTS.items() if client.language == "librdkafka"}  # their checks have other names
+    names = chosen.client or [name for name in (WITH_LOGIN if chosen.login else CLIENTS) if not (chosen.check and name in suites)]
+    if (unknown := set(chosen.check or []) - set(CHECKS)) and not set(names) <= suites:
+        parser.error(f"no such check: {', '.join(sorted(unknown))}")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))  # stops the servers, too
     chosen.directory = chosen.directory.resolve()
     chosen.directory.mkdir(parents=True, exist_ok=True)
     try:
-        return run_all(chosen.client or list(WITH_LOGIN if chosen.login else CLIENTS), chosen)
+        return run_all(names, chosen)
     except Trouble as trouble:
         print(f"error: {trouble}", file=sys.stderr)
         return 1

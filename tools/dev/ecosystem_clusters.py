@@ -7,6 +7,7 @@ import subprocess
 import sys
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 
 import apache_kafka
 from bench_servers import Server, Trouble, Walrus, ask, free_ports
@@ -17,14 +18,23 @@ super.users=User:ANONYMOUS
 """
 
 
+@dataclass(frozen=True)
+class Settings:
+    """What a client needs of its cluster."""
+
+    partitions: int = 1  # of a topic that is created without a number
+    creates_topics: bool = True  # at their first use
+    racks: bool = False  # node N of Walrus is in RACKN
+
+
 class KafkaNode:
     """One node of Apache Kafka, so the leader comes back after it was killed."""
 
-    def __init__(self, directory: pathlib.Path) -> None:
+    def __init__(self, directory: pathlib.Path, settings: Settings = Settings()) -> None:
         jars = apache_kafka.fetch_jars(directory / "kafka-jars", apache_kafka.LIBRARIES)
         kafka = apache_kafka.ApacheKafka(str(directory), jars)
-        with kafka.settings.open("a", encoding="utf-8") as settings:
-            settings.write(KEEPS_ACLS)
+        with kafka.settings.open("a", encoding="utf-8") as file:
+            file.write(f"{KEEPS_ACLS}num.partitions={settings.partitions}\nauto.create.topics.enable={settings.creates_topics}\n")
         self.servers: list[Server] = [kafka]
 
     def start(self) -> str:
@@ -47,7 +57,8 @@ class KafkaNode:
 class WalrusCluster:
     """Three nodes. One that was killed stays away until heal()."""
 
-    def __init__(self, directory: pathlib.Path, walrusd: str, login: str | None, segment_entries: int | None) -> None:
+    def __init__(self, directory: pathlib.Path, walrusd: str, login: str | None, segment_entries: int | None,
+                 settings: Settings = Settings()) -> None:
         self.directory = directory
         self.kafka_ports = free_ports(3)
         self.login = login
@@ -56,7 +67,11 @@ class WalrusCluster:
             make_certificates(directory)
         self.servers: list[Walrus] = []
         for index, port in enumerate(self.kafka_ports):
-            flags = ["--node-id", str(index + 1), "--kafka-port", str(port)]
+            flags = ["--node-id", str(index + 1), "--kafka-port", str(port), "--default-partitions", str(settings.partitions)]
+            if not settings.creates_topics:
+                flags += ["--disable-kafka-topic-creation"]
+            if settings.racks:
+                flags += ["--rack", f"RACK{index + 1}"]
             if index > 0:
                 flags += ["--join", f"127.0.0.1:{self.servers[0].raft_port}"]
             if segment_entries:
