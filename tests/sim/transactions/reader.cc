@@ -87,6 +87,10 @@ void CommittedReader::on_fetched(const kafka::FetchResponse::Partition& response
       if (!storage::parse_marker(batch.view()).value().commit) aborting.erase(header.producer_id);
       on_marker(batch, header);
     }
+    // A pass may end between two segments of one response. Only the marker of an abort matters to a client.
+    if (ledger_.compacted(topic_) && header.producer_id < 0) {
+      std::erase_if(unmarked_, [&](const auto& entry) { return !aborting.contains(entry.first); });
+    }
     const bool aborted = header.transactional() && aborting.contains(header.producer_id);
     while (const auto record = reader.next().value()) {
       if (header.transactional()) on_transactional(header, Ledger::transaction_of(record->value));
