@@ -70,7 +70,7 @@ bool SimCluster::form() {
 
 Status SimCluster::try_restart(NodeId id) {
   WALRUS_ASSERT(!is_up(id));
-  auto started = SimNode::start(world_, network_, *disks_.at(id), options_for(id));
+  auto started = SimNode::start(world_, network_, *disks_.at(id), options_for(id), clocks_);
   if (!started) {
     disks_.at(id)->kill_process();  // what it has begun to write is in flight all the same
     return fail(started.error());

@@ -1,6 +1,7 @@
 // A whole cluster in one thread on virtual time, under one seed: nodes, disks, network, and the faults of all three.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <set>
@@ -100,6 +101,7 @@ class SimCluster {
   std::vector<storage::SegmentKey> sealed_copies(NodeId id) const;
 
   SimClusterOptions options_;
+  std::deque<SystemClock> clocks_;  // one for each start of a node
   io::SimWorld world_;
   io::SimNetwork network_;
   std::map<NodeId, std::unique_ptr<io::SimDisk>> disks_;

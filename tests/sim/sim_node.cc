@@ -27,14 +27,15 @@ std::string log_of(std::uint32_t shard) { return storage::layout::wal_directory(
 std::string address_of(NodeId node) { return "node-" + std::to_string(node.value()) + ":6000"; }
 
 Result<std::unique_ptr<SimNode>> SimNode::start(io::SimWorld& world, io::SimNetwork& network, io::SimDisk& disk,
-                                                const SimNodeOptions& options) {
+                                                const SimNodeOptions& options, std::deque<SystemClock>& clocks) {
   io::SimLoop& loop = world.make_loop("node " + std::to_string(options.id.value()));
-  std::unique_ptr<SimNode> node(new SimNode(loop, options));
+  std::unique_ptr<SimNode> node(new SimNode(loop, clocks.emplace_back(loop), options));
   WALRUS_TRY(node->open(world, network, disk));
   return node;
 }
 
-SimNode::SimNode(io::SimLoop& loop, const SimNodeOptions& options) : loop_(loop), options_(options), clock_(loop) {
+SimNode::SimNode(io::SimLoop& loop, SystemClock& clock, const SimNodeOptions& options)
+    : loop_(loop), options_(options), clock_(clock) {
   clock_.set_ahead(options.clock_ahead);
 }
 

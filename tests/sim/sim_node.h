@@ -2,6 +2,7 @@
 // It lives from one start to the next crash or stop; what survives is its disk.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <memory>
 #include <string>
@@ -46,9 +47,10 @@ std::string log_of(std::uint32_t shard);
 
 class SimNode {
  public:
-  /// Recovers what is on the disk and takes part from then on.
+  /// Recovers what is on the disk and takes part from then on. Its clock is added to `clocks`, since operations of the
+  /// disk that are in flight outlive the node.
   static Result<std::unique_ptr<SimNode>> start(io::SimWorld& world, io::SimNetwork& network, io::SimDisk& disk,
-                                                const SimNodeOptions& options);
+                                                const SimNodeOptions& options, std::deque<SystemClock>& clocks);
   ~SimNode();
 
   /// What the clients of this node talk to.
@@ -123,7 +125,7 @@ class SimNode {
     std::unique_ptr<node::Shard> parts;
   };
 
-  SimNode(io::SimLoop& loop, const SimNodeOptions& options);
+  SimNode(io::SimLoop& loop, SystemClock& clock, const SimNodeOptions& options);
   Status open(io::SimWorld& world, io::SimNetwork& network, io::SimDisk& disk);
   node::Options node_options() const;
   Result<metadata::MetadataServiceOptions> cluster_options(io::SimDisk& disk);
@@ -133,7 +135,7 @@ class SimNode {
 
   io::SimLoop& loop_;
   const SimNodeOptions options_;
-  SystemClock clock_;  // the loop that the node's parts get
+  SystemClock& clock_;  // the loop that the node's parts get
   std::unique_ptr<io::Transport> transport_;
   std::unique_ptr<node::Node> node_;
   std::vector<Shard> shards_;
