@@ -92,7 +92,7 @@ class Enumeration {
   CrashPointResult run() {
     store_.disk->set_hook([this](const io::SimDisk::Event& event) { on_change(event); });
     EXPECT_TRUE(store_.open());
-    for (std::size_t step = 0; step < options_.steps; ++step) {
+    for (std::size_t step = 0; step < options_.steps || (too_few_records() && step < 10 * options_.steps); ++step) {
       act(step);
       store_.world.run_for(std::chrono::microseconds(random_.below(600)));
     }
@@ -103,6 +103,13 @@ class Enumeration {
   }
 
  private:
+  /// Removals and truncations can leave little of a short script.
+  bool too_few_records() const {
+    std::size_t records = 0;
+    for (const auto& [key, expected] : model_) records += expected.acknowledged;
+    return records <= 20;
+  }
+
   void act(std::size_t step) {
     const SegmentKey key{PartitionId(1 + random_.below(3)), SegmentId(0)};
     if (step == options_.steps / 2) return restart();

@@ -19,7 +19,7 @@ namespace walrus::storage::test {
 struct CrashPointOptions {
   std::uint64_t seed = 1;
   EngineOptions engine = small_files();
-  std::size_t steps = 60;          ///< of the script
+  std::size_t steps = 60;          ///< of the script; more if these leave 20 records or fewer
   bool cuts = true;                ///< the script truncates segments
   std::uint64_t every = 1;         ///< look at each nth change only
   std::uint64_t nested_every = 0;  ///< and, for each nth image, crash recovery itself at each of its changes; 0: never
