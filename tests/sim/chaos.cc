@@ -38,7 +38,8 @@ SimClusterOptions cluster_for(const ChaosOptions& options, object_store::SimBuck
           .nodes = nodes_of(options),
           .bucket = has("backup") ? &bucket : nullptr,
           .bucket_keep = 4s,
-          .level = has("upgrade") ? std::ranges::max(kinds, {}, &WorkloadKind::level)->level : metadata::kKnownLevel};
+          .level = has("upgrade") ? std::ranges::max(kinds, {}, &WorkloadKind::level)->level : metadata::kKnownLevel,
+          .frequent_snapshots = options.seed % 2 == 0};
 }
 
 class Chaos {

@@ -40,6 +40,7 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .may_be_damaged = rotten_.contains(id),
                          .newer_version = newer_.contains(id),
                          .known_level = newer_.contains(id) ? metadata::kKnownLevel : options_.level,
+                         .frequent_snapshots = options_.frequent_snapshots,
                          .clock_ahead = clocks_ahead_.contains(id) ? clocks_ahead_.at(id) : io::Duration(0),
                          .bucket = options_.bucket,
                          .bucket_keep = options_.bucket_keep,

@@ -22,6 +22,7 @@ struct SimClusterOptions {
   io::Duration bucket_keep{0};
   io::Duration backup_interval = std::chrono::seconds(1);
   std::uint32_t level = metadata::kKnownLevel;  ///< the highest that a node knows before its upgrade()
+  bool frequent_snapshots = false;              ///< of the metadata, so that a node that was away is sent one
 };
 
 class SimCluster {

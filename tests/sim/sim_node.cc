@@ -126,6 +126,10 @@ std::unique_ptr<io::Transport> SimNode::make_transport(io::SimNetwork& network, 
 Result<metadata::MetadataServiceOptions> SimNode::cluster_options(io::SimDisk& disk) {
   metadata::MetadataServiceOptions options;
   options.known_level = options_.known_level;
+  if (options_.frequent_snapshots) {
+    options.snapshot_threshold = 64;
+    options.snapshot_trailing = 16;
+  }
   options.peer_address = address_of(options_.id);
   options.client_address = address_of(options_.id) + "0";
   options.kafka_address = address_of(options_.id) + "1";

@@ -33,6 +33,7 @@ struct SimNodeOptions {
   bool may_be_damaged = false;
   bool newer_version = false;
   std::uint32_t known_level = metadata::kKnownLevel;
+  bool frequent_snapshots = false;
   io::Duration clock_ahead{0};  ///< of the system clock
   object_store::SimBucket* bucket = nullptr;
   io::Duration bucket_keep{0};

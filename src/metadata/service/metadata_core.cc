@@ -42,12 +42,14 @@ MetadataCore::MetadataCore(io::Loop& loop, io::Transport& transport, MetadataSer
 
 Status MetadataCore::open(io::Disk& disk) {
   WALRUS_ASSERT(options_.node_id != NodeId() && !options_.disk_id.is_nil());
-  WALRUS_ASSIGN(member_, raft::Consensus::open(loop_, disk, *this, *this,
-                                               {.id = raft_id_,
-                                                .node_id = options_.node_id,
-                                                .directory = options_.directory,
-                                                .timing = {.election_timeout = options_.election_timeout,
-                                                           .heartbeat = options_.heartbeat}}));
+  const raft::ConsensusOptions member{
+      .id = raft_id_,
+      .node_id = options_.node_id,
+      .directory = options_.directory,
+      .timing = {.election_timeout = options_.election_timeout, .heartbeat = options_.heartbeat},
+      .snapshot_threshold = options_.snapshot_threshold,
+      .snapshot_trailing = options_.snapshot_trailing};
+  WALRUS_ASSIGN(member_, raft::Consensus::open(loop_, disk, *this, *this, member));
   WALRUS_TRY(check_levels_in_raft_log());
   WALRUS_TRY(prepare_directory());
   proposer_ = std::make_unique<Proposer>(

@@ -24,6 +24,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/result.h"
 #include "io/file.h"
 #include "io/loop.h"
@@ -51,6 +52,8 @@ struct MetadataServiceOptions {
   std::chrono::milliseconds election_timeout{300};
   std::chrono::milliseconds heartbeat{30};
   std::uint32_t known_level = kKnownLevel;
+  std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;  ///< as in raft::ConsensusOptions
+  std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
 
   /// The cluster that this node belongs to became known (new or joined). Called once, on the node loop, before the
   /// first View shows it: the time to write the identity file and to tell the transport. Not called when cluster_id is
