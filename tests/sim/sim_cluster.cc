@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/planted_bug.h"
 #include "metadata/state/nodes/placement.h"
+#include "node/node_table.h"
 
 namespace walrus::sim {
 
@@ -15,6 +16,14 @@ using namespace std::chrono_literals;
 SimCluster::SimCluster(const SimClusterOptions& options)
     : options_(options), world_(options.seed, io::SimWorld::Order::kShuffled), network_(world_) {
   for (std::size_t i = 1; i <= options_.nodes; ++i) disks_[NodeId(i)] = std::make_unique<io::SimDisk>(world_);
+  network_.set_admission([this](NodeId caller, NodeId called) {
+    if (!is_up(caller) || !is_up(called)) return true;
+    const Status verdict =
+        node::check_against_node_table(*node(called)->view(), caller, disk_id(caller), options_for(caller).known_level);
+    const bool refused = !verdict && verdict.error().code == ErrorCode::kIdentityRefused;
+    if (refused) node(caller)->end_as_refused();
+    return !refused;
+  });
 }
 
 SimCluster::~SimCluster() {

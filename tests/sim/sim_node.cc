@@ -140,10 +140,7 @@ Result<metadata::MetadataServiceOptions> SimNode::cluster_options(io::SimDisk& d
     WALRUS_ASSIGN(options.cluster_id, Uuid::parse(hex));
   }
   options.on_cluster_id = [&disk](const Uuid& id) { (void)disk.replace_file(kClusterIdFile, id.hex()); };
-  options.on_refused = [this](const Error&) {
-    refused_ = true;
-    loop_.stop();
-  };
+  options.on_refused = [this](const Error&) { end_as_refused(); };
   return options;
 }
 

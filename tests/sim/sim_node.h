@@ -96,6 +96,10 @@ class SimNode {
   void set_clock_ahead(io::Duration by) { clock_.set_ahead(by); }
   /// The cluster has removed it: a process would end now.
   bool refused() const { return refused_; }
+  void end_as_refused() {
+    refused_ = true;
+    loop_.stop();
+  }
   bool ready() const { return metadata().ready(); }
   const controller::RepairCounters& repair_counters() const { return node_->repair_counters(); }
   cleaner::SharedState& cleaners() { return node_->cleaners(); }

@@ -83,6 +83,9 @@ class SimNetwork {
   /// As a firewall that resets connections: new ones can be made at once.
   void break_connections(NodeId a, NodeId b);
 
+  /// Stands for the hello between members: a connection is made only if this returns true.
+  void set_admission(std::function<bool(NodeId caller, NodeId called)> admits) { admits_ = std::move(admits); }
+
   bool is_cut(NodeId from, NodeId to) const;
   /// Called with each message that is sent, from inside the sender's task: for checkers, and for faults that come with
   /// a certain message. It must not change anything of the run there and then.
@@ -138,6 +141,7 @@ class SimNetwork {
   std::uint64_t delivered_ = 0;
   std::uint64_t next_connection_ = 0;
   Observer observer_;
+  std::function<bool(NodeId, NodeId)> admits_;
 };
 
 }  // namespace walrus::io

@@ -85,6 +85,7 @@ void SimPeerLink::finish_connecting() {
   SimTransport* called = peer ? network.find(*peer, transport_.channel_) : nullptr;
   if (called == nullptr) return give_up("connection refused");
   if (expected_ && *expected_ != *peer) return give_up(fmt::format("node {} is there", *peer));
+  if (expected_ && network.admits_ && !network.admits_(transport_.node_, *peer)) return give_up("the hello is refused");
   on_connected(*called);
 }
 
@@ -170,6 +171,10 @@ void SimTransport::set_address(NodeId node, const std::string& host_port) {
 }
 
 void SimTransport::forget(NodeId node) {
+  std::erase_if(accepted_, [node](const auto& connection) {
+    if (connection->caller() == node) connection->close(SimConnection::kCalled);
+    return connection->caller() == node;
+  });
   const auto found = links_.find(node);
   if (found == links_.end()) return;
   const auto link = found->second;
