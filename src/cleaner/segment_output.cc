@@ -17,10 +17,6 @@ constexpr int kMaxBusyStorePauses = 600;
 
 }  // namespace
 
-SegmentOutput::~SegmentOutput() {
-  if (verifier_) verifier_->stop();
-}
-
 io::Flow<Status> SegmentOutput::append(storage::Batches batches) {
   for (const SharedBytes& batch : batches) {
     for (int pauses = 0;; ++pauses) {
@@ -57,12 +53,9 @@ io::Flow<Status> SegmentOutput::sync() {
 
 io::Flow<Status> SegmentOutput::complete() {
   WALRUS_CO_TRY(co_await sync());
-  const Status verified = co_await io::completion<Status>([&](auto done) {
-    verifier_ = std::make_shared<replication::SegmentVerifier>(context_.loop, context_.store, unlimited_, content_,
-                                                               std::move(done));
-    verifier_->start();
-  });
-  if (!verified) co_return verified;
+  io::RateLimit unlimited(0);
+  replication::SegmentVerifier verifier(context_.loop, context_.store, unlimited, content_);
+  WALRUS_CO_TRY(co_await verifier.verify());
   WALRUS_CO_ASSIGN(storage::Segment * file, segment());
   file->seal();
   co_return Status();

@@ -4,8 +4,6 @@
 // metadata has given up its id (controller/deletion/file_deletion.h). Loop thread only.
 #pragma once
 
-#include <memory>
-
 #include "cleaner/cleaner_context.h"
 #include "io/flow.h"
 #include "replication/segment_verifier.h"
@@ -19,9 +17,6 @@ class SegmentOutput {
       : context_(context),
         epoch_(first_input.epoch),
         content_{.key = key, .base = first_input.base, .end = first_input.base} {}
-  ~SegmentOutput();
-  SegmentOutput(const SegmentOutput&) = delete;
-  SegmentOutput& operator=(const SegmentOutput&) = delete;
 
   /// Waits for the disk often, so that writers never queue behind much of it.
   io::Flow<Status> append(storage::Batches batches);
@@ -43,8 +38,6 @@ class SegmentOutput {
   std::uint64_t bytes_ = 0;
   std::uint64_t synced_bytes_ = 0;
   std::int64_t latest_ms_ = 0;
-  io::RateLimit unlimited_{0};
-  std::shared_ptr<replication::SegmentVerifier> verifier_;
 };
 
 }  // namespace walrus::cleaner

@@ -15,9 +15,10 @@
 // Loop thread only.
 #pragma once
 
-#include <memory>
+#include <utility>
 #include <vector>
 
+#include "io/flow.h"
 #include "io/rate_limit.h"
 #include "io/transport.h"
 #include "replication/replica_table.h"
@@ -32,7 +33,7 @@ struct CopyOptions {
   std::uint64_t version = 0;    ///< of the metadata that names them
 };
 
-class SegmentCopier : public std::enable_shared_from_this<SegmentCopier> {
+class SegmentCopier {
  public:
   struct Context {
     io::Loop& loop;
@@ -44,27 +45,24 @@ class SegmentCopier : public std::enable_shared_from_this<SegmentCopier> {
   /// All in `context` outlives the copier, or stop() comes first.
   SegmentCopier(Context context, CopyOptions options, io::Done done);
 
-  void start();
-  void stop();
+  void start() { flow_.start(run(std::move(done_))); }
+  void stop() { flow_.cancel(); }
   /// The metadata version at the start.
   std::uint64_t version() const { return options_.version; }
   /// Fetched from other nodes so far.
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  void fetch_next();
-  void on_fetched(Result<io::Message> reply);
+  io::Flow<> run(io::Done done) { done(co_await copy()); }
+  io::Flow<Status> copy();
+  /// Afterwards this node's replica reaches the end, durably.
+  io::Flow<Status> fill();
+  /// Asks the current source for one chunk. Fails only if the copy cannot go on.
+  io::Flow<Status> fetch(Offset from);
   Status append(const storage::Batches& batches);
-  void make_durable();
-  void on_synced(const Status& synced);
-  void verify();
-  void on_verified(const Status& status);
   void next_source(const Error& error);
-  void delete_own(Status status);
-  void start_again();
-  void quarantine_own();
-  void later(io::Duration delay, void (SegmentCopier::*step)());
-  void finish(Status status);
+  Status delete_own(Status status);
+  io::Flow<Status> quarantine_own();
   Result<storage::Segment*> own();
 
   Context context_;
@@ -73,8 +71,7 @@ class SegmentCopier : public std::enable_shared_from_this<SegmentCopier> {
   std::size_t source_ = 0;
   bool left_over_ = false;  // this node had records before this attempt
   std::uint64_t bytes_ = 0;
-  std::shared_ptr<SegmentVerifier> verifier_;
-  io::Timer timer_;
+  io::RunningFlow flow_;
 };
 
 }  // namespace walrus::replication

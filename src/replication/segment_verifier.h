@@ -1,8 +1,8 @@
 // Verifies this node's replica of a sealed segment: the CRC of each batch, offsets without a gap, the hash of the whole
 // content. Used by the scrubber, and for each new replica before it counts.
 //
-// Happy path: start() reads the segment in pieces, at the pace of the rate limit; then `done` runs without an error. It
-// runs once, never before start() returns, and never after stop().
+// Happy path: verify() reads the segment in pieces, at the pace of the rate limit. For a caller that is no flow,
+// start() runs it and passes the result to `done`: once, never before start() returns, and never after stop().
 //
 // Failure: kCorrupt, with the offset, if a batch is damaged, records are missing or the hash differs. After any other
 // error nothing is known about the content; for instance the disk could not be read.
@@ -10,8 +10,9 @@
 // Loop thread only.
 #pragma once
 
-#include <memory>
+#include <utility>
 
+#include "io/flow.h"
 #include "io/rate_limit.h"
 #include "storage/shard_store.h"
 
@@ -26,22 +27,21 @@ struct SealedSegment {
   bool only_copy = false;  ///< no other node holds it, so it is read even if its file has failed
 };
 
-class SegmentVerifier : public std::enable_shared_from_this<SegmentVerifier> {
+class SegmentVerifier {
  public:
   /// `loop`, `store` and `limit` outlive the verifier, or stop() comes first.
   SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::RateLimit& limit, SealedSegment segment,
-                  io::Done done);
+                  io::Done done = {});
 
-  void start();
-  void stop();
+  io::Flow<Status> verify();
+  void start() { flow_.start(run(std::move(done_))); }
+  void stop() { flow_.cancel(); }
   /// Verified so far.
   std::uint64_t bytes() const { return bytes_; }
 
  private:
-  void read_next();
-  void on_read(Result<storage::Batches> batches);
-  Status check(const storage::Batches& batches);
-  void finish(Status status);
+  io::Flow<> run(io::Done done) { done(co_await verify()); }
+  io::Flow<Status> check_next();
 
   io::Loop& loop_;
   storage::ShardStore& store_;
@@ -51,7 +51,7 @@ class SegmentVerifier : public std::enable_shared_from_this<SegmentVerifier> {
   Offset next_;
   std::uint64_t hash_ = 0;  // of the content before next_
   std::uint64_t bytes_ = 0;
-  io::Timer timer_;
+  io::RunningFlow flow_;
 };
 
 }  // namespace walrus::replication
