@@ -20,18 +20,6 @@ storage::SegmentKey key_of(const Header& header) {
   return {PartitionId(header.topic_id()), SegmentId(header.segment_id())};
 }
 
-peer::ReplicateReply::Verdict verdict_number(ReplicateResponse::Verdict verdict) {
-  switch (verdict) {
-    case ReplicateResponse::Verdict::kAck:
-      return peer::ReplicateReply::ACK;
-    case ReplicateResponse::Verdict::kGap:
-      return peer::ReplicateReply::GAP;
-    case ReplicateResponse::Verdict::kFenced:
-      return peer::ReplicateReply::FENCED;
-  }
-  return peer::ReplicateReply::GAP;
-}
-
 }  // namespace
 
 bool ReplicaTable::handle(const io::Message& message, io::Reply& reply) {
@@ -71,7 +59,7 @@ void ReplicaTable::replicate(const io::Message& message, io::Reply reply) {
   auto done = [reply = std::move(reply)](Result<ReplicateResponse> response) mutable {
     if (!response) return reply(fail(response.error()));
     peer::ReplicateReply header;
-    header.set_verdict(verdict_number(response->verdict));
+    header.set_verdict(static_cast<peer::ReplicateReply::Verdict>(response->verdict));
     header.set_durable_end(response->durable_end.value());
     header.set_end(response->end.value());
     header.set_hash(response->hash);

@@ -23,7 +23,8 @@
 namespace walrus::replication {
 
 struct ReplicateResponse {
-  enum class Verdict { kAck, kGap, kFenced };
+  /// The values are sent between nodes, as ReplicateReply.Verdict.
+  enum class Verdict { kAck = 0, kGap = 1, kFenced = 2 };
   Verdict verdict = Verdict::kAck;
   Offset durable_end;
   Offset end;              ///< with kGap: send again from here
