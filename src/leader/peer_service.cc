@@ -90,95 +90,78 @@ auto replying(io::Reply reply, MakeMessage make_message) {
 
 }  // namespace
 
-void PeerService::handle(NodeId from, metadata::Version version, const io::Message& message, io::Reply reply) {
-  // Replicas respond at once: a message fully identifies its segment, and a node whose metadata lags must not hold up a
-  // quorum.
-  if (replicas_.handle(message, reply)) return;
-  auto execute = [this, from, message, reply = std::move(reply)](const Status& caught_up) mutable {
-    if (!caught_up) return reply(fail(ErrorCode::kNotLeader, "this node's metadata is behind"));
-    switch (message.type) {
-      case peer::APPEND:
-        return streams_.append(from, message, std::move(reply));
-      case peer::OUTCOME:
-        return streams_.report_outcome(from, message, std::move(reply));
-      case peer::FETCH:
-        return fetch(message, std::move(reply));
-      case peer::LOCATE:
-        return locate(message, std::move(reply));
-      case peer::PRODUCERS:
-        return producers(message, std::move(reply));
-      default:
-        return ask_leader(message, std::move(reply));
-    }
-  };
-  if (metadata_.view()->version() >= version) return execute({});
-  metadata_.wait_for(version, kCatchUpTimeout, std::move(execute));
-}
-
-template <class Request, class Response, class Ask, class MakeMessage>
-void PeerService::ask_leader_for(const io::Message& message, io::Reply reply, Ask ask, MakeMessage make_message) {
+template <class Request>
+void PeerService::ask_leader(const io::Message& message, io::Reply& reply, auto ask) {
   const auto request = io::parse_header<Request>(message, message.type);
   if (!request) return reply(fail(request.error()));
   auto leader = leaders_.find(PartitionId(request->topic_id()), Epoch(request->epoch()));
   if (!leader) return reply(fail(leader.error()));
-  ask(**leader, *request, replying<Response>(std::move(reply), make_message));
+  ask(**leader, *request);
 }
 
-void PeerService::ask_leader(const io::Message& message, io::Reply reply) {
+void PeerService::handle(NodeId from, metadata::Version version, const io::Message& message, io::Reply reply) {
+  // Replicas respond at once: a message fully identifies its segment, and a node whose metadata lags must not hold up a
+  // quorum.
+  if (replicas_.handle(message, reply)) return;
+  if (metadata_.view()->version() >= version) return execute(from, message, std::move(reply));
+  auto on_view = [this, from, message, reply = std::move(reply)](const Status& caught_up) mutable {
+    if (!caught_up) return reply(fail(ErrorCode::kNotLeader, "this node's metadata is behind"));
+    execute(from, message, std::move(reply));
+  };
+  metadata_.wait_for(version, kCatchUpTimeout, std::move(on_view));
+}
+
+void PeerService::execute(NodeId from, const io::Message& message, io::Reply reply) {
   switch (message.type) {
+    case peer::APPEND:
+      return streams_.append(from, message, std::move(reply));
+    case peer::OUTCOME:
+      return streams_.report_outcome(from, message, std::move(reply));
+    case peer::FETCH:
+      return fetch(message, std::move(reply));
+    case peer::LOCATE:
+      return locate(message, std::move(reply));
+    case peer::PRODUCERS:
+      return producers(message, std::move(reply));
     case peer::TAKE:
-      return ask_leader_for<peer::Take, cursors::Taken>(
-          message, std::move(reply),
-          [](PartitionLeader& leader, const peer::Take& request, cursors::TakeDone done) {
-            leader.take(request.max_records(), request.max_bytes(), std::move(done));
-          },
-          taken_message);
+      return ask_leader<peer::Take>(message, reply, [&](PartitionLeader& leader, const peer::Take& request) {
+        leader.take(request.max_records(), request.max_bytes(),
+                    replying<cursors::Taken>(std::move(reply), taken_message));
+      });
     case peer::WATCH:
-      return ask_leader_for<peer::Watch, Watermarks>(
-          message, std::move(reply),
-          [](PartitionLeader& leader, const peer::Watch& request, WatermarksDone done) {
-            const io::Duration hold = std::chrono::milliseconds(request.hold_ms());
-            leader.await_end(isolation_of(request), Offset(request.beyond()),
-                             std::min<io::Duration>(hold, limits::kWatchHold), std::move(done));
-          },
-          watermarks_message);
+      return ask_leader<peer::Watch>(message, reply, [&](PartitionLeader& leader, const peer::Watch& request) {
+        const auto hold = std::min<io::Duration>(std::chrono::milliseconds(request.hold_ms()), limits::kWatchHold);
+        leader.await_end(isolation_of(request), Offset(request.beyond()), hold,
+                         replying<Watermarks>(std::move(reply), watermarks_message));
+      });
     case peer::GROUP:
-      return ask_leader_for<peer::Group, cursors::GroupResponse>(
-          message, std::move(reply),
-          [&message](PartitionLeader& leader, const peer::Group& request, cursors::GroupDone done) {
-            auto call = cursors::read_call(request);
-            if (!call) return done(fail(call.error()));
-            if (message.caller) call->reader = std::make_shared<RequestingNode>(*message.caller);
-            leader.group(std::move(*call), std::move(done));
-          },
-          cursors::group_reply);
+      return ask_leader<peer::Group>(message, reply, [&](PartitionLeader& leader, const peer::Group& request) {
+        auto call = cursors::read_call(request);
+        if (!call) return reply(fail(call.error()));
+        if (message.caller) call->reader = std::make_shared<RequestingNode>(*message.caller);
+        leader.group(std::move(*call), replying<cursors::GroupResponse>(std::move(reply), cursors::group_reply));
+      });
     case peer::SETTLE:
-      return ask_leader_for<peer::Settle, Offset>(
-          message, std::move(reply),
-          [](PartitionLeader& leader, const peer::Settle&, storage::OffsetDone done) {
-            leader.await_appended(std::move(done));
-          },
-          offset_message(peer::SETTLE_REPLY, &peer::SettleReply::set_end));
+      return ask_leader<peer::Settle>(message, reply, [&](PartitionLeader& leader, const peer::Settle&) {
+        leader.await_appended(
+            replying<Offset>(std::move(reply), offset_message(peer::SETTLE_REPLY, &peer::SettleReply::set_end)));
+      });
     default:
-      return state(message, std::move(reply));
+      return ask_leader<peer::State>(message, reply, [&](PartitionLeader& leader, const peer::State& request) {
+        state(leader, request, std::move(reply));
+      });
   }
 }
 
-void PeerService::state(const io::Message& message, io::Reply reply) {
-  const auto request = io::parse_header<peer::State>(message, peer::STATE);
-  if (!request) return reply(fail(request.error()));
-  const PartitionId id(request->topic_id());
-  const Epoch epoch(request->epoch());
-  auto leader = leaders_.find(id, epoch);
-  if (!leader) return reply(fail(leader.error()));
-  if (request->typed()) return (*leader)->state(replying<OpenSegmentState>(std::move(reply), state_message));
+void PeerService::state(PartitionLeader& leader, const peer::State& request, io::Reply reply) {
+  if (request.typed()) return leader.state(replying<OpenSegmentState>(std::move(reply), state_message));
   // A node of an earlier version passes the body on to its client.
-  (*leader)->state(
-      replying<OpenSegmentState>(std::move(reply), [this, id, epoch](OpenSegmentState open) -> Result<io::Message> {
-        WALRUS_ASSIGN(const PartitionState whole, PartitionState::in(*metadata_.view(), id, epoch, std::move(open)));
-        return io::Message{.type = peer::STATE_REPLY,
-                           .body = SharedBytes(state_texts_.json(whole.partition, whole.open))};
-      }));
+  const auto make_message = [this, id = leader.partition(),
+                             epoch = leader.epoch()](OpenSegmentState open) -> Result<io::Message> {
+    WALRUS_ASSIGN(const PartitionState whole, PartitionState::in(*metadata_.view(), id, epoch, std::move(open)));
+    return io::Message{.type = peer::STATE_REPLY, .body = SharedBytes(state_texts_.json(whole.partition, whole.open))};
+  };
+  leader.state(replying<OpenSegmentState>(std::move(reply), make_message));
 }
 
 void PeerService::fetch(const io::Message& message, io::Reply reply) {
@@ -240,10 +223,10 @@ void PeerService::producers(const io::Message& message, io::Reply reply) {
   const auto request = io::parse_header<peer::Producers>(message, peer::PRODUCERS);
   if (!request) return reply(fail(request.error()));
   if (request->epoch() != 0) {
-    return ask_leader_for<peer::Producers, peer::ProducersReply>(
-        message, std::move(reply),
-        [](PartitionLeader& leader, const peer::Producers&, auto done) { done(leader.describe_producers()); },
-        [](const peer::ProducersReply& described) { return io::make_message(peer::PRODUCERS_REPLY, described); });
+    return ask_leader<peer::Producers>(message, reply, [&](PartitionLeader& leader, const peer::Producers&) {
+      const auto described = leader.describe_producers();
+      described ? reply(io::make_message(peer::PRODUCERS_REPLY, *described)) : reply(fail(described.error()));
+    });
   }
   leaders_.follow();  // a request that waited for this view may run before the subscribers to it
   reply(producers_.tell(PartitionId(request->topic_id()), SegmentId(request->segment_id())));

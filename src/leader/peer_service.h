@@ -39,13 +39,11 @@ class PeerService {
   void drop_deleted() { streams_.drop_deleted(*metadata_.view()); }
 
  private:
-  /// Handles the requests that only the leader can serve; each is one call of PartitionLeader.
-  void ask_leader(const io::Message& message, io::Reply reply);
-  /// `ask(leader, request, done)` asks the leader of the epoch that the request names; the reply is what
-  /// `make_message(response)` returns.
-  template <class Request, class Response, class Ask, class MakeMessage>
-  void ask_leader_for(const io::Message& message, io::Reply reply, Ask ask, MakeMessage make_message);
-  void state(const io::Message& message, io::Reply reply);
+  void execute(NodeId from, const io::Message& message, io::Reply reply);
+  /// Calls `ask(leader, request)` with the leader of the epoch that the request names, or replies with an error.
+  template <class Request>
+  void ask_leader(const io::Message& message, io::Reply& reply, auto ask);
+  void state(PartitionLeader& leader, const peer::State& request, io::Reply reply);
   void fetch(const io::Message& message, io::Reply reply);
   void locate(const io::Message& message, io::Reply reply);
   void producers(const io::Message& message, io::Reply reply);
