@@ -18,7 +18,6 @@
 #include "admin/topic_defaults.h"
 #include "broker/known_partition.h"
 #include "broker/leader_balance.h"
-#include "broker/offset_resolver.h"
 #include "broker/partition_queues.h"
 #include "broker/partition_reader.h"
 #include "broker/partition_tails.h"
@@ -149,7 +148,6 @@ class Broker {
   replication::ReplicaTable replicas_;
   leader::LeaderClient leader_client_;
   ViewLease view_lease_{loop_, metadata_};
-  OffsetResolver offsets_;
   PartitionReader partition_reader_;
   PartitionTails tails_;
   leader::PartitionStateTexts state_texts_{loop_};

@@ -47,7 +47,7 @@ void FetchQueue::start(Fetch fetch) {
       fetch.position = {.kind = Position::Kind::kOffset, .value = offset->value()};
       self->start(std::move(fetch));
     };
-    return context_.offsets.find(*partition, position, Isolation::kReadCommitted, std::move(on_resolved));
+    return resolve_offset(context_, *partition, position, Isolation::kReadCommitted, std::move(on_resolved));
   }
   if (Offset(position.value) < partition->start()) {
     return finish(std::move(fetch.requests),

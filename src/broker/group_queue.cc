@@ -115,22 +115,22 @@ void GroupQueue::resolve(const std::string& group, const metadata::PartitionInfo
   ++in_flight_;
   auto seek = std::make_shared<Pending>(std::move(backlog.requests.front()));
   backlog.requests.pop_front();
-  context_.offsets.find(partition, seek->position, Isolation::kReadCommitted,
-                        [self = shared_from_this(), group, seek](const Result<Offset>& offset) {
-                          --self->in_flight_;
-                          Backlog& here = self->backlogs_[group];
-                          here.resolving = false;
-                          if (offset) {
-                            seek->position = {.kind = Position::Kind::kOffset, .value = offset->value()};
-                            seek->call.offset = *offset;
-                            insert(here.requests, std::move(*seek));
-                          } else if (may_resend(offset.error().code)) {
-                            self->hold(std::move(*seek));
-                          } else {
-                            finish(*seek, fail(offset.error()));
-                          }
-                          self->send_all_later(group);
-                        });
+  resolve_offset(context_, partition, seek->position, Isolation::kReadCommitted,
+                 [self = shared_from_this(), group, seek](const Result<Offset>& offset) {
+                   --self->in_flight_;
+                   Backlog& here = self->backlogs_[group];
+                   here.resolving = false;
+                   if (offset) {
+                     seek->position = {.kind = Position::Kind::kOffset, .value = offset->value()};
+                     seek->call.offset = *offset;
+                     insert(here.requests, std::move(*seek));
+                   } else if (may_resend(offset.error().code)) {
+                     self->hold(std::move(*seek));
+                   } else {
+                     finish(*seek, fail(offset.error()));
+                   }
+                   self->send_all_later(group);
+                 });
 }
 
 void GroupQueue::send(Pending next, const metadata::PartitionInfo& partition) {

@@ -6,37 +6,41 @@ namespace walrus::broker {
 
 using protocol::Position;
 
-void OffsetResolver::find(const metadata::PartitionInfo& partition, Position position, Isolation isolation,
-                          storage::OffsetDone done) {
-  switch (position.kind) {
-    case Position::Kind::kOffset:
-      return done(Offset(position.value));
-    case Position::Kind::kEarliest:
-      return done(partition.readable_start());
-    case Position::Kind::kLatest:
-      return leader_.find_end(partition, isolation, std::move(done));
-    case Position::Kind::kTime:
-      return find_time(partition, 0, static_cast<std::int64_t>(position.value), std::move(done));
-  }
-}
+namespace {
 
-void OffsetResolver::find_time(const metadata::PartitionInfo& partition, std::size_t segment, std::int64_t timestamp_ms,
-                               storage::OffsetDone done) {
+void resolve_time(const QueueContext& context, const metadata::PartitionInfo& partition, std::size_t segment,
+                  std::int64_t timestamp_ms, storage::OffsetDone done) {
   const auto may_hold = [timestamp_ms](const metadata::SegmentInfo& info) {
     return info.latest_ms <= 0 || info.latest_ms >= timestamp_ms;
   };
   for (; partition.segments[segment].sealed(); ++segment) {
     const metadata::SegmentInfo& info = partition.segments[segment];
     if (info.end == info.base || info.lost() || !may_hold(info)) continue;
-    auto on_found = [this, partition, segment, timestamp_ms, end = info.end,
+    auto on_found = [context, partition, segment, timestamp_ms, end = info.end,
                      done = std::move(done)](const Result<Offset>& found) mutable {
       const bool elsewhere = found && *found == end && segment + 1 < partition.segments.size();
       if (!elsewhere) return done(found);
-      find_time(partition, segment + 1, timestamp_ms, std::move(done));
+      resolve_time(context, partition, segment + 1, timestamp_ms, std::move(done));
     };
-    return reader_.find_time(partition, info, timestamp_ms, std::move(on_found));
+    return context.reader.find_time(partition, info, timestamp_ms, std::move(on_found));
   }
-  leader_.find_time(partition, timestamp_ms, std::move(done));
+  context.leader.find_time(partition, timestamp_ms, std::move(done));
+}
+
+}  // namespace
+
+void resolve_offset(const QueueContext& context, const metadata::PartitionInfo& partition, Position position,
+                    Isolation isolation, storage::OffsetDone done) {
+  switch (position.kind) {
+    case Position::Kind::kOffset:
+      return done(Offset(position.value));
+    case Position::Kind::kEarliest:
+      return done(partition.readable_start());
+    case Position::Kind::kLatest:
+      return context.leader.find_end(partition, isolation, std::move(done));
+    case Position::Kind::kTime:
+      return resolve_time(context, partition, 0, static_cast<std::int64_t>(position.value), std::move(done));
+  }
 }
 
 }  // namespace walrus::broker

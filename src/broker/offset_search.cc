@@ -80,13 +80,13 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   }
 
   void find(protocol::Position position, const metadata::PartitionPtr& partition) {
-    context_.offsets.find(*partition, position, query_.isolation,
-                          [self = shared_from_this(), partition](const Result<Offset>& offset) {
-                            if (!offset) return self->end(fail(offset.error()));
-                            const Offset at = std::max(*offset, partition_start(*partition));
-                            if (self->query_.what != OffsetQuery::What::kTime) return self->found(at, *partition);
-                            self->read_record(at, 1, partition);
-                          });
+    resolve_offset(context_, *partition, position, query_.isolation,
+                   [self = shared_from_this(), partition](const Result<Offset>& offset) {
+                     if (!offset) return self->end(fail(offset.error()));
+                     const Offset at = std::max(*offset, partition_start(*partition));
+                     if (self->query_.what != OffsetQuery::What::kTime) return self->found(at, *partition);
+                     self->read_record(at, 1, partition);
+                   });
   }
 
   /// The index may only identify the batch, so the record and its timestamp are read. If that record was deleted, the

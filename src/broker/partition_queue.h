@@ -25,7 +25,6 @@ inline Error no_leader_in_time() {
   return {ErrorCode::kTimedOut, "the leader of the topic's open segment cannot be reached"};
 }
 
-class OffsetResolver;
 class PartitionReader;
 class PutBatchPool;
 
@@ -37,7 +36,6 @@ struct QueueContext {
   storage::ShardStore& store;
   sealed::SealedReader& reader;
   ViewLease& view_lease;
-  OffsetResolver& offsets;
   PartitionReader& partition_reader;
   PutBatchPool& put_batches;
   std::uint64_t segment_entries;
