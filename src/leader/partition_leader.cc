@@ -297,33 +297,30 @@ void PartitionLeader::refuse(Error verdict, replication::SegmentLeader::AppendDo
   });
 }
 
-template <class Done>
-void PartitionLeader::when_confirmed(Done done) {
-  leader_.confirm([weak = weak_from_this(), done = std::move(done)](const Status& confirmed) mutable {
-    const auto self = weak.lock();
-    if (!self || (confirmed && self->over())) return done(fail(ErrorCode::kNotLeader));
-    if (!confirmed) return done(fail(confirmed.error()));
-    done(self.get());
-  });
+void PartitionLeader::when_confirmed(auto done, auto then) {
+  leader_.confirm(
+      [weak = weak_from_this(), done = std::move(done), then = std::move(then)](const Status& confirmed) mutable {
+        const auto self = weak.lock();
+        if (!self || (confirmed && self->over())) return done(fail(ErrorCode::kNotLeader));
+        if (!confirmed) return done(fail(confirmed.error()));
+        then(std::move(done));
+      });
 }
 
 void PartitionLeader::await_appended(storage::OffsetDone done) {
-  when_confirmed([done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    if (!self) return done(fail(self.error()));
-    if ((*self)->missing_records_) return done(fail(*(*self)->missing_records_));
-    const Offset end = (*self)->leader_.end();
-    (*self)->leader_.when_committed(end, [end, done = std::move(done)](const Status& status) mutable {
-      if (!status) return done(fail(status.error()));
-      done(end);
+  when_confirmed(std::move(done), [this](storage::OffsetDone respond) {
+    if (missing_records_) return respond(fail(*missing_records_));
+    const Offset end = leader_.end();
+    leader_.when_committed(end, [end, respond = std::move(respond)](const Status& status) mutable {
+      status ? respond(end) : respond(fail(status.error()));
     });
   });
 }
 
 void PartitionLeader::take(std::uint32_t max_records, std::size_t max_bytes, cursors::TakeDone done) {
-  when_confirmed([max_records, max_bytes, done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    if (!self) return done(fail(self.error()));
-    if (Status may = (*self)->may_read(metadata::kSharedGroup); !may) return done(fail(may.error()));
-    (*self)->groups_.shared().cursor().take(max_records, max_bytes, std::move(done));
+  when_confirmed(std::move(done), [this, max_records, max_bytes](cursors::TakeDone respond) {
+    if (Status may = may_read(metadata::kSharedGroup); !may) return respond(fail(may.error()));
+    groups_.shared().cursor().take(max_records, max_bytes, std::move(respond));
   });
 }
 
@@ -333,9 +330,8 @@ void PartitionLeader::group(cursors::GroupCall call, cursors::GroupDone done) {
   if (Status may = may_read(call.group); !may) return done(fail(may.error()));
   if (call.never_confirmed()) return groups_.execute(call, std::move(done));
   if (!call.confirmed_first()) return change_group(call, std::move(done));
-  when_confirmed([call = std::move(call), done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    if (!self) return done(fail(self.error()));
-    (*self)->groups_.execute(call, std::move(done));
+  when_confirmed(std::move(done), [this, call = std::move(call)](cursors::GroupDone respond) {
+    groups_.execute(call, std::move(respond));
   });
 }
 
@@ -347,26 +343,22 @@ void PartitionLeader::change_group(const cursors::GroupCall& call, cursors::Grou
                          done = std::move(done)](Result<cursors::GroupResponse> response) mutable {
     const auto self = weak.lock();
     if (!*at_once || !self) return done(std::move(response));
-    self->when_confirmed(
-        [response = std::move(response), done = std::move(done)](const Result<PartitionLeader*>& still) mutable {
-          if (!still) return done(fail(still.error()));
-          done(std::move(response));
-        });
+    self->when_confirmed(std::move(done), [response = std::move(response)](cursors::GroupDone respond) mutable {
+      respond(std::move(response));
+    });
   });
   *at_once = false;
 }
 
 void PartitionLeader::state(OpenStateDone done) {
-  when_confirmed([done = std::move(done)](Result<PartitionLeader*> confirmed) mutable {
-    if (!confirmed) return done(fail(confirmed.error()));
-    const PartitionLeader& self = **confirmed;
-    done(OpenSegmentState{.high_watermark = self.high_watermark(),
-                          .cursor = self.groups_.shared().position(),
-                          .default_fsync = self.context_.options.fsync,
-                          .damage = self.missing_records_ ? self.missing_records_->detail : std::string(),
-                          .last_stable = self.watermarks().last_stable,
-                          .held_back_by = std::string(self.transactions_.oldest_unstable()),
-                          .version = self.context_.metadata.view()->version()});
+  when_confirmed(std::move(done), [this](OpenStateDone respond) {
+    respond(OpenSegmentState{.high_watermark = high_watermark(),
+                             .cursor = groups_.shared().position(),
+                             .default_fsync = context_.options.fsync,
+                             .damage = missing_records_ ? missing_records_->detail : std::string(),
+                             .last_stable = watermarks().last_stable,
+                             .held_back_by = std::string(transactions_.oldest_unstable()),
+                             .version = context_.metadata.view()->version()});
   });
 }
 
@@ -374,8 +366,8 @@ void PartitionLeader::read(Offset from, std::size_t max_bytes, Isolation isolati
   if (from < leader_.base()) return done(fail(ErrorCode::kNotLeader, "an earlier segment holds it"));
   if (Status served = serves(isolation); !served) return done(fail(served.error()));
   if (from < watermarks().readable_end(isolation)) return read_up_to_end(from, max_bytes, isolation, std::move(done));
-  when_confirmed([from, max_bytes, isolation, done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    self ? (*self)->read_up_to_end(from, max_bytes, isolation, std::move(done)) : done(fail(self.error()));
+  when_confirmed(std::move(done), [this, from, max_bytes, isolation](TailReadDone respond) {
+    read_up_to_end(from, max_bytes, isolation, std::move(respond));
   });
 }
 
@@ -397,24 +389,21 @@ void PartitionLeader::await_end(Isolation isolation, Offset beyond, io::Duration
 
 void PartitionLeader::find_end(Isolation isolation, storage::OffsetDone done) {
   if (Status served = serves(isolation); !served) return done(fail(served.error()));
-  auto respond = [isolation, done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    if (!self) return done(fail(self.error()));
-    (*self)->transactions_.follow();
-    done((*self)->watermarks().readable_end(isolation));
+  const auto tell = [this, isolation](storage::OffsetDone respond) {
+    transactions_.follow();
+    respond(watermarks().readable_end(isolation));
   };
-  if (watermarks().readable_end(isolation) == high_watermark()) return when_confirmed(std::move(respond));
+  if (watermarks().readable_end(isolation) == high_watermark()) return when_confirmed(std::move(done), tell);
   // The transaction that holds it back may have been committed a moment ago.
-  context_.metadata.barrier([weak = weak_from_this(), respond = std::move(respond)](const Status& caught_up) mutable {
+  context_.metadata.barrier([weak = weak_from_this(), tell, done = std::move(done)](const Status& caught_up) mutable {
     const auto self = weak.lock();
-    self&& caught_up ? self->when_confirmed(std::move(respond)) : respond(fail(ErrorCode::kNotLeader));
+    self&& caught_up ? self->when_confirmed(std::move(done), tell) : done(fail(ErrorCode::kNotLeader));
   });
 }
 
 void PartitionLeader::find_time(std::int64_t timestamp_ms, storage::OffsetDone done) {
-  when_confirmed([timestamp_ms, done = std::move(done)](Result<PartitionLeader*> self) mutable {
-    if (!self) return done(fail(self.error()));
-    storage::find_record((*self)->segment_, timestamp_ms, (*self)->high_watermark(),
-                         (*self)->context_.reader.decompressed(), std::move(done));
+  when_confirmed(std::move(done), [this, timestamp_ms](storage::OffsetDone respond) {
+    storage::find_record(segment_, timestamp_ms, high_watermark(), context_.reader.decompressed(), std::move(respond));
   });
 }
 

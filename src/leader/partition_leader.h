@@ -195,9 +195,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// The next segment may be open already, so this leader cannot tell the end of the partition any more.
   bool over() const { return state_ == State::kSealing || state_ == State::kRetired; }
   void change_group(const cursors::GroupCall& call, cursors::GroupDone done);
-  /// Runs `done` with this leader once a quorum has confirmed that it leads, else with the error.
-  template <class Done>
-  void when_confirmed(Done done);
+  /// Runs `then(done)` once a quorum has confirmed that this leader still exists and leads. Else `done` gets the error.
+  void when_confirmed(auto done, auto then);
   void read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
   /// The high watermark has moved, or the segment has failed, stalled or recovered: continues the roll, or asks another
   /// replica to find the end.
