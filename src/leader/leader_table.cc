@@ -27,17 +27,14 @@ Result<PartitionLeader*> LeaderTable::find(const metadata::PartitionInfo& partit
   if (last.leader != context_.options.self || last.state != metadata::SegmentState::kOpen) {
     return fail(ErrorCode::kNotLeader);
   }
-  if (const auto it = leaders_.find(partition.id); it != leaders_.end() && it->second->epoch() == last.epoch) {
-    return it->second.get();
-  }
+  auto it = leaders_.find(partition.id);
   // A request that waited for this view runs before its subscribers. The old leader must hand over its producers first.
-  if (leaders_.contains(partition.id) && !following_) {
+  if (it != leaders_.end() && it->second->epoch() != last.epoch && !following_) {
     follow();
-    if (const auto it = leaders_.find(partition.id); it != leaders_.end() && it->second->epoch() == last.epoch) {
-      return it->second.get();
-    }
+    it = leaders_.find(partition.id);
   }
-  if (last.transferred() && leaders_.contains(partition.id)) {
+  if (it != leaders_.end() && it->second->epoch() == last.epoch) return it->second.get();
+  if (last.transferred() && it != leaders_.end()) {
     return fail(ErrorCode::kNotLeader);  // an earlier leader may still watch the same segment
   }
   WALRUS_ASSIGN(auto leader, PartitionLeader::open(context_, partition, last.epoch.value() <= begun_at_));
