@@ -101,25 +101,18 @@ void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requ
   for (std::uint32_t i = 0; i < requests.size(); ++i) {
     PartitionRead& request = requests[i];
     const std::uint32_t shard = directory_.shard_of(request.partition);
-    by_shard[shard].push_back({.request_index = i,
-                               .name = std::move(request.partition),
-                               .next = request.from,
-                               .bytes = std::max<std::size_t>(request.max_bytes, 1),
-                               .id = request.id,
-                               .own_replica = request.own_replica,
-                               .leader_epoch = request.leader_epoch,
-                               .end = request.at_end ? std::optional(Watermarks{request.from}) : std::nullopt,
-                               .end_assumed = request.at_end});
+    request.max_bytes = std::max<std::size_t>(request.max_bytes, 1);
+    by_shard[shard].push_back({std::move(request), i});
   }
-  const auto shards = std::ranges::count_if(by_shard, [](const auto& of_shard) { return !of_shard.empty(); });
+  const auto shards = std::ranges::count_if(by_shard, [](const auto& states) { return !states.empty(); });
   const std::size_t share = std::max<std::size_t>(max_bytes / static_cast<std::size_t>(shards), 1);
   read->min_bytes = std::min(read->min_bytes, share);  // one shard may have all the data
   read->shards_pending = static_cast<std::size_t>(shards);
-  const ShardRead::Limits read_limits{.min_bytes = read->min_bytes,
-                                      .max_bytes = share,
-                                      .may_wait = read->wait_until > loop_.now(),
-                                      .isolation = bounds.isolation,
-                                      .skips_cold = bounds.skips_cold};
+  const Bounds of_shard{.min_bytes = read->min_bytes,
+                        .max_bytes = share,
+                        .max_wait = read->wait_until - loop_.now(),
+                        .isolation = bounds.isolation,
+                        .skips_cold = bounds.skips_cold};
   const std::weak_ptr<Read> weak = read;
   for (std::size_t shard = 0; shard < by_shard.size(); ++shard) {
     if (by_shard[shard].empty()) continue;
@@ -133,7 +126,7 @@ void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requ
     };
     Broker* const broker = directory_.shards[shard].service;
     read->shards.push_back(
-        std::make_shared<ShardRead>(broker->tails(), std::move(by_shard[shard]), read_limits, weak, std::move(report)));
+        std::make_shared<ShardRead>(broker->tails(), std::move(by_shard[shard]), of_shard, weak, std::move(report)));
     directory_.post(shard, [part = read->shards.back()](Broker&) { part->start(); });
   }
 }

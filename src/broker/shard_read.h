@@ -26,30 +26,18 @@ namespace walrus::broker {
 class ShardRead : public std::enable_shared_from_this<ShardRead> {
  public:
   static constexpr std::size_t kNone = ~std::size_t{0};
-  struct PartitionState {
+  /// A request, which advances as it is served: `from` is the next offset to read, `max_bytes` what is left of them.
+  /// While `at_end` is set, `end` comes from the request, not from the leader.
+  struct PartitionState : PartitionReader::PartitionRead {
     std::uint32_t request_index = 0;  ///< position in the request, which spans all shards
-    std::string name;
-    Offset next;            ///< the next offset to read
-    std::size_t bytes = 0;  ///< left of its max_bytes
-    PartitionId id = {};
-    bool own_replica = false;                    ///< as in PartitionReader::PartitionRead
-    std::optional<SegmentId> leader_epoch = {};  ///< likewise
-    std::optional<Watermarks> end = {};          ///< if known in this pass
-    bool end_assumed = false;                    ///< it comes from the request, not from the leader
-    bool end_requested = false;                  ///< in this pass
-    std::size_t result_index = kNone;            ///< in results_, during a pass
-    std::uint32_t failures = 0;                  ///< retriable errors in a row
-    bool failed = false;                         ///< permanently: it is not polled again
-    bool downloading = false;                    ///< the end of the download polls it again
+    std::optional<Watermarks> end = at_end ? std::optional(Watermarks{from}) : std::nullopt;  ///< if known in this pass
+    bool end_requested = false;                                                               ///< in this pass
+    std::size_t result_index = kNone;  ///< in results_, during a pass
+    std::uint32_t failures = 0;        ///< retriable errors in a row
+    bool failed = false;               ///< permanently: it is not polled again
+    bool downloading = false;          ///< the end of the download polls it again
 
     void learn(const Watermarks& marks) { end ? end->raise_to(marks) : void(end = marks); }
-  };
-  struct Limits {
-    std::size_t min_bytes = 1;
-    std::size_t max_bytes = 0;
-    bool may_wait = false;
-    Isolation isolation = Isolation::kReadUncommitted;
-    bool skips_cold = false;
   };
   struct PartitionResult {
     std::uint32_t request_index = 0;
@@ -58,8 +46,8 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   /// `first`: this is the first report, which has a result for every partition.
   using Report = std::function<void(std::vector<PartitionResult> results, bool first)>;
 
-  /// The read is cancelled when `read` expires.
-  ShardRead(PartitionTails& tails, std::vector<PartitionState> partitions, const Limits& read_limits,
+  /// `bounds` are this shard's share. The read is cancelled when `read` expires.
+  ShardRead(PartitionTails& tails, std::vector<PartitionState> partitions, const PartitionReader::Bounds& bounds,
             std::weak_ptr<const void> read, Report report);
 
   void start();
@@ -94,7 +82,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   PartitionTails& tails_;
   const std::weak_ptr<const void> broker_;  // expires when the node stops
   std::vector<PartitionState> partitions_;
-  const Limits limits_;
+  const PartitionReader::Bounds bounds_;
   const std::weak_ptr<const void> owner_;
   const Report report_;
   std::deque<std::uint32_t> to_poll_;     // still to be polled in this pass
