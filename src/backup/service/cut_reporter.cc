@@ -16,12 +16,9 @@ CutReporter::CutReporter(const Context& context, const ShardParts& shard) : cont
 
 /// An earlier process of this node may have acted on the views up to the barrier.
 io::Flow<> CutReporter::catch_up() {
-  for (bool current = false; !current;) {
+  do {
     co_await io::delay(context_.loop, kCutRetryDelay);
-    current = (co_await io::completion<Status>([this](auto done) {
-                context_.metadata.barrier(std::move(done));
-              })).has_value();
-  }
+  } while (!co_await context_.barrier());
   subscription_ =
       context_.metadata.subscribe_ahead([this](const metadata::ViewPtr& before, const metadata::ViewPtr& next) {
         if (next->backup().state.in_flight() > before->version()) take_cuts(*before, *next);
