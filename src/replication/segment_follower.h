@@ -56,7 +56,6 @@ class SegmentFollower {
 
   void fence(Epoch epoch, FenceDone done);
 
-  Epoch promised() const { return segment_.promised(); }
   storage::Segment& segment() { return segment_; }
 
  private:
