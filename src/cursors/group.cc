@@ -114,7 +114,8 @@ void Group::execute_for_share_group(const GroupCall& call, GroupDone done) {
 
 WorkGroup& Group::as_work_queue() {
   if (work_) return *work_;
-  work_ = former_work_ ? std::move(former_work_) : std::make_unique<WorkGroup>(*this, cursor_->position());
+  work_ =
+      former_work_ ? std::move(former_work_) : std::make_unique<WorkGroup>(*this, metadata::QueueInfo{}, position());
   work_->restart(cursor_->position());
   reads_ = false;
   on_moved();

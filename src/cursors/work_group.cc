@@ -51,11 +51,6 @@ metadata::QueueSettings settings_of_new_share_queue(const Group& group) {
 
 }  // namespace
 
-WorkGroup::WorkGroup(Group& group, Offset position)
-    : group_(group), queue_({}, position), dead_letters_(group, queue_) {
-  group.context().call_at(group.context().loop.now());
-}
-
 WorkGroup::WorkGroup(Group& group, const metadata::QueueInfo& stored, Offset position)
     : group_(group),
       queue_(with_local_times(stored, now_ms(), group.context().loop.wall_ms()), group.record().stored().offset),

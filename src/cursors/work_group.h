@@ -20,9 +20,7 @@ class Group;
 
 class WorkGroup {
  public:
-  /// A new work queue, which starts at `position`. The group outlives it.
-  WorkGroup(Group& group, Offset position);
-  /// Continues where an earlier owner was; records below `position` were deleted.
+  /// Continues where an earlier owner was, if any; records below `position` were deleted. The group outlives it.
   WorkGroup(Group& group, const metadata::QueueInfo& stored, Offset position);
 
   /// Everything before it is done.
