@@ -6,15 +6,12 @@
 
 namespace walrus::cleaner {
 
-io::Flow<Result<storage::Batches>> SegmentInput::read() {
-  co_return co_await io::completion<Result<storage::Batches>>([&](auto done) {
-    context_.reader.read_committed(*partition_, segment_, next_, limits::kCleanerReadBytes, std::move(done));
-  });
-}
-
 io::Flow<Status> SegmentInput::step(Visit visit) {
   if (visited_ == batches_.size()) {
-    WALRUS_CO_ASSIGN(batches_, co_await read());
+    const auto read = [&](auto done) {
+      context_.reader.read_committed(*partition_, segment_, next_, limits::kCleanerReadBytes, std::move(done));
+    };
+    WALRUS_CO_ASSIGN(batches_, co_await io::completion<Result<storage::Batches>>(read));
     visited_ = 0;
     if (batches_.empty()) co_return fail(ErrorCode::kCorrupt, fmt::format("no batch at offset {}", next_));
   }

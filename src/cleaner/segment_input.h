@@ -26,8 +26,6 @@ class SegmentInput {
   bool at_end() const { return next_ >= segment_.end; }
 
  private:
-  io::Flow<Result<storage::Batches>> read();
-
   const CleanerContext& context_;
   const metadata::PartitionPtr partition_;
   const metadata::SegmentInfo& segment_;
