@@ -32,19 +32,6 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   void start() {
     const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(query_.partition);
     if (!partition) return catch_up();
-    search(partition);
-  }
-
- private:
-  /// This node's view may be stale: catches up once and searches again.
-  void catch_up() {
-    if (std::exchange(metadata_refreshed_, true)) return end(fail(ErrorCode::kTopicNotFound));
-    context_.metadata.barrier([self = shared_from_this()](const Status& caught_up) {
-      caught_up ? self->start() : self->end(fail(caught_up.error()));
-    });
-  }
-
-  void search(const metadata::PartitionPtr& partition) {
     switch (query_.what) {
       case OffsetQuery::What::kStart:
         return found(partition_start(*partition), *partition);
@@ -55,6 +42,15 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
       case OffsetQuery::What::kMaxTime:
         return find_max_time(partition);
     }
+  }
+
+ private:
+  /// This node's view may be stale: catches up once and searches again.
+  void catch_up() {
+    if (std::exchange(metadata_refreshed_, true)) return end(fail(ErrorCode::kTopicNotFound));
+    context_.metadata.barrier([self = shared_from_this()](const Status& caught_up) {
+      caught_up ? self->start() : self->end(fail(caught_up.error()));
+    });
   }
 
   void find_time(const metadata::PartitionPtr& partition) {
