@@ -68,7 +68,7 @@ void FollowerLink::pump() {
                    batches ? "no batches at the end of what was sent" : batches.error().message());
         return self->restart_stream();
       }
-      self->send(self->next_, self->next_hash_, *batches);
+      self->send(*batches);
       self->pump();
     });
   }
@@ -85,14 +85,14 @@ void FollowerLink::ask(std::move_only_function<void()> on_accepted) {
         if (!response) return;
         if (response->verdict() != peer::ReplicateReply::FENCED) return on_accepted();
         self->stop();
-        self->events_.on_fenced(Epoch(response->promise()));
+        self->events_.on_fenced();
       });
 }
 
-void FollowerLink::send(Offset first, std::uint64_t previous_hash, const storage::Batches& batches) {
+void FollowerLink::send(const storage::Batches& batches) {
   peer::Replicate request = request_with(options_, events_.high_watermark());
-  request.set_first(first.value());
-  request.set_previous_hash(previous_hash);
+  request.set_first(next_.value());
+  request.set_previous_hash(next_hash_);
   std::size_t bytes = 0;
   for (const SharedBytes& batch : batches) {
     const auto header = storage::parse_batch_header(batch.view());
@@ -115,7 +115,7 @@ void FollowerLink::on_response(std::size_t bytes, Result<io::Message> reply) {
   if (reply) response = io::parse_header<peer::ReplicateReply>(*reply, peer::REPLICATE_REPLY);
   if (response && response->verdict() == peer::ReplicateReply::FENCED) {
     stop();
-    return events_.on_fenced(Epoch(response->promise()));
+    return events_.on_fenced();
   }
   if (response && response->verdict() == peer::ReplicateReply::ACK) {
     delay_.reset();
@@ -159,7 +159,7 @@ void FollowerLink::restart_stream() {
     self->mode_ = Mode::kAsking;
     self->next_ = self->segment_.end();
     self->next_hash_ = self->segment_.hash();
-    self->send(self->next_, self->next_hash_, {});
+    self->send({});
   });
 }
 

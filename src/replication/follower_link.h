@@ -33,7 +33,7 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
  public:
   struct Events {
     std::function<void(Offset durable_end)> on_ack;
-    std::function<void(Epoch promise)> on_fenced;
+    std::function<void()> on_fenced;
     /// The current high watermark, which each message contains.
     std::function<Offset()> high_watermark;
   };
@@ -63,8 +63,8 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
 
  private:
   void pump();
-  /// Sends batches that begin at `first`. Without batches the message asks for the follower's end.
-  void send(Offset first, std::uint64_t previous_hash, const storage::Batches& batches);
+  /// Sends batches that begin at next_. Without batches the message asks for the follower's end.
+  void send(const storage::Batches& batches);
   void on_response(std::size_t bytes, Result<io::Message> reply);
   void continue_from(Offset end, std::uint64_t hash);
   void restart_stream();

@@ -56,7 +56,7 @@ void SegmentLeader::add_link(io::Loop& loop, io::Transport& transport, std::size
   links_.push_back(std::make_shared<FollowerLink>(
       loop, transport, segment_, options,
       FollowerLink::Events{.on_ack = [this, replica](Offset durable_end) { on_ack(replica, durable_end); },
-                           .on_fenced = [this](Epoch) { fence(); },
+                           .on_fenced = [this] { fence(); },
                            .high_watermark = [this] { return high_watermark(); }}));
   if (replicas_.identical) links_.back()->begin_at_end();
 }

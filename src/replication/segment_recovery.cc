@@ -217,7 +217,7 @@ void SegmentRecovery::stream_to_others(storage::Segment& segment, Offset end) {
         loop_, transport_, segment, options,
         FollowerLink::Events{
             .on_ack = [this](Offset) { progress_.send(); },
-            .on_fenced = [this](Epoch) { finish(fail(ErrorCode::kFenced, "another recoverer has taken over")); },
+            .on_fenced = [this] { finish(fail(ErrorCode::kFenced, "another recoverer has taken over")); },
             .high_watermark = [this] { return options_.base; }}));
     links_.back()->open();
   }
