@@ -53,9 +53,25 @@ struct Arguments {
   bool nulls = false;
 };
 
-void add_topic(CLI::App& command, CommandLine& line) {
-  command.add_option("topic", line.topic, "the topic")->required()->check(reject_empty);
+/// A command that sets `chosen` to `choice` when it is given.
+template <class Choice>
+CLI::App* add_command(CLI::App& parent, Choice& chosen, Choice choice, const char* name, const char* description) {
+  return parent.add_subcommand(name, description)->callback([&chosen, choice] { chosen = choice; });
 }
+
+/// A command that needs one of its subcommands.
+CLI::App* add_family(CLI::App& app, CommandLine& line, Command command, const char* name, const char* description) {
+  return add_command(app, line.command, command, name, description)->require_subcommand(1)->ignore_case();
+}
+
+/// A required argument that must not be empty.
+void add_word(CLI::App* command, const char* name, std::string& word, const std::string& description) {
+  command->add_option(name, word, description)->required()->check(reject_empty);
+}
+
+void add_json_flag(CLI::App* command, bool& json) { command->add_flag("--json", json, "as one line of JSON"); }
+
+void add_topic(CLI::App& command, CommandLine& line) { add_word(&command, "topic", line.topic, "the topic"); }
 
 void add_summary_flags(CLI::App& command, Arguments& arguments) {
   auto* json = command.add_flag("--json", arguments.json, "the summary on stderr as one line of JSON");
@@ -100,9 +116,7 @@ void add_write_commands(CLI::App& app, CommandLine& line, Arguments& arguments) 
 
 void add_one_off_commands(CLI::App& app, CommandLine& line, Arguments& arguments) {
   const auto add = [&](Command command, const char* name, const char* description) {
-    auto* sub = app.add_subcommand(name, description);
-    sub->callback([&line, command] { line.command = command; });
-    return sub;
+    return add_command(app, line.command, command, name, description);
   };
   add(Command::kShell, "repl", "the shell (as without a command)");
   add_topic(*add(Command::kRegister, "register", "create a topic, unless it exists"), line);
@@ -114,7 +128,7 @@ void add_one_off_commands(CLI::App& app, CommandLine& line, Arguments& arguments
   add_topic(*add(Command::kState, "state", "print a topic's segments, counts and cursor as JSON"), line);
   add(Command::kMetrics, "metrics", "print the Raft state of the node as JSON");
   auto* status = add(Command::kStatus, "status", "check the health of the cluster; exit with 1 if it has a problem");
-  status->add_flag("--json", line.status.json, "as one line of JSON");
+  add_json_flag(status, line.status.json);
   status->add_option("--wait", line.status.wait_seconds, "seconds to wait until the cluster is healthy")
       ->check(CLI::Range(0, 86400));
   auto* top = add(Command::kTop, "top", "show health, rates, nodes, busy topics and lagging groups live; q quits");
@@ -123,8 +137,8 @@ void add_one_off_commands(CLI::App& app, CommandLine& line, Arguments& arguments
 }
 
 void add_stream_commands(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  auto* produce = app.add_subcommand("produce", "append every line of stdin as a record");
-  produce->callback([&line] { line.command = Command::kProduce; });
+  auto* produce =
+      add_command(app, line.command, Command::kProduce, "produce", "append every line of stdin as a record");
   add_topic(*produce, line);
   produce->add_flag("--no-register", arguments.no_register, "do not create the topic");
   produce->add_option("--key-separator", line.produce.key_separator,
@@ -133,9 +147,8 @@ void add_stream_commands(CLI::App& app, CommandLine& line, Arguments& arguments)
   produce->add_flag("--null,-Z", arguments.nulls, "store an empty value as null, which deletes its key when compacted");
   add_summary_flags(*produce, arguments);
 
-  auto* consume =
-      app.add_subcommand("consume", "consume records to the end of the topic; write each as a line to stdout");
-  consume->callback([&line] { line.command = Command::kConsume; });
+  auto* consume = add_command(app, line.command, Command::kConsume, "consume",
+                              "consume records to the end of the topic; write each as a line to stdout");
   add_topic(*consume, line);
   consume->add_option("--max,-n", arguments.max, "consume at most this many records")->check(from_one());
   consume->add_option("--group,-g", line.reading.group, "read as this group, and commit what was written")
@@ -153,8 +166,8 @@ void add_stream_commands(CLI::App& app, CommandLine& line, Arguments& arguments)
 }
 
 void add_tail(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  auto* tail = app.add_subcommand("tail", "write the last records of a topic to stdout; moves no cursor");
-  tail->callback([&line] { line.command = Command::kTail; });
+  auto* tail = add_command(app, line.command, Command::kTail, "tail",
+                           "write the last records of a topic to stdout; moves no cursor");
   add_topic(*tail, line);
   tail->add_option("--last,-n", line.reading.last, "how many records before the end")->capture_default_str();
   tail->add_option("--from", arguments.position, std::string("where to begin instead: ") + kPositionHelp)
@@ -166,45 +179,35 @@ void add_tail(CLI::App& app, CommandLine& line, Arguments& arguments) {
 }
 
 void add_groups(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  auto* group = app.add_subcommand("group", "the groups of a topic's readers: list, describe, seek, delete");
-  group->require_subcommand(1);
-  group->ignore_case();
+  auto* group =
+      add_family(app, line, Command::kGroup, "group", "the groups of a topic's readers: list, describe, seek, delete");
   using Action = GroupCommandOptions::Action;
   const auto add = [&](Action action, const char* name, const char* description) {
-    auto* sub = group->add_subcommand(name, description);
-    sub->callback([&line, action] {
-      line.command = Command::kGroup;
-      line.groups.action = action;
-    });
+    auto* sub = add_command(*group, line.groups.action, action, name, description);
     sub->add_option("topic", line.groups.topic, "the topic's name")
         ->required(action != Action::kList)
         ->check(reject_empty);
-    if (action == Action::kList) return sub;
-    sub->add_option("group", line.groups.group, "the group's name")->required()->check(reject_empty);
+    if (action != Action::kList) add_word(sub, "group", line.groups.group, "the group's name");
     return sub;
   };
-  add(Action::kList, "list", "print each group's position and lag; without a topic, the groups of all topics")
-      ->add_flag("--json", line.groups.json, "as one line of JSON");
-  add(Action::kDescribe, "describe", "print one group's position and lag")
-      ->add_flag("--json", line.groups.json, "as one line of JSON");
-  add(Action::kSeek, "seek", "move a group forward or back")
-      ->add_option("place", arguments.position, kPositionHelp)
-      ->required()
-      ->check(reject_empty);
+  add_json_flag(
+      add(Action::kList, "list", "print each group's position and lag; without a topic, the groups of all topics"),
+      line.groups.json);
+  add_json_flag(add(Action::kDescribe, "describe", "print one group's position and lag"), line.groups.json);
+  add_word(add(Action::kSeek, "seek", "move a group forward or back"), "place", arguments.position, kPositionHelp);
   add(Action::kDelete, "delete", "delete a group with its position");
 }
 
 void add_offline_commands(CLI::App& app, CommandLine& line) {
-  auto* inspect =
-      app.add_subcommand("inspect", "show the contents of a data directory, offline and without changing it");
-  inspect->callback([&line] { line.command = Command::kInspect; });
+  auto* inspect = add_command(app, line.command, Command::kInspect, "inspect",
+                              "show the contents of a data directory, offline and without changing it");
   inspect->add_option("directory", line.inspect.directory, "a --data-dir of walrusd, or a node_<id> in it")->required();
   inspect->add_flag("--verify", line.inspect.verify, "read everything and check every CRC");
   inspect->add_flag("--batches", line.inspect.batches, "list the batches of every segment");
   inspect->add_flag("--json", line.inspect.json, "as one JSON object");
 
-  auto* exporting = app.add_subcommand("export", "write the records of a data directory as lines of JSON, offline");
-  exporting->callback([&line] { line.command = Command::kExport; });
+  auto* exporting = add_command(app, line.command, Command::kExport, "export",
+                                "write the records of a data directory as lines of JSON, offline");
   exporting->add_option("directory", line.exporting.directory, "a --data-dir of walrusd, or a node_<id> in it")
       ->required();
   exporting->add_option("--topic", line.exporting.topic, "only this topic")->check(reject_empty);
@@ -213,8 +216,8 @@ void add_offline_commands(CLI::App& app, CommandLine& line) {
 }
 
 void add_backup_commands(CLI::App& app, CommandLine& line) {
-  auto* importing = app.add_subcommand("import", "append the lines of export from stdin, with keys, headers and times");
-  importing->callback([&line] { line.command = Command::kImport; });
+  auto* importing = add_command(app, line.command, Command::kImport, "import",
+                                "append the lines of export from stdin, with keys, headers and times");
   importing->add_option("--topic", line.topic, "all records go to this topic")->check(reject_empty);
 
   auto* bucket = app.add_subcommand("bucket", "the backup in a bucket: list, check, checkpoint");
@@ -241,19 +244,12 @@ void add_backup_commands(CLI::App& app, CommandLine& line) {
 }
 
 void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  auto* topic = app.add_subcommand(
-      "topic", "the topics of the cluster: list, describe, create, alter, trim, delete, restore, recover");
-  topic->require_subcommand(1);
-  topic->ignore_case();
+  auto* topic = add_family(app, line, Command::kTopic, "topic",
+                           "the topics of the cluster: list, describe, create, alter, trim, delete, restore, recover");
   using Action = TopicCommandOptions::Action;
   const auto add = [&](Action action, const char* name, const char* description) {
-    auto* sub = topic->add_subcommand(name, description);
-    sub->callback([&line, action] {
-      line.command = Command::kTopic;
-      line.topics.action = action;
-    });
-    if (action == Action::kList) return sub;
-    sub->add_option("topic", line.topics.topic, "the topic's name")->required()->check(reject_empty);
+    auto* sub = add_command(*topic, line.topics.action, action, name, description);
+    if (action != Action::kList) add_word(sub, "topic", line.topics.topic, "the topic's name");
     return sub;
   };
   const char* const options =
@@ -261,18 +257,15 @@ void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
       "records in a power cut; default: as the node), retention_ms, retention_bytes, "
       "retention_records, max_bytes_per_second (0: no limit), partitions (alter: never fewer); or Kafka's topic "
       "configs, such as cleanup.policy=compact";
-  add(Action::kList, "list", "print every topic")->add_flag("--json", line.topics.json, "as one line of JSON");
-  add(Action::kDescribe, "describe", "print a topic's options and segments")
-      ->add_flag("--json", line.topics.json, "as one line of JSON");
+  add_json_flag(add(Action::kList, "list", "print every topic"), line.topics.json);
+  add_json_flag(add(Action::kDescribe, "describe", "print a topic's options and segments"), line.topics.json);
   add(Action::kCreate, "create", "create a topic; one that exists keeps its options")
       ->add_option("options", line.topics.options, options);
   add(Action::kAlter, "alter", "change a topic's options")
       ->add_option("options", line.topics.options, options)
       ->required();
-  add(Action::kTrim, "trim", "delete the oldest whole segments; prints the first offset that is kept")
-      ->add_option("before", arguments.position, std::string("the first record to keep: ") + kPositionHelp)
-      ->required()
-      ->check(reject_empty);
+  auto* trim = add(Action::kTrim, "trim", "delete the oldest whole segments; prints the first offset that is kept");
+  add_word(trim, "before", arguments.position, std::string("the first record to keep: ") + kPositionHelp);
   add(Action::kDelete, "delete", "delete a topic with all its records, permanently")
       ->add_flag("--yes", line.topics.yes, "do not ask for confirmation");
   auto* restore = add(Action::kRestore, "restore", "undo a deletion or a trim, from a checkpoint in the bucket");
@@ -286,19 +279,12 @@ void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
 }
 
 void add_node(CLI::App& app, CommandLine& line) {
-  auto* node = app.add_subcommand("node", "the nodes of the cluster: list, drain, remove");
-  node->require_subcommand(1);
-  node->ignore_case();
+  auto* node = add_family(app, line, Command::kNode, "node", "the nodes of the cluster: list, drain, remove");
   const auto add = [&](NodeOptions::Action action, const char* name, const char* description) {
-    auto* sub = node->add_subcommand(name, description);
-    sub->callback([&line, action] {
-      line.command = Command::kNode;
-      line.node.action = action;
-    });
-    return sub;
+    return add_command(*node, line.node.action, action, name, description);
   };
-  add(NodeOptions::Action::kList, "list", "print the state of each node and its replicas")
-      ->add_flag("--json", line.node.json, "as one line of JSON");
+  add_json_flag(add(NodeOptions::Action::kList, "list", "print the state of each node and its replicas"),
+                line.node.json);
   auto* drain = add(NodeOptions::Action::kDrain, "drain", "move all partitions and replicas off a node");
   drain->add_option("node", line.node.node, "the node's id")->required()->check(from_one());
   drain->add_flag("--cancel", line.node.cancel, "stop draining the node");
@@ -308,35 +294,24 @@ void add_node(CLI::App& app, CommandLine& line) {
 }
 
 void add_transaction(CLI::App& app, CommandLine& line) {
-  auto* transaction = app.add_subcommand("transaction", "the transactions of Kafka clients: list, abort");
-  transaction->require_subcommand(1);
-  transaction->ignore_case();
-  transaction->callback([&line] { line.command = Command::kTransaction; });
-  transaction->add_subcommand("list", "print the unfinished transactions, the oldest first")
-      ->add_flag("--json", line.transactions.json, "as one line of JSON");
-  transaction->add_subcommand("abort", "abort an open transaction, and fence its producer")
-      ->add_option("id", line.transactions.abort, "its transactional id")
-      ->required()
-      ->check(reject_empty);
+  auto* transaction =
+      add_family(app, line, Command::kTransaction, "transaction", "the transactions of Kafka clients: list, abort");
+  add_json_flag(transaction->add_subcommand("list", "print the unfinished transactions, the oldest first"),
+                line.transactions.json);
+  auto* abort = transaction->add_subcommand("abort", "abort an open transaction, and fence its producer");
+  add_word(abort, "id", line.transactions.abort, "its transactional id");
 }
 
 void add_users(CLI::App& app, CommandLine& line) {
-  auto* user = app.add_subcommand("user", "the users of the cluster: list, add, password, rate, delete");
-  user->require_subcommand(1);
-  user->ignore_case();
+  auto* user =
+      add_family(app, line, Command::kUser, "user", "the users of the cluster: list, add, password, rate, delete");
   using Action = UserCommandOptions::Action;
   const auto add = [&](Action action, const char* name, const char* description) {
-    auto* sub = user->add_subcommand(name, description);
-    sub->callback([&line, action] {
-      line.command = Command::kUser;
-      line.users.action = action;
-    });
-    if (action != Action::kList) {
-      sub->add_option("user", line.users.user, "the user's name")->required()->check(reject_empty);
-    }
+    auto* sub = add_command(*user, line.users.action, action, name, description);
+    if (action != Action::kList) add_word(sub, "user", line.users.user, "the user's name");
     return sub;
   };
-  add(Action::kList, "list", "print every user")->add_flag("--json", line.users.json, "as one line of JSON");
+  add_json_flag(add(Action::kList, "list", "print every user"), line.users.json);
   auto* added = add(Action::kAdd, "add", "add a user; asks for the password, or reads it from stdin");
   added->add_flag("--admin", line.users.administrator, "allow the user every operation");
   added->add_option("--rate", line.users.rate, "the user's quota on each node, in bytes per second");
@@ -348,20 +323,12 @@ void add_users(CLI::App& app, CommandLine& line) {
 }
 
 void add_acls(CLI::App& app, CommandLine& line) {
-  auto* acl = app.add_subcommand("acl", "the ACLs of users: list, add, remove");
-  acl->require_subcommand(1);
-  acl->ignore_case();
+  auto* acl = add_family(app, line, Command::kAcl, "acl", "the ACLs of users: list, add, remove");
   using Action = AclCommandOptions::Action;
   const auto add = [&](Action action, const char* name, const char* description) {
-    auto* sub = acl->add_subcommand(name, description);
-    sub->callback([&line, action] {
-      line.command = Command::kAcl;
-      line.acls.action = action;
-    });
+    auto* sub = add_command(*acl, line.acls.action, action, name, description);
     if (action == Action::kList) return sub;
-    sub->add_option("user", line.acls.user, "the user; ANONYMOUS: unauthenticated clients; *: everybody")
-        ->required()
-        ->check(reject_empty);
+    add_word(sub, "user", line.acls.user, "the user; ANONYMOUS: unauthenticated clients; *: everybody");
     auto* operations = sub->add_option("operations", line.acls.operations,
                                        "comma-separated: read, write, create, delete, alter, describe, all");
     auto* resource = sub->add_option("resource", line.acls.resource,
@@ -374,7 +341,7 @@ void add_acls(CLI::App& app, CommandLine& line) {
     sub->add_option("--host", line.acls.host, "applies only to clients from this IP address")->check(reject_empty);
     return sub;
   };
-  add(Action::kList, "list", "print every ACL")->add_flag("--json", line.acls.json, "as one line of JSON");
+  add_json_flag(add(Action::kList, "list", "print every ACL"), line.acls.json);
   add(Action::kAdd, "add", "add ACLs for a user");
   add(Action::kRemove, "remove", "remove ACLs; all of the user's if none is named");
 }
