@@ -95,22 +95,20 @@ void add_payload(CLI::App& command, Arguments& arguments) {
 }
 
 void add_write_commands(CLI::App& app, CommandLine& line, Arguments& arguments) {
-  using Action = WriteOptions::Action;
-  const auto add = [&](Action action, const char* name, const char* description) {
+  const auto add = [&](const char* verb, const char* name, const char* description) {
     auto* sub = app.add_subcommand(name, description);
-    sub->callback([&line, action] {
+    sub->callback([&line, verb] {
       line.command = Command::kWrite;
-      line.write.action = action;
+      line.write.verb = verb;
     });
     add_topic(*sub, line);
     return sub;
   };
-  add_payload(*add(Action::kAppend, "append", "append one record and print its offset"), arguments);
-  auto* expect =
-      add(Action::kExpect, "expect", "append one record if the topic ends at the given offset; print its offset");
+  add_payload(*add("APPEND", "append", "append one record and print its offset"), arguments);
+  auto* expect = add("EXPECT", "expect", "append one record if the topic ends at the given offset; print its offset");
   expect->add_option("offset", line.write.number, "the offset at which the topic must end")->required();
   add_payload(*expect, arguments);
-  auto* fence = add(Action::kFence, "fence", "refuse writes with a lower token from now on; print the topic's end");
+  auto* fence = add("FENCE", "fence", "refuse writes with a lower token from now on; print the topic's end");
   fence->add_option("token", line.write.number, "the fencing token, a number that only increases")->required();
 }
 

@@ -5,27 +5,11 @@
 
 namespace walrus::cli {
 
-namespace {
-
-/// The request without its payload.
-std::string head_of(const WriteOptions& options, const std::string& topic) {
-  switch (options.action) {
-    case WriteOptions::Action::kAppend:
-      return "APPEND " + topic;
-    case WriteOptions::Action::kExpect:
-      return "EXPECT " + topic + " " + std::to_string(options.number);
-    case WriteOptions::Action::kFence:
-      return "FENCE " + topic + " " + std::to_string(options.number);
-  }
-  return {};
-}
-
-}  // namespace
-
 ExitStatus run_write(const client::Options& options, const WriteOptions& write, const std::string& topic,
                      const std::optional<std::string>& payload) {
-  std::string request = head_of(write, topic);
-  if (write.action != WriteOptions::Action::kFence) {
+  std::string request = write.verb + " " + topic;
+  if (write.verb != "APPEND") request += " " + std::to_string(write.number);
+  if (write.verb != "FENCE") {
     const auto record = record_to_write(payload, write.binary, longest_record(topic, options.max_frame_bytes));
     if (!record) return report(record.error(), RequestKind::kWrite, topic);
     request.append(" ").append(*record);

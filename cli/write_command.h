@@ -11,8 +11,7 @@
 namespace walrus::cli {
 
 struct WriteOptions {
-  enum class Action : std::uint8_t { kAppend, kExpect, kFence };
-  Action action = Action::kAppend;
+  std::string verb{};        ///< APPEND, EXPECT or FENCE
   std::uint64_t number = 0;  ///< expect: the offset at which the topic ends; fence: the token
   bool binary = false;       ///< stdin is stored byte for byte, without text_decoder.h
 };
