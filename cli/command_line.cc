@@ -154,8 +154,8 @@ void add_stream_commands(CLI::App& app, CommandLine& line, Arguments& arguments)
   consume->add_option("--from", arguments.position, std::string("with --group: seek first: ") + kPositionHelp)
       ->needs("--group")
       ->check(reject_empty);
-  consume->add_flag("--follow,-f", line.consume.follow, "wait for new records instead of ending");
-  consume->add_option("--depth", line.consume.depth, "max records per request")
+  consume->add_flag("--follow,-f", line.reading.follow, "wait for new records instead of ending");
+  consume->add_option("--depth", line.reading.depth, "max records per request")
       ->check(CLI::Range(std::size_t{1}, limits::kMaxPipelinedRequests))
       ->capture_default_str()
       ->excludes("--group");
@@ -171,7 +171,7 @@ void add_tail(CLI::App& app, CommandLine& line, Arguments& arguments) {
   tail->add_option("--from", arguments.position, std::string("where to begin instead: ") + kPositionHelp)
       ->check(reject_empty);
   tail->add_option("--max", arguments.max, "write at most this many records")->check(from_one());
-  tail->add_flag("--follow,-f", line.consume.follow, "wait for new records instead of ending");
+  tail->add_flag("--follow,-f", line.reading.follow, "wait for new records instead of ending");
   tail->add_flag("--null,-Z", arguments.nulls, kNullsHelp);
   tail->add_flag("--json", line.reading.json, "each record as a line of JSON: offset, timestamp, key, headers, value");
 }
@@ -377,17 +377,15 @@ client::Result<void> apply(Arguments& arguments, const CLI::App& app, CommandLin
     std::ranges::transform(*list, list->begin(), as_typed);
   }
   if (!from_stdin) line.payload = fmt::format("{}", fmt::join(arguments.words, " "));
-  line.produce.topic = line.consume.topic = line.topic;
+  line.produce.topic = line.reading.topic = line.topic;
   line.produce.register_topic = !arguments.no_register;
   line.produce.binary = line.write.binary = arguments.binary;
-  line.produce.style = line.consume.style = style_of(arguments);
+  line.produce.style = style_of(arguments);
   if (app.count("--timeout") > 0) line.produce.outage_timeout = line.connection.reply_timeout;
   if (line.command == Command::kConsume) line.reading.summary = style_of(arguments);
-  if (arguments.max > 0) line.consume.max = line.reading.max = arguments.max;
-  line.produce.nulls = line.consume.nulls = line.reading.nulls = arguments.nulls;
+  if (arguments.max > 0) line.reading.max = arguments.max;
+  line.produce.nulls = line.reading.nulls = arguments.nulls;
   line.connection.nulls = arguments.nulls || line.reading.json;
-  line.reading.topic = line.topic;
-  line.reading.follow = line.consume.follow;
   return {};
 }
 

@@ -7,7 +7,6 @@
 #include <variant>
 
 #include "cli/bucket_command.h"
-#include "cli/consume.h"
 #include "cli/export.h"
 #include "cli/group_command.h"
 #include "cli/inspect.h"
@@ -57,7 +56,6 @@ struct CommandLine {
   std::optional<std::string> payload{};  ///< for put, append and expect: the words joined by blanks; none: stdin
   WriteOptions write{};
   ProduceOptions produce{};
-  ConsumeOptions consume{};
   InspectOptions inspect{};
   ExportOptions exporting{};
   BucketCommandOptions bucket{};
@@ -69,7 +67,7 @@ struct CommandLine {
   GroupCommandOptions groups{};
   UserCommandOptions users{};
   AclCommandOptions acls{};
-  ReadingOptions reading{};  ///< tail; consume with a group
+  ReadingOptions reading{};  ///< tail and consume
 };
 
 /// The parsed arguments; or an exit status when nothing is left to do: help, the version or an error has been printed.

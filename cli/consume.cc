@@ -26,11 +26,11 @@ constexpr int kMaxUnreadBytes = 16 * 1024;
 
 class Consumer {
  public:
-  Consumer(client::Connection& connection, const ConsumeOptions& options)
+  Consumer(client::Connection& connection, const ReadingOptions& options)
       : connection_(connection),
         options_(options),
         wanted_(options.max.value_or(std::numeric_limits<std::uint64_t>::max())),
-        progress_(options.style),
+        progress_(options.summary),
         output_(stop_, kMaxUnreadBytes) {}
 
   ExitStatus run() {
@@ -145,7 +145,7 @@ class Consumer {
   nlohmann::ordered_json summary_json() const;
 
   client::Connection& connection_;
-  const ConsumeOptions& options_;
+  const ReadingOptions& options_;
   const std::uint64_t wanted_;
   StopSignal stop_;
   Progress progress_;
@@ -213,7 +213,7 @@ void Consumer::print_summary() const {
 
 }  // namespace
 
-ExitStatus run_consume(client::Connection& connection, const ConsumeOptions& options) {
+ExitStatus run_consume(client::Connection& connection, const ReadingOptions& options) {
   return Consumer(connection, options).run();
 }
 

@@ -11,28 +11,12 @@
 // to 200 ms, and it reconnects when the connection breaks. Main thread.
 #pragma once
 
-#include <cstddef>
-#include <cstdint>
-#include <optional>
-#include <string>
-
 #include "cli/exit_status.h"
-#include "cli/progress.h"
+#include "cli/reading.h"
 #include "walrus/client/connection.h"
 
 namespace walrus::cli {
 
-inline constexpr std::size_t kDefaultConsumeDepth = 256;
-
-struct ConsumeOptions {
-  std::string topic;
-  std::optional<std::uint64_t> max;
-  bool follow = false;
-  std::size_t depth = kDefaultConsumeDepth;  ///< max records per request
-  bool nulls = false;                        ///< write NULL for a null value
-  Progress::Style style = Progress::Style::kPlain;
-};
-
-ExitStatus run_consume(client::Connection& connection, const ConsumeOptions& options);
+ExitStatus run_consume(client::Connection& connection, const ReadingOptions& options);
 
 }  // namespace walrus::cli

@@ -2,6 +2,7 @@
 #include "base/standard_streams.h"
 #include "cli/command_line.h"
 #include "cli/console.h"
+#include "cli/consume.h"
 #include "cli/import.h"
 #include "cli/one_off.h"
 #include "cli/shell.h"
@@ -39,7 +40,7 @@ cli::ExitStatus run(const cli::CommandLine& line) {
       return cli::run_produce(line.connection, line.produce);
     case cli::Command::kConsume:
       if (!line.reading.group.empty()) return cli::run_group_consume(connection, line.reading);
-      return cli::run_consume(connection, line.consume);
+      return cli::run_consume(connection, line.reading);
     case cli::Command::kImport:
       return cli::run_import(line.connection, line.topic);
     case cli::Command::kTail:

@@ -6,6 +6,7 @@
 // both wait for new records at the server, and reconnect when the connection breaks. Main thread.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -18,10 +19,11 @@ namespace walrus::cli {
 
 struct ReadingOptions {
   std::string topic{};
-  std::string group{};      ///< empty for tail
+  std::string group{};      ///< empty for tail, and for the shared cursor (consume.h)
   std::string from{};       ///< a position for SEEK and FETCH; empty: the group's position, or the last records
   std::uint64_t last = 10;  ///< tail without `from`: how many records before the end
   std::optional<std::uint64_t> max{};
+  std::size_t depth = 256;  ///< consume without a group: max records per request
   bool follow = false;
   bool json = false;   ///< each record as one line of JSON, with offset, timestamp, key and headers
   bool nulls = false;  ///< write NULL for a null value
