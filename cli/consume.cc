@@ -142,7 +142,6 @@ class Consumer {
 
   void rewind_unprinted();
   void print_summary() const;
-  nlohmann::ordered_json summary_json() const;
 
   client::Connection& connection_;
   const ReadingOptions& options_;
@@ -184,27 +183,11 @@ void Consumer::rewind_unprinted() {
   }
 }
 
-nlohmann::ordered_json Consumer::summary_json() const {
-  nlohmann::ordered_json json = rate_json(output_.written(), output_.written_bytes(), progress_.seconds());
-  add_to(json, unprinted_);
-  json["outcome_unknown"] = unknown_;
-  json["interrupted"] = stop_.requested();
-  json["error"] = error_.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(error_);
-  return json;
-}
-
 void Consumer::print_summary() const {
-  if (progress_.style() == Progress::Style::kJson) {
-    print_stderr("{}\n", summary_json().dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
-    return;
-  }
-  if (progress_.style() == Progress::Style::kPlain) {
-    print_stderr("{}\n", rate_text(output_.written(), output_.written_bytes(), progress_.seconds()));
-  }
-  if (progress_.style() == Progress::Style::kPlain || !unprinted_.lost.empty()) {
-    print_stderr("{}", text_of(unprinted_, options_.topic));
-  }
-  if (unknown_ > 0) {
+  const auto error = error_.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(error_);
+  print_consumed(progress_, output_, unprinted_, options_.topic,
+                 {{"outcome_unknown", unknown_}, {"interrupted", stop_.requested()}, {"error", error}});
+  if (unknown_ > 0 && progress_.style() != Progress::Style::kJson) {
     print_stderr("the outcome of a request is unknown: up to {} record{} {} taken{} without reaching you\n",
                  with_commas(unknown_), unknown_ == 1 ? "" : "s", unknown_ == 1 ? "was" : "were",
                  next_ > 0 ? fmt::format(" from offset {} on", next_) : "");

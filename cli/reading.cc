@@ -12,7 +12,6 @@
 #include <utility>
 #include <vector>
 
-#include "base/standard_streams.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/record_output.h"
@@ -80,7 +79,9 @@ class Reading {
     };
     ExitStatus status = run(request, [this](const client::Records& got) { return commit(got.next_offset()); });
     if (output_.closed()) status = rewind_unprinted(status);
-    print_summary();
+    const OrderedJson error = failure_.empty() ? OrderedJson() : OrderedJson(failure_);
+    print_consumed(progress_, output_, unprinted_, options_.topic,
+                   {{"interrupted", stop_.requested()}, {"error", error}});
     return status;
   }
 
@@ -270,7 +271,6 @@ class Reading {
   }
 
   ExitStatus rewind_unprinted(ExitStatus status);
-  void print_summary() const;
 
   client::Connection& connection_;
   const ReadingOptions& options_;
@@ -306,22 +306,6 @@ ExitStatus Reading::rewind_unprinted(ExitStatus status) {
   if (!committed.empty()) unprinted_ = rewind(connection_, options_.topic, options_.group, committed);
   if (!unprinted_.lost.empty()) return ExitStatus::kRefused;
   return status == ExitStatus::kOk ? status_of_end() : status;
-}
-
-void Reading::print_summary() const {
-  if (progress_.style() == Progress::Style::kPlain) {
-    print_stderr("{}\n", rate_text(output_.written(), output_.written_bytes(), progress_.seconds()));
-  } else if (progress_.style() == Progress::Style::kJson) {
-    OrderedJson json = rate_json(output_.written(), output_.written_bytes(), progress_.seconds());
-    add_to(json, unprinted_);
-    json["interrupted"] = stop_.requested();
-    json["error"] = failure_.empty() ? OrderedJson() : OrderedJson(failure_);
-    print_stderr("{}\n", json.dump(-1, ' ', false, OrderedJson::error_handler_t::replace));
-    return;
-  }
-  if (progress_.style() == Progress::Style::kPlain || !unprinted_.lost.empty()) {
-    print_stderr("{}", text_of(unprinted_, options_.topic));
-  }
 }
 
 }  // namespace

@@ -8,8 +8,8 @@
 #include <map>
 #include <thread>
 
+#include "base/standard_streams.h"
 #include "cli/one_off.h"
-#include "cli/progress.h"
 #include "protocol/name_word.h"
 #include "walrus/client/partitions.h"
 
@@ -81,25 +81,7 @@ Unprinted rewind_partition(client::Connection& connection, const std::string& pa
   }
 }
 
-}  // namespace
-
-std::uint64_t Unprinted::lost_records() const { return records_in(lost); }
-
-Unprinted rewind(client::Connection& connection, const std::string& topic, const std::string& group,
-                 const std::vector<OffsetRange>& ranges) {
-  std::map<std::uint32_t, std::vector<OffsetRange>> partitions;
-  for (const OffsetRange& range : ranges) partitions[range.partition].push_back(range);
-  Unprinted all{.one_partition = partitions.size() <= 1};
-  for (const auto& [partition, own] : partitions) {
-    const Unprinted one = rewind_partition(connection, client::partition_name(topic, partition), group, own);
-    all.rewound += one.rewound;
-    all.next = one.next;
-    all.lost.insert(all.lost.end(), one.lost.begin(), one.lost.end());
-    if (!one.reason.empty()) all.reason = one.reason;
-  }
-  return all;
-}
-
+/// One or two lines for people; empty when nothing was rewound or lost.
 std::string text_of(const Unprinted& unprinted, const std::string& topic) {
   std::string text;
   if (unprinted.rewound > 0) {
@@ -119,20 +101,47 @@ std::string text_of(const Unprinted& unprinted, const std::string& topic) {
         which, unprinted.reason, client::partition_name(topic, partition), first, end - first);
   }
   if (unprinted.lost.size() > kMaxNamed) {
-    text += fmt::format("the same of {} records in all\n", with_commas(unprinted.lost_records()));
+    text += fmt::format("the same of {} records in all\n", with_commas(records_in(unprinted.lost)));
   }
   return text;
 }
 
-void add_to(nlohmann::ordered_json& summary, const Unprinted& unprinted) {
+}  // namespace
+
+Unprinted rewind(client::Connection& connection, const std::string& topic, const std::string& group,
+                 const std::vector<OffsetRange>& ranges) {
+  std::map<std::uint32_t, std::vector<OffsetRange>> partitions;
+  for (const OffsetRange& range : ranges) partitions[range.partition].push_back(range);
+  Unprinted all{.one_partition = partitions.size() <= 1};
+  for (const auto& [partition, own] : partitions) {
+    const Unprinted one = rewind_partition(connection, client::partition_name(topic, partition), group, own);
+    all.rewound += one.rewound;
+    all.next = one.next;
+    all.lost.insert(all.lost.end(), one.lost.begin(), one.lost.end());
+    if (!one.reason.empty()) all.reason = one.reason;
+  }
+  return all;
+}
+
+void print_consumed(const Progress& progress, const RecordOutput& output, const Unprinted& unprinted,
+                    const std::string& topic, const nlohmann::ordered_json& last_fields) {
+  if (progress.style() != Progress::Style::kJson) {
+    const bool plain = progress.style() == Progress::Style::kPlain;
+    if (plain) print_stderr("{}\n", rate_text(output.written(), output.written_bytes(), progress.seconds()));
+    if (plain || !unprinted.lost.empty()) print_stderr("{}", text_of(unprinted, topic));
+    return;
+  }
+  nlohmann::ordered_json summary = rate_json(output.written(), output.written_bytes(), progress.seconds());
   summary["given_back"] = unprinted.rewound;
-  summary["taken_not_written"] = unprinted.lost_records();
+  summary["taken_not_written"] = records_in(unprinted.lost);
   summary["lost"] = nlohmann::ordered_json::array();
   for (const auto& [first, end, partition] : unprinted.lost) {
     nlohmann::ordered_json range = {{"first", first}, {"records", end - first}};
     if (partition != 0) range["partition"] = partition;
     summary["lost"].push_back(std::move(range));
   }
+  summary.update(last_fields);
+  print_stderr("{}\n", summary.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
 }  // namespace walrus::cli

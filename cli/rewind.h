@@ -12,6 +12,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/progress.h"
 #include "cli/record_output.h"
 #include "walrus/client/connection.h"
 
@@ -26,17 +27,14 @@ struct Unprinted {
   bool one_partition = true;
   std::vector<OffsetRange> lost{};  ///< records that will not be redelivered
   std::string reason{};             ///< why not
-
-  std::uint64_t lost_records() const;
 };
 
 /// REQUIRES: `ranges` are in the order in which they were consumed.
 Unprinted rewind(client::Connection& connection, const std::string& topic, const std::string& group,
                  const std::vector<OffsetRange>& ranges);
 
-/// One or two lines for people; empty when nothing was rewound or lost.
-std::string text_of(const Unprinted& unprinted, const std::string& topic);
-/// Adds "rewound", "taken_not_written" and "lost" to a summary.
-void add_to(nlohmann::ordered_json& summary, const Unprinted& unprinted);
+/// Prints the summary of consume on stderr; lost records are named in every style. `last_fields` is a JSON object.
+void print_consumed(const Progress& progress, const RecordOutput& output, const Unprinted& unprinted,
+                    const std::string& topic, const nlohmann::ordered_json& last_fields);
 
 }  // namespace walrus::cli
