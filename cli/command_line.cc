@@ -369,7 +369,7 @@ client::Result<void> apply_names(const Arguments& arguments, CommandLine& line) 
 
 client::Result<void> apply(Arguments& arguments, const CLI::App& app, CommandLine& line) {
   if (line.command != Command::kInspect && line.command != Command::kExport && line.command != Command::kBucket) {
-    if (auto applied = apply_connection_flags(app, arguments.connection, line.connection); !applied) return applied;
+    if (auto applied = apply_connection_flags(arguments.connection, line.connection); !applied) return applied;
   }
   if (auto applied = apply_names(arguments, line); !applied) return applied;
   const bool from_stdin = arguments.words == std::vector<std::string>{"-"};

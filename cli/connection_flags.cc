@@ -18,29 +18,19 @@ namespace walrus::cli {
 namespace {
 
 constexpr const char* kPasswordVariable = "WALRUS_PASSWORD";
+constexpr const char* kDefaultAddress = "127.0.0.1:9091";
 
 /// The settings from the command line and the environment.
-ConnectionConfig config_of(const CLI::App& app, const ConnectionFlags& flags) {
-  ConnectionConfig config;
-  const auto take = [&app](const char* flag, const std::string& value) {
-    return app.get_option(flag)->count() > 0 ? std::optional(value) : std::nullopt;
-  };
-  config.addresses = take("--addr", flags.addresses);
+ConnectionConfig config_of(const ConnectionFlags& flags) {
+  ConnectionConfig config = flags.given;
   if (flags.tls) config.tls = true;
-  config.ca = take("--tls-ca", flags.ca);
-  config.certificate = take("--tls-cert", flags.certificate);
-  config.key = take("--tls-key", flags.key);
-  config.user = take("--user", flags.user);
-  config.password_file = take("--password-file", flags.password_file);
-  config.mechanism = take("--mechanism", flags.mechanism);
   const char* const password = std::getenv(kPasswordVariable);
   if (!config.password_file && password != nullptr && *password != '\0') config.password = password;
   return config;
 }
 
-client::Result<void> apply_addresses(const ConnectionFlags& flags, const ConnectionConfig& config,
-                                     client::Options& options) {
-  const std::string addresses = config.addresses.value_or(flags.addresses);
+client::Result<void> apply_addresses(const ConnectionConfig& config, client::Options& options) {
+  const std::string addresses = config.addresses.value_or(kDefaultAddress);
   auto endpoints = client::parse_endpoints(addresses);
   if (!endpoints) {
     const char* const variable = std::getenv(kAddressVariable);
@@ -65,21 +55,23 @@ client::Result<std::string> password_of(const ConnectionConfig& config) {
 }  // namespace
 
 void add_connection_flags(CLI::App& app, ConnectionFlags& flags) {
-  app.add_option("--addr", flags.addresses, "HOST:PORT of a node; a comma-separated list is tried in order")
+  // An empty value counts as given, too: it overrides the profile.
+  const auto add = [&app](const char* name, std::optional<std::string>& given, const char* description) {
+    return app.add_option_function<std::string>(name, [&given](const auto& value) { given = value; }, description);
+  };
+  add("--addr", flags.given.addresses, "HOST:PORT of a node; a comma-separated list is tried in order")
       ->envname(kAddressVariable)
-      ->capture_default_str();
+      ->default_str(kDefaultAddress);
   app.add_option("--profile", flags.profile, "read defaults for these flags from ~/.config/walrus/NAME.toml")
       ->envname("WALRUS_PROFILE");
   app.add_flag("--tls", flags.tls, "connect with TLS, as with an address tls://HOST:PORT");
-  app.add_option("--tls-ca", flags.ca,
-                 "the CA of the nodes' certificates, if this machine does not trust it; turns TLS on")
+  add("--tls-ca", flags.given.ca, "the CA of the nodes' certificates, if this machine does not trust it; turns TLS on")
       ->envname("WALRUS_TLS_CA");
-  app.add_option("--tls-cert", flags.certificate, "a client certificate; its name is the user name");
-  app.add_option("--tls-key", flags.key, "its private key, if that is in another file");
-  app.add_option("--user", flags.user, "log in; asks for the password")->envname("WALRUS_USER");
-  app.add_option("--password-file", flags.password_file,
-                 "a file whose first line is the password (or set WALRUS_PASSWORD)");
-  app.add_option("--mechanism", flags.mechanism, "SCRAM-SHA-256 (default) or SCRAM-SHA-512");
+  add("--tls-cert", flags.given.certificate, "a client certificate; its name is the user name");
+  add("--tls-key", flags.given.key, "its private key, if that is in another file");
+  add("--user", flags.given.user, "log in; asks for the password")->envname("WALRUS_USER");
+  add("--password-file", flags.given.password_file, "a file whose first line is the password (or set WALRUS_PASSWORD)");
+  add("--mechanism", flags.given.mechanism, "SCRAM-SHA-256 (default) or SCRAM-SHA-512");
   app.add_option("--timeout", flags.timeout_seconds, "seconds to wait for a reply")
       ->check(CLI::Range(0.001, 86'400.0))
       ->capture_default_str();
@@ -88,13 +80,12 @@ void add_connection_flags(CLI::App& app, ConnectionFlags& flags) {
       ->capture_default_str();
 }
 
-client::Result<void> apply_connection_flags(const CLI::App& app, const ConnectionFlags& flags,
-                                            client::Options& options) {
+client::Result<void> apply_connection_flags(const ConnectionFlags& flags, client::Options& options) {
   const auto profile = read_profile(flags.profile);
   if (!profile) return std::unexpected(profile.error());
-  ConnectionConfig config = config_of(app, flags);
+  ConnectionConfig config = config_of(flags);
   complete(config, *profile);
-  if (auto applied = apply_addresses(flags, config, options); !applied) return applied;
+  if (auto applied = apply_addresses(config, options); !applied) return applied;
   client::Security& security = options.security;
   security.ca = config.ca.value_or("");
   security.certificate = config.certificate.value_or("");

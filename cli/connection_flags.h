@@ -14,23 +14,16 @@
 namespace walrus::cli {
 
 struct ConnectionFlags {
-  std::string addresses = "127.0.0.1:9091";
+  ConnectionConfig given{};  ///< without `tls` and the password
   double timeout_seconds = 15;
   std::size_t max_frame_bytes = limits::kMaxFrameBytes;
   std::string profile{};
   bool tls = false;
-  std::string ca{};
-  std::string certificate{};
-  std::string key{};
-  std::string user{};
-  std::string password_file{};
-  std::string mechanism{};
 };
 
 void add_connection_flags(CLI::App& app, ConnectionFlags& flags);
 
 /// Asks for the password at the terminal when no flag, variable or profile provides it.
-client::Result<void> apply_connection_flags(const CLI::App& app, const ConnectionFlags& flags,
-                                            client::Options& options);
+client::Result<void> apply_connection_flags(const ConnectionFlags& flags, client::Options& options);
 
 }  // namespace walrus::cli
