@@ -58,15 +58,11 @@ ExitStatus run_bucket(BucketCommandOptions options) {
   const auto location = object_store::canonical_location(options.bucket.location);
   options.bucket.location = location.value_or("");
   const auto backend = location ? object_store::open_backend(options.bucket) : fail(location.error());
-  if (!backend) {
-    print_error(backend.error().detail);
-    return ExitStatus::kUsage;
-  }
+  if (!backend) return report(ExitStatus::kUsage, backend.error().detail);
   object_store::BlockingBucket bucket(**backend);
   const auto status = object_store::BlockingBucket::run(
       options.check ? print_check(bucket, {options.newest_only, options.quick}) : print_checkpoints(bucket));
-  if (!status) print_error("the bucket cannot be read: " + status.error().detail);
-  return status.value_or(ExitStatus::kUnreachable);
+  return status ? *status : report(ExitStatus::kUnreachable, "the bucket cannot be read: " + status.error().detail);
 }
 
 ExitStatus run_checkpoint(client::Connection& connection, const BucketCommandOptions& options) {

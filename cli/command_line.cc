@@ -427,8 +427,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
     if (error.get_exit_code() == 0) return app.exit(error);
     std::string what = error.what();
     std::erase(what, kAsTyped);
-    print_error(fmt::format("{}. See walrus-cli --help.", what));
-    return value_of(ExitStatus::kUsage);
+    return value_of(report(ExitStatus::kUsage, fmt::format("{}. See walrus-cli --help.", what)));
   }
   if (!completion.empty()) {
     const std::string text = completion == "man"   ? manual_page(app)
@@ -437,8 +436,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
     return value_of(write_stdout(text) ? ExitStatus::kOk : ExitStatus::kRefused);
   }
   if (const auto applied = apply(arguments, app, line); !applied) {
-    print_error(applied.error().text);
-    return value_of(ExitStatus::kUsage);
+    return value_of(report(ExitStatus::kUsage, applied.error().text));
   }
   return line;
 }

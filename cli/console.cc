@@ -122,6 +122,11 @@ ExitStatus report(const client::Error& error, RequestKind kind, std::string_view
   return exit_status_of(error);
 }
 
+ExitStatus report(ExitStatus status, std::string_view message) {
+  print_error(message);
+  return status;
+}
+
 bool write_stdout(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t written = ::write(STDOUT_FILENO, bytes.data(), bytes.size());

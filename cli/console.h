@@ -22,6 +22,8 @@ ExitStatus exit_status_of(const client::Error& error);
 
 /// Prints explain() and returns the exit status.
 ExitStatus report(const client::Error& error, RequestKind kind, std::string_view topic);
+/// Prints the message as print_error() does, and returns `status`.
+ExitStatus report(ExitStatus status, std::string_view message);
 
 /// Writes all of `bytes` to stdout, bypassing stdio. False when it cannot be written (a closed pipe, a full disk):
 /// errno says why.

@@ -190,8 +190,7 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   for (const std::string& gap : gaps) print_error(gap);
   if (const std::string doubt = missing.doubt(); !doubt.empty()) std::cerr << doubt << "\n";
   if (!gaps.empty() && !options.allow_missing) {
-    print_error("the export is not complete; --allow-missing accepts that");
-    return ExitStatus::kRefused;
+    return report(ExitStatus::kRefused, "the export is not complete; --allow-missing accepts that");
   }
   return whole && reader.damage().empty() ? ExitStatus::kOk : ExitStatus::kRefused;
 }
@@ -202,13 +201,11 @@ ExitStatus run_export(const ExportOptions& options) {
   io::PosixDisk disk({.use_io_uring = false});
   const auto nodes = node_directories(disk, options.directory);
   if (nodes && nodes->size() > 1) {
-    print_error(
-        fmt::format("{} holds {} nodes: name one, such as {}", options.directory, nodes->size(), nodes->front()));
-    return ExitStatus::kUsage;
+    return report(ExitStatus::kUsage, fmt::format("{} holds {} nodes: name one, such as {}", options.directory,
+                                                  nodes->size(), nodes->front()));
   }
   const Result<ExitStatus> status = nodes ? export_node(disk, nodes->front(), options) : fail(nodes.error());
-  if (!status) print_error(status.error().detail);
-  return status.value_or(ExitStatus::kUnreachable);
+  return status ? *status : report(ExitStatus::kUnreachable, status.error().detail);
 }
 
 }  // namespace walrus::cli

@@ -29,9 +29,8 @@ ExitStatus describe(const std::string& json, const GroupCommandOptions& options)
     lines += group.dump() + "\n";
   }
   if (!lines.empty()) return print_text(options.json ? lines : group_table(json, options.group));
-  print_error(fmt::format("no group {} reads {}; all of them: walrus-cli group list {}", options.group, options.topic,
-                          options.topic));
-  return ExitStatus::kRefused;
+  return report(ExitStatus::kRefused, fmt::format("no group {} reads {}; all of them: walrus-cli group list {}",
+                                                  options.group, options.topic, options.topic));
 }
 
 ExitStatus show(const std::string& json, const GroupCommandOptions& options) {

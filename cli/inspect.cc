@@ -65,8 +65,7 @@ Result<NodeInspection> inspect_node(io::Disk& disk, const std::string& directory
 ExitStatus run_inspect(const InspectOptions& options) {
   io::PosixDisk disk({.use_io_uring = false});
   const auto cannot_read = [](const Error& error) {
-    print_error(error.detail.empty() ? error.message() : error.detail);
-    return ExitStatus::kUnreachable;
+    return report(ExitStatus::kUnreachable, error.detail.empty() ? error.message() : error.detail);
   };
   const auto directories = node_directories(disk, options.directory);
   if (!directories) return cannot_read(directories.error());

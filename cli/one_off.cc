@@ -33,8 +33,7 @@ client::Result<std::uint32_t> count_partitions(client::Connection& connection, c
 
 ExitStatus print_text(std::string_view text) {
   if (write_stdout(text)) return ExitStatus::kOk;
-  print_error("cannot write to stdout: " + std::generic_category().message(errno));
-  return ExitStatus::kRefused;
+  return report(ExitStatus::kRefused, "cannot write to stdout: " + std::generic_category().message(errno));
 }
 
 ExitStatus print_reply(std::string reply) { return print_text(reply += '\n'); }

@@ -108,10 +108,7 @@ void note_other_partitions(client::Connection& connection, const std::string& na
 ExitStatus restore(client::Connection& connection, const TopicCommandOptions& options) {
   constexpr auto kBucketTime = std::chrono::minutes(2);
   const auto at_ms = protocol::parse_typed_time(options.at);
-  if (!at_ms) {
-    print_error("--at: " + at_ms.error().detail);
-    return ExitStatus::kUsage;
-  }
+  if (!at_ms) return report(ExitStatus::kUsage, "--at: " + at_ms.error().detail);
   const std::string as = options.new_name.empty() ? "" : " as=" + options.new_name;
   const auto reply = ask(connection, fmt::format("RESTORE {} at={}{}", options.topic, *at_ms, as), kBucketTime);
   return reply ? print_text("restored as of " + *reply + "\n")
@@ -120,8 +117,8 @@ ExitStatus restore(client::Connection& connection, const TopicCommandOptions& op
 
 ExitStatus trim(client::Connection& connection, const TopicCommandOptions& options) {
   if (is_in_the_future(options.before)) {
-    print_error("nothing was trimmed: that time lies in the future; say latest when every sealed segment is to go");
-    return ExitStatus::kUsage;
+    return report(ExitStatus::kUsage,
+                  "nothing was trimmed: that time lies in the future; say latest when every sealed segment is to go");
   }
   std::string offset = options.before;
   if (offset.find_first_not_of("0123456789") != std::string::npos) {
@@ -178,8 +175,7 @@ std::string topic_description(const std::string& json) {
 ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& options) {
   for (const std::string& option : options.options) {
     if (option.contains('=')) continue;
-    print_error(fmt::format("the option '{}' is not NAME=VALUE", option));
-    return ExitStatus::kUsage;
+    return report(ExitStatus::kUsage, fmt::format("the option '{}' is not NAME=VALUE", option));
   }
   using Action = TopicCommandOptions::Action;
   const std::string words =
@@ -201,8 +197,7 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
       return change(connection, fmt::format("RECOVER {} lose-data", options.topic), options.topic);
     case Action::kDelete:
       if (is_confirmed(options)) return change(connection, "DELETE " + options.topic, options.topic);
-      print_error("nothing was deleted: say --yes when it is meant");
-      return ExitStatus::kUsage;
+      return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
   }
   return ExitStatus::kUsage;
 }
