@@ -1,6 +1,6 @@
 #include "server/setting.h"
 
-#include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <cctype>
@@ -42,28 +42,22 @@ Result<std::uint64_t> parse_number(const std::string& text, std::uint64_t min_va
   return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is not a whole number {}", text, range));
 }
 
-/// Assigns a number to `member`, converted by `make`.
-template <class Member, class Make>
-Assign number(Member Config::* member, std::uint64_t min_value, std::uint64_t max_value, Make make) {
-  return [=](Config& config, const std::string& text) -> Status {
-    WALRUS_ASSIGN(const std::uint64_t value, parse_number(text, min_value, max_value));
-    config.*member = make(value);
-    return {};
-  };
-}
+/// `Member` is an integer, an id or a duration.
 template <class Member>
 Assign number(Member Config::* member, std::uint64_t min_value,
               std::uint64_t max_value = std::numeric_limits<std::uint64_t>::max()) {
-  return number(member, min_value, max_value, [](std::uint64_t value) { return static_cast<Member>(value); });
+  return [=](Config& config, const std::string& text) -> Status {
+    WALRUS_ASSIGN(const std::uint64_t value, parse_number(text, min_value, max_value));
+    config.*member = static_cast<Member>(value);
+    return {};
+  };
 }
 Assign port(std::uint16_t Config::* member) { return number(member, 0, 65535); }
 Assign milliseconds(std::chrono::milliseconds Config::* member, std::uint64_t min_value) {
-  return number(member, min_value, 86'400'000, [](std::uint64_t value) { return std::chrono::milliseconds(value); });
+  return number(member, min_value, 86'400'000);
 }
 
-Assign seconds(std::chrono::seconds Config::* member) {
-  return number(member, 0, 366ull * 86'400, [](std::uint64_t value) { return std::chrono::seconds(value); });
-}
+Assign seconds(std::chrono::seconds Config::* member) { return number(member, 0, 366ull * 86'400); }
 
 Assign text(std::string Config::* member, bool may_be_empty = false) {
   return [=](Config& config, const std::string& value) -> Status {
@@ -142,15 +136,18 @@ Assign flag(bool Config::* member, bool when_on) {
   };
 }
 
-Status assign_http_api(Config& config, const std::string& value) {
-  const std::string word = lower_case(value);
-  if (word != "auto" && word != "status" && word != "full") {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of auto, status, full", value));
-  }
-  config.http_api = word == "auto"   ? http::ApiMode::kAuto
-                    : word == "full" ? http::ApiMode::kFull
-                                     : http::ApiMode::kStatus;
-  return {};
+/// One of the words, in any case; each stands for a value of `member`.
+template <class Member>
+Assign one_of(Member Config::* member, std::vector<std::pair<std::string, Member>> words) {
+  return [=](Config& config, const std::string& value) -> Status {
+    for (const auto& [word, meaning] : words) {
+      if (word != lower_case(value)) continue;
+      config.*member = meaning;
+      return {};
+    }
+    return fail(ErrorCode::kInvalidArgument,
+                fmt::format("'{}' is none of {}", value, fmt::join(std::views::keys(words), ", ")));
+  };
 }
 
 /// Takes names with commas between them, and ignores a scheme or a port, as in a pasted URL.
@@ -168,27 +165,6 @@ Status add_http_names(Config& config, const std::string& value) {
   return {};
 }
 
-Status assign_tls_clients(Config& config, const std::string& value) {
-  const std::string word = lower_case(value);
-  if (word == "optional") {
-    config.tls_clients = TlsClients::kOptional;
-  } else if (word == "required") {
-    config.tls_clients = TlsClients::kRequired;
-  } else if (word == "certificate") {
-    config.tls_clients = TlsClients::kCertificate;
-  } else {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of optional, required, certificate", value));
-  }
-  return {};
-}
-
-Status assign_tls_nodes(Config& config, const std::string& value) {
-  const std::string word = lower_case(value);
-  config.tls_nodes_optional = word == "optional";
-  if (word == "optional" || word == "required") return {};
-  return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is none of optional, required", value));
-}
-
 std::vector<Setting> security_settings() {
   return {
       {"tls-cert", "", "FILE", "", "this node's certificate: turns TLS on, on all ports",
@@ -200,9 +176,12 @@ std::vector<Setting> security_settings() {
        "the CA that signs the certificates of clients; the name in one is the user name",
        text(&Config::tls_client_ca, true)},
       {"tls-clients", "", "MODE", "required",
-       "optional: clients without TLS are served, too; certificate: clients must have one", assign_tls_clients},
+       "optional: clients without TLS are served, too; certificate: clients must have one",
+       one_of(&Config::tls_clients, {{"optional", TlsClients::kOptional},
+                                     {"required", TlsClients::kRequired},
+                                     {"certificate", TlsClients::kCertificate}})},
       {"tls-nodes", "", "MODE", "required", "optional: also accept nodes without TLS, while a cluster migrates to it",
-       assign_tls_nodes},
+       one_of(&Config::tls_nodes_optional, {{"optional", true}, {"required", false}})},
       {"admin-user-file", "", "FILE", "", "NAME:PASSWORD of the first administrator, created if there are no users",
        text(&Config::admin_user_file, true)},
       {"reset-admin", "", "", "", "recreate that administrator with this password, even if there are users",
@@ -290,11 +269,10 @@ std::vector<Setting> bucket_settings() {
 }
 
 std::vector<Setting> make_settings() {
+  using http::ApiMode;
   using std::to_string;
   std::vector<Setting> all = {
-      {"node-id", "", "ID", "1", "number of this node in the cluster, from 1",
-       number(&Config::node_id, 1, std::numeric_limits<std::uint64_t>::max(),
-              [](std::uint64_t id) { return NodeId(id); })},
+      {"node-id", "", "ID", "1", "number of this node in the cluster, from 1", number(&Config::node_id, 1)},
       {"data-dir", "", "DIR", "./data", "data is stored in DIR/node_<id>", text(&Config::data_dir)},
       {"client-host", "", "HOST", "127.0.0.1", "where clients connect", host(&Config::client_host, "--client-port")},
       {"client-port", "", "PORT", "8080", "where clients connect", port(&Config::client_port), false, "--port"},
@@ -348,7 +326,8 @@ std::vector<Setting> make_settings() {
        host(&Config::admin_host, "--admin-port")},
       {"admin-port", "", "PORT", "0", "their port; 0: none", port(&Config::admin_port)},
       {"http-api", "", "MODE", "auto",
-       "status: no records and no changes over HTTP; full; auto: full on loopback or with logins", assign_http_api},
+       "status: no records and no changes over HTTP; full; auto: full on loopback or with logins",
+       one_of(&Config::http_api, {{"auto", ApiMode::kAuto}, {"status", ApiMode::kStatus}, {"full", ApiMode::kFull}})},
       {"http-names", "", "NAMES", "", "more host names by which browsers may call the admin port without TLS",
        add_http_names, true},
       {"metrics-topics", "", "N", std::to_string(limits::kMetricsTopics),
