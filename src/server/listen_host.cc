@@ -2,14 +2,13 @@
 
 #include <boost/asio/ip/address.hpp>
 #include <fmt/core.h>
-#include <sys/socket.h>
 
 #include <array>
-#include <memory>
-#include <netdb.h>
 #include <optional>
 #include <strings.h>
 #include <unistd.h>
+
+#include "net/peer/name_lookup.h"
 
 namespace walrus::server {
 namespace {
@@ -24,17 +23,9 @@ std::optional<boost::asio::ip::address> parse_address(const std::string& text) {
 }
 
 std::vector<std::string> look_up(const std::string& name) {
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (::getaddrinfo(name.c_str(), nullptr, &wanted, &found) != 0) return {};
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> all(found, &::freeaddrinfo);
   std::vector<std::string> addresses;
-  for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
-    std::array<char, NI_MAXHOST> text{};
-    if (::getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0) {
-      addresses.emplace_back(text.data());
-    }
+  for (const auto& endpoint : net::NameLookup::ask_system(name, 0).value_or(net::NameLookup::Endpoints())) {
+    addresses.push_back(endpoint.address().to_string());
   }
   return addresses;
 }
