@@ -38,24 +38,24 @@ Json peers_json(const std::vector<raft::Peer>& peers) {
 }
 
 /// In the format of the original Walrus: sets of voters, and the nodes by id.
-Json membership_json(const std::vector<NodeMetrics::Member>& members) {
+Json membership_json(const std::vector<metadata::NodeInfo>& members) {
   Json voters = Json::array();
   Json nodes = Json::object();
-  for (const NodeMetrics::Member& member : members) {
+  for (const metadata::NodeInfo& member : members) {
     if (member.voter) voters.push_back(member.id.value());
-    nodes[std::to_string(member.id.value())] = {{"addr", member.address}};
+    nodes[std::to_string(member.id.value())] = {{"addr", member.peer_address}};
   }
   Json configs = Json::array();
   if (!voters.empty()) configs.push_back(std::move(voters));
   return {{"membership", {{"configs", std::move(configs)}, {"nodes", std::move(nodes)}}}};
 }
 
-Json nodes_json(const std::vector<NodeMetrics::Member>& members) {
+Json nodes_json(const std::vector<metadata::NodeInfo>& members) {
   Json list = Json::array();
-  for (const NodeMetrics::Member& member : members) {
+  for (const metadata::NodeInfo& member : members) {
     list.push_back({{"node_id", member.id.value()},
                     {"client_address", member.client_address},
-                    {"up", member.up},
+                    {"up", member.state == metadata::NodeState::kUp},
                     {"trouble", metadata::reason_of(member.degradation)}});
     if (!member.rack.empty()) list.back()["rack"] = member.rack;
   }
@@ -74,17 +74,10 @@ Json replication_json(const raft::Metrics& raft) {
 
 }  // namespace
 
-std::vector<NodeMetrics::Member> members_of(const metadata::View& view) {
-  std::vector<NodeMetrics::Member> members;
+std::vector<metadata::NodeInfo> members_of(const metadata::View& view) {
+  std::vector<metadata::NodeInfo> members;
   for (const auto& [id, node] : view.nodes()) {
-    if (!node.member) continue;
-    members.push_back({.id = id,
-                       .address = node.peer_address,
-                       .voter = node.voter,
-                       .client_address = node.client_address,
-                       .up = node.state == metadata::NodeState::kUp,
-                       .degradation = node.degradation,
-                       .rack = node.rack});
+    if (node.member) members.push_back(node);
   }
   return members;
 }

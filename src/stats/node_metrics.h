@@ -23,17 +23,8 @@ struct NodeMetrics {
   std::uint64_t metadata_version = 0;
   std::uint32_t metadata_level = 0;  ///< of the cluster
   std::uint64_t topics = 0;
-  std::uint64_t voters = 0;  ///< members of the Raft group that vote
-  struct Member {
-    NodeId id;
-    std::string address;  ///< for other nodes
-    bool voter = false;
-    std::string client_address = {};
-    bool up = true;
-    metadata::Degradation degradation = {};
-    std::string rack = {};
-  };
-  std::vector<Member> members = {};  ///< of the Raft group
+  std::uint64_t voters = 0;                      ///< members of the Raft group that vote
+  std::vector<metadata::NodeInfo> members = {};  ///< of the Raft group
   metadata::PartitionHealth health = {};
   std::uint64_t disk_free_bytes = 0;
   std::int64_t clock_ms = 0;  ///< since 1970
@@ -77,7 +68,7 @@ struct NodeMetrics {
   std::optional<BackupFigures> backup = {};  ///< also in METRICS
 };
 
-std::vector<NodeMetrics::Member> members_of(const metadata::View& view);
+std::vector<metadata::NodeInfo> members_of(const metadata::View& view);
 
 std::string metrics_json(const NodeMetrics& metrics);
 

@@ -124,7 +124,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
             metrics.health.under_replicated);
   out.gauge("groups_behind", "groups that have not come to the newest segment", metrics.health.groups_behind);
   out.gauge("disk_free_bytes", "space that is left for this node's data", metrics.disk_free_bytes);
-  const auto self = std::ranges::find(metrics.members, metrics.raft.node_id, &NodeMetrics::Member::id);
+  const auto self = std::ranges::find(metrics.members, metrics.raft.node_id, &metadata::NodeInfo::id);
   const bool is_degraded = self != metrics.members.end() && self->degradation != metadata::Degradation::kNone;
   out.gauge("in_trouble", "1 while this node leads no topics; /healthz says why", is_degraded ? 1 : 0);
   counter("repair_copies_made", "copies of segments made here", repair.copies_made);

@@ -20,8 +20,8 @@ NodeMetrics leader() {
                   .log_length = 4,
                   .cluster_size = 2,
                   .peers = {{.node_id = NodeId(2), .match_index = 3}}};
-  metrics.members = {{.id = NodeId(1), .address = "host1:6000", .voter = true},
-                     {.id = NodeId(2), .address = "host2:6000", .voter = false}};
+  metrics.members = {{.id = NodeId(1), .peer_address = "host1:6000", .voter = true},
+                     {.id = NodeId(2), .peer_address = "host2:6000", .voter = false}};
   return metrics;
 }
 
