@@ -25,26 +25,26 @@
 
 namespace walrus::metadata {
 
-class MetadataCore final : public raft::StateMachine, public raft::Host, public ProposalTarget {
+class MetadataCore final : public MetadataService, public raft::StateMachine, public raft::Host, public ProposalTarget {
  public:
   MetadataCore(io::Loop& loop, io::Transport& transport, MetadataServiceOptions options);
+  Status open(io::Disk& disk);
   ~MetadataCore() override { stop(); }
 
-  Status open(io::Disk& disk);
-  void start();
-  void stop();
-  bool handle(NodeId from, io::Message& message, io::Reply& reply);
-
-  MetadataClient& client() { return *own_client_; }
-  std::unique_ptr<MetadataClient> client_for(io::Loop& loop) { return make_remote_client(link_, loop); }
-  bool ready() const { return feed_.view()->version() > 0; }
-  bool is_leader() const { return member_->leads(); }
-  raft::Metrics status() const;
-  void step_down(NodeId to) {
+  // MetadataService.
+  void start() override;
+  void stop() override;
+  bool handle(NodeId from, io::Message& message, io::Reply& reply) override;
+  MetadataClient& client() override { return *own_client_; }
+  std::unique_ptr<MetadataClient> client_for(io::Loop& loop) override { return make_remote_client(link_, loop); }
+  bool ready() const override { return feed_.view()->version() > 0; }
+  bool is_leader() const override { return member_->leads(); }
+  raft::Metrics status() const override;
+  void step_down(NodeId to) override {
     const NodeInfo* next = feed_.view()->find_node(to);
     (void)member_->transfer(next != nullptr ? std::optional(next->raft_id) : std::nullopt);
   }
-  void on_member_calls(const std::string& address, const Uuid& cluster) {
+  void on_member_calls(const std::string& address, const Uuid& cluster) override {
     if (joining_) joining_->on_member(address, cluster);
   }
 

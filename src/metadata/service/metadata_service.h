@@ -35,8 +35,6 @@
 
 namespace walrus::metadata {
 
-class MetadataCore;
-
 struct MetadataServiceOptions {
   NodeId node_id;
   Uuid disk_id;
@@ -74,39 +72,35 @@ class MetadataService {
   static Result<std::unique_ptr<MetadataService>> open(io::Loop& loop, io::Disk& disk, io::Transport& transport,
                                                        MetadataServiceOptions options);
   /// Stops if stop() was not called.
-  ~MetadataService();
+  virtual ~MetadataService() = default;
 
   /// Starts taking part in Raft. The transport's handler must be set and hand messages to handle() by now.
-  void start();
+  virtual void start() = 0;
 
   /// Pending proposals fail (kOutcomeUnknown when they were handed to Raft, else kShuttingDown), timers end, the Raft
   /// log is closed. No callback of the service runs afterwards, except those failures. Idempotent.
-  void stop();
+  virtual void stop() = 0;
 
   /// For each message from the transport of the node loop. True: it was one of ours (RAFT, PROPOSE, JOIN) and
   /// `message` and `reply` are consumed. False: not ours, both untouched.
-  bool handle(NodeId from, io::Message& message, io::Reply& reply);
+  virtual bool handle(NodeId from, io::Message& message, io::Reply& reply) = 0;
 
   /// The client of the node loop; lives as long as the service.
-  MetadataClient& client();
+  virtual MetadataClient& client() = 0;
   /// A client for another loop. Call it on the node loop (or before start()); use and destroy it on `loop`, where it
   /// may outlive the service: its calls then fail with kShuttingDown.
-  std::unique_ptr<MetadataClient> client_for(io::Loop& loop);
+  virtual std::unique_ptr<MetadataClient> client_for(io::Loop& loop) = 0;
 
   /// True once a leader has told this node what is committed, and so view() is not empty.
-  bool ready() const;
-  bool is_leader() const;
-  raft::Metrics status() const;
+  virtual bool ready() const = 0;
+  virtual bool is_leader() const = 0;
+  virtual raft::Metrics status() const = 0;
 
   /// A member of a cluster has called this node, which waits to join one.
-  void on_member_calls(const std::string& address, const Uuid& cluster);
+  virtual void on_member_calls(const std::string& address, const Uuid& cluster) = 0;
 
   /// Hands leadership to this voter, or to any, if this node leads. Best effort.
-  void step_down(NodeId to = {});
-
- private:
-  explicit MetadataService(std::unique_ptr<MetadataCore> core);
-  std::unique_ptr<MetadataCore> core_;
+  virtual void step_down(NodeId to = {}) = 0;
 };
 
 }  // namespace walrus::metadata
