@@ -24,9 +24,7 @@ void Proposals::submit(raft::Consensus& member) {
   const std::uint64_t term = member.vote().term;
   std::size_t bytes = 0;
   // The Raft log was truncated since these were appended, and new entries will reuse their indexes.
-  for (auto lost = in_log_.lower_bound(first); lost != in_log_.end(); lost = in_log_.erase(lost)) {
-    resolve(std::move(lost->second.done), fail(ErrorCode::kOutcomeUnknown), lost->second.bytes);
-  }
+  fail_in_log(first, UINT64_MAX, {ErrorCode::kOutcomeUnknown});
   while (!waiting_.empty() && bytes < limits::kRaftMessageBytes && member.leads()) {
     Waiting& next = waiting_.front();
     const std::size_t size = next.command.size();
@@ -42,18 +40,9 @@ void Proposals::submit(raft::Consensus& member) {
       WALRUS_ASSERT(submitted->first_index == first && submitted->term == term);
       return;
     }
-    const auto begin = in_log_.lower_bound(first);
-    for (auto at = begin; at != in_log_.end(); ++at) {
-      resolve(std::move(at->second.done), fail(ErrorCode::kUnavailable, submitted.error().message()), at->second.bytes);
-    }
-    in_log_.erase(begin, in_log_.end());
+    fail_in_log(first, UINT64_MAX, {ErrorCode::kUnavailable, submitted.error().message()});
   }
-  if (member.leads()) return;
-  for (Waiting& waiting : waiting_) {
-    resolve(std::move(waiting.done), fail(ErrorCode::kUnavailable, "this node is not the Raft leader"),
-            waiting.command.size());
-  }
-  waiting_.clear();
+  if (!member.leads()) fail_waiting({ErrorCode::kUnavailable, "this node is not the Raft leader"});
 }
 
 void Proposals::applied(std::uint64_t index, std::uint64_t term, Status status, const ChangeResults& results) {
@@ -69,13 +58,7 @@ void Proposals::applied(std::uint64_t index, std::uint64_t term, Status status, 
   }
 }
 
-void Proposals::snapshot_installed(std::uint64_t index) {
-  const auto end = in_log_.upper_bound(index);
-  for (auto at = in_log_.begin(); at != end; ++at) {
-    resolve(std::move(at->second.done), fail(ErrorCode::kOutcomeUnknown), at->second.bytes);
-  }
-  in_log_.erase(in_log_.begin(), end);
-}
+void Proposals::snapshot_installed(std::uint64_t index) { fail_in_log(0, index, {ErrorCode::kOutcomeUnknown}); }
 
 void Proposals::expire(io::TimePoint now) {
   // Deadlines grow in the order of arrival, and so with the index.
@@ -92,8 +75,18 @@ void Proposals::expire(io::TimePoint now) {
 }
 
 void Proposals::end_all(ErrorCode code) {
-  snapshot_installed(UINT64_MAX);
-  for (Waiting& waiting : waiting_) resolve(std::move(waiting.done), fail(code), waiting.command.size());
+  fail_in_log(0, UINT64_MAX, {ErrorCode::kOutcomeUnknown});
+  fail_waiting({code});
+}
+
+void Proposals::fail_in_log(std::uint64_t first, std::uint64_t last, const Error& error) {
+  for (auto at = in_log_.lower_bound(first); at != in_log_.end() && at->first <= last; at = in_log_.erase(at)) {
+    resolve(std::move(at->second.done), fail(error), at->second.bytes);
+  }
+}
+
+void Proposals::fail_waiting(const Error& error) {
+  for (Waiting& waiting : waiting_) resolve(std::move(waiting.done), fail(error), waiting.command.size());
   waiting_.clear();
 }
 

@@ -55,6 +55,8 @@ class Proposals {
     io::TimePoint deadline;
     std::size_t bytes;
   };
+  void fail_in_log(std::uint64_t first, std::uint64_t last, const Error& error);
+  void fail_waiting(const Error& error);
   void resolve(ProposeDone done, Result<Applied> result, std::size_t bytes);
 
   std::deque<Waiting> waiting_;
