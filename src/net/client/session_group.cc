@@ -21,6 +21,14 @@ constexpr unsigned kChecksUntilStalled = 2;
 /// Sockets that one check asks whether their client has read its responses.
 constexpr std::size_t kSocketsPerCheck = 256;
 
+/// Runs `task` after `delay`, unless the timer is cancelled before.
+void run_after(asio::steady_timer& timer, asio::steady_timer::duration delay, auto task) {
+  timer.expires_after(delay);
+  timer.async_wait([task](error_code error) {
+    if (!error) task();
+  });
+}
+
 }  // namespace
 
 SessionGroup::SessionGroup(asio::io_context& context, SessionOptions options, std::shared_ptr<ConnectionCount> count)
@@ -120,10 +128,7 @@ std::uint64_t SessionGroup::sweeps_in(std::chrono::milliseconds time) const {
 
 void SessionGroup::arm_sweep() {
   sweeping_ = true;
-  sweep_timer_.expires_after(options_.sweep_interval);
-  sweep_timer_.async_wait([this](error_code error) {
-    if (!error) sweep();
-  });
+  run_after(sweep_timer_, options_.sweep_interval, [this] { sweep(); });
 }
 
 void SessionGroup::sweep() {
@@ -151,10 +156,7 @@ void SessionGroup::wait_until_read(std::weak_ptr<ClientSession> session) {
 
 void SessionGroup::arm_budget_check() {
   if (std::exchange(budget_check_armed_, true)) return;
-  budget_timer_.expires_after(kBudgetCheckInterval);
-  budget_timer_.async_wait([this](error_code error) {
-    if (!error) check_response_budget();
-  });
+  run_after(budget_timer_, kBudgetCheckInterval, [this] { check_response_budget(); });
 }
 
 void SessionGroup::check_response_budget() {
@@ -178,9 +180,7 @@ void SessionGroup::check_response_budget() {
 void SessionGroup::stop(std::chrono::milliseconds timeout, std::move_only_function<void()> stopped) {
   WALRUS_ASSERT(!stopped_, "stop() is called once");
   stopped_ = std::move(stopped);
-  stop_timer_.expires_after(timeout);
-  stop_timer_.async_wait([this](error_code error) {
-    if (error) return;
+  run_after(stop_timer_, timeout, [this] {
     for (const auto& session : std::vector(sessions_)) session->close();
   });
   await_goodbyes();
@@ -189,17 +189,13 @@ void SessionGroup::stop(std::chrono::milliseconds timeout, std::move_only_functi
 }
 
 void SessionGroup::await_goodbyes() {
-  goodbye_timer_.expires_after(limits::kGoodbyeTime);
-  goodbye_timer_.async_wait([this](error_code error) {
-    if (error) return;
+  run_after(goodbye_timer_, limits::kGoodbyeTime, [this] {
     for (const auto& session : std::vector(sessions_)) session->drain();
   });
 }
 
 void SessionGroup::close_done_sessions() {
-  stop_check_timer_.expires_after(kStopCheckInterval);
-  stop_check_timer_.async_wait([this](error_code error) {
-    if (error) return;
+  run_after(stop_check_timer_, kStopCheckInterval, [this] {
     for (const auto& session : std::vector(sessions_)) session->close_if_done();
     if (!sessions_.empty()) close_done_sessions();
   });
