@@ -5,14 +5,13 @@
 namespace walrus::metadata {
 namespace {
 
-class OwnClient final : public MetadataClient {
+/// The part of a client that the feed of its loop serves.
+class FeedClient : public MetadataClient {
  public:
-  OwnClient(ProposalTarget& target, ViewFeed& feed) : target_(target), feed_(feed) {}
+  explicit FeedClient(ViewFeed& feed) : feed_(feed) {}
 
   ViewPtr view() const override { return feed_.view(); }
   bool in_contact() const override { return feed_.in_contact(); }
-  void propose(Command command, ProposeDone done) override { target_.propose(command, std::move(done)); }
-  void barrier(io::Done done) override { target_.barrier(std::move(done)); }
   void wait_for(Version version, io::Duration timeout, io::Done done) override {
     feed_.wait_for(version, timeout, std::move(done));
   }
@@ -24,14 +23,24 @@ class OwnClient final : public MetadataClient {
   }
 
  private:
-  ProposalTarget& target_;
   ViewFeed& feed_;
 };
 
-class RemoteClient final : public MetadataClient {
+class OwnClient final : public FeedClient {
  public:
-  RemoteClient(std::shared_ptr<ServiceLink> link, io::Loop& loop)
-      : link_(std::move(link)), remote_(std::make_shared<RemoteFeed>(loop)) {
+  OwnClient(ProposalTarget& target, ViewFeed& feed) : FeedClient(feed), target_(target) {}
+
+  void propose(Command command, ProposeDone done) override { target_.propose(command, std::move(done)); }
+  void barrier(io::Done done) override { target_.barrier(std::move(done)); }
+
+ private:
+  ProposalTarget& target_;
+};
+
+class RemoteClient final : public FeedClient {
+ public:
+  RemoteClient(std::shared_ptr<ServiceLink> link, const std::shared_ptr<RemoteFeed>& feed)
+      : FeedClient(feed->feed), link_(std::move(link)), remote_(feed) {
     link_->loop.post([link = link_, remote = remote_] {
       if (link->target != nullptr) link->target->attach(remote);
     });
@@ -42,9 +51,6 @@ class RemoteClient final : public MetadataClient {
       if (link->target != nullptr) link->target->detach(remote);
     });
   }
-
-  ViewPtr view() const override { return remote_->feed.view(); }
-  bool in_contact() const override { return remote_->feed.in_contact(); }
 
   void propose(Command command, ProposeDone done) override {
     link_->loop.post([link = link_, remote = remote_, command = std::move(command), done = std::move(done)]() mutable {
@@ -64,16 +70,6 @@ class RemoteClient final : public MetadataClient {
       if (link->target == nullptr) return back(fail(ErrorCode::kShuttingDown));
       link->target->barrier(std::move(back));
     });
-  }
-
-  void wait_for(Version version, io::Duration timeout, io::Done done) override {
-    remote_->feed.wait_for(version, timeout, std::move(done));
-  }
-  Subscription subscribe(std::function<void(const ViewPtr&, const ViewPtr&)> changed) override {
-    return remote_->feed.subscribe(std::move(changed));
-  }
-  Subscription subscribe_ahead(std::function<void(const ViewPtr&, const ViewPtr&)> coming) override {
-    return remote_->feed.subscribe_ahead(std::move(coming));
   }
 
  private:
@@ -96,7 +92,7 @@ std::unique_ptr<MetadataClient> make_own_client(ProposalTarget& target, ViewFeed
 }
 
 std::unique_ptr<MetadataClient> make_remote_client(std::shared_ptr<ServiceLink> link, io::Loop& loop) {
-  return std::make_unique<RemoteClient>(std::move(link), loop);
+  return std::make_unique<RemoteClient>(std::move(link), std::make_shared<RemoteFeed>(loop));
 }
 
 }  // namespace walrus::metadata
