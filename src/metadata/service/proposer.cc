@@ -154,13 +154,8 @@ void Proposer::start_barrier() {
   propose(noop, [this, served](Result<Applied> result) {
     barrier_in_flight_ = false;
     if (!next_barrier_.empty()) start_barrier();
-    for (io::Done& done : *served) {
-      if (result) {
-        done({});
-      } else {
-        done(fail(result.error()));
-      }
-    }
+    const Status outcome = result ? Status() : fail(result.error());
+    for (io::Done& done : *served) done(outcome);
   });
 }
 
