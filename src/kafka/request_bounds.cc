@@ -44,6 +44,13 @@ void drop_repeated_partitions(std::vector<Topic>& topics) {
   }
 }
 
+template <class Group, class Key = std::identity>
+Status bound_groups(std::vector<Group>& groups, Key key = {}) {
+  WALRUS_TRY(check_count(groups.size(), limits::kMaxRequestItems, "groups"));
+  drop_repeats(groups, key);
+  return {};
+}
+
 }  // namespace
 
 Status RequestBounds::check_topics(std::size_t count, const char* what) const {
@@ -61,27 +68,31 @@ Status RequestBounds::check_partitions(const auto& topics) const {
   return check_topics(partitions, "partitions");
 }
 
+/// check_partitions(), and drops the repeated ones.
+Status RequestBounds::bound_partitions(auto& topics) const {
+  WALRUS_TRY(check_partitions(topics));
+  drop_repeated_partitions(topics);
+  return {};
+}
+
+template <class Group>
+Status RequestBounds::bound_groups_with_topics(std::vector<Group>& groups) const {
+  WALRUS_TRY(bound_groups(groups, &Group::name));
+  for (Group& group : groups) {
+    if (group.topics) WALRUS_TRY(bound_partitions(*group.topics));
+  }
+  return {};
+}
+
 // Records.
 
 Status RequestBounds::apply(ProduceRequest& request) const { return check_partitions(request.topics); }
 
-Status RequestBounds::apply(FetchRequest& request) const {
-  WALRUS_TRY(check_partitions(request.topics));
-  drop_repeated_partitions(request.topics);
-  return {};
-}
+Status RequestBounds::apply(FetchRequest& request) const { return bound_partitions(request.topics); }
 
-Status RequestBounds::apply(ListOffsetsRequest& request) const {
-  WALRUS_TRY(check_partitions(request.topics));
-  drop_repeated_partitions(request.topics);
-  return {};
-}
+Status RequestBounds::apply(ListOffsetsRequest& request) const { return bound_partitions(request.topics); }
 
-Status RequestBounds::apply(OffsetForLeaderEpochRequest& request) const {
-  WALRUS_TRY(check_partitions(request.topics));
-  drop_repeated_partitions(request.topics);
-  return {};
-}
+Status RequestBounds::apply(OffsetForLeaderEpochRequest& request) const { return bound_partitions(request.topics); }
 
 // Topics.
 
@@ -97,10 +108,7 @@ Status RequestBounds::apply(DescribeTopicPartitionsRequest& request) const {
 }
 
 Status RequestBounds::apply(DescribeLogDirsRequest& request) const {
-  if (!request.topics) return {};
-  WALRUS_TRY(check_partitions(*request.topics));
-  drop_repeated_partitions(*request.topics);
-  return {};
+  return request.topics ? bound_partitions(*request.topics) : Status();
 }
 
 Status RequestBounds::apply(ElectLeadersRequest& request) const {
@@ -122,11 +130,7 @@ Status RequestBounds::apply(DeleteTopicsRequest& request) const {
   return check_topics(request.topics.size());
 }
 
-Status RequestBounds::apply(DeleteRecordsRequest& request) const {
-  WALRUS_TRY(check_partitions(request.topics));
-  drop_repeated_partitions(request.topics);
-  return {};
-}
+Status RequestBounds::apply(DeleteRecordsRequest& request) const { return bound_partitions(request.topics); }
 
 Status RequestBounds::apply(DescribeConfigsRequest& request) const {
   WALRUS_TRY(check_topics(request.resources.size()));
@@ -148,32 +152,16 @@ Status RequestBounds::apply(LeaveGroupRequest& request) const {
   return check_count(request.members.size(), consumer_groups::kMaxMembers, "members");
 }
 
-Status RequestBounds::apply(DescribeGroupsRequest& request) const {
-  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
-  drop_repeats(request.groups);
-  return {};
-}
+Status RequestBounds::apply(DescribeGroupsRequest& request) const { return bound_groups(request.groups); }
 
-Status RequestBounds::apply(DeleteGroupsRequest& request) const {
-  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
-  drop_repeats(request.groups);
-  return {};
-}
+Status RequestBounds::apply(DeleteGroupsRequest& request) const { return bound_groups(request.groups); }
 
 Status RequestBounds::apply(OffsetCommitRequest& request) const { return check_partitions(request.topics); }
 Status RequestBounds::apply(OffsetDeleteRequest& request) const { return check_partitions(request.topics); }
 
 Status RequestBounds::apply(OffsetFetchRequest& request) const {
-  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
-  drop_repeats(request.groups, &OffsetFetchRequest::Group::name);
-  const auto bound = [this](OffsetFetchRequest::Group& group) -> Status {
-    if (!group.topics) return {};
-    WALRUS_TRY(check_partitions(*group.topics));
-    drop_repeated_partitions(*group.topics);
-    return {};
-  };
-  for (OffsetFetchRequest::Group& group : request.groups) WALRUS_TRY(bound(group));
-  return bound(request.only);
+  WALRUS_TRY(bound_groups_with_topics(request.groups));
+  return request.only.topics ? bound_partitions(*request.only.topics) : Status();
 }
 
 Status RequestBounds::apply(ConsumerGroupHeartbeatRequest& request) const {
@@ -181,11 +169,7 @@ Status RequestBounds::apply(ConsumerGroupHeartbeatRequest& request) const {
   return request.topics ? check_topics(request.topics->size()) : Status();
 }
 
-Status RequestBounds::apply(GroupDescribeRequest& request) const {
-  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
-  drop_repeats(request.groups);
-  return {};
-}
+Status RequestBounds::apply(GroupDescribeRequest& request) const { return bound_groups(request.groups); }
 
 // Share groups.
 
@@ -201,21 +185,10 @@ Status RequestBounds::apply(ShareFetchRequest& request) const {
 }
 
 Status RequestBounds::apply(DescribeShareGroupOffsetsRequest& request) const {
-  WALRUS_TRY(check_count(request.groups.size(), limits::kMaxRequestItems, "groups"));
-  drop_repeats(request.groups, &DescribeShareGroupOffsetsRequest::Group::name);
-  for (DescribeShareGroupOffsetsRequest::Group& group : request.groups) {
-    if (!group.topics) continue;
-    WALRUS_TRY(check_partitions(*group.topics));
-    drop_repeated_partitions(*group.topics);
-  }
-  return {};
+  return bound_groups_with_topics(request.groups);
 }
 
-Status RequestBounds::apply(AlterShareGroupOffsetsRequest& request) const {
-  WALRUS_TRY(check_partitions(request.topics));
-  drop_repeated_partitions(request.topics);
-  return {};
-}
+Status RequestBounds::apply(AlterShareGroupOffsetsRequest& request) const { return bound_partitions(request.topics); }
 
 Status RequestBounds::apply(DeleteShareGroupOffsetsRequest& request) const {
   WALRUS_TRY(check_topics(request.topics.size()));
@@ -252,11 +225,7 @@ Status RequestBounds::apply(AlterClientQuotasRequest& request) const {
 
 Status RequestBounds::apply(TxnOffsetCommitRequest& request) const { return check_partitions(request.topics); }
 
-Status RequestBounds::apply(AddPartitionsToTxnRequest& request) const {
-  WALRUS_TRY(check_partitions(request.topics));
-  drop_repeated_partitions(request.topics);
-  return {};
-}
+Status RequestBounds::apply(AddPartitionsToTxnRequest& request) const { return bound_partitions(request.topics); }
 
 Status RequestBounds::apply(WriteTxnMarkersRequest& request) const {
   std::vector<RequestTopic<std::int32_t>> of_all;
@@ -265,11 +234,7 @@ Status RequestBounds::apply(WriteTxnMarkersRequest& request) const {
   return check_count(request.markers.size(), limits::kMaxRequestItems, "markers");
 }
 
-Status RequestBounds::apply(DescribeProducersRequest& request) const {
-  WALRUS_TRY(check_partitions(request.topics));
-  drop_repeated_partitions(request.topics);
-  return {};
-}
+Status RequestBounds::apply(DescribeProducersRequest& request) const { return bound_partitions(request.topics); }
 
 Status RequestBounds::apply(DescribeTransactionsRequest& request) const {
   WALRUS_TRY(check_count(request.transactional_ids.size(), limits::kMaxTransactionalIds, "transactional ids"));

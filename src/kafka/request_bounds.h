@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstddef>
+#include <vector>
 
 #include "base/result.h"
 #include "kafka/messages/api_versions.h"
@@ -97,6 +98,9 @@ class RequestBounds {
   /// For counts of topics or partitions, of which a cluster may have more than limits::kMaxRequestItems.
   Status check_topics(std::size_t count, const char* what = "topics") const;
   Status check_partitions(const auto& topics) const;
+  Status bound_partitions(auto& topics) const;
+  template <class Group>
+  Status bound_groups_with_topics(std::vector<Group>& groups) const;
 
   const metadata::MetadataClient& metadata_;
 };
