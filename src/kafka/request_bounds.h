@@ -118,6 +118,7 @@ class RequestBounds {
     return request.only.topics ? bound_partitions(*request.only.topics) : Status();
   }
 
+  /// Also for ShareGroupHeartbeat.
   Status apply(ConsumerGroupHeartbeatRequest& request) const {
     if (request.owned) WALRUS_TRY(check_partitions(*request.owned));
     return request.topics ? check_topics(request.topics->size()) : Status();
@@ -126,10 +127,6 @@ class RequestBounds {
   Status apply(GroupDescribeRequest& request) const { return bound_groups(request.groups); }
 
   // Share groups.
-
-  Status apply(ShareGroupHeartbeatRequest& request) const {
-    return request.topics ? check_topics(request.topics->size()) : Status();
-  }
 
   Status apply(ShareAcknowledgeRequest& request) const { return check_partitions(request.topics); }
 

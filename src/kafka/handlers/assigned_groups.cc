@@ -258,12 +258,7 @@ void handle_consumer_group_heartbeat(const Context& context, const Caller& calle
 
 void handle_share_group_heartbeat(const Context& context, const Caller& caller,
                                   const ShareGroupHeartbeatRequest& request, Responder responder) {
-  const ConsumerGroupHeartbeatRequest common{.group = request.group,
-                                             .member = request.member,
-                                             .epoch = request.epoch,
-                                             .rack = request.rack,
-                                             .topics = request.topics};
-  handle_group_heartbeat(context, caller, common, GroupType::kShare, std::move(responder));
+  handle_group_heartbeat(context, caller, request, GroupType::kShare, std::move(responder));
 }
 
 void handle_consumer_group_describe(const Context& context, const Caller& caller, const GroupDescribeRequest& request,

@@ -34,12 +34,8 @@ struct ConsumerGroupHeartbeatRequest {  // key 68. Null and -1: as before
   }
 };
 
-struct ShareGroupHeartbeatRequest {  // key 76
-  std::string_view group = {};
-  std::string_view member = {};
-  std::int32_t epoch = 0;
-  std::optional<std::string_view> rack = {};
-  std::optional<std::vector<std::string_view>> topics = {};
+/// Has only some of the fields; the others keep their defaults.
+struct ShareGroupHeartbeatRequest : ConsumerGroupHeartbeatRequest {  // key 76
   void fields(auto& wire) { wire(group, member, epoch, rack, topics); }
 };
 

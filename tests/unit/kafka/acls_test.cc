@@ -175,7 +175,7 @@ void KafkaAcls::add_assigned_group_requests(Requests& all) {
                 }};
   };
   heartbeat("ConsumerGroupHeartbeat", 68, ConsumerGroupHeartbeatRequest{.group = "billing"});
-  heartbeat("ShareGroupHeartbeat", 76, ShareGroupHeartbeatRequest{.group = "billing"});
+  heartbeat("ShareGroupHeartbeat", 76, ShareGroupHeartbeatRequest{{.group = "billing"}});
   group("ConsumerGroupDescribe", "describe", [this] {
     return ask_flexible<ConsumerGroupDescribeResponse>(69, 1, GroupDescribeRequest{{"billing"}}).groups.at(0).error;
   });
