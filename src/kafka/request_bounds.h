@@ -73,9 +73,10 @@ class RequestBounds {
 
   Status apply(CreateTopicsRequest& request) const { return check_topics(request.topics.size()); }
   Status apply(CreatePartitionsRequest& request) const { return check_topics(request.topics.size()); }
-  Status apply(AlterConfigsRequest& request) const { return check_topics(request.resources.size()); }
-
-  Status apply(IncrementalAlterConfigsRequest& request) const { return check_topics(request.resources.size()); }
+  template <class Config>
+  Status apply(ChangeConfigsRequest<Config>& request) const {
+    return check_topics(request.resources.size());
+  }
 
   Status apply(DeleteTopicsRequest& request) const {
     for (const std::string_view name : request.names) request.topics.push_back({.name = name});

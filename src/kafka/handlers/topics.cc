@@ -34,10 +34,10 @@ std::optional<admin::NewTopic> new_topic(const metadata::View& view, const Creat
   admin::NewTopic topic{.name = std::string(topic_request.name)};
   if (topic_request.partitions > 0) topic.partitions = static_cast<std::uint32_t>(topic_request.partitions);
   if (topic_request.replicas > 0) topic.replicas = static_cast<std::uint32_t>(topic_request.replicas);
-  for (const CreateTopicsRequest::Config& config : topic_request.configs) {
+  for (const ConfigValue& config : topic_request.configs) {
     if (config.value) topic.configs.insert_or_assign(std::string(config.name), *config.value);
   }
-  const auto lacks_value = [](const CreateTopicsRequest::Config& config) { return !config.value; };
+  const auto lacks_value = [](const ConfigValue& config) { return !config.value; };
   if (!valid_topic(topic_request.name)) {
     refuse(topic_response, KafkaError::kInvalidTopic,
            "a name has 1 to 249 of the characters a-z, A-Z, 0-9, '.', '_' and '-'");

@@ -73,33 +73,25 @@ struct DescribeConfigsResponse {
   void fields(auto& wire) { wire(throttle_ms, resources); }
 };
 
-struct AlterConfigsRequest {  // key 33: replaces all configs
-  struct Config {
-    std::string_view name = {};
-    std::optional<std::string_view> value = {};
-    void fields(auto& wire) { wire(name, value); }
-  };
-  struct Resource {
-    ResourceType type = ResourceType::kTopic;
-    std::string_view name = {};
-    std::vector<Config> configs = {};
-    void fields(auto& wire) { wire(type, name, configs); }
-  };
-  std::vector<Resource> resources = {};
-  bool only_validate = false;
+struct ConfigValue {
+  std::string_view name = {};
+  std::optional<std::string_view> value = {};
 
-  void fields(auto& wire) { wire(resources, only_validate); }
+  void fields(auto& wire) { wire(name, value); }
 };
 
 enum class ConfigOperation : std::int8_t { kSet = 0, kDelete = 1, kAppend = 2, kSubtract = 3 };
 
-struct IncrementalAlterConfigsRequest {  // key 44: changes only the given configs
-  struct Config {
-    std::string_view name = {};
-    ConfigOperation operation = ConfigOperation::kSet;
-    std::optional<std::string_view> value = {};
-    void fields(auto& wire) { wire(name, operation, value); }
-  };
+struct ConfigEdit {
+  std::string_view name = {};
+  ConfigOperation operation = ConfigOperation::kSet;
+  std::optional<std::string_view> value = {};
+
+  void fields(auto& wire) { wire(name, operation, value); }
+};
+
+template <class Config>
+struct ChangeConfigsRequest {
   struct Resource {
     ResourceType type = ResourceType::kTopic;
     std::string_view name = {};
@@ -111,6 +103,8 @@ struct IncrementalAlterConfigsRequest {  // key 44: changes only the given confi
 
   void fields(auto& wire) { wire(resources, only_validate); }
 };
+using AlterConfigsRequest = ChangeConfigsRequest<ConfigValue>;            // key 33: replaces all configs
+using IncrementalAlterConfigsRequest = ChangeConfigsRequest<ConfigEdit>;  // key 44: changes only the given configs
 
 /// Also the response to IncrementalAlterConfigs.
 struct AlterConfigsResponse {

@@ -20,17 +20,12 @@ struct CreateTopicsRequest {  // key 19
     std::vector<std::int32_t> nodes = {};
     void fields(auto& wire) { wire(partition, nodes); }
   };
-  struct Config {
-    std::string_view name = {};
-    std::optional<std::string_view> value = {};
-    void fields(auto& wire) { wire(name, value); }
-  };
   struct Topic {
     std::string_view name = {};
     std::int32_t partitions = -1;  ///< -1: the default of the node
     std::int16_t replicas = -1;    ///< likewise
     std::vector<Assignment> assignments = {};
-    std::vector<Config> configs = {};
+    std::vector<ConfigValue> configs = {};
     void fields(auto& wire) { wire(name, partitions, replicas, assignments, configs); }
   };
   std::vector<Topic> topics = {};
