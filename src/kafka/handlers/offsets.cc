@@ -22,7 +22,6 @@ using consumer_groups::ChangeWriter;
 using consumer_groups::Coordinator;
 using consumer_groups::GroupError;
 using metadata::Operation;
-using PartitionError = PartitionErrors::Partition;
 
 /// The offsets of a request by partition id. If a partition occurs twice, the last one wins.
 using Positions = std::map<PartitionId, metadata::CommitOffsets::Position>;
@@ -189,7 +188,7 @@ void commit_offsets(const Context& context, const Caller& caller, const auto& re
       const FoundPartition found_partition = found.partition(*view, partition.partition);
       const KafkaError error =
           rules.refused != KafkaError::kNone ? rules.refused : check_commit(found_partition, partition);
-      response.topics.back().partitions.push_back({.partition = partition.partition, .error = error});
+      response.topics.back().partitions.push_back({.index = partition.partition, .error = error});
       needs_coordinator = needs_coordinator || (found_partition && rules.refused == KafkaError::kNone);
       if (error != KafkaError::kNone) continue;
       metadata::CommitOffsets::Position& position = positions[found_partition->id];
@@ -321,7 +320,7 @@ void handle_offset_delete(const Context& context, const Caller& caller, const Of
       if (found_partition) {
         deletion->offsets.push_back({found_partition->id, response.topics.size() - 1, errors.partitions.size()});
       }
-      errors.partitions.push_back({.partition = partition.partition, .error = found_partition.error});
+      errors.partitions.push_back({.index = partition.partition, .error = found_partition.error});
     }
   }
   auto done = io::on_loop(context.loop, [responder = std::move(responder), deletion](GroupError error) mutable {

@@ -22,7 +22,7 @@ constexpr std::array<std::string_view, 8> kTransactionStates = {"Empty",        
                                                                 "Dead",         "PrepareEpochFence"};
 
 void abort_in_partition(const Context& context, const Caller& caller, const WriteTxnMarkersRequest::Marker& marker,
-                        std::string_view topic, TxnPartitionResult& result, Steps& steps) {
+                        std::string_view topic, PartitionError& result, Steps& steps) {
   const metadata::ViewPtr view = context.metadata.view();
   if (!caller.may(Operation::kClusterAction, Resource::kCluster) &&
       !caller.check(Operation::kAlter, Resource::kCluster)) {
@@ -125,7 +125,7 @@ void handle_write_txn_markers(const Context& context, const Caller& caller, Owne
   auto write = [&context, request](bool caught_up, const Caller& requester, WriteTxnMarkersResponse& response,
                                    std::size_t i, Steps& steps) {
     for (auto& topic : response.markers[i].topics) {
-      for (TxnPartitionResult& result : topic.partitions) {
+      for (PartitionError& result : topic.partitions) {
         caught_up ? abort_in_partition(context, requester, request->markers[i], topic.name, result, steps)
                   : refuse(result, KafkaError::kNotLeaderOrFollower, {});
       }

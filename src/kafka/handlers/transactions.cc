@@ -36,7 +36,7 @@ KafkaError coordinator_error(ErrorCode code, bool knows_fenced) {
 /// For those that have none yet.
 void set_partition_errors(AddPartitionsToTxnResponse& response, KafkaError error) {
   for (auto& topic : response.topics) {
-    for (TxnPartitionResult& partition : topic.partitions) {
+    for (PartitionError& partition : topic.partitions) {
       if (partition.error == KafkaError::kNone) partition.error = error;
     }
   }
@@ -119,7 +119,7 @@ void handle_add_partitions_to_txn(const Context& context, const Caller& caller,
   auto response = outline_response<AddPartitionsToTxnResponse>(request);
   KafkaError error = transactional_id_error(context, caller, request.transactional_id);
   std::vector<PartitionId> partitions;
-  const auto add = [&](const FoundTopic& topic, std::int32_t index, TxnPartitionResult& result) {
+  const auto add = [&](const FoundTopic& topic, std::int32_t index, PartitionError& result) {
     const FoundPartition partition = topic.partition(*view, index);
     if (partition) return partitions.push_back(partition->id);
     result.error = partition.error;

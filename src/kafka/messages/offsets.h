@@ -47,20 +47,7 @@ struct OffsetCommitRequest {  // key 8
 };
 
 /// Of OffsetCommit and OffsetDelete.
-struct PartitionErrors {
-  struct Partition {
-    std::int32_t partition = 0;
-    KafkaError error = KafkaError::kNone;
-    void fields(auto& wire) { wire(partition, error); }
-  };
-  std::string name = {};
-  std::vector<Partition> partitions = {};
-  Uuid id = {};
-  void fields(auto& wire) {
-    wire.version() >= kOffsetsByIdSince ? wire(id) : wire(name);
-    wire(partitions);
-  }
-};
+using PartitionErrors = ResponseTopic<PartitionError, kOffsetsByIdSince>;
 
 struct OffsetCommitResponse {
   std::int32_t throttle_ms = 0;
@@ -102,7 +89,7 @@ struct TxnOffsetCommitRequest {                       // key 28
 
 struct TxnOffsetCommitResponse {
   std::int32_t throttle_ms = 0;
-  std::vector<ResponseTopic<PartitionErrors::Partition, TxnOffsetCommitRequest::kByIdSince>> topics = {};
+  std::vector<ResponseTopic<PartitionError, TxnOffsetCommitRequest::kByIdSince>> topics = {};
   void fields(auto& wire) { wire(throttle_ms, topics); }
 };
 

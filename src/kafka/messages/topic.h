@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "kafka/errors.h"
 
 namespace walrus::kafka {
 
@@ -25,6 +26,14 @@ template <class Partition, std::int16_t kByIdSince = INT16_MAX>
 using RequestTopic = MessageTopic<std::string_view, Partition, kByIdSince>;
 template <class Partition, std::int16_t kByIdSince = INT16_MAX>
 using ResponseTopic = MessageTopic<std::string, Partition, kByIdSince>;
+
+/// A partition of a response that tells only its outcome.
+struct PartitionError {
+  std::int32_t index = 0;
+  KafkaError error = KafkaError::kNone;
+
+  void fields(auto& wire) { wire(index, error); }
+};
 
 /// A partition of a request is its index, or has one.
 inline std::int32_t index_of(std::int32_t partition) { return partition; }

@@ -8,12 +8,6 @@
 
 namespace walrus::kafka {
 
-struct TxnPartitionResult {
-  std::int32_t index = 0;
-  KafkaError error = KafkaError::kNone;
-  void fields(auto& wire) { wire(index, error); }
-};
-
 struct AddPartitionsToTxnRequest {  // key 24
   std::string_view transactional_id = {};
   std::int64_t producer_id = -1;
@@ -24,7 +18,7 @@ struct AddPartitionsToTxnRequest {  // key 24
 
 struct AddPartitionsToTxnResponse {
   std::int32_t throttle_ms = 0;
-  std::vector<ResponseTopic<TxnPartitionResult>> topics = {};
+  std::vector<ResponseTopic<PartitionError>> topics = {};
   void fields(auto& wire) { wire(throttle_ms, topics); }
 };
 
@@ -82,7 +76,7 @@ struct WriteTxnMarkersRequest {  // key 27
 struct WriteTxnMarkersResponse {
   struct Marker {
     std::int64_t producer_id = -1;
-    std::vector<ResponseTopic<TxnPartitionResult>> topics = {};
+    std::vector<ResponseTopic<PartitionError>> topics = {};
     void fields(auto& wire) { wire(producer_id, topics); }
   };
   std::vector<Marker> markers = {};
