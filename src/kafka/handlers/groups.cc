@@ -149,14 +149,10 @@ void handle_join_group(const Context& context, const Caller& caller, const JoinG
     join.protocols.push_back({.name = std::string(protocol.name), .metadata = std::string(protocol.metadata.view)});
   }
   responder.wait();
-  auto done = io::on_loop(context.loop,
-                          [responder = std::move(responder)](const consumer_groups::JoinResponse& result) mutable {
-                            responder.send(join_response(result, responder.version()));
-                          });
-  context.coordinators.post_to_owner(request.group, [group = std::string(request.group), join = std::move(join),
-                                                     done = std::move(done)](Coordinator& coordinator) mutable {
-    coordinator.join(group, std::move(join), std::move(done));
-  });
+  auto done = [responder = std::move(responder)](const consumer_groups::JoinResponse& result) mutable {
+    responder.send(join_response(result, responder.version()));
+  };
+  call_coordinator(context, request.group, &Coordinator::join, std::move(done), std::move(join));
 }
 
 void handle_sync_group(const Context& context, const Caller& caller, const SyncGroupRequest& request,
@@ -176,16 +172,12 @@ void handle_sync_group(const Context& context, const Caller& caller, const SyncG
     sync.assignments.push_back({.member = std::string(one.member), .bytes = std::string(one.bytes.view)});
   }
   responder.wait();
-  auto done = io::on_loop(
-      context.loop, [responder = std::move(responder)](const consumer_groups::SyncResponse& result) mutable {
-        if (result.error != GroupError::kNone) return responder.send(SyncGroupResponse{.error = code_of(result.error)});
-        responder.send(SyncGroupResponse{
-            .assignment = {result.assignment}, .protocol_type = result.protocol_type, .protocol = result.protocol});
-      });
-  context.coordinators.post_to_owner(request.group, [group = std::string(request.group), sync = std::move(sync),
-                                                     done = std::move(done)](Coordinator& coordinator) mutable {
-    coordinator.sync(group, std::move(sync), std::move(done));
-  });
+  auto done = [responder = std::move(responder)](const consumer_groups::SyncResponse& result) mutable {
+    if (result.error != GroupError::kNone) return responder.send(SyncGroupResponse{.error = code_of(result.error)});
+    responder.send(SyncGroupResponse{
+        .assignment = {result.assignment}, .protocol_type = result.protocol_type, .protocol = result.protocol});
+  };
+  call_coordinator(context, request.group, &Coordinator::sync, std::move(done), std::move(sync));
 }
 
 void handle_heartbeat(const Context& context, const Caller& caller, const HeartbeatRequest& request,
@@ -213,8 +205,8 @@ void handle_leave_group(const Context& context, const Caller& caller, const Leav
   for (const LeaveGroupRequest::Member& member : request.members) {
     members.push_back(member_name(member.member, member.instance));
   }
-  auto done = io::on_loop(context.loop, [responder = std::move(responder), members](
-                                            GroupError top_level_error, const std::vector<GroupError>& errors) mutable {
+  auto done = [responder = std::move(responder), members](GroupError top_level_error,
+                                                          const std::vector<GroupError>& errors) mutable {
     LeaveGroupResponse response{.error = code_of(top_level_error)};
     for (std::size_t i = 0; i < errors.size(); ++i) {
       if (responder.version() <= 2) response.error = code_of(errors[i]);
@@ -223,11 +215,8 @@ void handle_leave_group(const Context& context, const Caller& caller, const Leav
                                   .error = code_of(errors[i])});
     }
     responder.send(response);
-  });
-  context.coordinators.post_to_owner(request.group, [group = std::string(request.group), members = std::move(members),
-                                                     done = std::move(done)](Coordinator& coordinator) mutable {
-    coordinator.leave(group, std::move(members), std::move(done));
-  });
+  };
+  call_coordinator(context, request.group, &Coordinator::leave, std::move(done), std::move(members));
 }
 
 void handle_list_groups(const Context& context, const Caller& caller, const ListGroupsRequest& request,
@@ -268,22 +257,19 @@ void handle_describe_groups(const Context& context, const Caller& caller, Owned<
     const std::int32_t operations = request->with_operations
                                         ? requester.allowed_operations(metadata::Resource::kGroup, group_response.name)
                                         : kOperationsNotKnown;
-    auto done =
-        io::on_loop(context.loop, [&group_response, &own = kept[i], name = group_response.name, version, operations,
-                                   end = steps.call()](GroupError error, consumer_groups::GroupDescription group) {
-          own = std::move(group);
-          if (error == GroupError::kNone) group_response = described(own);
-          group_response.name = name;
-          group_response.error = code_of(error);
-          if (group_response.state == "Dead" && version >= 6) {
-            refuse(group_response, KafkaError::kGroupIdNotFound, "there is no such classic group");
-          }
-          if (group_response.error == KafkaError::kNone) group_response.operations = operations;
-          end();
-        });
-    context.coordinators.post_to_owner(
-        group_response.name, [name = std::string(group_response.name), done = std::move(done)](
-                                 Coordinator& coordinator) mutable { coordinator.describe(name, std::move(done)); });
+    auto done = [&group_response, &own = kept[i], name = group_response.name, version, operations, end = steps.call()](
+                    GroupError error, consumer_groups::GroupDescription group) {
+      own = std::move(group);
+      if (error == GroupError::kNone) group_response = described(own);
+      group_response.name = name;
+      group_response.error = code_of(error);
+      if (group_response.state == "Dead" && version >= 6) {
+        refuse(group_response, KafkaError::kGroupIdNotFound, "there is no such classic group");
+      }
+      if (group_response.error == KafkaError::kNone) group_response.operations = operations;
+      end();
+    };
+    call_coordinator(context, group_response.name, &Coordinator::describe, std::move(done));
   };
   respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kLookups,
                    std::move(describe));
@@ -301,14 +287,11 @@ void handle_delete_groups(const Context& context, const Caller& caller, Owned<De
         context, requester, group_response.name, [&context, &group_response, end = steps.call()](KafkaError of_queues) {
           group_response.error = of_queues;
           if (of_queues != KafkaError::kNone) return end();
-          auto done = io::on_loop(context.loop, [&group_response, end = end](GroupError error) {
+          auto done = [&group_response, end = end](GroupError error) {
             group_response.error = code_of(error);
             end();
-          });
-          context.coordinators.post_to_owner(group_response.name, [name = group_response.name, done = std::move(done)](
-                                                                      Coordinator& coordinator) mutable {
-            coordinator.change(name, plan_deletion, std::move(done));
-          });
+          };
+          call_coordinator(context, group_response.name, &Coordinator::change, std::move(done), plan_deletion);
         });
   };
   respond_in_steps(context, caller, std::move(outline), std::move(responder), request->groups.size(),

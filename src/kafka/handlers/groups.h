@@ -4,8 +4,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "consumer_groups/coordinator.h"
+#include "io/shard_directory.h"
 #include "kafka/api.h"
 #include "kafka/errors.h"
 #include "kafka/messages/groups.h"
@@ -29,6 +31,15 @@ inline consumer_groups::MemberName member_name(std::string_view id, std::optiona
 }
 
 consumer_groups::Sender sender_of(const Caller& caller);
+
+/// Calls `method(group, arguments…, done)` of the group's coordinator, on its loop. `done` runs on this one.
+void call_coordinator(const Context& context, std::string_view group, auto method, auto done, auto... arguments) {
+  context.coordinators.post_to_owner(
+      group, [method, name = std::string(group), back = io::on_loop(context.loop, std::move(done)),
+              ... arguments = std::move(arguments)](consumer_groups::Coordinator& coordinator) mutable {
+        (coordinator.*method)(name, std::move(arguments)..., std::move(back));
+      });
+}
 
 /// As Coordinator::inspect(); `done` runs on the coordinator's loop.
 void inspect_group(const Context& context, const std::string& group, consumer_groups::Coordinator::InspectDone done,

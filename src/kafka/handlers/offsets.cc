@@ -323,13 +323,11 @@ void handle_offset_delete(const Context& context, const Caller& caller, const Of
       errors.partitions.push_back({.index = partition.partition, .error = found_partition.error});
     }
   }
-  auto done = io::on_loop(context.loop, [responder = std::move(responder), deletion](GroupError error) mutable {
+  auto done = [responder = std::move(responder), deletion](GroupError error) mutable {
     responder.send(error == GroupError::kNone ? deletion->response : OffsetDeleteResponse{.error = code_of(error)});
-  });
-  context.coordinators.post_to_owner(request.group, [group = std::string(request.group), deletion,
-                                                     done = std::move(done)](Coordinator& coordinator) mutable {
-    coordinator.change(group, std::bind_front(&OffsetDeletion::plan, deletion), std::move(done));
-  });
+  };
+  call_coordinator(context, request.group, &Coordinator::change, std::move(done),
+                   std::bind_front(&OffsetDeletion::plan, deletion));
 }
 
 }  // namespace walrus::kafka

@@ -13,6 +13,7 @@
 namespace walrus::kafka {
 namespace {
 
+using consumer_groups::Coordinator;
 using consumer_groups::GroupError;
 using metadata::Operation;
 using DescribedShareGroup = DescribeShareGroupOffsetsResponse::Group;
@@ -170,16 +171,13 @@ void forget_subscription(const Context& context, const std::string& group, Parti
                          std::function<void(KafkaError)> done) {
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*context.metadata.view(), group);
   if (!known || !known->subscribes_to(topic)) return done(KafkaError::kNone);
-  auto respond = io::on_loop(context.loop, [done = std::move(done)](GroupError error) { done(code_of(error)); });
-  context.coordinators.post_to_owner(
-      group, [group, topic, respond = std::move(respond)](consumer_groups::Coordinator& coordinator) mutable {
-        const auto plan = [topic](const consumer_groups::Membership&, consumer_groups::ChangeWriter::Change& change) {
-          change.set_if_empty(true);
-          change.add_forgotten_topics(topic.value());
-          return GroupError::kNone;
-        };
-        coordinator.change(group, plan, std::move(respond));
-      });
+  const auto plan = [topic](const consumer_groups::Membership&, consumer_groups::ChangeWriter::Change& change) {
+    change.set_if_empty(true);
+    change.add_forgotten_topics(topic.value());
+    return GroupError::kNone;
+  };
+  auto respond = [done = std::move(done)](GroupError error) { done(code_of(error)); };
+  call_coordinator(context, group, &Coordinator::change, std::move(respond), plan);
 }
 
 void forget_topic(const Context& context, const Caller& caller, const std::string& group,
@@ -235,17 +233,13 @@ void handle_alter_share_offsets(const Context& context, const Caller& caller,
   KafkaError refused = group_error(caller, Operation::kRead, request->group);
   if (refused == KafkaError::kNone && !valid_share_group(request->group)) refused = KafkaError::kInvalidGroupId;
   if (refused != KafkaError::kNone) return responder.send(AlterShareGroupOffsetsResponse{.error = refused});
-  auto done = io::on_loop(context.loop,
-                          [&context, caller, request, responder = std::move(responder)](GroupError error) mutable {
-                            if (error != GroupError::kNone) {
-                              return responder.send(AlterShareGroupOffsetsResponse{.error = code_of(error)});
-                            }
-                            move_queues(context, caller, *request, std::move(responder));
-                          });
-  context.coordinators.post_to_owner(request->group, [group = std::string(request->group), done = std::move(done)](
-                                                         consumer_groups::Coordinator& coordinator) mutable {
-    coordinator.ensure_empty_share_group(group, std::move(done));
-  });
+  auto done = [&context, caller, request, responder = std::move(responder)](GroupError error) mutable {
+    if (error != GroupError::kNone) {
+      return responder.send(AlterShareGroupOffsetsResponse{.error = code_of(error)});
+    }
+    move_queues(context, caller, *request, std::move(responder));
+  };
+  call_coordinator(context, request->group, &Coordinator::ensure_empty_share_group, std::move(done));
 }
 
 void handle_delete_share_offsets(const Context& context, const Caller& caller,
