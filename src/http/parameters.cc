@@ -39,12 +39,6 @@ Result<std::string> percent_decoded(std::string_view text, bool plus_is_blank) {
   return decoded;
 }
 
-std::string_view take_until(std::string_view& text, char separator) {
-  const std::string_view part = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(part.size() + 1, text.size()));
-  return part;
-}
-
 Result<std::string> scalar_text(std::string_view name, const Json& value) {
   if (value.is_string()) return value.get<std::string>();
   if (value.is_number() || value.is_boolean()) return value.dump();
@@ -58,7 +52,7 @@ Result<std::vector<std::string>> split_path(std::string_view path) {
   if (!path.starts_with('/')) return invalid("the path must begin with /");
   std::vector<std::string> segments;
   for (path.remove_prefix(1); !path.empty();) {
-    std::string_view segment = take_until(path, '/');
+    std::string_view segment = protocol::take_until(path, '/');
     if (segment.starts_with('~')) segment.remove_prefix(1);
     WALRUS_ASSIGN(segments.emplace_back(), percent_decoded(segment, false));
   }
@@ -79,7 +73,7 @@ Result<Json> parse_json_object(std::string_view text) {
     return json;
   } catch (const std::exception& error) {
     std::string_view why = error.what();
-    if (why.starts_with('[')) take_until(why, ' ');  // the library's number of the error
+    if (why.starts_with('[')) protocol::take_until(why, ' ');  // the library's number of the error
     return invalid(fmt::format("the JSON is invalid: {}", why.substr(0, 4 * kMaxQuotedBytes)));
   }
 }
@@ -95,9 +89,9 @@ Status Parameters::add(std::string name, std::string value) {
 
 Status Parameters::add_query(std::string_view query) {
   while (!query.empty()) {
-    std::string_view pair = take_until(query, '&');
+    std::string_view pair = protocol::take_until(query, '&');
     if (pair.empty()) continue;
-    WALRUS_ASSIGN(std::string name, percent_decoded(take_until(pair, '='), true));
+    WALRUS_ASSIGN(std::string name, percent_decoded(protocol::take_until(pair, '='), true));
     WALRUS_ASSIGN(std::string value, percent_decoded(pair, true));
     WALRUS_TRY(add(std::move(name), std::move(value)));
   }

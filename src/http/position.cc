@@ -17,11 +17,9 @@ constexpr std::size_t kDateAndMinutes = std::string_view("2026-12-20T10:00").siz
 std::optional<std::map<std::uint32_t, Offset>> parse_cursor(std::string_view text) {
   std::map<std::uint32_t, Offset> cursor;
   do {
-    const std::string_view pair = text.substr(0, text.find(','));
-    text.remove_prefix(std::min(pair.size() + 1, text.size()));
-    const auto colon = std::min(pair.find(':'), pair.size());
-    const auto partition = protocol::parse_number(pair.substr(0, colon));
-    const auto offset = protocol::parse_offset(pair.substr(std::min(colon + 1, pair.size())));
+    std::string_view pair = protocol::take_until(text, ',');
+    const auto partition = protocol::parse_number(protocol::take_until(pair, ':'));
+    const auto offset = protocol::parse_offset(pair);
     if (!partition || *partition >= limits::kMaxPartitions || !offset) return std::nullopt;
     if (!cursor.emplace(*partition, *offset).second) return std::nullopt;
   } while (!text.empty());

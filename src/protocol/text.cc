@@ -19,9 +19,8 @@ using Parser = Result<Request> (*)(Verb verb, std::string_view rest);
 /// "<topic> " and the text that `arguments_of` reads.
 template <auto arguments_of>
 Result<Request> parse_topic_and(Verb verb, std::string_view rest) {
-  const std::string_view topic = rest.substr(0, rest.find(' '));
-  WALRUS_ASSIGN(Request request, parse_topic(verb, topic));
-  WALRUS_ASSIGN(request.arguments, arguments_of(rest.substr(topic.size())));
+  WALRUS_ASSIGN(Request request, parse_topic(verb, take_until(rest, ' ')));
+  WALRUS_ASSIGN(request.arguments, arguments_of(rest));
   return request;
 }
 
@@ -53,9 +52,7 @@ Result<GroupArguments> parse_no_arguments(std::string_view text) {
 /// "<topic> <group> " and the text that `arguments_of` reads.
 template <auto arguments_of>
 Result<Request> parse_group_and(Verb verb, std::string_view rest) {
-  const std::string_view topic = rest.substr(0, rest.find(' '));
-  WALRUS_ASSIGN(Request request, parse_topic(verb, topic));
-  rest.remove_prefix(topic.size());
+  WALRUS_ASSIGN(Request request, parse_topic(verb, take_until(rest, ' ')));
   request.name = take_word(rest);
   if (request.name.empty()) return fail(ErrorCode::kIncomplete, fmt::format("{} requires a group", verb_word(verb)));
   if (!valid_name_word(request.name)) return fail(ErrorCode::kInvalidArgument, "a group is named like a topic");
@@ -72,8 +69,8 @@ Result<Request> parse_nothing(Verb verb, std::string_view rest) {
 /// "<node>", and perhaps the one option of the verb.
 Result<Request> parse_node(Verb verb, std::string_view rest) {
   rest = without_trailing_blanks(rest);
-  const std::string_view id = rest.substr(0, rest.find(' '));
-  const std::string_view option = without_leading_blanks(rest.substr(id.size()));
+  const std::string_view id = take_until(rest, ' ');
+  const std::string_view option = without_leading_blanks(rest);
   const auto number = parse_number(id);
   if (!number || *number == 0) return fail(ErrorCode::kInvalidArgument, "a node id is needed, a number from 1");
   const NodeOptions node{.node = NodeId(*number),

@@ -25,9 +25,8 @@ Result<Request> parse_alter(Verb verb, std::string_view rest) {
 }
 
 Result<Request> parse_trim(Verb verb, std::string_view rest) {
-  const std::string_view topic = rest.substr(0, rest.find(' '));
-  WALRUS_ASSIGN(Request request, parse_topic(verb, topic));
-  rest = without_trailing_blanks(without_leading_blanks(rest.substr(topic.size())));
+  WALRUS_ASSIGN(Request request, parse_topic(verb, take_until(rest, ' ')));
+  rest = without_trailing_blanks(without_leading_blanks(rest));
   if (rest.empty()) return fail(ErrorCode::kIncomplete, "TRIM requires an offset, that of the first record to keep");
   WALRUS_ASSIGN(const Offset before, parse_offset(rest));
   request.arguments = TrimOptions{.before = before};
@@ -35,9 +34,8 @@ Result<Request> parse_trim(Verb verb, std::string_view rest) {
 }
 
 Result<Request> parse_recover(Verb verb, std::string_view rest) {
-  const std::string_view topic = rest.substr(0, rest.find(' '));
-  WALRUS_ASSIGN(Request request, parse_topic(verb, topic));
-  if (without_trailing_blanks(without_leading_blanks(rest.substr(topic.size()))) != "lose-data") {
+  WALRUS_ASSIGN(Request request, parse_topic(verb, take_until(rest, ' ')));
+  if (without_trailing_blanks(without_leading_blanks(rest)) != "lose-data") {
     return fail(ErrorCode::kIncomplete, "RECOVER may lose data: confirm that with the word lose-data after the topic");
   }
   return request;

@@ -1,6 +1,7 @@
 // The blanks and `name=value` words of a request's text. Views into what is passed; pure; any thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -15,6 +16,13 @@ std::string_view without_trailing_blanks(std::string_view text);
 
 /// Consumes the next word of `text` and the blanks before it; empty when there is none.
 std::string_view take_word(std::string_view& text);
+
+/// Consumes `text` through its first `separator`, or all of it, and returns what precedes the separator.
+inline std::string_view take_until(std::string_view& text, char separator) {
+  const std::string_view front = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(front.size() + 1, text.size()));
+  return front;
+}
 
 /// One `name=value`.
 struct Option {

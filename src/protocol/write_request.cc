@@ -7,20 +7,8 @@
 
 namespace walrus::protocol {
 
-namespace {
-
-/// Consumes `text` through its first blank, and returns what precedes that blank.
-std::string_view take_to_blank(std::string_view& text) {
-  const auto blank = text.find(' ');
-  const std::string_view front = text.substr(0, blank);
-  text = blank == std::string_view::npos ? std::string_view() : text.substr(blank + 1);
-  return front;
-}
-
-}  // namespace
-
 Result<Request> parse_put(Verb verb, std::string_view rest) {
-  Request request{.verb = verb, .topic = take_to_blank(rest), .payload = rest};
+  Request request{.verb = verb, .topic = take_until(rest, ' '), .payload = rest};
   if (request.topic.empty()) return fail_without_topic(verb);
   if (request.payload.empty()) {
     if (verb == Verb::kPut) return fail(ErrorCode::kPutRequiresPayload);
@@ -33,10 +21,10 @@ Result<Request> parse_put(Verb verb, std::string_view rest) {
 
 Result<Request> parse_expect(Verb verb, std::string_view rest) {
   std::string_view payload = rest;
-  const std::string_view topic = take_to_blank(payload);
+  const std::string_view topic = take_until(payload, ' ');
   if (topic.empty()) return fail_without_topic(verb);
   if (!valid_topic_name(topic)) return fail(ErrorCode::kInvalidTopicName);
-  WALRUS_ASSIGN(const Offset end, parse_offset(take_to_blank(payload)));
+  WALRUS_ASSIGN(const Offset end, parse_offset(take_until(payload, ' ')));
   if (payload.empty()) return fail(ErrorCode::kIncomplete, "EXPECT requires a payload");
   WALRUS_TRY(check_payload(payload));
   const WriteOptions options{.records = 1, .expected_end = end};
@@ -46,7 +34,7 @@ Result<Request> parse_expect(Verb verb, std::string_view rest) {
 Result<Request> parse_mput(Verb verb, std::string_view rest) {
   const auto line_end = rest.find('\n');
   std::string_view line = rest.substr(0, line_end);
-  const std::string_view topic = take_to_blank(line);
+  const std::string_view topic = take_until(line, ' ');
   if (topic.empty()) return fail_without_topic(verb);
   if (!valid_topic_name(topic)) return fail(ErrorCode::kInvalidTopicName);
   const auto records = parse_number(take_word(line));
@@ -66,7 +54,7 @@ Result<Request> parse_mput(Verb verb, std::string_view rest) {
 
 Result<Request> parse_fence(Verb verb, std::string_view rest) {
   rest = without_trailing_blanks(rest);
-  const std::string_view topic = take_to_blank(rest);
+  const std::string_view topic = take_until(rest, ' ');
   if (topic.empty()) return fail_without_topic(verb);
   if (!valid_topic_name(topic)) return fail(ErrorCode::kInvalidTopicName);
   const auto token = parse_number(rest);
@@ -76,7 +64,7 @@ Result<Request> parse_fence(Verb verb, std::string_view rest) {
 
 /// "<name> [after=<id>:<epoch>]"
 Result<Request> parse_producer(Verb verb, std::string_view rest) {
-  const std::string_view name = take_to_blank(rest);
+  const std::string_view name = take_until(rest, ' ');
   if (name.empty()) return fail(ErrorCode::kIncomplete, "PRODUCER requires a name");
   if (!valid_topic_name(name)) {
     return fail(ErrorCode::kInvalidArgument, "the name of a producer is formed like that of a topic");

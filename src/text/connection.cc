@@ -11,6 +11,7 @@
 #include "base/limits.h"
 #include "net/client/session_group.h"
 #include "protocol/name_word.h"
+#include "protocol/words.h"
 #include "protocol/write_options.h"
 #include "text/verb_actions.h"
 
@@ -203,12 +204,11 @@ void Connection::log_in(std::string_view message) {
   std::string typed;
   if (!login->in_flight()) {
     // "<mechanism> <first message>"; of PLAIN also "<user> <password>", as people type it.
-    const std::string_view mechanism = message.substr(0, message.find(' '));
-    message.remove_prefix(std::min(mechanism.size() + 1, message.size()));
+    const std::string_view mechanism = protocol::take_until(message, ' ');
     if (const Status chosen = login->choose(mechanism); !chosen) return on_login_response(slot, fail(chosen.error()));
     if (mechanism == access::kPlain && !message.contains('\0')) {
-      const std::string_view user = message.substr(0, message.find(' '));
-      typed = fmt::format("{0}{1}{0}{2}", '\0', user, message.substr(std::min(user.size() + 1, message.size())));
+      const std::string_view user = protocol::take_until(message, ' ');
+      typed = fmt::format("{0}{1}{0}{2}", '\0', user, message);
       message = typed;
     }
   }

@@ -15,6 +15,7 @@
 #include "http/identity.h"
 #include "metadata/state/access/access_changes.h"
 #include "protocol/name_word.h"
+#include "protocol/words.h"
 #include "security/scram.h"
 
 namespace walrus::http {
@@ -135,8 +136,7 @@ Handled change_acls(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::string operations, exchange.parameters.required("operation"));
   std::vector<metadata::Acl> acls;
   for (std::string_view rest = operations; !rest.empty();) {
-    const std::string_view word = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(word.size() + 1, rest.size()));
+    const std::string_view word = protocol::take_until(rest, ',');
     WALRUS_CO_ASSIGN(acl.operation, api::parse_operation(word));
     if (change == admin::AclChange::kGrant) WALRUS_CO_TRY(admin::check_new_acl(acl));
     if (std::ranges::count(acls, acl) == 0) acls.push_back(acl);

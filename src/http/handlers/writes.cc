@@ -21,6 +21,7 @@
 #include "protocol/key_partition.h"
 #include "protocol/queue_requests.h"
 #include "protocol/topic_name.h"
+#include "protocol/words.h"
 #include "protocol/write_options.h"
 
 namespace walrus::http {
@@ -130,8 +131,7 @@ io::Flow<Status> add_lines(Exchange& exchange, TopicWrite& write) {
   for (std::size_t number = 1; !rest.empty(); ++number) {
     if (number > kMaxLines) co_return fail(ErrorCode::kTooLarge, fmt::format("a body has at most {} lines", kMaxLines));
     if (number % kLinesPerTurn == 0) co_await io::delay(exchange.context.loop, io::Duration(0));
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(line.size() + 1, rest.size()));
+    const std::string_view line = protocol::take_until(rest, '\n');
     if (line.find_first_not_of(" \t\r") == std::string_view::npos) continue;
     const Result<NewRecord> record = parse_record(line);
     const Status added = record ? write.add(*record) : fail(record.error());

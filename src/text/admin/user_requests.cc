@@ -32,10 +32,7 @@ namespace {
 /// "<iterations>:<salt>:<stored key>:<server key>", the bytes as base64.
 Result<security::ScramCredential> parse_credential(security::ScramHash hash, std::string_view text) {
   std::array<std::string_view, 4> parts;
-  for (std::string_view& part : parts) {
-    part = text.substr(0, text.find(':'));
-    text.remove_prefix(std::min(part.size() + 1, text.size()));
-  }
+  for (std::string_view& part : parts) part = protocol::take_until(text, ':');
   const auto iterations = protocol::parse_number(parts[0]);
   const auto salt = security::from_base64(parts[1]);
   const auto stored_key = security::from_base64(parts[2]);
@@ -150,8 +147,7 @@ Result<std::vector<Acl>> parse_acls(std::string_view user, std::string_view text
   WALRUS_TRY(parse_resource(resource, acl));
   std::vector<Acl> acls;
   for (std::string_view rest = word; !rest.empty();) {
-    const std::string_view operation = rest.substr(0, rest.find(','));
-    rest.remove_prefix(std::min(operation.size() + 1, rest.size()));
+    const std::string_view operation = protocol::take_until(rest, ',');
     WALRUS_ASSIGN(acl.operation, api::parse_operation(operation));
     if (std::ranges::find(acls, acl) == acls.end()) acls.push_back(acl);
   }
