@@ -11,11 +11,6 @@ namespace {
 
 constexpr auto kMaxMs = static_cast<std::uint64_t>(limits::kMaxLeaseTime / std::chrono::milliseconds(1));
 
-Result<std::uint32_t> small_number(const Option& option, std::uint64_t min, std::uint64_t max) {
-  WALRUS_ASSIGN(const std::uint64_t number, number_of(option, min, max));
-  return static_cast<std::uint32_t>(number);
-}
-
 Result<OffsetSpan> parse_span(std::string_view word) {
   const auto dash = word.find('-');
   const auto first = parse_number(word.substr(0, dash));
@@ -40,7 +35,7 @@ Result<QueueArguments> parse_one_offset(std::string_view text, std::string_view 
     WALRUS_ASSIGN(const auto option, take_option(text));
     if (!option) return arguments;
     if (option->name == "try") {
-      WALRUS_ASSIGN(arguments.attempts, small_number(*option, 1, UINT32_MAX));  // attempts can be unlimited
+      WALRUS_ASSIGN(arguments.attempts, number_of(*option, 1, UINT32_MAX));  // attempts can be unlimited
       continue;
     }
     WALRUS_ASSIGN(const bool known, take(*option, arguments));
@@ -59,13 +54,13 @@ Result<QueueArguments> parse_queue_arguments(std::string_view text) {
     WALRUS_ASSIGN(const auto option, take_option(text));
     if (!option) return arguments;
     if (option->name == "visible") {
-      WALRUS_ASSIGN(arguments.visible_ms, small_number(*option, 1, kMaxMs));
+      WALRUS_ASSIGN(arguments.visible_ms, number_of(*option, 1, kMaxMs));
     } else if (option->name == "tries") {
-      WALRUS_ASSIGN(arguments.max_attempts, small_number(*option, 0, limits::kMaxAttempts));
+      WALRUS_ASSIGN(arguments.max_attempts, number_of(*option, 0, limits::kMaxAttempts));
     } else if (option->name == "delay") {
-      WALRUS_ASSIGN(arguments.delay_ms, small_number(*option, 0, kMaxMs));
+      WALRUS_ASSIGN(arguments.delay_ms, number_of(*option, 0, kMaxMs));
     } else if (option->name == "inflight") {
-      WALRUS_ASSIGN(arguments.in_flight, small_number(*option, 1, limits::kMaxLeases));
+      WALRUS_ASSIGN(arguments.in_flight, number_of(*option, 1, limits::kMaxLeases));
     } else if (option->name == "dead") {
       const bool named = option->value.empty() || valid_topic_name(option->value);
       if (!named) return fail(ErrorCode::kInvalidTopicName);
@@ -83,16 +78,15 @@ Result<QueueArguments> parse_lease_arguments(std::string_view text) {
     WALRUS_ASSIGN(const auto option, take_option(text));
     if (!option) return arguments;
     if (option->name == "max") {
-      WALRUS_ASSIGN(arguments.bounds.records, small_number(*option, 1, limits::kMaxLeases));
+      WALRUS_ASSIGN(arguments.bounds.records, number_of(*option, 1, limits::kMaxLeases));
     } else if (option->name == "bytes") {
-      WALRUS_ASSIGN(arguments.bounds.bytes, small_number(*option, 1, limits::kMaxReadBytes));
+      WALRUS_ASSIGN(arguments.bounds.bytes, number_of(*option, 1, limits::kMaxReadBytes));
     } else if (option->name == "wait") {
-      const auto max = static_cast<std::uint64_t>(limits::kMaxReadWait / std::chrono::milliseconds(1));
-      WALRUS_ASSIGN(arguments.wait_ms, small_number(*option, 0, max));
+      WALRUS_ASSIGN(arguments.wait_ms, number_of(*option, 0, kMaxWaitMs));
     } else if (option->name == "visible") {
-      WALRUS_ASSIGN(arguments.visible_ms, small_number(*option, 1, kMaxMs));
+      WALRUS_ASSIGN(arguments.visible_ms, number_of(*option, 1, kMaxMs));
     } else if (option->name == "busy") {
-      WALRUS_ASSIGN(const std::uint32_t busy, small_number(*option, 0, 1));
+      WALRUS_ASSIGN(const std::uint64_t busy, number_of(*option, 0, 1));
       arguments.busy = busy == 1;
     } else {
       return unknown_word(option->name);
@@ -118,7 +112,7 @@ Result<QueueArguments> parse_ack_arguments(std::string_view text) {
 Result<QueueArguments> parse_nack_arguments(std::string_view text) {
   return parse_one_offset(text, "NACK", [](const Option& option, QueueArguments& to) -> Result<bool> {
     if (option.name != "delay") return false;
-    WALRUS_ASSIGN(to.delay_ms, small_number(option, 0, kMaxMs));
+    WALRUS_ASSIGN(to.delay_ms, number_of(option, 0, kMaxMs));
     return true;
   });
 }
@@ -126,7 +120,7 @@ Result<QueueArguments> parse_nack_arguments(std::string_view text) {
 Result<QueueArguments> parse_extend_arguments(std::string_view text) {
   return parse_one_offset(text, "EXTEND", [](const Option& option, QueueArguments& to) -> Result<bool> {
     if (option.name != "visible") return false;
-    WALRUS_ASSIGN(to.visible_ms, small_number(option, 1, kMaxMs));
+    WALRUS_ASSIGN(to.visible_ms, number_of(option, 1, kMaxMs));
     return true;
   });
 }

@@ -23,11 +23,9 @@ namespace {
 /// True when the option was one of the bounds.
 Result<bool> take_bound(const Option& option, ReadBounds& bounds) {
   if (option.name == "max") {
-    WALRUS_ASSIGN(const std::uint64_t records, number_of(option, 1, limits::kMaxReadRecords));
-    bounds.records = static_cast<std::uint32_t>(records);
+    WALRUS_ASSIGN(bounds.records, number_of(option, 1, limits::kMaxReadRecords));
   } else if (option.name == "bytes") {
-    WALRUS_ASSIGN(const std::uint64_t bytes, number_of(option, 1, limits::kMaxReadBytes));
-    bounds.bytes = static_cast<std::uint32_t>(bytes);
+    WALRUS_ASSIGN(bounds.bytes, number_of(option, 1, limits::kMaxReadBytes));
   } else if (option.name == "form") {
     if (option.value != "records" && option.value != "batches") {
       return fail(ErrorCode::kInvalidArgument, "form is records or batches");
@@ -37,12 +35,6 @@ Result<bool> take_bound(const Option& option, ReadBounds& bounds) {
     return false;
   }
   return true;
-}
-
-Result<std::uint32_t> wait_of(const Option& option) {
-  WALRUS_ASSIGN(const std::uint64_t wait,
-                number_of(option, 0, static_cast<std::uint64_t>(limits::kMaxReadWait / std::chrono::milliseconds(1))));
-  return static_cast<std::uint32_t>(wait);
 }
 
 }  // namespace
@@ -73,7 +65,7 @@ Result<FetchArguments> parse_fetch_arguments(std::string_view text) {
       continue;
     }
     if (option->name != "wait") return unknown_word(option->name);
-    WALRUS_ASSIGN(arguments.wait_ms, wait_of(*option));
+    WALRUS_ASSIGN(arguments.wait_ms, number_of(*option, 0, kMaxWaitMs));
   }
 }
 
@@ -85,7 +77,7 @@ Result<GroupArguments> parse_read_arguments(std::string_view text) {
     WALRUS_ASSIGN(const bool bound, take_bound(*option, arguments.bounds));
     if (bound) continue;
     if (option->name == "wait") {
-      WALRUS_ASSIGN(arguments.wait_ms, wait_of(*option));
+      WALRUS_ASSIGN(arguments.wait_ms, number_of(*option, 0, kMaxWaitMs));
     } else if (option->name == "commit") {
       if (option->value != "auto" && option->value != "none") {
         return fail(ErrorCode::kInvalidArgument, "commit is auto or none");

@@ -2,6 +2,7 @@
 // (docs/reference/text-protocol.md). Pure; any thread.
 #pragma once
 
+#include <chrono>
 #include <compare>
 #include <cstdint>
 #include <string_view>
@@ -11,6 +12,9 @@
 #include "base/result.h"
 
 namespace walrus::protocol {
+
+/// Of the option `wait`.
+inline constexpr std::uint64_t kMaxWaitMs = std::chrono::milliseconds(limits::kMaxReadWait).count();
 
 /// `<offset>`, `earliest`, `latest` or `@<timestamp in milliseconds>`.
 struct Position {

@@ -66,8 +66,7 @@ Result<Request> parse_checkpoint(Verb verb, std::string_view rest) {
     WALRUS_ASSIGN(const auto option, take_option(rest));
     if (!option) return Request{.verb = verb, .arguments = wait};
     if (option->name != "wait") return unknown_word(option->name);
-    WALRUS_ASSIGN(const std::uint64_t ms, number_of(*option, 1, CheckpointWait::kMaxMs));
-    wait.ms = static_cast<std::uint32_t>(ms);
+    WALRUS_ASSIGN(wait.ms, number_of(*option, 1, CheckpointWait::kMaxMs));
   }
 }
 
@@ -81,8 +80,7 @@ Result<Request> parse_topics(Verb verb, std::string_view rest) {
       if (!valid_topic_name(option->value)) return fail(ErrorCode::kInvalidTopicName);
       request.name = option->value;
     } else if (option->name == "max") {
-      WALRUS_ASSIGN(const std::uint64_t max, number_of(*option, 1, limits::kMaxTopicsListed));
-      page.max = static_cast<std::uint32_t>(max);
+      WALRUS_ASSIGN(page.max, number_of(*option, 1, limits::kMaxTopicsListed));
     } else {
       return unknown_word(option->name);
     }

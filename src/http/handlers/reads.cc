@@ -16,6 +16,7 @@
 #include "http/record_json.h"
 #include "http/record_scan.h"
 #include "metadata/state/transactions/transactions.h"
+#include "protocol/read_requests.h"
 #include "protocol/words.h"
 
 namespace walrus::http {
@@ -48,8 +49,7 @@ struct ReadOptions {
     WALRUS_ASSIGN(options.bytes, parameters.number("bytes", 1, limits::kMaxReadBytes, limits::kReadBytes));
     WALRUS_ASSIGN(options.preview,
                   parameters.number("preview", 0, limits::kMaxRecordBytes, std::numeric_limits<std::size_t>::max()));
-    WALRUS_ASSIGN(const std::uint64_t wait_ms,
-                  parameters.number("wait", 0, std::chrono::milliseconds(limits::kMaxReadWait).count(), 0));
+    WALRUS_ASSIGN(const std::uint64_t wait_ms, parameters.number("wait", 0, protocol::kMaxWaitMs, 0));
     options.wait = std::chrono::milliseconds(wait_ms);
     return options;
   }
