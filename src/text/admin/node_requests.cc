@@ -23,10 +23,10 @@ const char* state_name(metadata::NodeState state) {
   return "";
 }
 
-std::string nodes_json(const metadata::View& view) {
-  std::map<NodeId, admin::NodeLoad> held = admin::node_loads(view);
+std::string nodes_json(const metadata::ViewPtr& view) {
+  std::map<NodeId, admin::NodeLoad> held = admin::node_loads(*view);
   auto list = nlohmann::ordered_json::array();
-  for (const auto& [id, node] : view.nodes()) {
+  for (const auto& [id, node] : view->nodes()) {
     if (node.state == metadata::NodeState::kRemoved && !node.member) continue;
     const admin::NodeLoad& share = held[id];
     list.push_back({{"node_id", id.value()},

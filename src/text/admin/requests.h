@@ -26,10 +26,10 @@ inline io::Done plain_ok(TextDone done) {
   };
 }
 
-/// For admin::current_view(): `encode(view)` gives the text.
-inline admin::ViewDone encoded_by(auto encode, TextDone done) {
-  return [encode = std::move(encode), done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    view ? done(encode(**view)) : done(fail(view.error()));
+/// For a call with a result: `encode(value)` gives the text.
+auto encoded_by(auto encode, TextDone done) {
+  return [encode = std::move(encode), done = std::move(done)](const auto& result) mutable {
+    result ? done(encode(*result)) : done(fail(result.error()));
   };
 }
 

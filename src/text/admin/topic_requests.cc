@@ -75,14 +75,6 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
   return api::json_text(json);
 }
 
-/// A callback that gives `encode(result)` to `done`.
-template <class T>
-auto encode_result(auto encode, TextDone done) {
-  return [encode, done = std::move(done)](const Result<T>& result) mutable {
-    result ? done(encode(*result)) : done(fail(result.error()));
-  };
-}
-
 }  // namespace
 
 void execute_topic_request(const admin::Call& call, const protocol::Request& request,
@@ -93,24 +85,23 @@ void execute_topic_request(const admin::Call& call, const protocol::Request& req
   if (!change) return done(fail(change.error()));
   switch (request.verb) {
     case protocol::Verb::kRegister:
-      return admin::create_topic(
-          call,
-          {.name = std::move(name),
-           .partitions = options.partitions,
-           .replicas = options.replicas,
-           .segment_entries = options.segment_entries.value_or(0),
-           .settings = change->settings,
-           .configs = change->configs ? change->configs->set : metadata::TopicConfigs(),
-           .rotates_leader = true,
-           .if_missing = true},
-          defaults, encode_result<metadata::TopicPtr>([](const auto&) { return std::string(); }, std::move(done)));
+      return admin::create_topic(call,
+                                 {.name = std::move(name),
+                                  .partitions = options.partitions,
+                                  .replicas = options.replicas,
+                                  .segment_entries = options.segment_entries.value_or(0),
+                                  .settings = change->settings,
+                                  .configs = change->configs ? change->configs->set : metadata::TopicConfigs(),
+                                  .rotates_leader = true,
+                                  .if_missing = true},
+                                 defaults, encoded_by([](const auto&) { return std::string(); }, std::move(done)));
     case protocol::Verb::kTopics:
       return admin::list_topics(call, std::string(request.name), request.get<protocol::TopicPage>().max,
-                                encode_result<admin::TopicPage>(topics_json, std::move(done)));
+                                encoded_by(topics_json, std::move(done)));
     case protocol::Verb::kDescribe:
       return admin::current_view(
           call, access::Action::kDescribeTopic, name,
-          encoded_by([name](const metadata::View& view) { return partition_json(view, name); }, std::move(done)));
+          encoded_by([name](const metadata::ViewPtr& view) { return partition_json(*view, name); }, std::move(done)));
     case protocol::Verb::kAlter:
       if (change->configs && options != protocol::TopicOptions{}) {
         return done(fail(ErrorCode::kInvalidArgument,
@@ -120,7 +111,7 @@ void execute_topic_request(const admin::Call& call, const protocol::Request& req
     case protocol::Verb::kTrim:
       return admin::delete_records(
           call, {.partition = std::move(name), .before = request.get<protocol::TrimOptions>().before},
-          encode_result<Offset>([](Offset start) { return std::to_string(start.value()); }, std::move(done)));
+          encoded_by([](Offset start) { return std::to_string(start.value()); }, std::move(done)));
     case protocol::Verb::kDelete:
       return admin::delete_topic(call, std::move(name), std::nullopt, plain_ok(std::move(done)));
     default:

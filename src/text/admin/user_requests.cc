@@ -169,16 +169,17 @@ void execute_user_request(const admin::Call& call, const protocol::Request& requ
       if (request.payload.empty()) return revoke_all(call, user_named(request.name), std::move(done));
       return change_acls(call, admin::AclChange::kRevoke, parse_acls(request.name, request.payload), std::move(done));
     case Verb::kUsers: {
-      auto encode = [requires_login =
-                         call.authorizer != nullptr && call.authorizer->requires_login()](const metadata::View& view) {
-        return api::json_text(api::users_json(view.access(), requires_login));
+      auto encode = [requires_login = call.authorizer != nullptr &&
+                                      call.authorizer->requires_login()](const metadata::ViewPtr& view) {
+        return api::json_text(api::users_json(view->access(), requires_login));
       };
       return admin::current_view(call, access::Action::kDescribeCluster, {}, encoded_by(encode, std::move(done)));
     }
     default:
       return admin::current_view(
           call, access::Action::kDescribeCluster, {},
-          encoded_by([](const metadata::View& view) { return api::json_text(api::acls_json(view)); }, std::move(done)));
+          encoded_by([](const metadata::ViewPtr& view) { return api::json_text(api::acls_json(*view)); },
+                     std::move(done)));
   }
 }
 
