@@ -112,10 +112,7 @@ void change_and_respond(const Context& context, const Caller& caller, admin::Acl
 void handle_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
                           Responder responder) {
   DescribeAclsResponse response;
-  if (const Status allowed = caller.check(Operation::kDescribe, Resource::kCluster); !allowed) {
-    refuse(response, allowed.error());
-    return responder.send(response);
-  }
+  if (!may_use_cluster(caller, Operation::kDescribe, response)) return responder.send(response);
   const metadata::ViewPtr view = context.metadata.view();
   for (const Acl& acl : admin::acls_of(*view)) {
     if (!matches(request.filter, view->access(), acl)) continue;

@@ -23,13 +23,6 @@ using metadata::Resource;
 
 constexpr std::string_view kMetadataTopic = "__cluster_metadata";
 
-/// On a denial, sets the error in `response` and returns false.
-bool may_use_cluster(const Caller& caller, Operation operation, auto& response) {
-  const Status allowed = caller.check(operation, Resource::kCluster);
-  if (!allowed) refuse(response, allowed.error());
-  return allowed.has_value();
-}
-
 DescribeQuorumResponse described_quorum(const metadata::View& view, const Quorum& quorum) {
   DescribeQuorumResponse response;
   DescribeQuorumResponse::Partition group{.leader = broker_id(quorum.leader),

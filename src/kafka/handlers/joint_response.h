@@ -34,6 +34,13 @@ void refuse(auto& response_part, const Error& error) {
   refuse(response_part, change_error(error.code), error.message());
 }
 
+/// On a denial, sets the error in `response` and returns false.
+bool may_use_cluster(const Caller& caller, metadata::Operation operation, auto& response) {
+  const Status allowed = caller.check(operation, metadata::Resource::kCluster);
+  if (!allowed) refuse(response, allowed.error());
+  return allowed.has_value();
+}
+
 /// Runs `item(caller, response, index, steps)` for each of `count` items (steps.h), then sends the response.
 template <class Response>
 void respond_in_steps(const Context& context, const Caller& caller, Response outline, Responder responder,

@@ -78,9 +78,8 @@ void alter_quota(const Context& context, const Caller& caller, const AlterClient
 void handle_describe_quotas(const Context& context, const Caller& caller, const DescribeClientQuotasRequest& request,
                             Responder responder) {
   DescribeClientQuotasResponse response;
-  Status valid = caller.check(metadata::Operation::kDescribeConfigs, metadata::Resource::kCluster);
-  if (valid) valid = check_filter(request);
-  if (!valid) {
+  if (!may_use_cluster(caller, metadata::Operation::kDescribeConfigs, response)) return responder.send(response);
+  if (const Status valid = check_filter(request); !valid) {
     refuse(response, valid.error());
     return responder.send(response);
   }

@@ -17,7 +17,6 @@ namespace walrus::kafka {
 namespace {
 
 using metadata::Operation;
-using metadata::Resource;
 using security::ScramHash;
 
 DescribeUserScramCredentialsResponse::User describe(const std::string& name, const metadata::UserInfo& user) {
@@ -86,8 +85,7 @@ void alter_user(const Context& context, const Caller& caller, metadata::SetUser 
 void handle_describe_scram_users(const Context& context, const Caller& caller,
                                  const DescribeUserScramCredentialsRequest& request, Responder responder) {
   DescribeUserScramCredentialsResponse response;
-  if (const Status allowed = caller.check(Operation::kDescribe, Resource::kCluster); !allowed) {
-    refuse(response, allowed.error());
+  if (!may_use_cluster(caller, Operation::kDescribe, response)) {
     response.users.resize(request.users ? request.users->size() : 0, {.error = response.error});
     return responder.send(response);
   }
