@@ -126,12 +126,12 @@ GroupError check_fetcher(const consumer_groups::Membership* members, const Offse
   return member->second.is_classic() ? GroupError::kIllegalGeneration : GroupError::kStaleMemberEpoch;
 }
 
-/// The offsets to delete, with their indexes in the response. Only the coordinator's loop uses it while plan() may run.
+/// The offsets to delete, and the response. Only the coordinator's loop uses it while plan() may run.
 struct OffsetDeletion {
   struct Offset {
     PartitionId partition_id;
-    std::size_t topic;
-    std::size_t partition;
+    std::string topic;
+    PartitionError* result;  // in `response`
   };
   OffsetDeleteResponse response;
   std::vector<Offset> offsets = {};
@@ -142,9 +142,8 @@ struct OffsetDeletion {
     const auto subscribed = members.subscribed_topics();
     Positions positions;
     for (const Offset& offset : offsets) {
-      PartitionErrors& topic = response.topics[offset.topic];
-      if (!subscribed || subscribed->contains(topic.name)) {
-        topic.partitions[offset.partition].error = KafkaError::kGroupSubscribedToTopic;
+      if (!subscribed || subscribed->contains(offset.topic)) {
+        offset.result->error = KafkaError::kGroupSubscribedToTopic;
         continue;
       }
       positions[offset.partition_id].set_log(offset.partition_id.value());
@@ -177,27 +176,21 @@ void commit_offsets(const Context& context, const Caller& caller, const auto& re
                     Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   if (rules.refused == KafkaError::kNone) rules.refused = group_error(caller, Operation::kRead, request.group);
-  Response response;
+  auto response = outline_response<Response>(request);
   Positions positions;
   bool needs_coordinator = false;
-  for (const auto& topic : request.topics) {
-    response.topics.push_back({.name = std::string(topic.name), .id = topic.id});
-    const auto id = rules.by_id ? std::optional(topic.id) : std::nullopt;
-    const FoundTopic found = find_topic(caller, Operation::kRead, *view, topic.name, id);
-    for (const auto& partition : topic.partitions) {
-      const FoundPartition found_partition = found.partition(*view, partition.partition);
-      const KafkaError error =
-          rules.refused != KafkaError::kNone ? rules.refused : check_commit(found_partition, partition);
-      response.topics.back().partitions.push_back({.index = partition.partition, .error = error});
-      needs_coordinator = needs_coordinator || (found_partition && rules.refused == KafkaError::kNone);
-      if (error != KafkaError::kNone) continue;
-      metadata::CommitOffsets::Position& position = positions[found_partition->id];
-      position.set_log(found_partition->id.value());
-      position.set_offset(static_cast<std::uint64_t>(partition.offset));
-      position.set_leader_epoch(partition.leader_epoch);
-      position.set_metadata(std::string(partition.metadata.value_or("")));
-    }
-  }
+  const auto add = [&](const FoundTopic& topic, const auto& partition, PartitionError& result) {
+    const FoundPartition found_partition = topic.partition(*view, partition.index);
+    result.error = rules.refused != KafkaError::kNone ? rules.refused : check_commit(found_partition, partition);
+    needs_coordinator = needs_coordinator || (found_partition && rules.refused == KafkaError::kNone);
+    if (result.error != KafkaError::kNone) return;
+    metadata::CommitOffsets::Position& position = positions[found_partition->id];
+    position.set_log(found_partition->id.value());
+    position.set_offset(static_cast<std::uint64_t>(partition.offset));
+    position.set_leader_epoch(partition.leader_epoch);
+    position.set_metadata(std::string(partition.metadata.value_or("")));
+  };
+  each_partition(caller, Operation::kRead, *view, rules.by_id, request, response, add);
   if (!needs_coordinator) return responder.send(response);
   ChangeWriter::Change change = change_with(std::move(positions));
   change.MergeFrom(rules.transaction);
@@ -312,17 +305,13 @@ void handle_offset_delete(const Context& context, const Caller& caller, const Of
   OffsetDeleteResponse& response = deletion->response;
   response.error = group_error(caller, Operation::kDelete, request.group);
   if (response.error != KafkaError::kNone) return responder.send(response);
-  for (const OffsetDeleteRequest::Topic& topic : request.topics) {
-    PartitionErrors& errors = response.topics.emplace_back(PartitionErrors{.name = std::string(topic.name)});
-    const FoundTopic found = find_topic(caller, Operation::kRead, *view, topic.name);
-    for (const OffsetDeleteRequest::Partition& partition : topic.partitions) {
-      const FoundPartition found_partition = found.partition(*view, partition.partition);
-      if (found_partition) {
-        deletion->offsets.push_back({found_partition->id, response.topics.size() - 1, errors.partitions.size()});
-      }
-      errors.partitions.push_back({.index = partition.partition, .error = found_partition.error});
-    }
-  }
+  response = outline_response<OffsetDeleteResponse>(request);
+  const auto add = [&](const FoundTopic& topic, const OffsetDeleteRequest::Partition&, PartitionError& result) {
+    const FoundPartition partition = topic.partition(*view, result.index);
+    result.error = partition.error;
+    if (partition) deletion->offsets.push_back({partition->id, topic.topic->name, &result});
+  };
+  each_partition(caller, Operation::kRead, *view, false, request, response, add);
   auto done = [responder = std::move(responder), deletion](GroupError error) mutable {
     responder.send(error == GroupError::kNone ? deletion->response : OffsetDeleteResponse{.error = code_of(error)});
   };

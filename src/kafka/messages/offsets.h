@@ -18,13 +18,13 @@ inline constexpr std::int16_t kOffsetsByIdSince = 10;
 
 struct OffsetCommitRequest {  // key 8
   struct Partition {
-    std::int32_t partition = 0;
+    std::int32_t index = 0;
     std::int64_t offset = 0;
     std::int32_t leader_epoch = -1;
     std::int64_t time_ms = -1;  // only in version 1
     std::optional<std::string_view> metadata = {};
     void fields(auto& wire) {
-      wire(partition, offset);
+      wire(index, offset);
       wire.since(6, leader_epoch);
       if (wire.version() == 1) wire(time_ms);
       wire(metadata);
@@ -62,12 +62,12 @@ struct TxnOffsetCommitRequest {                       // key 28
   static constexpr std::int16_t kAddsGroupSince = 5;  ///< protocol v2 of transactions
   static constexpr std::int16_t kByIdSince = 6;
   struct Partition {
-    std::int32_t partition = 0;
+    std::int32_t index = 0;
     std::int64_t offset = 0;
     std::int32_t leader_epoch = -1;
     std::optional<std::string_view> metadata = {};
     void fields(auto& wire) {
-      wire(partition, offset);
+      wire(index, offset);
       wire.since(2, leader_epoch);
       wire(metadata);
     }
@@ -151,8 +151,8 @@ struct OffsetFetchResponse {
 
 struct OffsetDeleteRequest {  // key 47
   struct Partition {
-    std::int32_t partition = 0;
-    void fields(auto& wire) { wire(partition); }
+    std::int32_t index = 0;
+    void fields(auto& wire) { wire(index); }
   };
   using Topic = RequestTopic<Partition>;
   std::string_view group = {};
