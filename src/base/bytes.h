@@ -46,6 +46,13 @@ class SharedBytes {
   std::string_view view_;
 };
 
+/// The bytes of all these pieces together.
+std::size_t total_size(const auto& pieces) {
+  std::size_t bytes = 0;
+  for (const auto& piece : pieces) bytes += piece.size();
+  return bytes;
+}
+
 template <std::unsigned_integral T>
 T to_little(T value) {
   if constexpr (std::endian::native == std::endian::little) return value;

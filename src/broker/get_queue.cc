@@ -73,8 +73,7 @@ void GetQueue::deliver(const cursors::Taken& taken, std::uint32_t requested) {
   std::size_t replies = taken.payloads.size();
   if (taken.at_end) replies = requested;
   replies = std::min(replies, waiters_.size());
-  std::size_t bytes = 0;
-  for (const auto& payload : taken.payloads) bytes += payload.size();
+  const std::size_t bytes = total_size(taken.payloads);
   traffic_.add(*context_.counters, FrontEnd::kText, Direction::kOut, partition_.name(), taken.payloads.size(), bytes);
   for (std::size_t i = 0; i < replies; ++i) {
     const Waiter waiter = waiters_.take_first().waiter;

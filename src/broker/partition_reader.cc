@@ -56,7 +56,7 @@ struct PartitionReader::Read {
     if (first) --shards_pending;
     for (ShardRead::PartitionResult& each : results) {
       if (each.part) {
-        for (const SharedBytes& batch : each.part->batches) bytes += batch.size();
+        bytes += total_size(each.part->batches);
       } else {
         refused = refused || each.part.error().code != ErrorCode::kNotLeader;
       }

@@ -20,8 +20,7 @@ void BatchCache::keep(const storage::Batches& batches, Offset next) {
   const auto last = storage::parse_batch_header(batches.back().view());
   if (!first || !last || last->end_offset() <= next) return;
   clear();
-  std::size_t bytes = 0;
-  for (const SharedBytes& batch : batches) bytes += batch.size();
+  const std::size_t bytes = total_size(batches);
   if (kept_bytes + bytes > kMaxKeptBytes) return;
   bytes_ = bytes;
   kept_bytes += bytes;

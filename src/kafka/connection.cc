@@ -219,9 +219,7 @@ void Connection::respond(std::uint64_t slot, Result<std::vector<SharedBytes>> re
   session_.large_frame().on_response(slot);
   if (key_ == kSaslHandshakeKey || key_ == kSaslAuthenticateKey) user_.on_logged_in();
   if (returns_records(key_)) {
-    std::size_t bytes = 0;
-    for (const SharedBytes& piece : *response) bytes += piece.size();
-    session_.response_reservation().on_reply(bytes);
+    session_.response_reservation().on_reply(total_size(*response));
   }
   session_.responses().complete(slot, {.body = *response}, session_.output());
   session_.schedule_turn();

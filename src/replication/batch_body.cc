@@ -20,8 +20,7 @@ Result<storage::Batches> split_batches(const SharedBytes& body) {
 SharedBytes join_batches(const storage::Batches& batches) {
   if (batches.empty()) return {};
   if (batches.size() == 1) return batches.front();
-  std::size_t bytes = 0;
-  for (const SharedBytes& batch : batches) bytes += batch.size();
+  const std::size_t bytes = total_size(batches);
   std::string body;
   body.reserve(bytes);
   for (const SharedBytes& batch : batches) body.append(batch.view());

@@ -281,8 +281,7 @@ void Connection::on_reply(std::uint64_t slot, const Reply& reply) {
     const Error error{ErrorCode::kOverloaded, "the replies before this one are still to be taken"};
     return send(slot, {.kind = Reply::Kind::kError, .payload = error.message(), .error = error.code});
   }
-  last_reply_bytes_ = reply.payload.size();
-  for (const SharedBytes& bytes : reply.body) last_reply_bytes_ += bytes.size();
+  last_reply_bytes_ = reply.payload.size() + total_size(reply.body);
   if (verb_ == Verb::kFetch) session_.response_reservation().on_reply(last_reply_bytes_);
   send(slot, reply);
 }
@@ -299,8 +298,7 @@ std::string_view frame_head(const Reply& reply, bool bare, std::array<char, 12>&
   if (reply.kind == Reply::Kind::kOk) return "\2\0\0\0OK"sv;
   if (reply.kind == Reply::Kind::kEmpty) return "\5\0\0\0EMPTY"sv;
   const std::string_view word = reply.kind == Reply::Kind::kError ? "ERR "sv : bare ? ""sv : "OK "sv;
-  std::size_t bytes = word.size() + reply.payload.size();
-  for (const SharedBytes& piece : reply.body) bytes += piece.size();
+  const std::size_t bytes = word.size() + reply.payload.size() + total_size(reply.body);
   store_little(buffer.data(), static_cast<std::uint32_t>(bytes));
   std::ranges::copy(word, buffer.begin() + protocol::kFrameHeaderBytes);
   return {buffer.data(), protocol::kFrameHeaderBytes + word.size()};

@@ -84,8 +84,7 @@ broker::FinishedBatch batch_of(broker::Broker& broker, const protocol::Request& 
 
 void count_read(broker::Broker& broker, std::string_view partition, const Result<ReadReply>& reply) {
   if (!reply) return;
-  std::size_t bytes = 0;
-  for (const SharedBytes& piece : reply->body) bytes += piece.size();
+  const std::size_t bytes = total_size(reply->body);
   broker.counters().add_traffic(FrontEnd::kText, Direction::kOut, partition, reply->records, bytes);
 }
 

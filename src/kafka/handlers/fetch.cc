@@ -157,7 +157,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
         redirect_after_error(*partition_responses_[i], reads_[i]);
         continue;
       }
-      for (const SharedBytes& batch : parts[i]->batches) bytes += batch.size();
+      bytes += total_size(parts[i]->batches);
       batches_sent_[i] = fill(*partition_responses_[i], *parts[i], reads_[i].max_bytes, response_bytes);
     }
     const io::Duration wait = std::exchange(wait_left_, io::Duration::zero());

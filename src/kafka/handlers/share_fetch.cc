@@ -318,8 +318,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
         {.batches = result->batches,
          .epochs =
              std::vector(result->batches.size(), segment != nullptr ? partition.leader_epoch(*segment) : SegmentId())});
-    std::uint64_t bytes = 0;
-    for (const SharedBytes& batch : result->batches) bytes += batch.size();
+    const std::uint64_t bytes = total_size(result->batches);
     context_.counters->add_traffic(FrontEnd::kKafka, Direction::kOut, partition.name, records, bytes);
   }
 

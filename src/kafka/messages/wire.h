@@ -360,9 +360,7 @@ class Writer {
   }
 
   void records(const Records& records) {
-    std::size_t size = 0;
-    for (const SharedBytes& batch : records.batches) size += batch.size();
-    length<std::uint32_t>(size);
+    length<std::uint32_t>(total_size(records.batches));
     for (const SharedBytes& batch : records.batches) {
       if (!batch.empty()) records_.push_back({.at = text_.size(), .bytes = batch});
     }

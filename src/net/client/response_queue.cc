@@ -12,12 +12,6 @@ constexpr std::size_t kKeptPayloadCapacity = 256;
 /// Smaller pieces of a body are cheaper to copy than to share.
 constexpr std::size_t kSharedPieceBytes = 4096;
 
-std::size_t bytes_of(std::span<const SharedBytes> body) {
-  std::size_t bytes = 0;
-  for (const SharedBytes& piece : body) bytes += piece.size();
-  return bytes;
-}
-
 void append_response(OutputQueue& output, const Response& response) {
   std::string& text = output.text();
   text.append(response.head);
@@ -69,7 +63,7 @@ void ResponseQueue::complete(std::uint64_t number, const Response& response, Out
   }
   slot.payload.assign(response.head).append(response.payload);
   slot.body.assign(response.body.begin(), response.body.end());
-  slot.charge = slot.payload.size() + bytes_of(response.body);
+  slot.charge = slot.payload.size() + total_size(response.body);
   kept_bytes_ += slot.charge;
 }
 

@@ -145,8 +145,7 @@ void SegmentFile::append(std::vector<SharedBytes> batches, io::Done done) {
   if (failure_) return complete_later(fail(*failure_), std::move(done));
   if (!file) return complete_later(fail(file.error()), std::move(done));
   dirty_ = *file;
-  std::uint64_t bytes = 0;
-  for (const SharedBytes& batch : batches) bytes += batch.size();
+  const std::uint64_t bytes = total_size(batches);
   const std::uint64_t whole_blocks = SegmentWrite::whole_blocks(written_.position, bytes);
   const bool large = whole_blocks > 0 && whole_blocks >= context_->options.segment_direct_bytes;
   if (large && !direct_) {

@@ -22,12 +22,6 @@ Body body_of(std::uint64_t position, std::uint64_t bytes) {
   return {(position + kBlock - 1) / kBlock * kBlock, (position + bytes) / kBlock * kBlock};
 }
 
-std::size_t total(const std::vector<SharedBytes>& batches) {
-  std::size_t bytes = 0;
-  for (const SharedBytes& batch : batches) bytes += batch.size();
-  return bytes;
-}
-
 }  // namespace
 
 AlignedBuffer WriteBuffers::take() {
@@ -69,7 +63,7 @@ SegmentWrite::SegmentWrite(std::shared_ptr<WriteBuffers> buffers, Files files, s
 void SegmentWrite::write_cached(const Ptr& self, std::uint64_t position) {
   if (self->batches_.size() > 1) {
     std::string joined;
-    joined.reserve(total(self->batches_));
+    joined.reserve(total_size(self->batches_));
     for (const SharedBytes& batch : self->batches_) joined.append(batch.view());
     self->batches_ = {SharedBytes(std::move(joined))};
   }
@@ -78,7 +72,7 @@ void SegmentWrite::write_cached(const Ptr& self, std::uint64_t position) {
 
 /// Each byte has the same position within its block in the buffer as in the file.
 void SegmentWrite::write_direct(const Ptr& self, std::uint64_t position) {
-  const std::size_t bytes = total(self->batches_);
+  const std::size_t bytes = total_size(self->batches_);
   const std::uint64_t first_block = position / kBlock * kBlock;
   self->buffer_ = self->spare_buffers_->take();
   self->buffer_.reserve(static_cast<std::size_t>(position + bytes - first_block));
