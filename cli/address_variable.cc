@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/edit_distance.h"
+#include "base/text_encoding.h"
 
 namespace walrus::cli {
 namespace {
@@ -21,9 +22,7 @@ bool meant_as_address(std::string_view name) {
   constexpr std::size_t kMaxMistakes = 2;
   constexpr std::size_t kLongest = 32;
   if (name == kAddressVariable || name.size() > kLongest) return false;
-  std::string capitals(name);
-  std::ranges::transform(capitals, capitals.begin(),
-                         [](char c) { return c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c; });
+  const std::string capitals = upper_case(name);
   if (edit_distance(capitals, kAddressVariable) <= kMaxMistakes) return true;
   const auto word = std::string_view(capitals).substr(std::min(kPrefix.size(), capitals.size()));
   return capitals.starts_with(kPrefix) && std::ranges::find(kOtherWords, word) != kOtherWords.end();

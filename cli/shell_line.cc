@@ -32,14 +32,6 @@ bool is_one_of(std::string_view verb, const std::array<std::string_view, size>& 
 }
 constexpr std::array<std::string_view, 4> kShellWords = {"help", "exit", "quit", "q"};
 
-std::string upper(std::string_view word) {
-  std::string result(word);
-  for (char& c : result) {
-    if (c >= 'a' && c <= 'z') c = static_cast<char>(c - 'a' + 'A');
-  }
-  return result;
-}
-
 std::string_view trimmed(std::string_view text) {
   const auto first = text.find_first_not_of(kBlanks);
   if (first == std::string_view::npos) return {};
@@ -114,7 +106,7 @@ ShellLine parse_shell_line(std::string_view line) {
   std::string_view rest = trimmed(line);
   if (rest.empty()) return {};
   const std::string_view word = take_word(rest);
-  const std::string verb = upper(word);
+  const std::string verb = upper_case(word);
   if (rest.empty()) {
     if (verb == "EXIT" || verb == "QUIT" || verb == "Q") return {.kind = ShellLine::Kind::kExit};
     if (verb == "HELP" || verb == "?") return {.kind = ShellLine::Kind::kHelp};
@@ -142,12 +134,12 @@ ShellLine parse_shell_line(std::string_view line) {
 
 bool has_secret(std::string_view line) {
   std::string_view rest = trimmed(line);
-  return is_one_of(upper(take_word(rest)), kSecretVerbs);
+  return is_one_of(upper_case(take_word(rest)), kSecretVerbs);
 }
 
 std::string topic_of_groups(std::string_view before_cursor) {
   std::string_view rest = trimmed_front(before_cursor);
-  if (!is_one_of(upper(take_word(rest)), kGroupVerbs)) return {};
+  if (!is_one_of(upper_case(take_word(rest)), kGroupVerbs)) return {};
   if (rest.find_first_of(kBlanks) == std::string_view::npos) return {};
   return std::string(take_word(rest));
 }
@@ -157,17 +149,17 @@ Completion complete(std::string_view before_cursor, const std::set<std::string>&
   std::string_view rest = trimmed_front(before_cursor);
   std::vector<std::string> words;
   if (rest.find_first_of(kBlanks) == std::string_view::npos) {
-    const std::string typed = upper(rest);
+    const std::string typed = upper_case(rest);
     const bool small = !rest.empty() && rest.back() >= 'a' && rest.back() <= 'z';
     for (const std::string_view verb : kVerbs) {
       if (verb.starts_with(typed)) words.push_back(small ? lower_case(verb) : std::string(verb));
     }
     for (const std::string_view word : kShellWords) {
-      if (!rest.empty() && upper(word).starts_with(typed) && word != "q") words.emplace_back(word);
+      if (!rest.empty() && upper_case(word).starts_with(typed) && word != "q") words.emplace_back(word);
     }
     return choose(rest, std::move(words));
   }
-  const std::string verb = upper(take_word(rest));
+  const std::string verb = upper_case(take_word(rest));
   if (!is_one_of(verb, kVerbs) || is_one_of(verb, kVerbsWithoutTopic)) return {};
   const bool in_group = is_one_of(verb, kGroupVerbs) && rest.find_first_of(kBlanks) != std::string_view::npos;
   if (in_group) take_word(rest);

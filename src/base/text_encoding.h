@@ -16,6 +16,7 @@ bool is_utf8(std::string_view bytes);
 
 /// Changes only ASCII letters.
 std::string lower_case(std::string_view text);
+std::string upper_case(std::string_view text);
 /// Escapes control characters (a line feed as \x0a), to show text from a client in a log or a table.
 std::string printable(std::string_view text);
 

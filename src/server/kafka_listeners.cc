@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/text_encoding.h"
 #include "metadata/state/nodes/listeners.h"
 #include "net/tcp_acceptor.h"
 
@@ -25,13 +26,12 @@ std::unexpected<Error> wrong_listener(std::string reason) {
 
 /// Listener names are case-insensitive, as in Kafka.
 Result<std::string> listener_name(std::string_view written) {
-  std::string name(written);
+  const std::string name(written);
   const auto allowed = [](unsigned char c) { return std::isalnum(c) != 0 || c == '_' || c == '-'; };
   if (name.empty() || name.size() > kMaxListenerNameBytes || !std::ranges::all_of(name, allowed)) {
     return wrong_listener(fmt::format("'{}' is no name of a listener: letters, digits, '_' and '-'", written));
   }
-  std::ranges::transform(name, name.begin(), [](unsigned char c) { return static_cast<char>(std::toupper(c)); });
-  return name;
+  return upper_case(name);
 }
 
 bool is_security_protocol(std::string_view word) {

@@ -339,9 +339,8 @@ std::vector<Setting> make_settings() {
   std::ranges::move(security_settings(), std::back_inserter(all));
   for (Setting& setting : all) {
     if (!setting.variable.empty()) continue;
-    setting.variable = "WALRUS_" + setting.name;
-    std::ranges::transform(setting.variable, setting.variable.begin(),
-                           [](char c) { return c == '-' ? '_' : static_cast<char>(std::toupper(c)); });
+    setting.variable = "WALRUS_" + upper_case(setting.name);
+    std::ranges::replace(setting.variable, '-', '_');
   }
   return all;
 }

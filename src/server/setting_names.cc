@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "base/edit_distance.h"
+#include "base/text_encoding.h"
 
 namespace walrus::server {
 namespace {
@@ -15,9 +16,8 @@ constexpr std::string_view kPrefix = "WALRUS_";
 
 /// client-port → CLIENT_PORT
 std::string as_variable(std::string_view name) {
-  std::string variable(name);
-  std::ranges::transform(variable, variable.begin(),
-                         [](unsigned char c) { return c == '-' ? '_' : static_cast<char>(std::toupper(c)); });
+  std::string variable = upper_case(name);
+  std::ranges::replace(variable, '-', '_');
   return variable.substr(variable.starts_with(kPrefix) ? kPrefix.size() : 0);
 }
 
