@@ -273,6 +273,7 @@ void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {
   add(Action::kRecover, "recover",
       "reopen a topic whose disks are permanently lost: gives up the records that only they held, and reports them")
       ->add_flag("--lose-data", line.topics.lose_data, "required, since records are given up")
+      ->disable_flag_override()
       ->required();
 }
 
