@@ -272,9 +272,7 @@ void MetadataCore::refused(const Error& reason) {
 
 void MetadataCore::failed(const Error& error) {
   log::error("metadata has stopped: {}", error.message());
-  if (!options_.on_failed) {
-    fatal(exit_code_of_failure(error), error.message());
-  }
+  if (!options_.on_failed) fatal(exit_code_of_failure(error), error.message());
   options_.on_failed(error);
 }
 
