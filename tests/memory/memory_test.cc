@@ -89,6 +89,10 @@ TEST_F(Memory, ReadersThatTakeNothingAreHeldBackAtTheirBound) {
   constexpr std::size_t kReaders = 16;
   constexpr std::size_t kRecordBytes = 60'000;
   constexpr std::size_t kRecords = 4'000;  // 240 MB, far beyond all bounds below
+  // Otherwise the figure includes what the writes have freed, and the allocator keeps for 10 s, by chance of timing.
+  node_.stop();
+  node_.options().environment["MALLOC_CONF"] = "dirty_decay_ms:0,muzzy_decay_ms:0";
+  node_.start_and_wait();
   EXPECT_EQ(node_.request("REGISTER slow"), "OK");
   Connection writer = node_.connect();
   const std::string put = frame("PUT slow " + std::string(kRecordBytes, 'x'));
