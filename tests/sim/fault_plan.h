@@ -24,7 +24,7 @@ enum class FaultKind {
   kLossy,        ///< a link loses messages, and the connection with each
   kSlowDisk,
   kFullDisk,
-  kFailedWrite,  ///< of the write-ahead log; the process is started anew afterwards
+  kFailedWrite,  ///< of the write-ahead log or of Raft's; the process is started anew afterwards
   kRot,          ///< of a sealed segment
   kWipe,         ///< node and disk; it comes back under its number with an empty one
   kClockJump,

@@ -191,11 +191,12 @@ void Nemesis::harm_disk(const Fault& fault) {
       return later(fault.lasts, [&disk] { disk.set_capacity(std::numeric_limits<std::uint64_t>::max()); });
     case FaultKind::kFailedWrite:
       poisoned_.insert(node);
-      disk.fail_nth(io::SimDisk::Operation::kWrite, 1, "/wal", 1 + fault.choice % 3);
+      disk.fail_nth(io::SimDisk::Operation::kWrite, 1, fault.choice % 2 == 0 ? "/wal" : "/raft/log",
+                    1 + fault.choice % 3);
       return later(fault.lasts, [this, node, &disk] {
         disk.clear_faults();
         poisoned_.erase(node);
-        if (cluster_.is_up(node)) cluster_.kill_process(node);  // whoever looks after it starts a failed node anew
+        cluster_.kill_process(node);  // whoever looks after it starts a failed node anew
         start_again(node);
       });
     case FaultKind::kRot:
@@ -228,8 +229,9 @@ void Nemesis::heal() {
     disk.set_latency(kUsualLatency[0], kUsualLatency[1]);
     disk.set_capacity(std::numeric_limits<std::uint64_t>::max());
     cluster_.resume(node);
-    if (cluster_.is_up(node) && (poisoned_.contains(node) || cluster_.node(node)->is_stopping()))
+    if (poisoned_.contains(node) || (cluster_.is_up(node) && cluster_.node(node)->is_stopping())) {
       cluster_.kill_process(node);
+    }
     if (!cluster_.is_up(node)) cluster_.restart(node);
   }
 }

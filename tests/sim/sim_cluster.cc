@@ -21,7 +21,7 @@ SimCluster::SimCluster(const SimClusterOptions& options)
     const Status verdict =
         node::check_against_node_table(*node(called)->view(), caller, disk_id(caller), options_for(caller).known_level);
     const bool refused = !verdict && verdict.error().code == ErrorCode::kIdentityRefused;
-    if (refused) node(caller)->end_as_refused();
+    if (refused) node(caller)->exit();
     return !refused;
   });
 }
@@ -169,7 +169,7 @@ SimNode* SimCluster::node(NodeId id) {
 
 SimNode* SimCluster::node_on(const io::SimLoop& loop) const {
   for (const auto& [id, node] : nodes_) {
-    if (&node->loop() == &loop) return node->refused() ? nullptr : node.get();
+    if (&node->loop() == &loop) return node->has_exited() ? nullptr : node.get();
   }
   return nullptr;
 }

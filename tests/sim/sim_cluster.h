@@ -65,7 +65,7 @@ class SimCluster {
   void resume(NodeId node) {
     if (is_up(node)) nodes_.at(node)->loop().resume();
   }
-  bool is_up(NodeId node) const { return nodes_.contains(node) && !nodes_.at(node)->refused(); }
+  bool is_up(NodeId node) const { return nodes_.contains(node) && !nodes_.at(node)->has_exited(); }
   bool takes_clients(NodeId node) const { return is_up(node) && nodes_.at(node)->takes_clients(); }
   /// Of the disk that the node has, or had when it was last up: another one after wipe().
   Uuid disk_id(NodeId node) const;

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/assert.h"
 #include "base/limits.h"
 #include "base/planted_bug.h"
 #include "storage/layout.h"
@@ -140,7 +141,11 @@ Result<metadata::MetadataServiceOptions> SimNode::cluster_options(io::SimDisk& d
     WALRUS_ASSIGN(options.cluster_id, Uuid::parse(hex));
   }
   options.on_cluster_id = [&disk](const Uuid& id) { (void)disk.replace_file(kClusterIdFile, id.hex()); };
-  options.on_refused = [this](const Error&) { end_as_refused(); };
+  options.on_refused = [this](const Error&) { exit(); };
+  options.on_failed = [this](const Error& error) {
+    WALRUS_ASSERT(error.code == ErrorCode::kIo, error.message());
+    exit();
+  };
   return options;
 }
 

@@ -94,10 +94,10 @@ class SimNode {
   metadata::ViewPtr view() const { return node_->view(); }
   io::SimLoop& loop() const { return loop_; }
   void set_clock_ahead(io::Duration by) { clock_.set_ahead(by); }
-  /// The cluster has removed it: a process would end now.
-  bool refused() const { return refused_; }
-  void end_as_refused() {
-    refused_ = true;
+  /// A process would have exited: the cluster has removed the node, or a write of Raft's files has failed.
+  bool has_exited() const { return exited_; }
+  void exit() {
+    exited_ = true;
     loop_.stop();
   }
   bool ready() const { return metadata().ready(); }
@@ -148,7 +148,7 @@ class SimNode {
   bool stopping_ = false;
   bool takes_clients_ = true;
   bool stopped_ = false;
-  bool refused_ = false;
+  bool exited_ = false;
   bool asked_ = false;
 };
 
