@@ -119,9 +119,7 @@ def main() -> None:
     for each in left_out:
         print(f"left out {each.test} {each.subtest}".strip() + f": {each.reason}", flush=True)
     folder = pathlib.Path(tempfile.mkdtemp(prefix=f"logs-{VARIANT}-", dir=HERE))
-    # With any mechanism, even the default, 0113 skips its subtest with the Java client.
-    (folder / "test.conf").write_text(f"bootstrap.servers={os.environ['BOOTSTRAP']}\nsasl.mechanism=\n"
-                                      f"test.timeout.multiplier={TIMEOUT_MULTIPLIER}\n")
+    (folder / "test.conf").write_text(f"bootstrap.servers={os.environ['BOOTSTRAP']}\ntest.timeout.multiplier={TIMEOUT_MULTIPLIER}\n")
     with concurrent.futures.ThreadPoolExecutor(AT_ONCE) as pool:  # the late tests are the long ones
         outcomes = list(pool.map(lambda run: execute(run, folder), [run for run in reversed(runs) if run.test not in ALONE]))
     outcomes += [execute(run, folder) for run in runs if run.test in ALONE]
