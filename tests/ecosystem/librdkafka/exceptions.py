@@ -30,6 +30,7 @@ LISTED = [
     *(Listed("0177_share_consumer_transactions", subtest, "records of share groups", "can only be read_committed") for subtest in (
         "do_test_aborted_transaction:*read_uncommitted",
         "do_test_mixed_transactions:*read_uncommitted",
+        "do_test_control_records_filtered:*read_uncommitted",
         "do_test_multi_partition_transactions:*read_uncommitted",
         "do_test_interleaved_producers:*read_uncommitted",
         "do_test_mixed_txn_non_txn:*read_uncommitted",
