@@ -19,4 +19,22 @@ std::uint32_t crc32c(std::string_view bytes, std::uint32_t crc) {
   return ~crc;
 }
 
+std::uint32_t crc32c_combine(std::uint32_t first, std::uint32_t second, std::uint64_t second_bytes) {
+  // Polynomials modulo that of the CRC, with x^0 in the highest bit.
+  const auto multiply = [](std::uint32_t a, std::uint32_t b) {
+    constexpr std::uint32_t kPolynomial = 0x82f63b78;
+    std::uint32_t product = 0;
+    for (std::uint32_t bit = 1U << 31; bit != 0; bit >>= 1) {
+      if ((a & bit) != 0) product ^= b;
+      b = (b >> 1) ^ ((b & 1) != 0 ? kPolynomial : 0);
+    }
+    return product;
+  };
+  // Each byte that follows multiplies the first CRC by x^8.
+  for (std::uint32_t power = 1U << (31 - 8); second_bytes != 0; second_bytes >>= 1, power = multiply(power, power)) {
+    if ((second_bytes & 1) != 0) first = multiply(first, power);
+  }
+  return first ^ second;
+}
+
 }  // namespace walrus

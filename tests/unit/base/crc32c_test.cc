@@ -61,5 +61,12 @@ TEST(Crc32c, GoesOnFromAnEarlierResult) {
   }
 }
 
+TEST(Crc32c, CombinesTheResultsOfTwoParts) {
+  const std::string text = std::string(70'000, 'x') + "and some bytes that differ";
+  for (std::size_t cut = 0; cut <= text.size(); cut += cut < 40 || cut > 69'000 ? 1 : 997) {
+    EXPECT_EQ(crc32c_combine(crc32c(text.substr(0, cut)), crc32c(text.substr(cut)), text.size() - cut), crc32c(text));
+  }
+}
+
 }  // namespace
 }  // namespace walrus
