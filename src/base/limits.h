@@ -104,9 +104,13 @@ inline constexpr std::size_t kWalPrewriteStepBytes = 4 * kMiB;    ///< one write
 inline constexpr std::size_t kWalBypassBytes = 512 * kKiB;        ///< from this size on a batch bypasses the WAL
 inline constexpr std::size_t kWalBypassRunBytes = 4 * kMiB;  ///< about the most of a segment that waits for one sync
 inline constexpr std::size_t kWalBypassMaxFlushes = 256;     ///< with more writes and syncs queued, nothing bypasses
-inline constexpr auto kWalQuietDelay = 10s;   ///< after so long without a write the WAL shrinks to what it needs
-inline constexpr auto kWalMarkDelay = 100ms;  ///< from a burst's last write to the mark that says it is durable
-inline constexpr auto kStorageRetryInterval = 500ms;          ///< between two checks for space on a full disk
+inline constexpr auto kWalQuietDelay = 10s;  ///< after so long without a write the WAL shrinks to what it needs
+/// After a segment is deleted, the WAL files that may have its records are replaced after this delay, or after 30 times
+/// as long since they last were.
+inline constexpr auto kWalEraseDelay = 10s;
+inline constexpr int kWalErasePauseFactor = 30;
+inline constexpr auto kWalMarkDelay = 100ms;          ///< from a burst's last write to the mark that says it is durable
+inline constexpr auto kStorageRetryInterval = 500ms;  ///< between two checks for space on a full disk
 inline constexpr std::size_t kMaxUnwrittenBytes = 16 * kMiB;  ///< durable but not yet in segment files, per shard
 /// The same when the disk is slow; at this bound producers wait.
 inline constexpr std::size_t kMaxUnwrittenStalledBytes = 96 * kMiB;

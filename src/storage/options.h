@@ -33,6 +33,8 @@ struct EngineOptions {
   std::size_t wal_bypass_bytes = limits::kWalBypassBytes;  ///< after ShardStore::enable_wal_bypass()
   std::size_t wal_spare_files = limits::kWalSpareFiles;
   std::chrono::seconds wal_quiet_delay = limits::kWalQuietDelay;
+  /// See wal_eraser.h. 0: deleted records stay until they are overwritten.
+  std::chrono::milliseconds wal_erase_delay = {};
   std::uint64_t wal_kept_bytes = 16 * limits::kDirectAlignment;  ///< WAL space reserved for Segment::set_vital()
   LoopWrites loop_writes = LoopWrites::kNone;
   bool fenced = true;  ///< leaders fence segments; otherwise lost promises do not matter

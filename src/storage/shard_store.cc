@@ -173,6 +173,8 @@ class LocalShardStore final : public ShardStore, private WalListener {
       flusher_.forget(segment);
     }
     bypass_.exclude(key);
+    const bool in_flight = segment && segment->durable_end() < segment->end();
+    wal_.erase_later(in_flight ? UINT64_MAX : segment ? segment->flush_state().last_wal_file : 0);
     return segment;
   }
 

@@ -44,20 +44,22 @@ SimNode::SimNode(io::SimLoop& loop, SystemClock& clock, const SimNodeOptions& op
 SimNode::~SimNode() { loop_.stop(); }
 
 node::Options SimNode::node_options() const {
-  node::Options options{
-      .directory = kDirectory,
-      .shards = options_.shards,
-      .leader = {.self = options_.id,
-                 .disk_id = options_.disk_id,
-                 .replication_factor = options_.replication_factor,
-                 .segment_entries = options_.segment_entries,
-                 .fsync = options_.fsync},
-      // Small segments have several chunks for the read cache.
-      .engine = {.wal_file_bytes = limits::kMiB, .read_cache_bytes = 64 * limits::kKiB, .index_interval_bytes = 256},
-      .scrub_interval = kScrubInterval,
-      // So small that passes often end early, and have several cleaned segments.
-      .cleaner_map_bytes = limits::kKiB,
-      .cleaned_segment_bytes = 6 * limits::kKiB};
+  node::Options options{.directory = kDirectory,
+                        .shards = options_.shards,
+                        .leader = {.self = options_.id,
+                                   .disk_id = options_.disk_id,
+                                   .replication_factor = options_.replication_factor,
+                                   .segment_entries = options_.segment_entries,
+                                   .fsync = options_.fsync},
+                        // Small segments have several chunks for the read cache.
+                        .engine = {.wal_file_bytes = limits::kMiB,
+                                   .wal_erase_delay = std::chrono::milliseconds(100),
+                                   .read_cache_bytes = 64 * limits::kKiB,
+                                   .index_interval_bytes = 256},
+                        .scrub_interval = kScrubInterval,
+                        // So small that passes often end early, and have several cleaned segments.
+                        .cleaner_map_bytes = limits::kKiB,
+                        .cleaned_segment_bytes = 6 * limits::kKiB};
   if (options_.id.value() % 2 == 1) options.engine.wal_bypass_bytes = 100;  // so that runs cover both ways to write
   options.engine.test_only_ack_before_sync = planted(PlantedBug::kAckBeforeSync);
   return options;

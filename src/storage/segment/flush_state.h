@@ -23,6 +23,7 @@ struct FlushState {
   std::uint64_t unwritten = 0;       ///< bytes of it in SegmentFlusher::unwritten_bytes_
   std::uint64_t run_end = 0;         ///< of the last run that bypasses the WAL (wal_bypass.h)
   std::uint64_t reference_file = 0;  ///< the WAL file with the segment's last durable reference; 0: none
+  std::uint64_t last_wal_file = 0;   ///< with a durable batch of the segment; 0: none in this process
   Work writing = Work::kIdle;
   Work syncing = Work::kIdle;
   /// Its entry in the list of the segments with unwritten batches.

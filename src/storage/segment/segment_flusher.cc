@@ -34,6 +34,7 @@ SegmentFlusher::SegmentFlusher(std::shared_ptr<SegmentContext> context, WalWrite
 
 void SegmentFlusher::on_durable(const SegmentPtr& segment, std::uint64_t file, std::uint64_t bytes) {
   FlushState& state = segment->flush_state();
+  state.last_wal_file = file;
   // The batch of a run may be written already, or even synced.
   const std::uint64_t unwritten = segment->unwritten();
   bytes = std::min(bytes, unwritten);
@@ -68,7 +69,8 @@ void SegmentFlusher::write_oldest() {
 /// sync then covers.
 void SegmentFlusher::on_file_complete(std::uint64_t file) {
   const std::uint64_t kept = log_files_.worth_keeping();
-  if (file + 1 > kept) sync_what_is_in(file + 1 - kept);
+  const std::uint64_t below = std::max(file + 1 - std::min(file + 1, kept), std::min(file + 1, wal_.erased_below()));
+  if (below > 0) sync_what_is_in(below);
   log_files_.release();
 }
 

@@ -12,6 +12,9 @@ namespace {
 
 alignas(limits::kDirectAlignment) constinit char zeros[limits::kWalPrewriteStepBytes] = {};
 
+/// Of a file that replaces the current one on a full volume: space for the entries that delete segments.
+constexpr std::uint64_t kMinReplacementBytes = 256 * limits::kKiB;
+
 constexpr std::uint64_t round_up(std::uint64_t bytes) {
   constexpr std::uint64_t kBlock = limits::kDirectAlignment;
   return (bytes + kBlock - 1) / kBlock * kBlock;
@@ -79,13 +82,15 @@ std::optional<WalFiles::Location> WalFiles::take(std::size_t bytes, std::uint64_
 bool WalFiles::make_ready(std::size_t bytes, std::uint64_t group) {
   wanted_ = bytes;
   wanted_in_spare_ = !current_ || current_->position + bytes > current_->limit;
-  if (!wanted_in_spare_ && current_->position + bytes <= current_->prewritten) return true;
+  const bool leaves = can_leave_current() && spare_.front()->prewritten >= bytes;
+  if (!leaves && !wanted_in_spare_ && current_->position + bytes <= current_->prewritten) return true;
   // When the current file cannot grow the WAL continues in the space that the next one has.
-  const bool may_go_on = wanted_in_spare_ || blocked_;
+  const bool may_go_on = leaves || wanted_in_spare_ || blocked_;
   if (!may_go_on || spare_.empty() || spare_.front()->prewritten < bytes) return false;
   if (current_) live_.push_back(std::move(current_));
   current_ = std::move(spare_.front());
   spare_.pop_front();
+  current_->used = true;
   current_->number = next_number_++;
   current_->first_group = group;
   current_->position = 0;
@@ -97,6 +102,18 @@ void WalFiles::abandon_from(std::uint64_t number) {
   if (!current_) return;
   current_->limit = current_->position;
   current_->abandoned = true;
+}
+
+void WalFiles::replace_all() {
+  for (const auto* slots : {&live_, &retired_}) {
+    for (const SlotPtr& slot : *slots) slot->abandoned = true;
+  }
+  if (current_) current_->abandoned = current_->replaced = true;
+  std::erase_if(spare_, [this](const SlotPtr& slot) {
+    if (slot->used) discard(slot);
+    return slot->used;
+  });
+  work();
 }
 
 void WalFiles::release_below(std::uint64_t number) {
@@ -170,8 +187,9 @@ void WalFiles::work() {
 }
 
 WalFiles::SlotPtr WalFiles::next_to_extend() {
-  if (current_ && !wanted_in_spare_ && worth_extending(*current_, current_target())) return current_;
-  const bool half_used = !current_ || current_->position >= current_->limit / 2;
+  const bool replaces = current_ && current_->replaced && wanted_ == 0;
+  if (current_ && !replaces && !wanted_in_spare_ && worth_extending(*current_, current_target())) return current_;
+  const bool half_used = !current_ || replaces || current_->position >= current_->limit / 2;
   if (!half_used && !wanted_in_spare_) return nullptr;
   if (spare_.empty()) {
     SlotPtr slot = make_slot();
@@ -216,6 +234,7 @@ WalFiles::SlotPtr WalFiles::make_slot() {
   }
   auto slot = std::make_shared<Slot>();
   slot->path = layout::wal_slot(directory_, next_slot_);
+  slot->used = false;
   slot->limit = file_bytes_;
   auto file = open_file(slot->path, io::OpenOptions::Mode::kCreateNew);
   if (file) {
@@ -237,7 +256,9 @@ void WalFiles::extend(const SlotPtr& slot) {
   std::uint64_t bytes = std::min<std::uint64_t>(round_up(target - slot->prewritten), sizeof zeros);
   // On a volume that is nearly full the WAL grows only by what a group waits for, or to see whether it can again.
   if (volume_ && volume_->available() < bytes) {
-    bytes = std::min<std::uint64_t>(bytes, wanted_ == 0 && blocked_ ? limits::kDirectAlignment : wanted_);
+    const bool replaces = current_ && current_->replaced && slot != current_ && slot->prewritten == 0;
+    const std::uint64_t unasked = replaces ? kMinReplacementBytes : blocked_ ? limits::kDirectAlignment : 0;
+    bytes = std::min<std::uint64_t>(bytes, wanted_ == 0 ? unasked : wanted_);
     if (bytes == 0) return;
   }
   extending_ = true;

@@ -55,6 +55,13 @@ class WalFiles {
   /// are not reused, since other writes to them may still be in flight.
   void abandon_from(std::uint64_t number);
 
+  /// No file that has been used is used again. The current one is left as soon as a new one has space.
+  void replace_all();
+  /// The next group would do that.
+  bool can_leave_current() const {
+    return current_ && current_->replaced && !spare_.empty() && spare_.front()->prewritten > 0;
+  }
+
   /// Files below `number` hold nothing that is needed. The current file stays.
   void release_below(std::uint64_t number);
   FirstLive first_live(std::uint64_t next_group) const;
@@ -83,6 +90,8 @@ class WalFiles {
     std::uint64_t prewritten = 0;  ///< up to here zeros or groups were written: <= limit
     std::uint64_t limit = 0;       ///< no group passes it
     bool abandoned = false;        ///< deleted instead of reused
+    bool replaced = false;         ///< by replace_all()
+    bool used = true;              ///< it may have more than zeros
   };
   using SlotPtr = std::shared_ptr<Slot>;
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "storage/layout.h"
@@ -39,6 +40,7 @@ WalWriter::WalWriter(io::Disk& disk, io::Loop& loop, std::string directory, cons
       idle_(
           loop, {pending_, window_, files_}, options.wal_quiet_delay, [this] { start_write(); },
           [this] { listener_.on_quiet(); }),
+      eraser_(loop, options.wal_erase_delay, [this] { replace_files(); }),
       loop_writes_(options.loop_writes) {}
 
 Status WalWriter::open() {
@@ -60,6 +62,7 @@ Status WalWriter::open() {
               to_string(options_.sync));
   }
   WALRUS_TRY(write_checkpoint({checkpoint.first_file, checkpoint.first_group}, !options_.sync.always()));
+  if (known) eraser_.on_old_files();
   return files_.open(checkpoint.first_file);
 }
 
@@ -129,6 +132,7 @@ void WalWriter::drain(io::Task task) {
   phase_ = Phase::kDraining;
   syncs_.cancel_planned();
   idle_.stop();
+  eraser_.stop();
   hang_.stop();
   fail_stalled();
   drained_tasks_.push_back(std::move(task));
@@ -152,6 +156,14 @@ void WalWriter::release_below(std::uint64_t number) {
   post_start();
 }
 
+/// Once the WAL has gone on to a new file, the listener syncs the segments of the old ones, and those are released.
+void WalWriter::replace_files() {
+  code_probe<"the files of a WAL are replaced after a deletion">();
+  erased_below_ = files_.next_number();
+  files_.replace_all();
+  post_start();
+}
+
 void WalWriter::post_start() {
   if (std::exchange(start_posted_, true)) return;
   loop_.post(guard_.wrap([this] {
@@ -166,6 +178,7 @@ void WalWriter::start_writes() {
   }
   if (phase_ != Phase::kOpen && waits_for_file_ && window_.empty()) fail_pending();
   if (pending_.empty() && window_.empty()) {
+    if (files_.can_leave_current()) idle_.set_unmarked(true);  // the mark begins the next file
     idle_.mark_later();
     for (io::Task& task : std::exchange(drained_tasks_, {})) task();
   }

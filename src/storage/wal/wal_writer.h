@@ -41,6 +41,7 @@
 #include "storage/wal/pending_entries.h"
 #include "storage/wal/stalled_writes.h"
 #include "storage/wal/sync_rounds.h"
+#include "storage/wal/wal_eraser.h"
 #include "storage/wal/wal_files.h"
 #include "storage/wal/wal_group.h"
 #include "storage/wal/write_window.h"
@@ -90,6 +91,13 @@ class WalWriter {
   /// The number after that of the last file used.
   std::uint64_t end_file() const { return files_.next_number(); }
 
+  /// A segment was deleted whose last batch went to this file, or to one of an earlier process (0); see wal_eraser.h.
+  void erase_later(std::uint64_t file) {
+    if (file >= erased_below_) eraser_.on_deletion();
+  }
+  /// The files below this number wait to be deleted: the segments in them should be synced soon.
+  std::uint64_t erased_below() const { return erased_below_; }
+
   /// From now on entries that there is no space for fail.
   void stop_waiting_for_space();
   /// Runs `task` once nothing is queued or being written; nothing is written afterwards. No append may follow. Entries
@@ -99,6 +107,7 @@ class WalWriter {
   Status close(std::uint64_t number);
 
  private:
+  void replace_files();
   void post_start();
   void start_writes();
   bool start_write();
@@ -134,6 +143,7 @@ class WalWriter {
   SyncRounds syncs_;
   HangWatch hang_;
   IdleWatch idle_;
+  WalEraser eraser_;
 
   enum class Phase : std::uint8_t {
     kOpen,
@@ -142,6 +152,7 @@ class WalWriter {
   };
   Phase phase_ = Phase::kOpen;
   std::uint64_t last_file_ = 0;  // of the last group reported to the listener
+  std::uint64_t erased_below_ = 0;
   LoopWrites loop_writes_;
   bool loop_is_writing_ = false;  // the loop's own thread executes the write that is in flight
   bool waits_for_file_ = false;   // files_ had no space for the next group, and has not called back since
