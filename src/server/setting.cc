@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <charconv>
 #include <cstdint>
 #include <iterator>
 #include <limits>
@@ -16,80 +15,12 @@
 #include "net/tcp_acceptor.h"
 #include "protocol/topic_name.h"
 #include "server/kafka_listeners.h"
+#include "server/setting_parsers.h"
 
 namespace walrus::server {
 namespace {
 
-using Assign = std::function<Status(Config&, const std::string&)>;
-
-/// Removes TOML's digit separators, as in "1_000_000"; leaves anything else unchanged.
-std::string without_separators(const std::string& text) {
-  const bool framed = text.starts_with('_') || text.ends_with('_') || text.contains("__");
-  std::string digits = text;
-  if (!framed) std::erase(digits, '_');
-  return digits;
-}
-
-Result<std::uint64_t> parse_number(const std::string& text, std::uint64_t min_value, std::uint64_t max_value) {
-  std::uint64_t number = 0;
-  const std::string digits = without_separators(text);
-  const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number);
-  const bool whole = error == std::errc{} && end == digits.data() + digits.size();
-  if (whole && number >= min_value && number <= max_value) return number;
-  const std::string range = max_value == std::numeric_limits<std::uint64_t>::max()
-                                ? fmt::format("from {} up", min_value)
-                                : fmt::format("{} to {}", min_value, max_value);
-  return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' is not a whole number {}", text, range));
-}
-
-/// `Member` is an integer, an id or a duration.
-template <class Member>
-Assign number(Member Config::* member, std::uint64_t min_value,
-              std::uint64_t max_value = std::numeric_limits<std::uint64_t>::max()) {
-  return [=](Config& config, const std::string& text) -> Status {
-    WALRUS_ASSIGN(const std::uint64_t value, parse_number(text, min_value, max_value));
-    config.*member = static_cast<Member>(value);
-    return {};
-  };
-}
-Assign port(std::uint16_t Config::* member) { return number(member, 0, 65535); }
-Assign milliseconds(std::chrono::milliseconds Config::* member, std::uint64_t min_value) {
-  return number(member, min_value, 86'400'000);
-}
-
-Assign seconds(std::chrono::seconds Config::* member) { return number(member, 0, 366ull * 86'400); }
-
-Assign text(std::string Config::* member, bool may_be_empty = false) {
-  return [=](Config& config, const std::string& value) -> Status {
-    if (value.empty() && !may_be_empty) return fail(ErrorCode::kInvalidArgument, "must not be empty");
-    config.*member = value;
-    return {};
-  };
-}
-
-/// Turns a pasted URL such as "http://host:6000/" into "host:6000". Other schemes have a meaning, and are kept.
-std::string without_scheme(const std::string& text) {
-  for (const std::string_view scheme : {"http://", "tcp://"}) {
-    if (!lower_case(text).starts_with(scheme)) continue;
-    const std::string rest = text.substr(scheme.size());
-    return rest.ends_with('/') ? rest.substr(0, rest.size() - 1) : rest;
-  }
-  return text;
-}
-
-/// A host's name or address; `port` is the flag where its port belongs.
-Assign host(std::string Config::* member, const std::string& port, bool may_be_empty = false) {
-  return [=](Config& config, const std::string& value) -> Status {
-    std::string name = without_scheme(value);
-    if (name.starts_with('[') && name.ends_with(']')) name = name.substr(1, name.size() - 2);
-    if (std::ranges::count(name, ':') == 1) {
-      return fail(ErrorCode::kInvalidArgument, fmt::format("'{}' has a port in it; say that with {}", value, port));
-    }
-    if (name.empty() && !may_be_empty) return fail(ErrorCode::kInvalidArgument, "must not be empty");
-    config.*member = std::move(name);
-    return {};
-  };
-}
+using namespace parsers;
 
 Status add_join(Config& config, const std::string& value) {
   std::string address = without_scheme(value);
@@ -110,12 +41,6 @@ Status assign_rack(Config& config, const std::string& value) {
   return {};
 }
 
-/// Kafka writes -1 for no limit.
-Assign bound(std::uint64_t Config::* member) {
-  return [assign = number(member, 0, std::numeric_limits<std::int64_t>::max())](
-             Config& config, const std::string& text) { return assign(config, text == "-1" ? "0" : text); };
-}
-
 Status assign_level(Config& config, const std::string& value) {
   WALRUS_ASSIGN(config.log_level, log::parse_level(lower_case(value)));
   return {};
@@ -124,30 +49,6 @@ Status assign_level(Config& config, const std::string& value) {
 Status assign_fsync(Config& config, const std::string& value) {
   WALRUS_ASSIGN(config.fsync, parse_sync_policy(lower_case(value)));
   return {};
-}
-
-/// A switch is on unless its value says off; `when_on` is the value of `member` when it is on.
-Assign flag(bool Config::* member, bool when_on) {
-  return [=](Config& config, const std::string& value) -> Status {
-    const std::string word = lower_case(value);
-    const bool off = word.empty() || word == "0" || word == "false" || word == "no" || word == "off";
-    config.*member = off ? !when_on : when_on;
-    return {};
-  };
-}
-
-/// One of the words, in any case; each stands for a value of `member`.
-template <class Member>
-Assign one_of(Member Config::* member, std::vector<std::pair<std::string, Member>> words) {
-  return [=](Config& config, const std::string& value) -> Status {
-    for (const auto& [word, meaning] : words) {
-      if (word != lower_case(value)) continue;
-      config.*member = meaning;
-      return {};
-    }
-    return fail(ErrorCode::kInvalidArgument,
-                fmt::format("'{}' is none of {}", value, fmt::join(std::views::keys(words), ", ")));
-  };
 }
 
 /// Takes names with commas between them, and ignores a scheme or a port, as in a pasted URL.
