@@ -302,7 +302,7 @@ inline arrive() {
   }
 }
 
-/* implemented by: controller/deletion/expired_transactions.cc, plan_expired_transactions() */
+/* implemented by: controller/deletion/expired_transactions.cc, plan_timeouts() */
 inline time_out() {
   atomic { OPEN -> d_step { decide(ABORT); raise_epoch() } }
 }

@@ -25,7 +25,7 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
   std::map<NodeId, NodeLoad> result;
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      for (const metadata::SegmentInfo& segment : partition->segments) {
+      for (const metadata::SegmentInfo& segment : partition->segments.local()) {
         if (!segment.sealed()) ++result[segment.leader].leads;
         for (const NodeId replica : segment.replicas) {
           ++result[replica].replicas;

@@ -42,7 +42,7 @@ void propose_abort(const Call& call, const std::string& name, std::optional<std:
 
 OpenTransactions open_transactions(const metadata::View& view, std::int64_t now_ms) {
   OpenTransactions open;
-  view.transactions().ids.each([&](const metadata::TransactionalId& id) {
+  view.transactions().each_unfinished([&](const metadata::TransactionalId& id) {
     if (id.open() == nullptr) return;
     ++open.count;
     if (id.begun_ms >= 0) open.oldest_age_ms = std::max(open.oldest_age_ms, now_ms - id.begun_ms);
@@ -56,8 +56,8 @@ TransactionPage list_transactions(const Call& call, const metadata::View& view, 
     return partition && partition->topic->name == topic && call.may_describe(metadata::Resource::kTopic, topic);
   };
   std::vector<UnfinishedTransaction> found;
-  view.transactions().ids.each([&](const metadata::TransactionalId& id) {
-    if (id.unfinished.empty() || !call.may_describe(metadata::Resource::kTransactionalId, *id.name)) return;
+  view.transactions().each_unfinished([&](const metadata::TransactionalId& id) {
+    if (!call.may_describe(metadata::Resource::kTransactionalId, *id.name)) return;
     for (const auto& transaction : id.unfinished) {
       if (topic.empty() || std::ranges::any_of(transaction->partitions, is_of_topic)) {
         found.push_back({&id, transaction.get(), transaction->serial == id.serial ? id.begun_ms : -1});

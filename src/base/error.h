@@ -45,6 +45,7 @@ namespace walrus {
   X(kNotAllowed, 35, "not allowed")                                                           \
   X(kTooManyProducers, 36, "too many producers: not carried out, try again later")            \
   X(kInvalidTransactionState, 37, "invalid transaction state")                                \
+  X(kMetadataFull, 38, "the cluster's metadata has reached its budget (--metadata-bytes)")    \
   /* what became of a request */                                                              \
   X(kOutcomeUnknown, 40, "outcome unknown: the request may or may not have been carried out") \
   X(kUnavailable, 41, "unavailable: not carried out, try again")                              \

@@ -53,7 +53,7 @@ inline constexpr auto kWatchHold = 30s;     ///< how long a leader holds a WATCH
 inline constexpr std::uint64_t kMaxOffset = (1ull << 63) - 1;  ///< the largest that a record batch can hold
 /// Read at a time for a group; also the max of one reply to it.
 inline constexpr std::size_t kGroupReadBytes = 256 * kKiB;
-inline constexpr std::size_t kMaxGroups = 1'000;                     ///< per partition
+inline constexpr std::size_t kMaxGroups = 1'000;                     ///< per partition, besides share groups
 inline constexpr std::size_t kMaxGroupsPerProposal = 1'000;          ///< whose positions go through Raft together
 inline constexpr std::size_t kMaxGroupBytesPerProposal = 48 * kKiB;  ///< the same in bytes
 /// Records above a work queue's position that are done or have failed.
@@ -167,8 +167,9 @@ inline constexpr std::chrono::milliseconds kSegmentAge = 7 * 24h;        ///< se
 inline constexpr std::uint32_t kMessageBytes = 1'048'588;                ///< max.message.bytes
 inline constexpr std::int64_t kTimestampAheadMs = 3'600'000;             ///< message.timestamp.after.max.ms
 inline constexpr std::size_t kMaxTopicConfigBytes = 16 * kKiB;  ///< names and values of a topic's Kafka configs
-inline constexpr std::size_t kMaxConsumerPositions = 200'000;   ///< committed offsets, over all consumer groups
-inline constexpr auto kConsumerPositionLife = 24h * 7;  ///< after a group's last member has left, and its last commit
+inline constexpr auto kOffsetsRetention = 7 * 24h;              ///< default of --offsets-retention-ms, as in Kafka
+inline constexpr auto kEmptyGroupLife = 10min;                  ///< of a consumer group without members and offsets
+inline constexpr auto kShareGroupRetention = 35 * 24h;          ///< default of its setting; a monthly job stays
 
 // Idempotent producers.
 inline constexpr std::size_t kMaxProducerNameBytes = 249;
@@ -178,7 +179,7 @@ inline constexpr std::size_t kMaxPartitionProducers = 1'024;     ///< the same f
 inline constexpr std::size_t kMaxKafkaProducers = 100'000;       ///< of a partition, in the Kafka protocol
 inline constexpr std::size_t kMaxShardKafkaProducers = 250'000;  ///< the same of all partitions that a shard leads
 inline constexpr std::size_t kMinKafkaProducers = 32;   ///< each partition may have this many, even at that bound
-inline constexpr auto kKafkaProducerLife = 24h;         ///< after its last batch, as in Kafka
+inline constexpr auto kKafkaProducerLife = 24h;         ///< default of --producer-id-expiration-ms, as in Kafka
 inline constexpr auto kKafkaProducerRetryTime = 10min;  ///< the same near a bound; above clients' default retry time
 /// Recent batches per producer whose retries are detected, as in Kafka.
 inline constexpr std::size_t kProducerBatches = 5;
@@ -188,8 +189,7 @@ inline constexpr std::size_t kProducerWindowSegments = 64;  ///< the same in seg
 
 // Transactions.
 inline constexpr std::size_t kMaxTransactionalIdBytes = 1 * kKiB;
-inline constexpr std::size_t kMaxTransactionalIds = 65'536;  ///< at this bound one that is long idle is forgotten
-inline constexpr auto kTransactionalIdLife = 7 * 24h;        ///< after its last transaction, as in Kafka
+inline constexpr auto kTransactionalIdLife = 7 * 24h;  ///< default of --transactional-id-expiration-ms, as in Kafka
 inline constexpr std::chrono::milliseconds kMaxTransactionTimeout = 15min;  ///< default of its setting
 inline constexpr std::size_t kMaxUnfinishedTransactions = 64;               ///< of one id: open, or waiting for markers
 inline constexpr std::size_t kMaxPartitionTransactions = 8'192;             ///< unfinished ones in one partition
@@ -281,6 +281,11 @@ inline constexpr std::uint64_t kCleanedSegmentBytes = 128 * kMiB;  ///< segments
 inline constexpr std::size_t kMaxTombstoneCheckpoints = 16;        ///< per partition
 
 // Metadata.
+inline constexpr std::uint64_t kMetadataBytes = 1024 * kMiB;     ///< default of --metadata-bytes
+inline constexpr std::uint64_t kMaxMetadataBytes = 1536 * kMiB;  ///< its max: a checkpoint is one protobuf message
+inline constexpr std::uint64_t kMetadataWarningPercent = 80;     ///< of the budget
+/// A partition with so many segments on nodes rolls as few more as it can.
+inline constexpr std::size_t kManySegments = 50'000;
 inline constexpr std::size_t kMaxCommandBytes = 256 * kKiB;  ///< one Raft entry; a work queue at all its bounds fits
 inline constexpr std::size_t kMaxVoters = 5;
 inline constexpr std::size_t kMaxNodes = 256;
@@ -291,7 +296,7 @@ inline constexpr std::size_t kRaftLogFileBytes = 1 * kMiB;   ///< pre-written
 /// About the size of one message with entries or a part of a snapshot.
 inline constexpr std::size_t kRaftMessageBytes = 1 * kMiB;
 inline constexpr std::size_t kRaftInflightEntries = 512;  ///< sent to a member that has not acknowledged them yet
-inline constexpr std::size_t kMaxRaftSnapshotBytes = 1024 * kMiB;
+inline constexpr std::size_t kMaxRaftSnapshotBytes = 2047 * kMiB;
 inline constexpr std::uint64_t kSnapshotThresholdEntries = 1024;
 inline constexpr std::uint64_t kSnapshotTrailingEntries = 8192;  ///< older than the snapshot, kept for slow followers
 inline constexpr std::size_t kSnapshotTrailingBytes = 8 * kMiB;  ///< the same in bytes

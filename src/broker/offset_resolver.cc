@@ -13,8 +13,10 @@ void resolve_time(const QueueContext& context, const metadata::PartitionInfo& pa
   const auto may_hold = [timestamp_ms](const metadata::SegmentInfo& info) {
     return info.latest_ms <= 0 || info.latest_ms >= timestamp_ms;
   };
-  for (; partition.segments[segment].sealed(); ++segment) {
+  for (;; ++segment) {
+    segment = partition.segments.skip_older(segment, timestamp_ms);
     const metadata::SegmentInfo& info = partition.segments[segment];
+    if (!info.sealed()) break;
     if (info.end == info.base || info.lost() || !may_hold(info)) continue;
     auto on_found = [context, partition, segment, timestamp_ms, end = info.end,
                      done = std::move(done)](const Result<Offset>& found) mutable {

@@ -63,9 +63,12 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
         *partition, [self = shared_from_this(), partition](const Result<std::int64_t>& of_open) {
           if (!of_open) return self->end(fail(of_open.error()));
           std::int64_t max_ms = std::max<std::int64_t>(*of_open, 0);
-          for (const metadata::SegmentInfo& segment : partition->segments) {
+          const metadata::SegmentList& segments = partition->segments;
+          const auto consider = [&](const metadata::SegmentInfo& segment) {
             if (segment.end > partition->start()) max_ms = std::max(max_ms, segment.latest_ms);
-          }
+          };
+          std::ranges::for_each(segments.local(), consider);  // first, so that few evicted ones have to be read
+          for (std::size_t i = 0; i < segments.size(); i = segments.skip_older(i + 1, max_ms)) consider(segments[i]);
           self->query_.what = OffsetQuery::What::kTime;
           self->query_.timestamp_ms = max_ms;
           // The record with that time may still be above the high watermark.

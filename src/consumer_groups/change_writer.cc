@@ -5,6 +5,7 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "base/refusal_log.h"
 #include "metadata/state/change_results.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 
@@ -30,6 +31,9 @@ GroupError group_error_of(const Status& status, const ChangeWriter::Change& chan
       return GroupError::kInvalidProducerIdMapping;
     case ErrorCode::kInvalidTransactionState:
       return GroupError::kInvalidTxnState;
+    case ErrorCode::kMetadataFull:
+      log_refusal("a commit of offsets is refused: " + status.error().message());
+      return GroupError::kPolicyViolation;
     case ErrorCode::kOverloaded:  // unfinished transactions may be the cause, and they end
       return change.adds_group() ? GroupError::kCoordinatorNotAvailable : GroupError::kInvalidCommitOffsetSize;
     default:
@@ -61,6 +65,15 @@ class Parts : public std::enable_shared_from_this<Parts> {
 };
 
 }  // namespace
+
+GroupError error_of_opening(const Result<metadata::Applied>& applied) {
+  if (!applied || applied->status) return GroupError::kCoordinatorNotAvailable;
+  const Error& error = applied->status.error();
+  if (error.code == ErrorCode::kConflict) return GroupError::kNotCoordinator;
+  if (error.code != ErrorCode::kMetadataFull) return GroupError::kCoordinatorNotAvailable;
+  log_refusal("a new group is refused: " + error.message());
+  return GroupError::kPolicyViolation;
+}
 
 GroupError GroupChanges::outcome(const metadata::View& view, const Change& change,
                                  const Result<metadata::Applied>& applied,

@@ -33,6 +33,9 @@ struct GroupChanges {
                             const metadata::ChangeResults::Result* result);
 };
 
+/// For the requests that have waited for a group that was not opened.
+GroupError error_of_opening(const Result<metadata::Applied>& applied);
+
 class ChangeWriter {
  public:
   using Done = metadata::BatchingProposer<GroupChanges>::Done;

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::uint32_t kMinLevel = 2;  // the metadata level that has the commands for consumer groups
 constexpr auto kSweepInterval = 60s;
+constexpr int kSweepSteps = 60;
 constexpr auto kIdleTime = 10min;
 constexpr auto kIdleTimeWhenFull = 1s;
 constexpr const char* kNoMemoryForMembers =
@@ -70,7 +71,7 @@ Coordinator::Coordinator(io::Loop& loop, metadata::MetadataClient& metadata, io:
       self_(self),
       owns_(std::move(owns)),
       writer_(loop, metadata),
-      sweep_(loop.after(kSweepInterval, [this] { sweep(); })) {}
+      sweep_(loop.after(kSweepInterval / kSweepSteps, [this] { sweep(); })) {}
 
 Coordinator::~Coordinator() = default;
 
@@ -160,8 +161,7 @@ void Coordinator::on_opened(const std::string& name, const Result<metadata::Appl
   // revisions would be ahead of the writer's, whose changes would then be dropped as outdated.
   if (!applied || known == nullptr || known->epoch != Epoch(applied->version)) {
     groups_.erase(found);
-    const bool lost = applied && !applied->status && applied->status.error().code == ErrorCode::kConflict;
-    const GroupError error = lost ? GroupError::kNotCoordinator : GroupError::kCoordinatorNotAvailable;
+    const GroupError error = error_of_opening(applied);
     for (Work& work : waiting) work(nullptr, error);
     return;
   }
@@ -416,20 +416,16 @@ void Coordinator::change(const std::string& group, Plan plan, Done done) {
   });
 }
 
-std::vector<GroupSummary> Coordinator::list() {
-  std::vector<GroupSummary> groups;
+void Coordinator::list(std::size_t bucket, std::vector<GroupSummary>& groups) {
   const metadata::ViewPtr view = metadata_.view();
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, known] : bucket.consumer_groups) {
-      if (!owns_(name) || metadata::coordinator_of(*view, name) != self_) continue;
-      const auto add = [&](const Membership& members) {
-        groups.push_back({name, members.protocol_type(), members.state_name(), name_of(members.type())});
-      };
-      const Group* const open = find(name);
-      open != nullptr && open->epoch != Epoch() ? add(open->members) : add(Membership(*known, loop_.now()));
-    }
+  for (const auto& [name, known] : view->bucket(bucket).consumer_groups) {
+    if (!owns_(name) || metadata::coordinator_of(*view, name) != self_) continue;
+    const auto add = [&](const Membership& members) {
+      groups.push_back({name, members.protocol_type(), members.state_name(), name_of(members.type())});
+    };
+    const Group* const open = find(name);
+    open != nullptr && open->epoch != Epoch() ? add(open->members) : add(Membership(*known, loop_.now()));
   }
-  return groups;
 }
 
 void Coordinator::inspect(const std::string& group, InspectDone done, bool confirmed) {
@@ -454,20 +450,23 @@ void Coordinator::describe(const std::string& group, std::move_only_function<voi
 // Handover between coordinators.
 
 void Coordinator::unload_idle(io::Duration unused_for) {
+  const metadata::ViewPtr view = metadata_.view();
   std::vector<std::string> idle;
   for (const auto& [name, group] : groups_) {
     const bool empty = group->members.bytes() == 0 && group->waiting.empty() && group->responses.empty();
-    if (empty && group->epoch != Epoch() && group->used + unused_for < loop_.now()) idle.push_back(name);
+    if (!empty || group->epoch == Epoch()) continue;
+    if (group->used + unused_for < loop_.now() || !metadata::find_consumer_group(*view, name)) idle.push_back(name);
   }
   for (const std::string& name : idle) unload(name);
 }
 
 void Coordinator::sweep() {
-  sweep_ = loop_.after(kSweepInterval, [this] { sweep(); });
-  unload_idle(kIdleTime);
+  sweep_ = loop_.after(kSweepInterval / kSweepSteps, [this] { sweep(); });
+  const std::size_t step = sweep_steps_++ % kSweepSteps;
+  if (step + 1 == kSweepSteps) unload_idle(kIdleTime);
   const metadata::ViewPtr view = metadata_.view();
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, group] : bucket.consumer_groups) {
+  for (std::size_t bucket = step; bucket < metadata::View::kBuckets; bucket += kSweepSteps) {
+    for (const auto& [name, group] : view->bucket(bucket).consumer_groups) {
       const bool forgotten = group->members > 0 && owns_(name) && !groups_.contains(name);
       if (forgotten && check_coordinator(name) == GroupError::kNone) open_and_run(name, [](Group*, GroupError) {});
     }

@@ -82,8 +82,8 @@ class Coordinator {
   /// Like read(), but with the members, which are valid during the callback. Null: an error, or no such group.
   using InspectDone = std::move_only_function<void(GroupError, const Membership*, const metadata::ViewPtr&)>;
   void inspect(const std::string& group, InspectDone done, bool confirmed = false);
-  /// The groups of this shard that this node coordinates.
-  std::vector<GroupSummary> list();
+  /// Adds the groups of this shard that this node coordinates, from one bucket of the view.
+  void list(std::size_t bucket, std::vector<GroupSummary>& groups);
   /// Only a classic group exists for this call.
   void describe(const std::string& group, std::move_only_function<void(GroupError, GroupDescription)> done);
 
@@ -120,7 +120,7 @@ class Coordinator {
   void on_timer(const std::string& name);
   /// This node no longer coordinates the group: waiting requests get kNotCoordinator.
   void unload(const std::string& name);
-  /// Unloads the groups without members that have not been used for this long.
+  /// Unloads the groups without members that have not been used for this long, or were deleted.
   void unload_idle(io::Duration unused_for);
   /// Unloads idle groups, and opens those that have members in the metadata but are not open here.
   void sweep();
@@ -136,6 +136,7 @@ class Coordinator {
   io::TimePoint next_unloading_{};  // while groups_ is full
   bool stopping_ = false;
   ChangeWriter writer_;
+  std::size_t sweep_steps_ = 0;
   io::Timer sweep_;
   io::CallbackGuard guard_;
 };

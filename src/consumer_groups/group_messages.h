@@ -28,6 +28,7 @@ enum class GroupError : std::int16_t {
   kInvalidCommitOffsetSize = 28,
   kUnsupportedVersion = 35,
   kInvalidRequest = 42,
+  kPolicyViolation = 44,  ///< the metadata has reached its budget
   kInvalidProducerEpoch = 47,
   kInvalidTxnState = 48,
   kInvalidProducerIdMapping = 49,

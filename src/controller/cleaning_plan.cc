@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <tuple>
+#include <utility>
 
 #include "base/limits.h"
 #include "metadata/state/partitions/compaction.h"
@@ -17,13 +18,6 @@ namespace {
 constexpr int kMaxBoundaries = 64;
 /// The pause after a failed pass doubles so often, from a second to about 17 minutes.
 constexpr std::uint32_t kMaxPauseDoublings = 10;
-
-struct DuePass {
-  const metadata::PartitionInfo* partition;
-  Offset dirty_end;
-  Offset tombstones_before = {};
-  double urgency = 0;  // the dirty ratio; above 1 when a time limit has passed
-};
 
 bool pauses_after_failure(const metadata::Cleaning& cleaning, const PassedTime& time) {
   return cleaning.failures > 0 &&
@@ -65,18 +59,25 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
   return overdue || ratio > configs.min_dirty_ratio ? std::optional(due) : std::nullopt;
 }
 
+/// A full disk is no obstacle: it has space that is kept for compaction (storage/volume.h).
+bool may_clean(const metadata::NodeInfo& node) {
+  return node.serves() ||
+         (node.state == metadata::NodeState::kUp && node.degradation == metadata::Degradation::kDiskFull);
+}
+
 /// The node that holds the most of the input; among equals one with few passes, and not the partition's leader, whose
 /// writers would wait. After each failure the next best one tries.
 std::optional<NodeId> choose_cleaner(const metadata::View& view, const DuePass& due,
                                      std::map<NodeId, std::size_t>& assigned) {
   std::vector<std::tuple<bool, std::uint64_t, std::size_t, bool, NodeId>> ranked;
   for (const auto& [id, node] : view.nodes()) {
-    if (!node.serves()) continue;
+    if (!may_clean(node)) continue;
     std::uint64_t remote_bytes = 0;
-    for (const metadata::SegmentInfo& segment : due.partition->segments) {
+    for (const metadata::SegmentInfo& segment : due.partition->segments.local()) {
       if (segment.base < due.dirty_end && !segment.has_replica(id)) remote_bytes += segment.bytes;
     }
-    ranked.emplace_back(node.draining, remote_bytes, assigned[id], id == due.partition->last().leader, id);
+    ranked.emplace_back(node.draining || !node.serves(), remote_bytes, assigned[id], id == due.partition->last().leader,
+                        id);
   }
   if (ranked.empty()) return std::nullopt;
   std::ranges::sort(ranked);
@@ -140,31 +141,27 @@ metadata::Command begin_pass(const DuePass& due, NodeId cleaner, const PassedTim
 
 }  // namespace
 
-std::vector<metadata::Command> plan_cleaning(const metadata::View& view, const PassedTime& time) {
-  std::vector<metadata::Command> commands;
-  if (view.level() < metadata::kCompactionLevel) return commands;
-  std::map<NodeId, std::size_t> assigned;
-  std::vector<DuePass> due;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      if (!partition->topic->options.compacted) continue;
-      const std::optional<metadata::CleaningPass>& pass = partition->cleaning->pass;
-      if (!pass) {
-        if (const auto found = due_pass(view, *partition, time)) due.push_back(*found);
-      } else if (const metadata::NodeInfo* node = view.find_node(pass->cleaner); node != nullptr && node->serves()) {
-        ++assigned[pass->cleaner];
-      } else {
-        metadata::EndCleaning& end = *commands.emplace_back().mutable_end_cleaning();
-        end.set_topic_id(partition->id.value());
-        end.set_began(pass->began);
-      }
-    }
+void CleaningPlanner::add(const metadata::PartitionInfo& partition) {
+  if (view_.level() < metadata::kCompactionLevel || !partition.topic->options.compacted) return;
+  const std::optional<metadata::CleaningPass>& pass = partition.cleaning->pass;
+  if (!pass) {
+    if (const auto found = due_pass(view_, partition, time_)) due_.push_back(*found);
+  } else if (const metadata::NodeInfo* node = view_.find_node(pass->cleaner); node != nullptr && may_clean(*node)) {
+    ++assigned_[pass->cleaner];
+  } else {
+    metadata::EndCleaning& end = *commands_.emplace_back().mutable_end_cleaning();
+    end.set_topic_id(partition.id.value());
+    end.set_began(pass->began);
   }
-  std::ranges::sort(due, std::greater(), &DuePass::urgency);
-  for (const DuePass& each : due) {
-    if (const auto cleaner = choose_cleaner(view, each, assigned)) commands.push_back(begin_pass(each, *cleaner, time));
+}
+
+std::vector<metadata::Command> CleaningPlanner::take_commands() {
+  std::ranges::sort(due_, std::greater(), &DuePass::urgency);
+  for (const DuePass& each : due_) {
+    if (const auto cleaner = choose_cleaner(view_, each, assigned_))
+      commands_.push_back(begin_pass(each, *cleaner, time_));
   }
-  return commands;
+  return std::move(commands_);
 }
 
 }  // namespace walrus::controller

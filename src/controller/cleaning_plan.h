@@ -5,6 +5,8 @@
 // passed_time.h, so neither a wrong clock nor a wrong timestamp removes anything too early.
 #pragma once
 
+#include <cstddef>
+#include <map>
 #include <vector>
 
 #include "controller/deletion/passed_time.h"
@@ -13,8 +15,29 @@
 
 namespace walrus::controller {
 
-/// A BeginCleaning for each pass that is due, while a node has fewer than limits::kMaxAssignedPasses. An EndCleaning
-/// for each pass whose cleaner is down or degraded.
-std::vector<metadata::Command> plan_cleaning(const metadata::View& view, const PassedTime& time);
+struct DuePass {
+  const metadata::PartitionInfo* partition;
+  Offset dirty_end;
+  Offset tombstones_before = {};
+  double urgency = 0;  ///< the dirty ratio; above 1 when a time limit has passed
+};
+
+class CleaningPlanner {
+ public:
+  /// The references outlive the planner.
+  CleaningPlanner(const metadata::View& view, const PassedTime& time) : view_(view), time_(time) {}
+
+  /// Each partition of the view, once.
+  void add(const metadata::PartitionInfo& partition);
+  /// Ends the passes of nodes that cannot go on, and begins those that are due, the most urgent first.
+  std::vector<metadata::Command> take_commands();
+
+ private:
+  const metadata::View& view_;
+  const PassedTime& time_;
+  std::map<NodeId, std::size_t> assigned_;  // passes
+  std::vector<DuePass> due_;
+  std::vector<metadata::Command> commands_;
+};
 
 }  // namespace walrus::controller

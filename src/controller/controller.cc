@@ -3,7 +3,6 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <iterator>
 #include <ranges>
 #include <string>
 #include <utility>
@@ -14,13 +13,13 @@
 #include "base/log.h"
 #include "controller/cleaning_plan.h"
 #include "controller/deletion/eviction.h"
-#include "controller/deletion/expired_groups.h"
 #include "controller/deletion/expired_transactions.h"
+#include "controller/deletion/expiry.h"
 #include "controller/deletion/retention.h"
 #include "controller/planner.h"
-#include "controller/repair/held_bytes.h"
 #include "controller/repair/repair_plan.h"
 #include "io/message.h"
+#include "metadata/scan.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/backup/backup_claims.h"
 #include "peer.pb.h"
@@ -80,6 +79,7 @@ void Controller::announce_stop() {
 
 void Controller::stop() {
   timer_.cancel();
+  for (io::RunningFlow* flow : {&retention_, &expiry_, &eviction_}) flow->cancel();
   time_.save();
 }
 
@@ -115,7 +115,9 @@ void Controller::tick() {
   liveness_.heard(self_, now, degradation);
   send_heartbeats(*view, leader, degradation);
   if (leads) plan();
-  if (excess_bytes_) evict(*view);
+  if (!leads) expiry_.cancel();
+  const bool may_evict = excess_bytes_ && proposals_in_flight_ == 0 && metadata::bucket_is_usable(*view);
+  if (may_evict && now >= next_eviction_ && !eviction_.in_flight()) eviction_.start(evict(view));
   follow_own_degradation(*view);
 }
 
@@ -163,9 +165,10 @@ void Controller::plan() {
     propose(std::move(command));
   }
   begin_failovers(view);
-  plan_drops(*view);
-  retain(*view);
-  expire(*view);
+  plan_drops(view);
+  if (loop_.now() >= next_retention_ && !retention_.in_flight()) retention_.start(retain(view));
+  abort_timed_out(*view);
+  if (!expiry_.in_flight()) expiry_.start(expire_abandoned(loop_, metadata_, time_.passed(), retention_times_));
   log_losses(*view);
 }
 
@@ -187,66 +190,66 @@ void Controller::begin_failovers(const metadata::ViewPtr& view) {
   }
 }
 
-void Controller::plan_drops(const metadata::View& view) {
-  if (departed_.observe(view, loop_.now())) walk_.wake();
-  std::optional<HeldBytes> held;
+void Controller::plan_drops(const metadata::ViewPtr& view) {
+  if (departed_.observe(*view, loop_.now())) walk_.wake();
+  if (held_ && (loop_.now() >= held_->until || &held_->view->nodes() != &view->nodes())) held_.reset();
   const auto visit = [&](const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment) {
-    std::optional<NodeId> surplus = plan_repair(view, *partition, segment, departed_).surplus;
+    std::optional<NodeId> surplus = plan_repair(*view, *partition, segment, departed_).surplus;
     if (!surplus || proposals_in_flight_ >= kDropsPerTick) return surplus.has_value();
     if (!departed_.has_departed(*surplus)) {
-      if (!held) held.emplace(view);
-      surplus = held->relieve_fullest(segment).value_or(*surplus);
+      if (!held_) held_.emplace(view, HeldBytes(*view), loop_.now() + view->scan_interval());
+      surplus = held_->bytes.relieve_fullest(segment).value_or(*surplus);
     }
     log::debug("topic {} segment {}: node {} is a surplus holder and is dropped", partition->name, segment.id,
                *surplus);
-    propose(drop_holder(view, *partition, segment, *surplus));
+    propose(drop_holder(*view, *partition, segment, *surplus));
     return true;
   };
-  walk_.step(view, limits::kRepairSegmentsPerTick, visit);
+  walk_.step(*view, limits::kRepairSegmentsPerTick, visit);
 }
 
-void Controller::retain(const metadata::View& view) {
-  if (loop_.now() < next_retention_) return;
-  next_retention_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view.scan_interval());
-  for (metadata::Command& command :
-       plan_trims(view, time_.passed(), std::max(kTrimsAtATime, view.partition_count() / 40))) {
-    log::debug("topic {}: trimming the records before {}",
-               view.find_partition(PartitionId(command.trim_topic().topic_id()))->name, command.trim_topic().before());
-    propose(std::move(command));
-  }
-  if (!cleaning_paused_) {
-    for (metadata::Command& command : plan_cleaning(view, time_.passed())) propose(std::move(command));
-  }
-  log_future_records(view);
-}
-
-void Controller::expire(const metadata::View& view) {
-  if (loop_.now() < next_expiry_) return;
-  next_expiry_ = loop_.now() + kRetentionInterval;
-  for (metadata::Command& command : plan_expired_groups(view, time_.passed(), kTrimsAtATime)) {
-    log::info("consumer group {}: unused for 7 days, its offsets are deleted",
-              command.commit_offsets().changes(0).group());
-    propose(std::move(command));
-  }
-  if (auto command = plan_expired_transactions(view, time_.passed())) {
-    for (const auto& change : command->change_transactions().changes()) {
-      if (change.has_abort()) {
-        code_probe<"a transaction times out">();
-        log::info("transactional id {}: its transaction has timed out", change.producer().transactional_id());
-      }
+io::Flow<> Controller::retain(metadata::ViewPtr view) {
+  next_retention_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view->scan_interval());
+  std::size_t trims_left = std::max(kTrimsAtATime, view->partition_count() / 40);
+  const std::int64_t now_ms = loop_.wall_ms();
+  CleaningPlanner cleaning(*view, time_.passed());
+  co_await metadata::scan_partitions(loop_, view, [&](const metadata::PartitionInfo& partition) {
+    if (auto trim = trims_left > 0 ? plan_trim(*view, partition, time_.passed()) : std::nullopt) {
+      log::debug("topic {}: trimming the records before {}", partition.name, trim->trim_topic().before());
+      --trims_left;
+      // Its retention may have been raised during the scan.
+      const metadata::PartitionPtr now = metadata_.view()->find_partition(partition.id);
+      if (now && now->topic == partition.topic) propose(*std::move(trim));
     }
-    propose(*std::move(command));
+    if (!cleaning_paused_) cleaning.add(partition);
+    log_future_records(partition, now_ms);
+  });
+  for (metadata::Command& command : cleaning.take_commands()) propose(std::move(command));
+}
+
+void Controller::abort_timed_out(const metadata::View& view) {
+  if (loop_.now() < next_timeouts_) return;
+  next_timeouts_ = loop_.now() + kRetentionInterval;
+  for (metadata::Command& command : plan_timeouts(view, time_.passed())) {
+    for (const auto& change : command.change_transactions().changes()) {
+      code_probe<"a transaction times out">();
+      log::info("transactional id {}: its transaction has timed out", change.producer().transactional_id());
+    }
+    propose(std::move(command));
   }
 }
 
-void Controller::evict(const metadata::View& view) {
-  if (loop_.now() < next_eviction_ || proposals_in_flight_ > 0 || !metadata::bucket_is_usable(view)) return;
-  next_eviction_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view.scan_interval());
-  std::vector<metadata::Command> commands;
-  if (leading_) commands = plan_evictions(view, time_.passed());
-  if (const std::uint64_t excess = excess_bytes_(); excess > 0) {
-    std::ranges::move(plan_evictions_from(self_, excess, view, time_.passed()), std::back_inserter(commands));
+io::Flow<> Controller::evict(metadata::ViewPtr view) {
+  next_eviction_ = loop_.now() + std::max<io::Duration>(kRetentionInterval, view->scan_interval());
+  const EvictionPlanner::Goals goals{.local_retention = leading_, .node = self_, .excess_bytes = excess_bytes_()};
+  EvictionPlanner planner(*view, time_.passed(), goals);
+  if (goals.local_retention || goals.excess_bytes > 0) {
+    co_await metadata::scan_partitions(loop_, view, [&](const metadata::PartitionInfo& each) { planner.add(each); });
   }
+  propose_evictions(*metadata_.view(), planner.commands());
+}
+
+void Controller::propose_evictions(const metadata::View& view, std::vector<metadata::Command> commands) {
   // Disks that were rolled back list uploads which may be gone, so only a claim from now on counts. The view may still
   // be replaying the log, so "now" is the index of a proposal.
   const metadata::BackupState& backup = view.backup().state;
@@ -264,10 +267,9 @@ void Controller::evict(const metadata::View& view) {
   }
 }
 
-void Controller::log_future_records(const metadata::View& view) {
-  if (loop_.now() < next_future_log_) return;
-  const auto found = find_future(view, loop_.wall_ms());
-  if (!found) return;
+void Controller::log_future_records(const metadata::PartitionInfo& partition, std::int64_t now_ms) {
+  const auto found = find_future(partition, now_ms);
+  if (!found || loop_.now() < next_future_log_) return;
   log::warn(
       "topic {} segment {} has records with times {} s ahead of this node's clock. Either this clock is wrong, or "
       "that of the node that accepted the records was. Retention goes by the time since the segment was sealed",

@@ -6,7 +6,8 @@
 // node table and proposes changes: a node that was silent for limits::kSuspectAfter is marked down (it gets no new
 // segments), one that sends heartbeats again is marked up. A node that does not know the metadata yet counts as silent.
 // Once a second the Raft leader trims the records that retention (retention.h) does not keep, by its own count of
-// passed time. It drops surplus holders of sealed segments; the missing replicas are made by repair.h, on every node.
+// passed time, and deletes abandoned groups and ids (expiry.h). It drops surplus holders of sealed segments; the
+// missing replicas are made by repair.h, on every node.
 //
 // Failure: a heartbeat or proposal that is lost is sent again with the next tick. Node loop only.
 #pragma once
@@ -16,16 +17,20 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "controller/deletion/time_keeper.h"
 #include "controller/departed_nodes.h"
 #include "controller/health_check.h"
 #include "controller/liveness.h"
+#include "controller/repair/held_bytes.h"
 #include "controller/repair/segment_walk.h"
 #include "io/callback_guard.h"
+#include "io/flow.h"
 #include "io/transport.h"
 #include "metadata/metadata_client.h"
+#include "metadata/retention_times.h"
 
 namespace walrus::controller {
 
@@ -50,6 +55,8 @@ class Controller {
   }
   /// Before start(), on a node with a bucket: how many bytes should leave its disk (eviction.h).
   void watch_excess(std::function<std::uint64_t()> excess_bytes) { excess_bytes_ = std::move(excess_bytes); }
+  /// Before start().
+  void set_retention_times(metadata::RetentionTimes times) { retention_times_ = times; }
   void start();
   /// While paused it begins no pass of compaction (cleaning_plan.h).
   void pause_cleaning(bool paused) { cleaning_paused_ = paused; }
@@ -66,12 +73,13 @@ class Controller {
   void send_heartbeats(const metadata::View& view, std::optional<NodeId> leader, metadata::Degradation degradation);
   void plan();
   void begin_failovers(const metadata::ViewPtr& view);
-  void plan_drops(const metadata::View& view);
-  void retain(const metadata::View& view);
-  void expire(const metadata::View& view);
-  void evict(const metadata::View& view);
+  void plan_drops(const metadata::ViewPtr& view);
+  io::Flow<> retain(metadata::ViewPtr view);
+  void abort_timed_out(const metadata::View& view);
+  io::Flow<> evict(metadata::ViewPtr view);
+  void propose_evictions(const metadata::View& view, std::vector<metadata::Command> commands);
   void log_losses(const metadata::View& view);
-  void log_future_records(const metadata::View& view);
+  void log_future_records(const metadata::PartitionInfo& partition, std::int64_t now_ms);
   void propose(metadata::Command command);
 
   io::Loop& loop_;
@@ -83,6 +91,12 @@ class Controller {
   Liveness liveness_;
   DepartedNodes departed_;
   SegmentWalk walk_;
+  struct Held {
+    metadata::ViewPtr view;
+    HeldBytes bytes;  // less what was dropped since
+    io::TimePoint until;
+  };
+  std::optional<Held> held_;
   std::uint64_t logged_losses_ = 0;
   bool leading_ = false;
   bool cleaning_paused_ = false;
@@ -95,7 +109,8 @@ class Controller {
   io::TimePoint heard_at_{};  // the last heartbeat of any other node
   metadata::Degradation logged_degradation_{};
   io::TimePoint next_retention_{};
-  io::TimePoint next_expiry_{};
+  io::TimePoint next_timeouts_{};
+  metadata::RetentionTimes retention_times_;
   std::function<std::uint64_t()> excess_bytes_;
   io::TimePoint next_eviction_{};
   std::optional<metadata::Version> eviction_due_since_;  // while it waits for a claim
@@ -104,6 +119,9 @@ class Controller {
   std::map<PartitionId, io::TimePoint> failovers_;             // in flight, and when each stops counting as such
   std::size_t proposals_in_flight_ = 0;
   io::Timer timer_;
+  io::RunningFlow retention_;
+  io::RunningFlow expiry_;
+  io::RunningFlow eviction_;
   io::CallbackGuard guard_;
 };
 

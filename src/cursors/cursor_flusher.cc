@@ -84,14 +84,12 @@ void CursorFlusher::on_applied(const Batch& batch, const Result<metadata::Applie
   bool urgent = false;
   for (const std::shared_ptr<Group>& group : batch) {
     const metadata::PartitionPtr partition = view->find_partition(group->context().partition);
-    const auto groups = partition ? view->groups(*partition) : nullptr;
-    const auto known = groups ? groups->find(group->name()) : metadata::Groups::const_iterator();
-    const bool found = groups && known != groups->end();
+    const metadata::GroupInfo* const known = partition ? view->groups(*partition)->find(group->name()) : nullptr;
     // One position of a batch may be refused and another one accepted. If this node still owns the group, its revision
     // in the view tells; if not, that revision may be the new owner's.
     const bool executed = none_refused || (partition && partition->last().epoch == group->context().epoch);
     GroupRecord& record = group->record();
-    record.on_written(outcome, executed, found ? &known->second : nullptr);
+    record.on_written(outcome, executed, known);
     if (!record.changed() || record.ended()) continue;
     if (!std::exchange(group->queued, true)) queue_.push_back(group);
     urgent = urgent || !record.only_moved();

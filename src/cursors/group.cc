@@ -3,6 +3,7 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <list>
 #include <utility>
 
@@ -59,6 +60,7 @@ Status Group::usable() const {
 }
 
 void Group::execute(const GroupCall& call, GroupDone done) {
+  used_at_ = context_->loop.turn_time();
   if (call.verb == Verb::kForget) return forget(std::move(done));
   if (Status status = usable(); !status) return done(fail(status.error()));
   if (!work_ && (call.verb == Verb::kRead || call.verb == Verb::kCommit)) reads_ = true;
@@ -76,6 +78,7 @@ void Group::execute(const GroupCall& call, GroupDone done) {
       return end_work_queue(std::move(done));
     case Verb::kLease:
       if (reads_) return done(refuse_lease());
+      renew_share_queue();
       return as_work_queue().lease(call, std::move(done));
     case Verb::kAck:
       if (!work_) return done(fail(ErrorCode::kRefused, "the group is no work queue"));
@@ -97,6 +100,14 @@ void Group::execute(const GroupCall& call, GroupDone done) {
     case Verb::kList:
       return;
   }
+}
+
+/// Workers of other protocols are no members of the share group. A change keeps it from expiring while they wait for
+/// records.
+void Group::renew_share_queue() {
+  if (!record_.stored().of_share_group() || used_at_ < next_renewal_) return;
+  next_renewal_ = used_at_ + std::chrono::minutes(10);
+  on_moved();
 }
 
 void Group::execute_for_share_group(const GroupCall& call, GroupDone done) {

@@ -49,6 +49,9 @@ class Group : public std::enable_shared_from_this<Group> {
   /// Records that workers have now; 0 unless it is a work queue.
   std::size_t on_lease() const;
   GroupCursor& cursor() { return *cursor_; }
+  io::TimePoint used_at() const { return used_at_; }
+  /// Raft has all that there is to know of it, and no call waits.
+  bool is_at_rest() const { return !record_.unwritten() && !queued && on_lease() == 0 && parked_.empty(); }
 
   /// Executes any verb but LIST. The first QUEUE or LEASE makes the group a work queue, until QUEUE off: meanwhile READ
   /// and COMMIT are refused, before that ACK, NACK and EXTEND are.
@@ -101,6 +104,7 @@ class Group : public std::enable_shared_from_this<Group> {
   bool has_more() const;
   WorkGroup& as_work_queue();
   void end_work_queue(GroupDone done);
+  void renew_share_queue();
   void execute_for_share_group(const GroupCall& call, GroupDone done);
   void serve(PendingRead read);
   void read_records(PendingRead read);
@@ -116,6 +120,8 @@ class Group : public std::enable_shared_from_this<Group> {
   std::unique_ptr<WorkGroup> work_;         // null: not a work queue
   std::unique_ptr<WorkGroup> former_work_;  // after QUEUE off: its reads may still be in flight
   ParkedReads parked_;
+  io::TimePoint used_at_;
+  io::TimePoint next_renewal_;
   bool reads_;           // as in metadata::GroupInfo
   bool waking_ = false;  // wake() is posted
   bool frozen_ = false;

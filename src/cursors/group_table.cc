@@ -3,18 +3,18 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "cursors/kafka_groups.h"
+#include "metadata/state/budget.h"
+#include "metadata/state/cursors/cursor_table.h"
 
 namespace walrus::cursors {
 
 namespace {
 
-metadata::GroupInfo stored_in(const metadata::Groups& groups, std::string_view name) {
-  const auto found = groups.find(name);
-  return found == groups.end() ? metadata::GroupInfo{} : found->second;
-}
+constexpr auto kIdleShareQueueTime = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -22,7 +22,7 @@ GroupTable::GroupTable(GroupContext context, metadata::MetadataClient& metadata)
     : context_(completed(std::move(context))), metadata_(metadata) {
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(context_->partition);
   const std::string name(metadata::kSharedGroup);
-  shared_ = open(name, partition ? stored_in(*metadata_.view()->groups(*partition), name) : metadata::GroupInfo{});
+  shared_ = open(name, partition ? metadata_.view()->groups(*partition)->get(name) : metadata::GroupInfo{});
 }
 
 std::shared_ptr<const GroupContext> GroupTable::completed(GroupContext context) {
@@ -54,7 +54,8 @@ bool GroupTable::exists(const std::string& name) const {
   return partition && metadata_.view()->groups(*partition)->contains(name);
 }
 
-Result<std::shared_ptr<Group>> GroupTable::find_or_open(const std::string& name, Offset start) {
+Result<std::shared_ptr<Group>> GroupTable::find_or_open(const GroupCall& call) {
+  const std::string& name = call.group;
   if (const auto known = groups_.find(name); known != groups_.end() && !known->second->record().deleted()) {
     return known->second;
   }
@@ -62,23 +63,27 @@ Result<std::shared_ptr<Group>> GroupTable::find_or_open(const std::string& name,
   if (!partition) return fail(ErrorCode::kTopicNotFound);
   const std::shared_ptr<const metadata::Groups> stored = metadata_.view()->groups(*partition);
   const bool is_new = !stored->contains(name);
-  if (is_new && groups_.size() > limits::kMaxGroups) {
-    std::erase_if(groups_, [](const auto& known) { return known.second->record().deleted(); });
-  }
-  if (is_new && count(*stored) > limits::kMaxGroups) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has at most {} groups", limits::kMaxGroups));
-  }
-  metadata::GroupInfo known = stored_in(*stored, name);
+  const bool is_shared = call.verb == GroupCall::Verb::kShare;
+  if (is_new) WALRUS_TRY(admit(name, is_shared, *stored));
+  metadata::GroupInfo known = stored->get(name);
   // A group of this name may have been deleted, with proposals that are still on their way to Raft: the new one
   // outranks them.
-  if (is_new) known = {.offset = start, .generation = metadata_.view()->version()};
+  if (is_new) known = {.offset = is_shared ? call.offset : Offset(), .generation = metadata_.view()->version()};
   return open(name, known);
 }
 
-std::size_t GroupTable::count(const metadata::Groups& stored) const {
+Status GroupTable::admit(const std::string& name, bool is_shared, const metadata::Groups& stored) {
+  const metadata::ViewPtr view = metadata_.view();
+  WALRUS_TRY(metadata::check_budget(*view, metadata::cost_of(name, metadata::GroupInfo()).bytes));
+  if (is_shared && view->level() >= metadata::kBudgetLevel) return {};
+  if (groups_.size() > limits::kMaxGroups) {
+    std::erase_if(groups_, [](const auto& known) { return known.second->record().deleted(); });
+  }
   const auto only_here = std::ranges::count_if(
       groups_, [&](const auto& group) { return !group.second->record().deleted() && !stored.contains(group.first); });
-  return stored.size() + static_cast<std::size_t>(only_here);
+  if (metadata::count_limited_groups(*view, stored) + static_cast<std::size_t>(only_here) <= limits::kMaxGroups)
+    return {};
+  return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has at most {} groups", limits::kMaxGroups));
 }
 
 void GroupTable::execute(const GroupCall& call, GroupDone done) {
@@ -102,7 +107,7 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
   if (const Offset end = context_->records.high_watermark(); call.verb == Verb::kShare && call.offset > end) {
     return done(fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", end)));
   }
-  const auto group = find_or_open(call.group, call.verb == Verb::kShare ? call.offset : Offset());
+  const auto group = find_or_open(call);
   if (!group) return done(fail(group.error()));
   if (call.verb != Verb::kSeek) return (*group)->execute(call, std::move(done));
   // A group is told of a trim once, so it must not move back into deleted records later.
@@ -173,6 +178,22 @@ void GroupTable::on_trim(Offset start) {
 
 void GroupTable::drop_idle() {
   for (auto& [name, group] : groups_) group->cursor().drop_idle();
+  if (groups_.size() == 1 || frozen_) return;
+  const metadata::ViewPtr view = metadata_.view();
+  const metadata::PartitionPtr partition = view->find_partition(context_->partition);
+  if (!partition) return;
+  const io::TimePoint used_before = context_->loop.now() - kIdleShareQueueTime;
+  std::erase_if(groups_, [&](const auto& entry) {
+    Group& group = *entry.second;
+    const metadata::GroupInfo& stored = group.record().stored();
+    if (!stored.of_share_group() || !group.is_at_rest()) return false;
+    // Failed records may wait for a redelivery, or for their dead-letter topic.
+    const bool unused = group.used_at() <= used_before && stored.queue->failures.empty();
+    if (!unused && view->groups(*partition)->contains(entry.first)) return false;
+    group.freeze();
+    group.end();
+    return true;
+  });
 }
 
 void GroupTable::freeze() {

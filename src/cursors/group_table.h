@@ -20,7 +20,8 @@ class GroupTable {
   GroupTable(const GroupTable&) = delete;
   GroupTable& operator=(const GroupTable&) = delete;
 
-  /// Executes a call; see Group. kInvalidArgument when the partition would have more than limits::kMaxGroups.
+  /// Executes a call; see Group. kInvalidArgument when the partition would have more than limits::kMaxGroups,
+  /// kMetadataFull for a new group at the budget.
   void execute(const GroupCall& call, GroupDone done);
   /// The group of GET.
   Group& shared() const { return *shared_; }
@@ -31,7 +32,8 @@ class GroupTable {
   void wake();
   /// Records before `start` were deleted.
   void on_trim(Offset start);
-  /// To be called from time to time; see GroupCursor.
+  /// To be called from time to time; see GroupCursor. It also unloads the queues of share groups that are unused or
+  /// have expired, since nothing limits their number.
   void drop_idle();
   /// For a roll or a clean stop: freezes the groups, and has their leases handed over.
   void freeze();
@@ -44,11 +46,11 @@ class GroupTable {
  private:
   std::shared_ptr<const GroupContext> completed(GroupContext context);
   bool exists(const std::string& name) const;
-  /// A new group starts at `start`, or at the first record.
-  Result<std::shared_ptr<Group>> find_or_open(const std::string& name, Offset start);
+  /// A new group starts where its share group says, or at the first record.
+  Result<std::shared_ptr<Group>> find_or_open(const GroupCall& call);
   std::shared_ptr<Group> open(const std::string& name, const metadata::GroupInfo& stored);
-  /// The groups that Raft knows, and those that exist only here so far.
-  std::size_t count(const metadata::Groups& stored) const;
+  /// Whether there is room for a new group. Those that exist only here so far count, too.
+  Status admit(const std::string& name, bool is_shared, const metadata::Groups& stored);
   GroupList list() const;
   void arm(io::TimePoint first);
   void expire();

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <string>
 #include <utility>
 
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -10,18 +11,19 @@
 namespace walrus::cursors {
 
 void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows) {
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, group] : bucket.consumer_groups) {
-      const metadata::ConsumerPosition* position = group->positions.find(partition);
-      if (position == nullptr || !position->has_offset()) continue;
-      rows.push_back({.name = name,
-                      .offset = position->offset,
-                      .committed = position->offset,
-                      .end = end,
-                      .of_kafka = true,
-                      .type = group->type != metadata::GroupType::kClassic ? name_of(group->type) : "",
-                      .members = group->members});
-    }
+  const metadata::PartitionPtr found = view.find_partition(partition);
+  if (!found) return;
+  for (const std::string& name : metadata::groups_in_topic(view, found->topic->id)) {
+    const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
+    const metadata::ConsumerPosition* position = group->positions.find(partition);
+    if (position == nullptr || !position->has_offset()) continue;
+    rows.push_back({.name = name,
+                    .offset = position->offset,
+                    .committed = position->offset,
+                    .end = end,
+                    .of_kafka = true,
+                    .type = group->type != metadata::GroupType::kClassic ? name_of(group->type) : "",
+                    .members = group->members});
   }
 }
 

@@ -50,7 +50,7 @@ int status_of(ErrorCode code) {
     return 503;
   }
   if (is(kOutcomeUnknown)) return 504;
-  return is(kDiskFull) ? 507 : 500;
+  return is(kDiskFull, kMetadataFull) ? 507 : 500;
 }
 
 Json problem_json(const Error& error, int status) {

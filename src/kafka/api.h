@@ -28,6 +28,7 @@
 #include "kafka/share_session.h"
 #include "kafka/share_session_index.h"
 #include "metadata/metadata_client.h"
+#include "metadata/retention_times.h"
 #include "metadata/state/transactions/transactions.h"
 #include "net/client/connection_info.h"
 
@@ -63,6 +64,7 @@ struct Options {
   std::string rack = {};
   std::string directory = {};  ///< the node's data directory
   std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
+  metadata::RetentionTimes retention_times = {};
 };
 
 /// The progress of the Raft group's members, as its leader sees it.

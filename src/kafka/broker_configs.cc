@@ -35,8 +35,9 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   setting("num.partitions", kInt, own.topic_defaults.partitions, "The partitions of a new topic.");
   setting("transaction.max.timeout.ms", kInt, own.max_transaction_timeout_ms,
           "The longest timeout that a transactional producer may ask for.");
-  constant("transactional.id.expiration.ms", kInt, in_ms(limits::kTransactionalIdLife),
-           "How long an unused transactional id is kept.");
+  setting("transactional.id.expiration.ms", kInt, in_ms(own.retention_times.transactional_ids),
+          "How long an unused transactional id is kept.");
+  configs.back().is_default = own.retention_times.transactional_ids == limits::kTransactionalIdLife;
   setting("log.dirs", kList, own.directory, "The data directory of this node.");
   constant("delete.topic.enable", kBoolean, true, "Whether topics can be deleted.");
   constant("log.cleaner.enable", kBoolean, true, "Whether topics can be compacted.");
@@ -53,8 +54,10 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   constant("group.max.size", kInt, consumer_groups::kMaxMembers, "The most members of a group.");
   constant("offset.metadata.max.bytes", kInt, metadata::kMaxPositionMetadataBytes,
            "The most bytes of metadata with a committed offset.");
-  constant("offsets.retention.minutes", kInt, std::chrono::minutes(limits::kConsumerPositionLife).count(),
-           "How long the offsets of an unused group are kept.");
+  setting("offsets.retention.minutes", kInt,
+          std::chrono::ceil<std::chrono::minutes>(own.retention_times.offsets).count(),
+          "How long the offsets of an unused group are kept.");
+  configs.back().is_default = own.retention_times.offsets == limits::kOffsetsRetention;
   for (admin::TopicConfig& config :
        admin::all_configs(*context.metadata.view(), {}, own.topic_defaults.replicas, own.topic_defaults)) {
     if (config.help.broker_name.empty()) continue;

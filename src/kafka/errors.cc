@@ -47,6 +47,7 @@ KafkaError write_error(ErrorCode code) {
       return KafkaError::kCorruptMessage;
     case ErrorCode::kRefused:
     case ErrorCode::kTokenFenced:
+    case ErrorCode::kMetadataFull:
       return KafkaError::kPolicyViolation;
 
     case ErrorCode::kProducerFenced:

@@ -35,8 +35,7 @@ MetadataResponse::Partition compute_partition_state(const metadata::View& view,
   if (live_replicas < wanted && in_sync.size() >= wanted) {
     // Older segments are under-replicated. Prefer to keep the followers that have all segments in the ISR.
     (void)std::partition(in_sync.begin() + 1, in_sync.end(), [&](NodeId node) {
-      return std::all_of(partition.segments.begin(), partition.segments.end(),
-                         [&](const auto& each) { return each.has_replica(node); });
+      return std::ranges::all_of(partition.segments.local(), [&](const auto& each) { return each.has_replica(node); });
     });
     in_sync.resize(std::min(std::max<std::size_t>(live_replicas, 1), wanted - 1));
   }

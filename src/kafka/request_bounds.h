@@ -185,13 +185,13 @@ class RequestBounds {
   Status apply(DescribeProducersRequest& request) const { return bound_partitions(request.topics); }
 
   Status apply(DescribeTransactionsRequest& request) const {
-    WALRUS_TRY(check_count(request.transactional_ids.size(), limits::kMaxTransactionalIds, "transactional ids"));
+    WALRUS_TRY(check_count(request.transactional_ids.size(), kMaxNamedTransactions, "transactional ids"));
     drop_repeats(request.transactional_ids);
     return {};
   }
 
   Status apply(ListTransactionsRequest& request) const {
-    return check_count(request.states.size() + request.producer_ids.size(), limits::kMaxTransactionalIds, "filters");
+    return check_count(request.states.size() + request.producer_ids.size(), kMaxNamedTransactions, "filters");
   }
 
   // These have no lists, or only cheap ones.
@@ -210,6 +210,8 @@ class RequestBounds {
   Status apply(DescribeAclsRequest&) const { return {}; }
 
  private:
+  static constexpr std::size_t kMaxNamedTransactions = 65'536;
+
   static Status check_count(std::size_t count, std::size_t max_count, const char* what) {
     if (count <= max_count) return {};
     return fail(ErrorCode::kTooLarge, fmt::format("more than {} {} in one request", max_count, what));

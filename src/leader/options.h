@@ -33,6 +33,8 @@ struct LeaderOptions {
   io::Duration monitor_interval = limits::kMonitorInterval;
   /// How long idle partitions keep a replica on a node that was stopped.
   io::Duration restart_grace = limits::kRepairGrace;
+  /// How long a partition remembers an idempotent Kafka producer after its last batch.
+  io::Duration producer_life = limits::kKafkaProducerLife;
   /// Set when the disk of this node lags behind those of its followers. The node's shards share it; may be null.
   std::shared_ptr<std::atomic<bool>> disk_lags = {};
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null

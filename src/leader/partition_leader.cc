@@ -179,9 +179,7 @@ Status PartitionLeader::may_read(std::string_view group) const {
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::PartitionPtr partition = view->find_partition(partition_);
   if (!partition) return fail(ErrorCode::kNotLeader);
-  const auto groups = view->groups(*partition);
-  const auto found = groups->find(group);
-  if (found == groups->end() || !metadata::knows_past(found->second, leader_.high_watermark())) return {};
+  if (!metadata::knows_past(view->groups(*partition)->get(group), leader_.high_watermark())) return {};
   return fail(*missing_records_);
 }
 
@@ -433,6 +431,7 @@ void PartitionLeader::follow(const metadata::PartitionInfo& partition) {
     min_insync_ = topic_->effective.min_insync_replicas;
     leader_.require_replicas(min_insync_);
   }
+  policy_.follow_budget(*context_.metadata.view(), partition_);
   segment_.set_sync(partition.topic->options.fsync.value_or(context_.options.fsync));
 }
 

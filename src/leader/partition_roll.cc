@@ -20,7 +20,8 @@ constexpr auto kSameReplicasDelay = std::chrono::minutes(1);
 
 bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> restarting) {
   groups_.drop_idle();
-  producers_.forget_silent();
+  producers_.forget_silent(context_.options.producer_life);
+  policy_.follow_budget(*context_.metadata.view(), partition_);
   if (missing_records_ || state_ != State::kLeading || !may_roll()) return false;
   if (!idle()) restarting = {};
   const Roll decided = policy_.at_check({.fill = fill(),

@@ -1,7 +1,12 @@
 #include "leader/roll_policy.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
+
+#include "base/refusal_log.h"
+#include "metadata/state/budget.h"
 
 namespace walrus::leader {
 namespace {
@@ -17,16 +22,37 @@ bool has_share(auto value, std::uint64_t bound, std::uint64_t min) {
 }  // namespace
 
 RollPolicy::RollPolicy(const metadata::TopicInfo& topic, std::uint64_t default_records)
-    : max_records_(topic.segment_entries != 0 ? topic.segment_entries : default_records) {
+    : own_records_(topic.segment_entries != 0 ? topic.segment_entries : default_records) {
   follow(topic);
 }
 
 void RollPolicy::follow(const metadata::TopicInfo& topic) {
   options_ = topic.options;
-  max_bytes_ = topic.effective.segment_bytes;
-  max_age_ = topic.effective.segment_age;
-  const std::chrono::milliseconds max_lag(topic.effective.max_compaction_lag_ms);
-  if (options_.compacted) max_age_ = std::min(max_age_, max_lag);
+  own_bytes_ = topic.effective.segment_bytes;
+  own_age_ = topic.effective.segment_age;
+  max_lag_ = std::chrono::milliseconds(topic.effective.max_compaction_lag_ms);
+  set_limits();
+}
+
+void RollPolicy::follow_budget(const metadata::View& view, PartitionId partition) {
+  const metadata::PartitionPtr found = view.find_partition(partition);
+  if (!found || metadata::segments_are_scarce(view, *found) == scarce_) return;
+  scarce_ = !scarce_;
+  set_limits();
+  if (!scarce_) return;
+  log_refusal(fmt::format("topic {}: its segments last up to 1 GiB or 7 days for now, since {}", found->topic->name,
+                          found->segments.local().size() >= limits::kManySegments
+                              ? fmt::format("a partition has {} of them", limits::kManySegments)
+                              : "the metadata has no room for many more (--metadata-bytes)"));
+}
+
+void RollPolicy::set_limits() {
+  using std::chrono::milliseconds;
+  constexpr milliseconds kScarceMaxLag = std::chrono::minutes(1);
+  max_records_ = scarce_ ? limits::kMaxSegmentEntriesSetting : own_records_;
+  max_bytes_ = scarce_ ? std::max<std::uint64_t>(own_bytes_, limits::kSegmentBytes) : own_bytes_;
+  max_age_ = scarce_ ? std::max(own_age_, limits::kSegmentAge) : own_age_;
+  if (options_.compacted) max_age_ = std::min(max_age_, scarce_ ? std::max(max_lag_, kScarceMaxLag) : max_lag_);
 }
 
 Roll RollPolicy::at_check(const RollFacts& facts) const {

@@ -1,5 +1,5 @@
 // Decides when an open segment ends (docs/internals/paths/roll.md): by its size and age, for retention, and for a
-// better placement. The leader supplies the facts, and rolls. Pure; any thread.
+// better placement. The leader supplies the facts, and rolls. Any thread.
 #pragma once
 
 #include <chrono>
@@ -36,6 +36,9 @@ class RollPolicy {
 
   /// The topic's options may have changed.
   void follow(const metadata::TopicInfo& topic);
+  /// While segments are scarce (metadata/state/budget.h), the topic's limits of size and age do not end a segment
+  /// before Kafka's defaults would. Retention and max.compaction.lag.ms still do.
+  void follow_budget(const metadata::View& view, PartitionId partition);
   /// A segment with transactions stays smaller, since the next leader may have to read it.
   void note_transaction() { transactional_ = true; }
 
@@ -63,10 +66,17 @@ class RollPolicy {
   /// The segment has its share of a retention bound. It is sealed now so that it can be deleted in time.
   bool due_for_retention(const SegmentFill& fill) const;
 
-  const std::uint64_t max_records_;
+  void set_limits();
+
+  const std::uint64_t own_records_;
+  metadata::TopicOptions options_;
+  std::uint64_t own_bytes_ = 0;
+  std::chrono::milliseconds own_age_ = {};
+  std::chrono::milliseconds max_lag_ = {};
+  bool scarce_ = false;
+  std::uint64_t max_records_ = 0;
   std::uint64_t max_bytes_ = 0;
   std::chrono::milliseconds max_age_ = {};
-  metadata::TopicOptions options_;
   bool transactional_ = false;
 };
 

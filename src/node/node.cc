@@ -82,6 +82,7 @@ void Node::report_no_bucket() { no_bucket_.start(backup::report_no_bucket(loop_,
 void Node::start() {
   metadata_->start();
   controller_->keep_time_in(disk_, options_.directory + "/passed_time");
+  controller_->set_retention_times(options_.kafka.retention_times);
   controller_->watch({.free_bytes = [volume = options_.engine.volume] { return volume->unclaimed(); },
                       .lags = options_.leader.disk_lags},
                      [this](NodeId to) { metadata_->step_down(to); });

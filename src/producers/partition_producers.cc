@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "base/assert.h"
@@ -45,12 +46,12 @@ Status PartitionProducers::evict_if_full(const ProducerStamp& stamp) {
   return {};
 }
 
-void PartitionProducers::forget_silent() {
+void PartitionProducers::forget_silent(io::Duration life) {
   constexpr int kMaxAtOnce = 4'096;
   if (!table_) return;
   // Near the bound of the shard, quiet partitions give up what busy ones need.
   const bool scarce = handover_.kafka_producers() > limits::kMaxShardKafkaProducers / 4 * 3;
-  const io::Duration life = scarce ? limits::kKafkaProducerRetryTime : limits::kKafkaProducerLife;
+  if (scarce) life = std::min<io::Duration>(life, limits::kKafkaProducerRetryTime);
   for (int i = 0; i < kMaxAtOnce; ++i) {
     if (!table_->forget_one_silent_since(loop_.turn_time() - life)) break;
   }

@@ -2,14 +2,15 @@
 // the epochs of producers, but not of Kafka producers. Their last batches come from the previous leader
 // (ProducerHandover) or from the partition (ProducerHistory), when the first batch of a producer comes.
 //
-// A Kafka producer is remembered for limits::kKafkaProducerLife. When the partition or the shard has as many as it may,
-// one that has been silent for limits::kKafkaProducerRetryTime is evicted; if there is none, the new producer is
+// A Kafka producer is remembered for --producer-id-expiration-ms. When the partition or the shard has as many as it
+// may, one that has been silent for limits::kKafkaProducerRetryTime is evicted; if there is none, the new producer is
 // refused. Loop thread only.
 #pragma once
 
 #include <memory>
 #include <optional>
 
+#include "base/limits.h"
 #include "producers/producer_handover.h"
 #include "producers/producer_history.h"
 
@@ -48,7 +49,7 @@ class PartitionProducers {
   /// `loaded` runs when the table is filled, possibly within load() or check().
   void on_loaded(std::function<void()> loaded) { loaded_ = std::move(loaded); }
   /// Forgets Kafka producers that have expired. To be called periodically.
-  void forget_silent();
+  void forget_silent(io::Duration life = limits::kKafkaProducerLife);
 
  private:
   /// The Raft index at which the producer got its epoch; 0 for a Kafka producer. kUnknownProducer, kProducerFenced.

@@ -112,7 +112,7 @@ void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
 }
 
 Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::TimePoint now) {
-  constexpr std::uint64_t kLifeMs = limits::kKafkaProducerLife / std::chrono::milliseconds(1);
+  constexpr std::uint64_t kLifeMs = INT32_MAX;  // the longest that can be set
   ProducerTable table(from.horizon());
   table.transactions_ = TransactionRanges::read(from);
   for (const peer::ProducerState& state : from.producers()) {

@@ -28,7 +28,8 @@ Consensus::Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host
       options_(std::move(options)),
       stored_(loop, disk, options_.directory, options_.log_file_bytes),
       applied_(machine),
-      snapshots_(options_.snapshot_threshold) {}
+      snapshots_(options_.snapshot_threshold),
+      snapshot_writer_(loop, disk, stored_, [this] { process(Update()); }) {}
 
 Consensus::~Consensus() { stop(); }
 
@@ -246,7 +247,7 @@ Status Consensus::install(const Message& from) {
   code_probe<"a Raft snapshot replaces the state of a node">();
   log::info("raft: a snapshot up to entry {} replaces the state here, which is at entry {}", snapshot.index,
             applied_.index());
-  pending_snapshot_.reset();
+  snapshot_writer_.cancel();
   WALRUS_TRY(stored_.save_snapshot(snapshot));
   snapshots_.snapshot_saved();
   WALRUS_TRY(applied_.restore(snapshot));
@@ -281,35 +282,16 @@ void Consensus::commit_own_term() {
   queue(std::move(update));
 }
 
-/// Begins or continues a snapshot, and returns it once it is complete. In one piece, a large state would hold up the
-/// heartbeats for as long as an election timeout.
-std::optional<Snapshot> Consensus::step_snapshot() {
-  if (next_snapshot_step_.armed() || !applied_.can_snapshot() || reported_index_ < applied_.index()) {
-    return std::nullopt;
-  }
-  if (pending_snapshot_ && pending_snapshot_->snapshot.members_index != applied_.members_index()) {
-    pending_snapshot_.reset();
-  }
-  if (!pending_snapshot_) {
-    if (!snapshots_.is_due(applied_.index(), stored_.snapshot().index, stored_.snapshot_bytes())) return std::nullopt;
-    pending_snapshot_ = applied_.begin_snapshot(stored_.term_of(applied_.index()));
-  }
-  if (auto data = pending_snapshot_->next_step()) {
-    Snapshot snapshot = std::move(pending_snapshot_->snapshot);
-    snapshot.data = *std::move(data);
-    pending_snapshot_.reset();
-    return snapshot;
-  }
-  next_snapshot_step_ = loop_.after(std::chrono::milliseconds(5), [this] {
-    if (core_) process(Update());
-  });
-  return std::nullopt;
-}
-
 Status Consensus::save_snapshot_if_due() {
-  const std::optional<Snapshot> snapshot = step_snapshot();
-  if (!snapshot) return {};
-  if (auto status = stored_.save_snapshot(*snapshot); !status) {
+  if (!applied_.can_snapshot() || reported_index_ < applied_.index()) return {};
+  const Snapshot* const pending = snapshot_writer_.pending();
+  if (pending != nullptr && pending->members_index != applied_.members_index()) snapshot_writer_.cancel();
+  if (snapshot_writer_.pending() == nullptr &&
+      snapshots_.is_due(applied_.index(), stored_.snapshot().index, stored_.snapshot_bytes())) {
+    snapshot_writer_.start(applied_.begin_snapshot(stored_.term_of(applied_.index())));
+  }
+  if (!snapshot_writer_.ended()) return {};
+  if (auto status = snapshot_writer_.commit(); !status) {
     if (!is_retriable(status.error())) return status;
     log::warn("raft: no snapshot can be written now: {}", status.error().message());
     snapshots_.postpone(applied_.index());
@@ -338,7 +320,8 @@ void Consensus::send(Message message, std::span<const Entry> unwritten) {
   const auto to = node_of(message.to);
   if (!to) return;
   if (message.type == Message::Type::kInstallSnapshot) {
-    send_snapshot(*to, std::move(message));
+    io::RunningFlow& read = snapshot_reads_[*to];
+    if (!read.in_flight() && !host_.sending_snapshot(*to)) read.start(send_snapshot(*to, std::move(message)));
     return;
   }
   for (std::size_t i = 0; i < message.entries.size(); ++i) {
@@ -352,18 +335,15 @@ void Consensus::send(Message message, std::span<const Entry> unwritten) {
   for (Message& part : split_by_size(std::move(message))) host_.send(*to, std::move(part));
 }
 
-void Consensus::send_snapshot(NodeId to, Message message) {
-  if (host_.sending_snapshot(to)) return;
-  auto snapshot = stored_.read_snapshot();
-  if (!snapshot || !*snapshot) {
-    log::error("raft: no snapshot for node {}: {}", to, snapshot ? "there is none" : snapshot.error().message());
-    return;
-  }
-  message.index = (*snapshot)->index;
-  message.index_term = (*snapshot)->term;
-  message.members_index = (*snapshot)->members_index;
-  message.members = std::move((*snapshot)->members);
-  message.data = SharedBytes(std::move((*snapshot)->data));
+io::Flow<> Consensus::send_snapshot(NodeId to, Message message) {
+  auto snapshot = co_await stored_.read_snapshot();
+  if (!snapshot) co_return log::error("raft: no snapshot for node {}: {}", to, snapshot.error().message());
+  if (!leads() || core_->term() != message.term) co_return;
+  message.index = snapshot->head.index;
+  message.index_term = snapshot->head.term;
+  message.members_index = snapshot->head.members_index;
+  message.members = std::move(snapshot->head.members);
+  message.data = std::move(snapshot->data);
   message.data_size = message.data.size();
   host_.send(to, std::move(message));
 }
@@ -388,8 +368,7 @@ void Consensus::suspend_or_fail(const Error& error) {
   timer_.cancel();
   if (stopped_) return;
   if (!is_retriable(error)) {
-    stopped_ = true;
-    stored_.close();
+    stop();
     host_.failed(error);
     return;
   }
@@ -400,6 +379,7 @@ void Consensus::suspend_or_fail(const Error& error) {
 /// Forgets what is not durable, as a crash would.
 void Consensus::restart_after(io::Duration pause) {
   core_.reset();
+  snapshot_writer_.cancel();
   timer_ = loop_.after(pause, [this] {
     if (auto status = load(); !status) return suspend_or_fail(status.error());
     start();

@@ -18,6 +18,7 @@
 #pragma once
 
 #include <deque>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -34,6 +35,7 @@
 #include "raft/disk_state.h"
 #include "raft/libraft.h"
 #include "raft/snapshot_schedule.h"
+#include "raft/snapshot_writer.h"
 #include "raft/state_machine.h"
 
 namespace walrus::raft {
@@ -125,6 +127,7 @@ class Consensus {
   /// Those in the log, committed or not: all that is known before a leader has announced its commit index.
   std::vector<std::string_view> commands_in_log() const;
   std::uint64_t snapshot_index() const { return stored_.snapshot().index; }
+  std::size_t snapshot_bytes() const { return stored_.snapshot_bytes(); }
 
  private:
   Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host& host, ConsensusOptions options);
@@ -139,7 +142,6 @@ class Consensus {
   Status apply_committed();
   void commit_own_term();
   Status save_snapshot_if_due();
-  std::optional<Snapshot> step_snapshot();
   void announce_commit();
   void update_ready();
 
@@ -150,7 +152,7 @@ class Consensus {
   bool may_send_before_sync(const Update& update) const;
   /// `unwritten`: entries that follow the last one of the log.
   void send(Message message, std::span<const Entry> unwritten = {});
-  void send_snapshot(NodeId to, Message message);
+  io::Flow<> send_snapshot(NodeId to, Message message);
 
   void arm_timer();
   void on_timeout();
@@ -164,8 +166,8 @@ class Consensus {
   DiskState stored_;
   AppliedState applied_;
   SnapshotSchedule snapshots_;
-  std::optional<PendingSnapshot> pending_snapshot_;
-  io::Timer next_snapshot_step_;
+  SnapshotWriter snapshot_writer_;
+  std::map<NodeId, io::RunningFlow> snapshot_reads_;  // by the node that needs it
   Contacts contacts_;
   CommitAnnouncer announcer_;
 

@@ -67,6 +67,7 @@ void Consensus::stop() {
   stopped_ = true;
   timer_.cancel();
   core_.reset();
+  snapshot_writer_.cancel();
   stored_.close();
 }
 

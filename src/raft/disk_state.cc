@@ -16,7 +16,7 @@ Result<std::optional<Snapshot>> DiskState::load() {
   WALRUS_ASSIGN(log_,
                 Log::open(disk_, {.directory = directory_, .salt = loop_.random(), .file_bytes = log_file_bytes_}));
   WALRUS_TRY(check(snapshot));
-  if (snapshot) WALRUS_TRY(adopt_snapshot(*snapshot));
+  if (snapshot) WALRUS_TRY(adopt_snapshot(*snapshot, snapshot->data.size()));
   return snapshot;
 }
 
@@ -47,14 +47,14 @@ Status DiskState::check(const std::optional<Snapshot>& snapshot) const {
 }
 
 /// A log without the snapshot's last entry was about to be replaced by a snapshot that came from the leader.
-Status DiskState::adopt_snapshot(const Snapshot& snapshot) {
+Status DiskState::adopt_snapshot(const Snapshot& snapshot, std::size_t data_bytes) {
   const bool follows = log_->first_index() == snapshot.index + 1;
   if (!follows && log_->term_of(snapshot.index) != snapshot.term) WALRUS_TRY(log_->restart(snapshot.index + 1));
   snapshot_ = {.index = snapshot.index,
                .term = snapshot.term,
                .members_index = snapshot.members_index,
                .members = snapshot.members};
-  snapshot_bytes_ = snapshot.data.size();
+  snapshot_bytes_ = data_bytes;
   return {};
 }
 
@@ -66,7 +66,12 @@ Status DiskState::save_vote(const Vote& vote) {
 
 Status DiskState::save_snapshot(const Snapshot& snapshot) {
   WALRUS_TRY(raft::save_snapshot(disk_, directory_, snapshot));
-  return adopt_snapshot(snapshot);
+  return adopt_snapshot(snapshot, snapshot.data.size());
+}
+
+Status DiskState::finish_snapshot(const Snapshot& snapshot, std::size_t data_bytes) {
+  WALRUS_TRY(raft::finish_snapshot(disk_, directory_, snapshot.index));
+  return adopt_snapshot(snapshot, data_bytes);
 }
 
 std::uint64_t DiskState::trailing_entries(std::uint64_t max_entries) const {

@@ -44,9 +44,13 @@ class DiskState {
   const Snapshot& snapshot() const { return snapshot_; }
   std::size_t snapshot_bytes() const { return snapshot_bytes_; }
   /// With its data, from disk.
-  Result<std::optional<Snapshot>> read_snapshot() { return load_snapshot(disk_, directory_); }
+  io::Flow<Result<StoredSnapshot>> read_snapshot() {
+    return read_snapshot_in_steps(loop_, disk_, directory_, snapshot_.index);
+  }
   /// If the log does not have the snapshot's last entry, it begins anew after it.
   Status save_snapshot(const Snapshot& snapshot);
+  /// The same for one whose data is in its unfinished file.
+  Status finish_snapshot(const Snapshot& snapshot, std::size_t data_bytes);
   /// How many of the newest entries that the snapshot covers stay in the log for members that lag: at most
   /// `max_entries` and limits::kSnapshotTrailingBytes.
   std::uint64_t trailing_entries(std::uint64_t max_entries) const;
@@ -65,7 +69,7 @@ class DiskState {
 
  private:
   Status check(const std::optional<Snapshot>& snapshot) const;
-  Status adopt_snapshot(const Snapshot& snapshot);
+  Status adopt_snapshot(const Snapshot& snapshot, std::size_t data_bytes);
 
   io::Loop& loop_;
   io::Disk& disk_;

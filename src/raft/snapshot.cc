@@ -2,8 +2,12 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <chrono>
+
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "base/limits.h"
 
 namespace walrus::raft {
 namespace {
@@ -33,28 +37,10 @@ Status remove_others(io::Disk& disk, const std::string& directory, const std::st
   return {};
 }
 
-}  // namespace
-
-std::string encode_snapshot(const Snapshot& snapshot) {
-  const std::string members = encode_members(snapshot.members);
-  std::string file(kSnapshotMagic);
-  file.reserve(kHeaderBytes + members.size() + snapshot.data.size() + kTrailerBytes);
-  append_little(file, snapshot.index);
-  append_little(file, snapshot.term);
-  append_little(file, snapshot.members_index);
-  append_little<std::uint64_t>(file, snapshot.data.size());
-  append_little(file, static_cast<std::uint32_t>(members.size()));
-  file.append(members).append(snapshot.data);
-  append_little(file, crc32c(file));
-  return file;
-}
-
-Result<Snapshot> decode_snapshot(std::string_view file) {
-  if (file.size() < kHeaderBytes + kTrailerBytes || !file.starts_with(kSnapshotMagic)) {
-    return fail(ErrorCode::kCorrupt, "not a snapshot file");
-  }
+/// The snapshot without its data, which is `data` of the file. REQUIRES: the file has a header and a trailer.
+Result<Snapshot> decode_head(std::string_view file, std::uint32_t crc, std::string_view& data) {
   const std::size_t checked = file.size() - kTrailerBytes;
-  if (crc32c(file.substr(0, checked)) != load_little<std::uint32_t>(file.data() + checked)) {
+  if (crc != load_little<std::uint32_t>(file.data() + checked)) {
     return fail(ErrorCode::kCorrupt, fmt::format("the checksum at {} does not match", checked));
   }
   const auto data_size = load_little<std::uint64_t>(file.data() + 32);
@@ -65,13 +51,80 @@ Result<Snapshot> decode_snapshot(std::string_view file) {
   }
   Snapshot snapshot{.index = load_little<std::uint64_t>(file.data() + 8),
                     .term = load_little<std::uint64_t>(file.data() + 16),
-                    .members_index = load_little<std::uint64_t>(file.data() + 24),
-                    .data = std::string(file.substr(kHeaderBytes + members_size, data_size))};
+                    .members_index = load_little<std::uint64_t>(file.data() + 24)};
   if (snapshot.index == 0 || snapshot.term == 0 || snapshot.members_index > snapshot.index) {
     return fail(ErrorCode::kCorrupt, "the index or the term at 8 is not possible");
   }
   WALRUS_ASSIGN(snapshot.members, decode_members(file.substr(kHeaderBytes, members_size)));
+  data = file.substr(kHeaderBytes + members_size, data_size);
   return snapshot;
+}
+
+Status expect_snapshot_file(std::string_view file) {
+  if (file.size() >= kHeaderBytes + kTrailerBytes && file.starts_with(kSnapshotMagic)) return {};
+  return fail(ErrorCode::kCorrupt, "not a snapshot file");
+}
+
+}  // namespace
+
+std::string encode_snapshot_head(const Snapshot& snapshot, std::uint64_t data_bytes) {
+  const std::string members = encode_members(snapshot.members);
+  std::string head(kSnapshotMagic);
+  append_little(head, snapshot.index);
+  append_little(head, snapshot.term);
+  append_little(head, snapshot.members_index);
+  append_little(head, data_bytes);
+  append_little(head, static_cast<std::uint32_t>(members.size()));
+  return head + members;
+}
+
+std::string encode_snapshot(const Snapshot& snapshot) {
+  std::string file = encode_snapshot_head(snapshot, snapshot.data.size());
+  file.reserve(file.size() + snapshot.data.size() + kTrailerBytes);
+  file.append(snapshot.data);
+  append_little(file, crc32c(file));
+  return file;
+}
+
+Result<Snapshot> decode_snapshot(std::string_view file) {
+  WALRUS_TRY(expect_snapshot_file(file));
+  std::string_view data;
+  WALRUS_ASSIGN(Snapshot snapshot, decode_head(file, crc32c(file.substr(0, file.size() - kTrailerBytes)), data));
+  snapshot.data = data;
+  return snapshot;
+}
+
+io::Flow<Result<StoredSnapshot>> read_snapshot_in_steps(io::Loop& loop, io::Disk& disk, std::string directory,
+                                                        std::uint64_t index) {
+  constexpr std::size_t kReadBytes = 4 * limits::kMiB;
+  const std::string path = directory + "/" + name_of(index);
+  WALRUS_CO_ASSIGN(const auto file, disk.open(path, {}, nullptr));  // it stays readable if a newer one replaces it
+  WALRUS_CO_ASSIGN(const std::uint64_t size, file->size());
+  std::string bytes;
+  bytes.reserve(size);
+  std::uint32_t crc = 0;
+  for (std::size_t at = 0; at < size; at = bytes.size()) {
+    if (at > 0) co_await io::delay(loop, std::chrono::milliseconds(1));
+    bytes.resize(std::min(size, at + kReadBytes));
+    WALRUS_CO_TRY(file->read(at, bytes.data() + at, bytes.size() - at));  // a short read fails the checksum
+    crc = crc32c(std::string_view(bytes).substr(at, std::max(at + kTrailerBytes, size) - kTrailerBytes - at), crc);
+  }
+  const SharedBytes whole(std::move(bytes));
+  std::string_view data;
+  const Status framed = expect_snapshot_file(whole.view());
+  auto head = framed ? decode_head(whole.view(), crc, data) : fail(framed.error());
+  if (!head) co_return fail(head.error().code, path + ": " + head.error().detail);
+  co_return StoredSnapshot{*std::move(head), whole.slice(size - kTrailerBytes - data.size(), data.size())};
+}
+
+std::string unfinished_snapshot_path(const std::string& directory, std::uint64_t index) {
+  return directory + "/" + name_of(index) + std::string(kUnfinishedSnapshot);
+}
+
+Status finish_snapshot(io::Disk& disk, const std::string& directory, std::uint64_t index) {
+  WALRUS_TRY(disk.rename(unfinished_snapshot_path(directory, index), directory + "/" + name_of(index)));
+  WALRUS_TRY(disk.sync_directory(directory));
+  return remove_others(disk, directory, name_of(index));
 }
 
 Result<std::optional<Snapshot>> load_snapshot(io::Disk& disk, const std::string& directory) {

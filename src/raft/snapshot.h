@@ -1,7 +1,7 @@
 // A snapshot of the replicated state on disk, in place of the log's removed prefix. One file per snapshot, written
 // under another name, synced and renamed; the newest one counts, older ones are removed after it. Damage in the newest
 // is refused, never skipped: an older snapshot would not fit the log any more. Format: docs/internals/format/raft.md.
-// Blocking; any one thread.
+// Blocking, unless it is a flow; any one thread.
 #pragma once
 
 #include <cstdint>
@@ -9,8 +9,10 @@
 #include <string>
 #include <string_view>
 
+#include "base/bytes.h"
 #include "base/result.h"
 #include "io/file.h"
+#include "io/flow.h"
 #include "raft/entry.h"
 
 namespace walrus::raft {
@@ -33,5 +35,20 @@ Result<Snapshot> decode_snapshot(std::string_view file);
 Result<std::optional<Snapshot>> load_snapshot(io::Disk& disk, const std::string& directory);
 /// Durable when it returns.
 Status save_snapshot(io::Disk& disk, const std::string& directory, const Snapshot& snapshot);
+
+struct StoredSnapshot {
+  Snapshot head;  ///< without its data
+  SharedBytes data;
+};
+/// The snapshot with this index, read in steps between which the loop does other work. Fails as load_snapshot().
+io::Flow<Result<StoredSnapshot>> read_snapshot_in_steps(io::Loop& loop, io::Disk& disk, std::string directory,
+                                                        std::uint64_t index);
+
+// The parts of save_snapshot(), for a snapshot that is written in steps (snapshot_writer.h).
+std::string unfinished_snapshot_path(const std::string& directory, std::uint64_t index);
+/// What a file has before the data. The CRC of both follows the data.
+std::string encode_snapshot_head(const Snapshot& snapshot, std::uint64_t data_bytes);
+/// The unfinished file is complete and synced: makes it the newest snapshot.
+Status finish_snapshot(io::Disk& disk, const std::string& directory, std::uint64_t index);
 
 }  // namespace walrus::raft

@@ -4,7 +4,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -15,9 +14,9 @@
 
 namespace walrus::raft {
 
-/// Each call serializes a part of a state, and the last one returns all of it. Entries may be applied between the
-/// calls.
-using SnapshotSteps = std::move_only_function<std::optional<std::string>()>;
+/// Each call appends the next part of a serialized state, which may be empty; the last one returns true. Entries may be
+/// applied between the calls.
+using SnapshotSteps = std::move_only_function<bool(std::string& out)>;
 
 struct PendingSnapshot {
   Snapshot snapshot;  ///< without its data

@@ -31,6 +31,7 @@ struct Metrics {
   std::uint64_t cluster_size = 0;    ///< members of the Raft configuration, whatever their role
   std::vector<Peer> peers;           ///< filled on the leader only
   std::uint64_t leader_changes = 0;  ///< terms with a leader that this node has seen, after the first
+  std::uint64_t snapshot_bytes = 0;  ///< of the newest one
 };
 
 }  // namespace walrus::raft

@@ -207,7 +207,7 @@ storage::Segment* SealedReader::open_replica(const metadata::PartitionInfo& part
 
 std::uint64_t SealedReader::bytes_here(const metadata::PartitionInfo& partition) {
   std::uint64_t bytes = 0;
-  for (const metadata::SegmentInfo& segment : partition.segments) {
+  for (const metadata::SegmentInfo& segment : partition.segments.local()) {
     if (!segment.has_replica(self_)) continue;
     if (segment.sealed()) {
       bytes += segment.bytes;

@@ -20,6 +20,8 @@
 #include "base/result.h"
 #include "base/sync_policy.h"
 #include "http/api_mode.h"
+#include "metadata/retention_times.h"
+#include "metadata/state/feature_level.h"
 #include "object_store/open.h"
 
 namespace walrus::server {
@@ -77,6 +79,10 @@ struct Config {
   std::chrono::milliseconds election_timeout{300};
   std::chrono::seconds repair_grace = limits::kRepairGrace;
   std::chrono::seconds scrub_interval = limits::kScrubInterval;
+  std::uint64_t metadata_bytes = limits::kMetadataBytes;
+  metadata::RetentionTimes retention_times;
+  std::chrono::milliseconds producer_life = limits::kKafkaProducerLife;
+  std::uint32_t max_metadata_level = metadata::kKnownLevel;
   bool cleaner_paused = false;
   std::size_t cleaner_map_bytes = limits::kKeyMapBytes;
   SyncPolicy fsync;  ///< the default for topics

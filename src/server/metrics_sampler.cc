@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "metadata/state/access/access.h"
+#include "metadata/state/budget.h"
 #include "peer.pb.h"
 
 namespace walrus::server {
@@ -50,6 +51,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) con
       .cluster_id = context_.self.cluster_id,
       .metadata_version = view->version(),
       .metadata_level = view->level(),
+      .metadata_usage = metadata::usage_of(*view),
+      .metadata_budget = metadata::budget_of(*view),
       .topics = view->topic_count(),
       .voters = static_cast<std::uint64_t>(std::ranges::count_if(
           std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),

@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "base/log.h"
-#include "metadata/service/stored_view.h"
 #include "node/node_table.h"
 #include "server/node_options.h"
 #include "server/server.h"
@@ -87,7 +86,7 @@ Status Server::open_node() {
                                .disk_id = identity_.disk_id,
                                .boot_id = Uuid(loop_.random(), loop_.random()),
                                .peer_address = peer_address_,
-                               .metadata_level = metadata::kKnownLevel};
+                               .metadata_level = config_.max_metadata_level};
   const auto check = [this](NodeId node, const Uuid& disk_id, std::uint32_t level) {
     return node::check_against_node_table(*node_->view(), node, disk_id, level);
   };
@@ -106,6 +105,8 @@ Status Server::open_node() {
       .join = config_.join,
       .election_timeout = config_.election_timeout,
       .heartbeat = config_.election_timeout / 10,
+      .known_level = config_.max_metadata_level,
+      .metadata_bytes = config_.metadata_bytes,
       .on_cluster_id = [this](const Uuid& cluster_id) { on_cluster_id(cluster_id); },
       .on_refused = [this](const Error& reason) { exit_refused(reason.detail); },
   };
@@ -115,8 +116,7 @@ Status Server::open_node() {
   node_->pause_cleaning(config_.cleaner_paused);
   node_->on_other_calls(
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
-  const metadata::ViewPtr stored =
-      metadata::read_stored_view(disk_, config_.node_directory() + "/raft").value_or(nullptr);
+  const metadata::ViewPtr stored = node_->metadata().stored_view(disk_).value_or(nullptr);
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored.get()));
   const auto metrics = [this](ThreadContext::TextDone done) {
     loop_.post([this, done = std::move(done)]() mutable {

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "base/text_encoding.h"
+#include "metadata/state/feature_level.h"
 #include "net/tcp_acceptor.h"
 #include "protocol/topic_name.h"
 #include "server/kafka_listeners.h"
@@ -113,6 +114,45 @@ std::vector<Setting> kafka_settings() {
       {"disable-kafka-topic-creation", "", "", "",
        "do not create topics automatically when Kafka clients first use them",
        flag(&Config::kafka_creates_topics, false)},
+  };
+}
+
+/// From a second up to `max_ms`.
+Assign retention_time(std::chrono::milliseconds metadata::RetentionTimes::* member, std::uint64_t max_ms,
+                      bool may_be_forever = false) {
+  return [=](Config& config, const std::string& text) -> Status {
+    std::uint64_t ms = 0;
+    if (!may_be_forever || (text != "0" && text != "-1")) {
+      WALRUS_ASSIGN(ms, parse_number(text, 1'000, max_ms));
+    }
+    config.retention_times.*member = std::chrono::milliseconds(ms);
+    return {};
+  };
+}
+
+std::vector<Setting> metadata_settings() {
+  using metadata::RetentionTimes;
+  using std::to_string;
+  constexpr std::uint64_t kCenturyMs = 100 * 366 * 86'400'000ULL;
+  const RetentionTimes defaults;
+  return {
+      {"metadata-bytes", "", "BYTES", to_string(limits::kMetadataBytes),
+       "budget for all topics, segments, groups, offsets and transactional ids; the lowest of all nodes counts",
+       number(&Config::metadata_bytes, limits::kMiB, limits::kMaxMetadataBytes)},
+      {"offsets-retention-ms", "", "MS", to_string(defaults.offsets.count()),
+       "how long the offsets of an unused consumer group are kept",
+       retention_time(&RetentionTimes::offsets, kCenturyMs)},
+      {"share-group-retention-ms", "", "MS", to_string(defaults.share_groups.count()),
+       "how long an unused share group is kept, and the configs of a missing group; 0 or -1: forever",
+       retention_time(&RetentionTimes::share_groups, kCenturyMs, true)},
+      {"transactional-id-expiration-ms", "", "MS", to_string(defaults.transactional_ids.count()),
+       "how long an unused transactional id is kept", retention_time(&RetentionTimes::transactional_ids, INT32_MAX)},
+      {"producer-id-expiration-ms", "", "MS", to_string(Config().producer_life.count()),
+       "how long a partition remembers an idempotent Kafka producer; more than any producer retries",
+       number(&Config::producer_life, 1'000, INT32_MAX)},
+      {"max-metadata-level", "", "N", to_string(metadata::kKnownLevel),
+       "holds the cluster's metadata level, so that an upgrade can be undone",
+       number(&Config::max_metadata_level, 1, metadata::kKnownLevel)},
   };
 }
 
@@ -234,6 +274,7 @@ std::vector<Setting> make_settings() {
       {"metrics-topics", "", "N", std::to_string(limits::kMetricsTopics),
        "how many topics get series of their own in /metrics", number(&Config::metrics_topics, 0, 100'000)},
   };
+  std::ranges::move(metadata_settings(), std::back_inserter(all));
   std::ranges::move(cleaner_settings(), std::back_inserter(all));
   std::ranges::move(bucket_settings(), std::back_inserter(all));
   std::ranges::move(kafka_settings(), std::back_inserter(all));

@@ -20,6 +20,9 @@ constexpr std::int64_t kSettleMs = 1'000;
 constexpr std::size_t kIdlePerSample = 256;
 /// For so long after somebody has looked, that includes partitions without groups.
 constexpr auto kLookedTime = std::chrono::minutes(2);
+/// With more partitions and positions, sizes and lags are measured less often, in about 2 % of the loop's time.
+constexpr std::size_t kFewEntries = 50'000;
+constexpr auto kRestPerEntry = std::chrono::microseconds(25);
 
 }  // namespace
 
@@ -48,17 +51,22 @@ void Collector::sample_then(std::move_only_function<void()> done) {
 }
 
 io::Flow<> Collector::sample_all() {
+  const bool measures = sources_.loop.now() >= next_measure_;
   for (int pass = 0; pass < 2; ++pass) {  // the first may find idle partitions to ask about
     io::Timer limit;
     co_await io::completion<void>([&](auto done) {
       limit = sources_.loop.after(kSampleTime, done);
       sample_loops(done);
     });
+    if (!measures) break;
     const bool asked_about_idle = !led_figures_.unknown.empty();
-    led_figures_ = led_.measure(*sources_.metadata.view());
+    led_figures_ = co_await led_.measure(sources_.loop, sources_.metadata.view());
     if (asked_about_idle || led_figures_.unknown.empty()) break;
   }
-  if (co_await ages_.look_up()) led_.update_ages(led_figures_);
+  if (measures) {
+    if (co_await ages_.look_up()) led_.update_ages(led_figures_);
+    if (led_figures_.entries > kFewEntries) next_measure_ = sources_.loop.now() + kRestPerEntry * led_figures_.entries;
+  }
   sampled_at_ = sources_.loop.now();
   // Posted, since a callback may want the next sample.
   sources_.loop.post([waiting = std::exchange(waiting_, {})]() mutable {

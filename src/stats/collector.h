@@ -43,7 +43,7 @@ class Collector {
   explicit Collector(Sources sources);
   void start() { await_tick(); }
 
-  /// `done` runs when the figures below are at most `max_age` old.
+  /// `done` runs when the figures below are at most `max_age` old; led() may be older in a large cluster.
   void refresh(io::Duration max_age, std::move_only_function<void()> done);
 
   const NodeMetrics& node() const { return node_; }
@@ -87,6 +87,7 @@ class Collector {
   std::vector<std::move_only_function<void()>> waiting_;
   io::TimePoint sampled_at_{};
   io::TimePoint looked_at_{};
+  io::TimePoint next_measure_{};
   io::TimePoint ticked_at_;
   io::Timer tick_;
   io::RunningFlow sampling_;

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "admin/transactions.h"
+#include "base/limits.h"
 
 namespace walrus::stats {
 namespace {
@@ -96,6 +97,14 @@ std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics
         {.text = counted(own.health.under_replicated, "partition is", "partitions are") + " under-replicated.",
          .advice = "The cluster restores the replicas by itself, once enough nodes are up.",
          .subject = "topics"});
+  }
+  const std::uint64_t percent = 100 * own.metadata_usage.bytes() / std::max<std::uint64_t>(own.metadata_budget, 1);
+  if (percent >= limits::kMetadataWarningPercent) {
+    findings.push_back({.critical = percent >= 99,
+                        .text = fmt::format("The metadata takes {} % of its budget, most of it for {}.", percent,
+                                            own.metadata_usage.largest()),
+                        .advice = "At 100 %, new topics, groups and transactional ids are refused. Delete what is "
+                                  "unused, or raise --metadata-bytes."});
   }
   const std::int64_t minutes = admin::open_transactions(view, figures.answered_ms).oldest_age_ms / 60'000;
   if (minutes >= kLongTransactionMinutes) {

@@ -2,13 +2,16 @@
 
 #include <algorithm>
 #include <tuple>
-#include <unordered_set>
 
+#include "metadata/scan.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::stats {
 namespace {
+
+/// Positions whose lag in seconds is found out. Kafka's groups without members get half of them at most.
+constexpr std::size_t kMaxAgedPositions = 100'000;
 
 GroupFigures& row_of(std::map<std::string, GroupFigures>& rows, const std::string& topic, const std::string& name,
                      GroupFigures::Kind kind) {
@@ -20,7 +23,7 @@ GroupFigures& row_of(std::map<std::string, GroupFigures>& rows, const std::strin
 }
 
 /// Most partitions have no other group, and this tells without a lookup of the partition.
-bool is_untouched_cursor(const metadata::Groups::value_type& group) {
+bool is_untouched_cursor(const metadata::Groups::Entry& group) {
   return group.first == metadata::kSharedGroup && group.second.offset == Offset(0) && !group.second.queue;
 }
 
@@ -62,16 +65,16 @@ Offset LedPartitions::end_of(const metadata::PartitionInfo& partition) const {
   return std::max(open != nullptr ? open->end : partition.last().base, partition.start());
 }
 
-GroupFigures& LedPartitions::add_lag(GroupRows& rows, const metadata::PartitionInfo& partition, const std::string& name,
-                                     GroupFigures::Kind kind, Offset position, std::uint64_t lag) {
-  GroupFigures& row = row_of(rows, partition.topic->name, name, kind);
+void LedPartitions::add_lag(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position,
+                            std::uint64_t lag, bool has_readers) {
   row.set_partitions(row.partitions() + 1);
   row.set_lag_records(row.lag_records() + lag);
-  if (lag == 0) return row;
-  lagging_[group_key(row.topic(), name, kind)].push_back(partition.id);
+  if (lag == 0 || aged_ >= (has_readers ? kMaxAgedPositions : kMaxAgedPositions / 2)) return;
+  ++aged_;
+  lagging_[group_key(row.topic(), row.name(), row.kind())].push_back(partition.id);
   const Offset first = std::max({position, partition.start(), partition.readable_start()});
-  row.set_lag_seconds(std::max(row.lag_seconds(), ages_.seconds(partition, group_key({}, name, kind), first)));
-  return row;
+  row.set_lag_seconds(
+      std::max(row.lag_seconds(), ages_.seconds(partition, group_key({}, row.name(), row.kind()), first)));
 }
 
 bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
@@ -81,8 +84,12 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
     if (group.queue) row_of(rows, partition.topic->name, name, GroupFigures::QUEUE);
     if (partition.last().leader != self_ || !is_in_use(name, group, partition)) continue;
     any = true;
-    GroupFigures& row = add_lag(rows, partition, name, group.queue ? GroupFigures::QUEUE : GroupFigures::CURSOR,
-                                group.offset, metadata::lag_of(group, partition.start(), end_of(partition)));
+    GroupFigures& row =
+        row_of(rows, partition.topic->name, name, group.queue ? GroupFigures::QUEUE : GroupFigures::CURSOR);
+    const metadata::ConsumerGroupPtr shared =
+        group.of_share_group() ? metadata::find_consumer_group(view, name) : nullptr;
+    add_lag(row, partition, group.offset, metadata::lag_of(group, partition.start(), end_of(partition)),
+            !shared || shared->members > 0);
     if (!group.queue) continue;
     row.set_failed(row.failed() + group.queue->failures.size());
     row.set_dead_waiting(row.dead_waiting() + count_dead(view, partition, name, *group.queue));
@@ -92,58 +99,79 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
   return any;
 }
 
-LedPartitions::Figures LedPartitions::measure(const metadata::View& view) {
+void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
+                                    const metadata::ConsumerGroup& group) {
+  const metadata::TopicInfo* topic = nullptr;
+  GroupFigures* row = nullptr;  // of that topic
+  group.positions.each([&](const metadata::ConsumerPosition& position) {
+    const metadata::PartitionPtr partition = view.find_partition(position.partition);
+    if (!partition || partition->last().leader != self_ || !position.has_offset()) return;
+    sums.with_groups.insert(partition->id);
+    if (std::exchange(topic, partition->topic.get()) != partition->topic.get()) {
+      row = &row_of(sums.groups, topic->name, name, GroupFigures::KAFKA);
+    }
+    add_lag(*row, *partition, position.offset,
+            metadata::lag_of({.offset = position.offset}, partition->start(), end_of(*partition)), group.members > 0);
+  });
+}
+
+std::size_t LedPartitions::add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket) {
+  std::size_t entries = bucket.partitions.size();
+  for (const auto& [id, of_partition] : bucket.groups) {
+    if (std::ranges::all_of(*of_partition, is_untouched_cursor)) continue;
+    entries += of_partition->size();
+    const metadata::PartitionPtr partition = view.find_partition(id);
+    if (partition && add_text_groups(sums.groups, view, *of_partition, *partition)) sums.with_groups.insert(id);
+  }
+  for (const auto& [name, partition] : bucket.partitions) {
+    if (partition->last().leader != self_) continue;
+    ++sums.figures.partitions;
+    const broker::OpenSegment* const open = open_segment(*partition);
+    if (open == nullptr) sums.figures.unknown.push_back(partition);
+    const std::uint64_t bytes = (open != nullptr ? open->bytes : 0) + partition->segments.bytes();
+    if (bytes == 0) continue;
+    TopicFigures& topic = sums.topics[partition->topic->id];
+    topic.set_name(partition->topic->name);
+    topic.set_bytes(topic.bytes() + bytes);
+    topic.set_records(topic.records() + (end_of(*partition) - partition->start()));
+  }
+  for (const auto& [name, group] : bucket.consumer_groups) {
+    entries += 1 + group->positions.size();
+    add_kafka_group(sums, view, name, *group);
+  }
+  return entries;
+}
+
+io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata::ViewPtr view) {
   std::erase_if(open_, [&](const auto& entry) {
-    const metadata::PartitionPtr partition = view.find_partition(entry.first);
+    const metadata::PartitionPtr partition = view->find_partition(entry.first);
     return !partition || partition->last().id > entry.second.segment;
   });
   lagging_.clear();
-  Figures figures;
-  GroupRows groups;
-  std::unordered_set<PartitionId> with_groups;
-  std::unordered_map<PartitionId, TopicFigures> topics;
-  for (const metadata::View::Bucket& bucket : view.buckets()) {
-    for (const auto& [id, of_partition] : bucket.groups) {
-      if (std::ranges::all_of(*of_partition, is_untouched_cursor)) continue;
-      const metadata::PartitionPtr partition = view.find_partition(id);
-      if (partition && add_text_groups(groups, view, *of_partition, *partition)) with_groups.insert(id);
-    }
-    for (const auto& [name, partition] : bucket.partitions) {
-      if (partition->last().leader != self_) continue;
-      ++figures.partitions;
-      const broker::OpenSegment* const open = open_segment(*partition);
-      if (open == nullptr) figures.unknown.push_back(partition);
-      std::uint64_t bytes = open != nullptr ? open->bytes : 0;
-      for (const metadata::SegmentInfo& segment : partition->segments) bytes += segment.bytes;
-      if (bytes == 0) continue;
-      TopicFigures& topic = topics[partition->topic->id];
-      topic.set_name(partition->topic->name);
-      topic.set_bytes(topic.bytes() + bytes);
-      topic.set_records(topic.records() + (end_of(*partition) - partition->start()));
-    }
-    for (const auto& [name, group] : bucket.consumer_groups) {
-      group->positions.each([&](const metadata::ConsumerPosition& position) {
-        const metadata::PartitionPtr partition = view.find_partition(position.partition);
-        if (!partition || partition->last().leader != self_ || !position.has_offset()) return;
-        with_groups.insert(partition->id);
-        add_lag(groups, *partition, name, GroupFigures::KAFKA, position.offset,
-                metadata::lag_of({.offset = position.offset}, partition->start(), end_of(*partition)));
-      });
-    }
-  }
+  aged_ = 0;
+  Sums sums;
+  const std::size_t entries = co_await metadata::scan_in_steps(
+      loop, metadata::View::kBuckets, [&](std::size_t i) { return add_bucket(sums, *view, view->bucket(i)); });
+  sums.figures.entries = entries;
+  co_return finish(std::move(sums));
+}
+
+LedPartitions::Figures LedPartitions::finish(Sums sums) {
+  Figures& figures = sums.figures;
+  GroupRows& groups = sums.groups;
   std::erase_if(dead_letters_, [&](const auto& entry) { return !groups.contains(entry.first); });
   for (const auto& [key, count] : dead_letters_) {
     groups[key].set_dead(count.all);
     groups[key].set_dropped(count.dropped);
   }
   for (auto& [key, row] : groups) figures.groups.push_back(std::move(row));
-  for (auto& [id, row] : topics) figures.topics.push_back(std::move(row));
+  for (auto& [id, row] : sums.topics) figures.topics.push_back(std::move(row));
   std::ranges::sort(figures.groups, lags_more);
   std::ranges::sort(figures.topics, std::greater(), &TopicFigures::bytes);
   const auto without_groups =
-      std::ranges::partition(figures.unknown, [&](const auto& one) { return with_groups.contains(one->id); });
+      std::ranges::partition(figures.unknown, [&](const auto& one) { return sums.with_groups.contains(one->id); });
   figures.unknown_with_groups = figures.unknown.size() - without_groups.size();
-  return figures;
+  return std::move(figures);
 }
 
 void LedPartitions::update_ages(Figures& figures) {

@@ -8,11 +8,13 @@
 #include <string>
 #include <string_view>
 #include <unordered_map>
+#include <unordered_set>
 #include <utility>
 #include <vector>
 
 #include "base/counters.h"
 #include "broker/shard_sample.h"
+#include "io/flow.h"
 #include "metadata/state/view.h"
 #include "stats.pb.h"
 #include "stats/record_ages.h"
@@ -38,6 +40,7 @@ class LedPartitions {
     /// Whose end is not known yet: nobody has used them since the start. Those with groups come first.
     std::vector<metadata::PartitionPtr> unknown = {};
     std::size_t unknown_with_groups = 0;
+    std::size_t entries = 0;  ///< partitions, groups and positions that were read
   };
 
   LedPartitions(NodeId self, RecordAges& ages) : self_(self), ages_(ages) {}
@@ -48,18 +51,30 @@ class LedPartitions {
     sum.all += count.all;
     sum.dropped += count.dropped;
   }
-  Figures measure(const metadata::View& view);
+  /// In steps; one at a time.
+  io::Flow<Figures> measure(io::Loop& loop, metadata::ViewPtr view);
   /// Gives the figures of the last measure() the ages that have been read since.
   void update_ages(Figures& figures);
 
  private:
   using GroupRows = std::map<std::string, GroupFigures>;
+  struct Sums {
+    Figures figures;
+    GroupRows groups;
+    std::unordered_set<PartitionId> with_groups;
+    std::unordered_map<PartitionId, TopicFigures> topics;
+  };
 
+  /// Returns how many entries it has read.
+  std::size_t add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket);
+  void add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
+                       const metadata::ConsumerGroup& group);
+  Figures finish(Sums sums);
   /// Null when it is not known.
   const broker::OpenSegment* open_segment(const metadata::PartitionInfo& partition) const;
   Offset end_of(const metadata::PartitionInfo& partition) const;
-  GroupFigures& add_lag(GroupRows& rows, const metadata::PartitionInfo& partition, const std::string& name,
-                        GroupFigures::Kind kind, Offset position, std::uint64_t lag);
+  void add_lag(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, std::uint64_t lag,
+               bool has_readers);
   /// False when the partition has none.
   bool add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
                        const metadata::PartitionInfo& partition);
@@ -69,6 +84,7 @@ class LedPartitions {
   std::unordered_map<PartitionId, broker::OpenSegment> open_;
   std::map<std::string, DeadLetterCount> dead_letters_;      // by group_key()
   std::map<std::string, std::vector<PartitionId>> lagging_;  // likewise: where the last measure() found a lag
+  std::size_t aged_ = 0;                                     // partitions in lagging_
 };
 
 }  // namespace walrus::stats

@@ -2,6 +2,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <utility>
@@ -82,6 +83,18 @@ std::vector<metadata::NodeInfo> members_of(const metadata::View& view) {
   return members;
 }
 
+Json metadata_json(const NodeMetrics& metrics) {
+  Json tables = Json::array();
+  for (std::size_t i = 0; i < metadata::kTableNames.size(); ++i) {
+    const metadata::TableUse& use = metrics.metadata_usage.tables[i];
+    tables.push_back({{"name", metadata::kTableNames[i]}, {"entries", use.entries}, {"bytes", use.bytes}});
+  }
+  return {{"budget_bytes", metrics.metadata_budget},
+          {"used_bytes", metrics.metadata_usage.bytes()},
+          {"snapshot_bytes", metrics.raft.snapshot_bytes},
+          {"tables", std::move(tables)}};
+}
+
 std::string metrics_json(const NodeMetrics& metrics) {
   const raft::Metrics& raft = metrics.raft;
   Json json = {{"node_id", raft.node_id.value()},
@@ -120,6 +133,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                  {"scrubbed_bytes", metrics.repair.scrubbed_bytes},
                  {"damage_found", metrics.repair.damage_found},
                  {"healed", metrics.repair.healed}}},
+               {"metadata", metadata_json(metrics)},
                {"id", raft.node_id.value()},
                {"current_leader", id_or_null(raft.leader_id)},
                {"last_log_index", raft.last_log_index},

@@ -2,6 +2,8 @@
 // Raft fields first, then the node's own, then the fields of the original Walrus under their original names. Pure.
 #pragma once
 
+#include <nlohmann/json_fwd.hpp>
+
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -22,6 +24,8 @@ struct NodeMetrics {
   Uuid cluster_id;  ///< nil: not known yet
   std::uint64_t metadata_version = 0;
   std::uint32_t metadata_level = 0;  ///< of the cluster
+  metadata::Usage metadata_usage = {};
+  std::uint64_t metadata_budget = 0;
   std::uint64_t topics = 0;
   std::uint64_t voters = 0;                      ///< members of the Raft group that vote
   std::vector<metadata::NodeInfo> members = {};  ///< of the Raft group
@@ -70,6 +74,8 @@ struct NodeMetrics {
 
 std::vector<metadata::NodeInfo> members_of(const metadata::View& view);
 
+/// The metadata's budget, and what each table takes of it.
+nlohmann::ordered_json metadata_json(const NodeMetrics& metrics);
 std::string metrics_json(const NodeMetrics& metrics);
 
 }  // namespace walrus::stats

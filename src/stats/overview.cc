@@ -71,14 +71,12 @@ std::string_view health_of(const metadata::View& view, const metadata::TopicInfo
   std::string_view health = "healthy";
   for (std::uint32_t index = 0; index < topic.partitions; ++index) {
     const metadata::PartitionPtr partition = view.find_partition(topic, index);
-    const auto& segments = partition->segments;
+    const auto segments = partition->segments.local();
     if (!metadata::is_available(view, *partition)) return "unavailable";
     if (metadata::replicas_up(view, *partition) >= metadata::expected_replicas(view, topic) || health == "lost") {
       continue;
     }
-    health = std::any_of(segments.begin(), segments.end(), std::mem_fn(&metadata::SegmentInfo::lost))
-                 ? "lost"
-                 : "under_replicated";
+    health = std::ranges::any_of(segments, &metadata::SegmentInfo::lost) ? "lost" : "under_replicated";
   }
   return health;
 }
@@ -176,6 +174,7 @@ Json overview_json(const metadata::View& view, const NodeMetrics& own, const Clu
             {"topics", view.topic_count()},
             {"partitions", view.partition_count()},
             {"repair_pending_bytes", own.health.missing_bytes},
+            {"metadata", metadata_json(own)},
             {"rates", rates_json(figures.rates)},
             {"nodes", node_rows(view, own, figures)},
             {"busiest_topics", busiest_topics(view, figures, viewer)},

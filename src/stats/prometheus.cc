@@ -99,6 +99,21 @@ void add_backup_series(Exposition& out, const BackupFigures& backup) {
   out.counter("bucket_failures_total", "uploads, downloads and probes that have failed", backup.failures);
 }
 
+void add_metadata_series(Exposition& out, const NodeMetrics& metrics) {
+  const auto by_table = [&](std::uint64_t metadata::TableUse::* figure) {
+    for (std::size_t i = 0; i < metadata::kTableNames.size(); ++i) {
+      out.sample(label("table", metadata::kTableNames[i]), metrics.metadata_usage.tables[i].*figure);
+    }
+  };
+  out.gauge("metadata_level", "the cluster's metadata level", metrics.metadata_level);
+  out.gauge("metadata_budget_bytes", "what all tables of the metadata may take", metrics.metadata_budget);
+  out.family("metadata_bytes", "gauge", "what the table takes of the budget");
+  by_table(&metadata::TableUse::bytes);
+  out.family("metadata_entries", "gauge", "entries of the table");
+  by_table(&metadata::TableUse::entries);
+  out.gauge("raft_snapshot_bytes", "size of this node's newest Raft snapshot", metrics.raft.snapshot_bytes);
+}
+
 void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   // The names without _total remain for compatibility.
   const auto counter = [&out](const std::string& name, const char* help, std::uint64_t value) {
@@ -115,6 +130,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   out.gauge("raft_cluster_size", "members of the Raft group", raft.cluster_size);
   out.gauge("raft_voters", "members of the Raft group that vote", metrics.voters);
   out.gauge("metadata_version", "version of the metadata view", metrics.metadata_version);
+  add_metadata_series(out, metrics);
   out.gauge("topics", "topics in the cluster", metrics.topics);
   out.gauge("client_connections", "client connections of this node", metrics.connections);
   out.gauge("shards", "threads that serve topics", metrics.shards);

@@ -79,11 +79,11 @@ class FakeMetadata {
   }
 
   /// All nodes are upgraded to this version.
-  void raise_level() {
+  void raise_level(std::uint32_t level = metadata::kKnownLevel) {
     const metadata::ViewPtr before = view();
     for (const auto& [id, node] : before->nodes()) add_node(id, metadata::kKnownLevel);
     metadata::Command command;
-    command.mutable_raise_level()->set_level(metadata::kKnownLevel);
+    command.mutable_raise_level()->set_level(level);
     apply(command);
   }
 

@@ -2,9 +2,13 @@
 
 #include <fmt/core.h>
 
+#include <memory>
+#include <string>
+
 #include "backup/format/catalog.h"
 #include "backup/service/checkpoint_plan.h"
 #include "backup/service/claim.h"
+#include "metadata/scan.h"
 #include "metadata/state/cluster_state.h"
 
 namespace walrus::backup {
@@ -17,6 +21,14 @@ constexpr int kPollPauseFactor = 10;
 /// Until so many claims, a copy from before the upgrade may still turn up. Later only the sweep looks for one.
 constexpr std::uint64_t kClaimsWithListing = 1'000;
 
+/// In steps, so that the admin port goes on responding.
+io::Flow<> read_state(io::Loop& loop, std::shared_ptr<const metadata::ClusterState> frozen, metadata::Snapshot& to) {
+  raft::SnapshotSteps next_step = metadata::ClusterState::snapshot_of(frozen);
+  std::string bytes;
+  while (!next_step(bytes)) co_await io::delay(loop, metadata::kScanPause);
+  to.ParseFromString(bytes);
+}
+
 io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
   const io::TimePoint began = context.loop.now();
   const io::Duration timeout = std::max<io::Duration>(context.options.interval, kMinUploadTimeout);
@@ -27,7 +39,10 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
     const io::TimePoint now = context.loop.now();
     const metadata::ViewPtr view = context.metadata.view();
     if (view->backup().state.in_flight() != version || !view->backup().frozen) co_return fail(ErrorCode::kConflict);
-    if (!checkpoint.has_state()) checkpoint.mutable_state()->ParseFromString(view->backup().frozen->snapshot());
+    if (!checkpoint.has_state()) {
+      co_await read_state(context.loop, view->backup().frozen, *checkpoint.mutable_state());
+      continue;
+    }
     progress = update_checkpoint(checkpoint, *view);
     if (progress.behind == 0 || now - began >= (progress.hopeful > 0 ? timeout : kCutTimeout)) break;
     co_await io::delay(context.loop, kProgressPoll + kPollPauseFactor * (context.loop.now() - now));

@@ -3,9 +3,11 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "backup/service/segment_upload.h"
 #include "base/code_probe.h"
+#include "metadata/scan.h"
 #include "metadata/state/backup/backup_claims.h"
 
 namespace walrus::backup {
@@ -13,7 +15,9 @@ namespace {
 
 constexpr auto kScanInterval = std::chrono::milliseconds(200);
 constexpr auto kPauseAfterFailure = std::chrono::seconds(2);
-constexpr int kScanPauseFactor = 100;  // scans take at most 1 % of the loop's time
+/// Of a partition's evicted segments, one scan looks at so many, and finds so many to copy.
+constexpr std::size_t kEvictedPerScan = 10'000;
+constexpr std::size_t kCopiesPerScan = 1'000;
 
 NodeId uploader_of(const metadata::View& view, const metadata::PartitionInfo& partition,
                    const metadata::SegmentInfo& segment) {
@@ -39,48 +43,87 @@ Uploader::Uploader(const Context& context, const ShardParts& shard, ReportOutcom
       report_(std::move(report)),
       limit_(context.options.bytes_per_second),
       scanned_(metadata::View::empty()) {
-  timer_ = context_.loop.after(kScanInterval, [this] { scan(); });
+  scans_.start(keep_scanning());
 }
 
-void Uploader::scan() {
-  const io::TimePoint began = context_.loop.now();
-  const metadata::ViewPtr view = context_.metadata.view();
-  const bool same = view->same_partitions(*scanned_) && &view->backup() == &scanned_->backup() &&
-                    &view->nodes() == &scanned_->nodes();
-  scanned_ = view;
-  if (!same || !failures_.empty()) find_work(*view);
-  timer_ = context_.loop.after(
-      kScanInterval + kScanPauseFactor * std::min<io::Duration>(context_.loop.now() - began, kScanInterval / 10),
-      [this] { scan(); });
-  if (std::exchange(reported_failure_, !failures_.empty()) || reported_failure_) {
-    report_(failures_.empty() ? Status() : fail(failures_.begin()->second.error));
-  }
-  for (io::RunningFlow& worker : workers_) {
-    if (!worker.in_flight() && !queue_.empty()) worker.start(work(queue_));
-  }
-  if (!copier_.in_flight() && !inherited_.empty()) copier_.start(work(inherited_));
-}
-
-void Uploader::find_work(const metadata::View& view) {
-  cuts_ = metadata::cuts_of(view);
-  queue_.clear();
-  inherited_.clear();
-  auto failed = std::exchange(failures_, {});
-  std::multimap<std::pair<bool, Epoch>, storage::SegmentKey> due;  // the cleaner may wait for compacted topics
-  for (const metadata::PartitionPtr& partition : all_partitions(view)) {
-    if (!shard_.owns(partition->name)) continue;
-    for (const metadata::SegmentInfo& segment : partition->segments) {
-      if (!due_end(view, *partition, segment)) continue;
-      const storage::SegmentKey key{partition->id, segment.id};
-      const auto failure = failures_.insert(failed.extract(key));
-      if (running_.contains(key) || (failure.inserted && context_.loop.now() < failure.position->second.retry_at)) {
-        continue;
-      }
-      segment.remote() ? inherited_.push_back(key)
-                       : void(due.emplace(std::pair(!partition->topic->options.compacted, segment.epoch), key));
+io::Flow<> Uploader::keep_scanning() {
+  for (io::Duration pause = kScanInterval;;) {
+    co_await io::delay(context_.loop, pause);
+    const metadata::ViewPtr view = context_.metadata.view();
+    const bool same = view->same_partitions(*scanned_) && &view->backup() == &scanned_->backup() &&
+                      &view->nodes() == &scanned_->nodes();
+    scanned_ = view;
+    if (!same || !failures_.empty()) co_await find_work(view);
+    pause = kScanInterval + std::min<io::Duration>(view->scan_interval(), 10 * kScanInterval);
+    if (std::exchange(reported_failure_, !failures_.empty()) || reported_failure_) {
+      report_(failures_.empty() ? Status() : fail(failures_.begin()->second.error));
     }
+    for (io::RunningFlow& worker : workers_) {
+      if (!worker.in_flight() && !queue_.empty()) worker.start(work(queue_));
+    }
+    if (!copier_.in_flight() && !inherited_.empty()) copier_.start(work(inherited_));
   }
-  for (const auto& [rank, key] : due) queue_.push_back(key);
+}
+
+io::Flow<> Uploader::find_work(metadata::ViewPtr view) {
+  cuts_ = metadata::cuts_of(*view);
+  if (std::exchange(copied_timeline_, view->backup().state.timeline()) != view->backup().state.timeline())
+    copied_.clear();
+  std::erase_if(copied_, [&](const auto& entry) { return !view->find_partition(entry.first); });
+  Found found;
+  co_await metadata::scan_partitions(context_.loop, view, [&](const metadata::PartitionInfo& partition) {
+    if (!shard_.owns(partition.name)) return;
+    for (const metadata::SegmentInfo& segment : partition.segments.local()) consider(*view, partition, segment, found);
+    if (partition.last().leader == context_.options.self) find_copies(*view, partition, found);
+  });
+  std::erase_if(failures_, [&](const auto& failure) { return !found.failing.contains(failure.first); });
+  queue_.clear();
+  for (const auto& [rank, key] : found.uploads) queue_.push_back(key);
+  inherited_ = std::move(found.copies);
+}
+
+bool Uploader::consider(const metadata::View& view, const metadata::PartitionInfo& partition,
+                        const metadata::SegmentInfo& segment, Found& found) const {
+  if (!due_end(view, partition, segment)) return false;
+  const storage::SegmentKey key{partition.id, segment.id};
+  const auto failure = failures_.find(key);
+  if (failure != failures_.end() || running_.contains(key)) found.failing.insert(key);
+  if (running_.contains(key) || (failure != failures_.end() && context_.loop.now() < failure->second.retry_at)) {
+    return false;
+  }
+  segment.remote() ? found.copies.push_back(key)
+                   : void(found.uploads.emplace(std::pair(!partition.topic->options.compacted, segment.epoch), key));
+  return true;
+}
+
+/// An evicted segment that has been seen in this timeline stays there, so each is looked at until then, and no longer.
+void Uploader::find_copies(const metadata::View& view, const metadata::PartitionInfo& partition, Found& found) {
+  const auto evicted = partition.segments.evicted();
+  if (evicted.empty()) return;
+  Copied& copied = copied_[partition.id];
+  if (evicted.front().id < copied.first || evicted.front().id > copied.end) copied.end = evicted.front().id;
+  copied.first = evicted.front().id;  // it is lower after a trim was undone
+  const auto is_copied = [&](const metadata::SegmentInfo& segment) {
+    return segment.end == segment.base || segment.upload->timeline() == copied_timeline_;
+  };
+  auto segment = partition.segments.from_number(copied.end);
+  for (std::size_t seen = 0; segment < evicted.end() && is_copied(*segment); ++segment) {
+    copied.end = SegmentId(segment->id.value() + 1);
+    if (++seen < kEvictedPerScan) continue;
+    scanned_ = metadata::View::empty();  // the next scan goes on
+    return;
+  }
+  const metadata::BackupState& state = view.backup().state;
+  if (!may_write(view) || state.copies_size() >= metadata::kMaxUnconfirmedCopies) return;
+  for (std::size_t copies = 0; segment < evicted.end() && copies < kCopiesPerScan; ++segment) {
+    if (consider(view, partition, *segment, found)) ++copies;
+  }
+}
+
+bool Uploader::may_write(const metadata::View& view) const {
+  const metadata::BackupState& state = view.backup().state;
+  return !state.drill() && state.location() == context_.options.location &&
+         metadata::reaches_bucket(view, context_.options.self);
 }
 
 std::optional<Offset> Uploader::due_end(const metadata::View& view, const metadata::PartitionInfo& partition,
@@ -95,18 +138,15 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
     end = std::prev(after)->second;
     if (end == segment.uploaded_end()) return std::nullopt;
   }
-  const NodeId self = context_.options.self;
-  const bool may_write =
-      !state.drill() && state.location() == context_.options.location && metadata::reaches_bucket(view, self);
-  return end > segment.base && may_write && uploader_of(view, partition, segment) == self ? std::optional(end)
-                                                                                          : std::nullopt;
+  const bool is_own = end > segment.base && uploader_of(view, partition, segment) == context_.options.self;
+  return is_own && may_write(view) ? std::optional(end) : std::nullopt;
 }
 
 io::Flow<> Uploader::work(std::deque<storage::SegmentKey>& queue) {
   while (!queue.empty()) {
     const storage::SegmentKey key = queue.front();
     queue.pop_front();
-    running_.insert(key);
+    if (!running_.insert(key).second) continue;  // it has begun during the last scan
     const Status uploaded = co_await upload(key);
     running_.erase(key);
     scanned_ = metadata::View::empty();  // a scan meanwhile has passed over this segment

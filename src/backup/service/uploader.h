@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <set>
+#include <utility>
 
 #include "backup/service/context.h"
 #include "base/retry_delay.h"
@@ -36,8 +37,25 @@ class Uploader {
     Error error = {};
   };
 
-  void scan();
-  void find_work(const metadata::View& view);
+  /// What a scan has found.
+  struct Found {
+    std::multimap<std::pair<bool, Epoch>, storage::SegmentKey> uploads;  // the cleaner may wait for compacted topics
+    std::deque<storage::SegmentKey> copies;
+    std::set<storage::SegmentKey> failing;  // still due, and may have a Failure
+  };
+  /// A partition's evicted segments from `first` up to `end` are in copied_timeline_.
+  struct Copied {
+    SegmentId first;
+    SegmentId end;
+  };
+
+  io::Flow<> keep_scanning();
+  io::Flow<> find_work(metadata::ViewPtr view);
+  /// True if the segment was added to the work.
+  bool consider(const metadata::View& view, const metadata::PartitionInfo& partition,
+                const metadata::SegmentInfo& segment, Found& found) const;
+  void find_copies(const metadata::View& view, const metadata::PartitionInfo& partition, Found& found);
+  bool may_write(const metadata::View& view) const;
   /// Up to where this node has to upload the segment now.
   std::optional<Offset> due_end(const metadata::View& view, const metadata::PartitionInfo& partition,
                                 const metadata::SegmentInfo& segment) const;
@@ -56,7 +74,9 @@ class Uploader {
   std::set<storage::SegmentKey> running_;
   std::map<storage::SegmentKey, Failure> failures_;
   bool reported_failure_ = false;
-  io::Timer timer_;
+  std::uint64_t copied_timeline_ = 0;
+  std::map<PartitionId, Copied> copied_;
+  io::RunningFlow scans_;
   std::array<io::RunningFlow, 8> workers_;
   io::RunningFlow copier_;
 };

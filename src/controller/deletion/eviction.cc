@@ -1,6 +1,9 @@
 #include "controller/deletion/eviction.h"
 
-#include <map>
+#include <algorithm>
+#include <iterator>
+#include <ranges>
+#include <utility>
 
 #include "base/limits.h"
 
@@ -8,13 +11,6 @@ namespace walrus::controller {
 namespace {
 
 constexpr std::size_t kEvictionsAtATime = 500;
-
-struct Evictable {
-  PartitionId partition;
-  const metadata::SegmentInfo* segment;
-  std::uint64_t age_ms;
-  std::uint64_t later_bytes;
-};
 
 std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::PartitionInfo& partition,
                                     const PassedTime& time) {
@@ -24,7 +20,12 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
   const metadata::SegmentList& segments = partition.segments;
   const Offset stable = view.stable_base(partition);
   std::uint64_t later_bytes = 0;
+  const std::size_t evicted = segments.evicted().size();
   for (std::size_t i = segments.size() - 1; i-- > 0; later_bytes += segments[i].bytes) {
+    if (evicted > 0 && i + 1 == segments.cleaned().size() + evicted) {  // the last of the run stands for all of it
+      i = segments.cleaned().size();
+      later_bytes += segments.evicted_bytes() - segments[i].bytes;
+    }
     const metadata::SegmentInfo& segment = segments[i];
     if (segment.evicted || !segment.evictable() || segment.base >= stable) continue;
     const std::uint64_t age_ms = time.ms_since(segments[i + 1].opened().value());
@@ -37,7 +38,7 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
 
 std::vector<metadata::Command> eviction_commands(const std::vector<Evictable>& chosen) {
   std::vector<metadata::Command> commands;
-  for (const Evictable& each : chosen | std::views::take(kEvictionsAtATime)) {
+  for (const Evictable& each : chosen) {
     if (commands.empty() || commands.back().change_backup().evict().partition() != each.partition.value()) {
       commands.emplace_back();
     }
@@ -50,36 +51,25 @@ std::vector<metadata::Command> eviction_commands(const std::vector<Evictable>& c
 
 }  // namespace
 
-std::vector<metadata::Command> plan_evictions(const metadata::View& view, const PassedTime& time) {
-  std::vector<Evictable> chosen;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      const auto ms = partition->topic->effective.local_retention_ms;
-      const auto bytes = partition->topic->effective.local_retention_bytes;
-      if (!ms && !bytes) continue;
-      for (const Evictable& each : evictable_of(view, *partition, time) | std::views::reverse) {
-        if ((ms && std::cmp_greater_equal(each.age_ms, *ms)) ||
-            (bytes && std::cmp_greater_equal(each.later_bytes, *bytes))) {
-          chosen.push_back(each);
-        }
-      }
-    }
+void EvictionPlanner::add(const metadata::PartitionInfo& partition) {
+  const auto ms = partition.topic->effective.local_retention_ms;
+  const auto bytes = partition.topic->effective.local_retention_bytes;
+  const bool has_retention = goals_.local_retention && (ms || bytes);
+  if (!has_retention && goals_.excess_bytes == 0) return;
+  for (const Evictable& each : evictable_of(view_, partition, time_) | std::views::reverse) {
+    const bool due =
+        (ms && std::cmp_greater_equal(each.age_ms, *ms)) || (bytes && std::cmp_greater_equal(each.later_bytes, *bytes));
+    if (has_retention && due && due_.size() < kEvictionsAtATime) due_.push_back(each);
+    if (goals_.excess_bytes == 0 || !each.segment->has_replica(goals_.node)) continue;
+    oldest_.emplace(each.segment->epoch, each);
+    if (oldest_.size() > kEvictionsAtATime) oldest_.erase(std::prev(oldest_.end()));
   }
-  return eviction_commands(chosen);
 }
 
-std::vector<metadata::Command> plan_evictions_from(NodeId node, std::uint64_t bytes, const metadata::View& view,
-                                                   const PassedTime& time) {
-  std::multimap<Epoch, Evictable> by_age;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      for (const Evictable& each : evictable_of(view, *partition, time)) {
-        if (each.segment->has_replica(node)) by_age.emplace(each.segment->epoch, each);
-      }
-    }
-  }
-  std::vector<Evictable> chosen;
-  for (auto at = by_age.begin(); at != by_age.end() && bytes > 0; ++at) {
+std::vector<metadata::Command> EvictionPlanner::commands() const {
+  std::vector<Evictable> chosen = due_;
+  std::uint64_t bytes = goals_.excess_bytes;
+  for (auto at = oldest_.begin(); at != oldest_.end() && bytes > 0; ++at) {
     chosen.push_back(at->second);
     bytes -= std::min(bytes, at->second.segment->bytes);
   }

@@ -4,6 +4,7 @@
 // unfinished transactions, and the producer window for as long as producers retry.
 #pragma once
 
+#include <map>
 #include <vector>
 
 #include "controller/deletion/passed_time.h"
@@ -12,11 +13,34 @@
 
 namespace walrus::controller {
 
-/// By local.retention.ms and local.retention.bytes.
-std::vector<metadata::Command> plan_evictions(const metadata::View& view, const PassedTime& time);
+struct Evictable {
+  PartitionId partition;
+  const metadata::SegmentInfo* segment;
+  std::uint64_t age_ms;
+  std::uint64_t later_bytes;
+};
 
-/// The oldest segments on the node's disk, until they add up to `bytes`.
-std::vector<metadata::Command> plan_evictions_from(NodeId node, std::uint64_t bytes, const metadata::View& view,
-                                                   const PassedTime& time);
+class EvictionPlanner {
+ public:
+  struct Goals {
+    bool local_retention = false;  ///< of the topics, on all nodes
+    NodeId node = {};
+    std::uint64_t excess_bytes = 0;  ///< that should leave its disk, the oldest segments first
+  };
+  /// The references outlive the planner.
+  EvictionPlanner(const metadata::View& view, const PassedTime& time, Goals goals)
+      : view_(view), time_(time), goals_(goals) {}
+
+  /// Each partition of the view, once.
+  void add(const metadata::PartitionInfo& partition);
+  std::vector<metadata::Command> commands() const;
+
+ private:
+  const metadata::View& view_;
+  const PassedTime& time_;
+  const Goals goals_;
+  std::vector<Evictable> due_;
+  std::multimap<Epoch, Evictable> oldest_;  // on the node
+};
 
 }  // namespace walrus::controller

@@ -1,5 +1,5 @@
-// Decides which consumer groups of Kafka clients are deleted with their offsets: those without members that have not
-// changed for limits::kConsumerPositionLife. Groups of the text protocol stay. Pure.
+// Decides which groups of Kafka clients are deleted: those without members that have not changed for their retention
+// time, and the configs that have outlived their group for as long. Groups of the text protocol stay. Pure.
 #pragma once
 
 #include <cstddef>
@@ -7,12 +7,13 @@
 
 #include "controller/deletion/passed_time.h"
 #include "metadata.pb.h"
+#include "metadata/retention_times.h"
 #include "metadata/state/view.h"
 
 namespace walrus::controller {
 
-/// One command for each group; at most `max_commands`.
-std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, const PassedTime& time,
-                                                   std::size_t max_commands);
+/// For the names in one bucket of the view. Many groups share a command.
+std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, std::size_t bucket,
+                                                   const PassedTime& time, const metadata::RetentionTimes& retention);
 
 }  // namespace walrus::controller

@@ -1,26 +1,45 @@
 #include "controller/deletion/expired_transactions.h"
 
+#include <utility>
+
 #include "base/limits.h"
 #include "metadata/state/transactions/transactions.h"
 
 namespace walrus::controller {
+namespace {
 
-std::optional<metadata::Command> plan_expired_transactions(const metadata::View& view, const PassedTime& time) {
-  constexpr std::uint64_t kLifeMs = limits::kTransactionalIdLife / std::chrono::milliseconds(1);
-  std::optional<metadata::Command> command;
-  std::size_t changes = 0;
-  std::size_t bytes = 0;
-  view.transactions().ids.each([&](const metadata::TransactionalId& id) {
-    if (changes == kIdsOfACommand || bytes > limits::kMaxCommandBytes / 2) return;
-    const bool timed_out = id.open() != nullptr && time.ms_since(id.begun) > id.timeout_ms;
-    if (!timed_out && (!id.unfinished.empty() || time.ms_since(id.changed) <= kLifeMs)) return;
-    auto& change = *(command ? *command : command.emplace()).mutable_change_transactions()->add_changes();
-    *change.mutable_producer() = metadata::producer_message(*id.name, id.producer);
-    timed_out ? change.mutable_abort()->set_serial(id.serial) : change.mutable_expire()->set_changed(id.changed);
-    ++changes;
-    bytes += change.ByteSizeLong();
+constexpr int kExpiriesOfACommand = 200;
+static_assert(kExpiriesOfACommand * (limits::kMaxTransactionalIdBytes + 64) < limits::kMaxCommandBytes);
+
+metadata::ChangeTransactions::Change& add_change(const metadata::TransactionalId& id,
+                                                 std::vector<metadata::Command>& commands) {
+  if (commands.empty() || commands.back().change_transactions().changes_size() == kExpiriesOfACommand) {
+    commands.emplace_back();
+  }
+  auto& change = *commands.back().mutable_change_transactions()->add_changes();
+  *change.mutable_producer() = metadata::producer_message(*id.name, id.producer);
+  return change;
+}
+
+}  // namespace
+
+std::vector<metadata::Command> plan_timeouts(const metadata::View& view, const PassedTime& time) {
+  std::vector<metadata::Command> commands;
+  view.transactions().each_unfinished([&](const metadata::TransactionalId& id) {
+    if (id.open() == nullptr || time.ms_since(id.begun) <= id.timeout_ms) return;
+    add_change(id, commands).mutable_abort()->set_serial(id.serial);
   });
-  return command;
+  return commands;
+}
+
+std::vector<metadata::Command> plan_expired_ids(const metadata::View& view, std::size_t bucket, const PassedTime& time,
+                                                std::chrono::milliseconds life) {
+  std::vector<metadata::Command> commands;
+  for (const auto& [name, id] : view.transactions().ids.bucket(bucket)) {
+    if (!id->unfinished.empty() || std::cmp_less_equal(time.ms_since(id->changed), life.count())) continue;
+    add_change(*id, commands).mutable_expire()->set_changed(id->changed);
+  }
+  return commands;
 }
 
 }  // namespace walrus::controller

@@ -1,8 +1,10 @@
-// Finds the transactions that have timed out, and the transactional ids that were idle for
-// limits::kTransactionalIdLife. It goes by passed time, so a wrong clock aborts nothing. Pure.
+// Finds the transactions that have timed out, and the transactional ids that have been idle for long. It goes by passed
+// time, so a wrong clock aborts nothing. Pure.
 #pragma once
 
-#include <optional>
+#include <chrono>
+#include <cstddef>
+#include <vector>
 
 #include "controller/deletion/passed_time.h"
 #include "metadata.pb.h"
@@ -10,7 +12,10 @@
 
 namespace walrus::controller {
 
-/// One command that aborts or forgets as many of them as fit; nothing if there are none.
-std::optional<metadata::Command> plan_expired_transactions(const metadata::View& view, const PassedTime& time);
+/// Commands that abort them.
+std::vector<metadata::Command> plan_timeouts(const metadata::View& view, const PassedTime& time);
+/// Commands that forget those in one bucket of the table.
+std::vector<metadata::Command> plan_expired_ids(const metadata::View& view, std::size_t bucket, const PassedTime& time,
+                                                std::chrono::milliseconds life);
 
 }  // namespace walrus::controller

@@ -13,7 +13,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "controller/deletion/passed_time.h"
 #include "metadata.pb.h"
@@ -21,8 +20,9 @@
 
 namespace walrus::controller {
 
-/// A TrimTopic for each partition that keeps too much; at most `max_commands`.
-std::vector<metadata::Command> plan_trims(const metadata::View& view, const PassedTime& time, std::size_t max_commands);
+/// A TrimTopic, if the partition keeps too much.
+std::optional<metadata::Command> plan_trim(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                           const PassedTime& time);
 
 /// A segment with records from the future, in a partition with retention by time.
 struct FutureSegment {
@@ -30,8 +30,8 @@ struct FutureSegment {
   SegmentId segment;
   std::int64_t ahead_ms = 0;
 };
-/// The first partition whose newest sealed segment has records at least a minute ahead of `now_ms`, which is
+/// The partition's newest sealed segment, if it has records at least a minute ahead of `now_ms`, which is
 /// Loop::wall_ms().
-std::optional<FutureSegment> find_future(const metadata::View& view, std::int64_t now_ms);
+std::optional<FutureSegment> find_future(const metadata::PartitionInfo& partition, std::int64_t now_ms);
 
 }  // namespace walrus::controller

@@ -87,7 +87,7 @@ bool SurplusReplicas::delete_surplus(const metadata::View& view, PartitionId id)
     return false;
   }
   bool done = true;
-  for (const metadata::SegmentInfo& segment : partition->segments) {
+  for (const metadata::SegmentInfo& segment : partition->segments.local()) {
     if (!segment.sealed() || segment.has_replica(self_) || segment.evicted) continue;
     const storage::SegmentKey key{id, segment.id};
     const bool here = std::ranges::binary_search(*keys, key);

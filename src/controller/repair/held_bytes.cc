@@ -19,7 +19,7 @@ HeldBytes::HeldBytes(const metadata::View& view) : HeldBytes(view.nodes()) {
 }
 
 void HeldBytes::add(const metadata::PartitionInfo& partition) {
-  for (const metadata::SegmentInfo& segment : partition.segments) {
+  for (const metadata::SegmentInfo& segment : partition.segments.local()) {
     for (const NodeId holder : segment.replicas) {
       if (const auto held = bytes_.find(holder); held != bytes_.end()) {
         held->second += segment.bytes;

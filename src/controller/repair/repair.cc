@@ -85,15 +85,17 @@ void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held
   for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
     for (const auto& [name, partition] : view.bucket((first + i) % metadata::View::kBuckets).partitions) {
       if (!shard_.owns(name)) continue;
-      const auto segment = std::find_if(partition->segments.begin(), partition->segments.end(), [&](const auto& each) {
+      const auto local = partition->segments.local();
+      const auto found = std::ranges::find_if(local, [&](const auto& each) {
         const bool fits = held.of(options_.self) + 2 * each.bytes < free;  // a small disk stays half empty
         return fits && each.replicas.size() == partition->topic->replicas_wanted &&
                held.should_move(each, options_.self);
       });
-      if (segment == partition->segments.end()) continue;
+      if (found == local.end()) continue;
+      const metadata::SegmentInfo& segment = *found;
       next_rebalance_ = shard_.loop.now() + kRebalancePause +
-                        std::chrono::milliseconds(segment->bytes * 1'000 / limits::kBalanceBytesPerSecond);
-      return copy(view, *partition, *segment, segment->replicas);
+                        std::chrono::milliseconds(segment.bytes * 1'000 / limits::kBalanceBytesPerSecond);
+      return copy(view, *partition, segment, segment.replicas);
     }
   }
 }

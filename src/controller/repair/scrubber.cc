@@ -84,8 +84,10 @@ Scrubber::Target Scrubber::next_target() {
     for (auto partition = partitions.lower_bound(partition_); partition != partitions.end(); ++partition) {
       if (std::exchange(partition_, partition->first) != partition->first) next_segment_ = SegmentId();
       if (!shard_.owns(partition->first)) continue;
-      for (const metadata::SegmentInfo& segment : partition->second->segments) {
-        if (segment.number() < next_segment_ || !segment.sealed() || !segment.has_replica(options_.self)) continue;
+      const metadata::SegmentList& segments = partition->second->segments;
+      const auto from = static_cast<std::size_t>(segments.from_number(next_segment_) - segments.begin());
+      for (const metadata::SegmentInfo& segment : segments.local(from)) {
+        if (!segment.sealed() || !segment.has_replica(options_.self)) continue;
         next_segment_ = SegmentId(segment.number().value() + 1);
         return {.partition = partition->second, .segment = &segment};
       }

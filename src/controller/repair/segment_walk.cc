@@ -19,12 +19,12 @@ void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, con
     const auto& partitions = view.bucket(bucket_).partitions;
     for (auto partition = partitions.upper_bound(last_partition_); partition != partitions.end(); ++partition) {
       if (visited >= max_segments || (busy && busy())) return;
-      for (const metadata::SegmentInfo& segment : partition->second->segments) {
+      for (const metadata::SegmentInfo& segment : partition->second->segments.local()) {
         if (segment.sealed() && visit(partition->second, segment)) again_ = true;
       }
       const metadata::SegmentInfo* staged = partition->second->cleaning->staged();
       if (staged != nullptr && visit(partition->second, *staged)) again_ = true;
-      visited += partition->second->segments.size();
+      visited += partition->second->segments.local().size();
       last_partition_ = partition->first;
     }
   }

@@ -1,5 +1,6 @@
-// Visits the sealed and staged segments of a view in rounds, a number of segments at a time. After a round in which no
-// visit asked for another one, it is idle until the view has changed or wake() is called.
+// Visits the sealed and staged segments of a view, without most evicted ones, in rounds, a number of segments at a
+// time. After a round in which no visit asked for another one, it is idle until the view has changed or wake() is
+// called.
 //
 // One thread.
 #pragma once

@@ -101,9 +101,7 @@ void add_queue(Json& to, std::uint32_t partition, const metadata::QueueInfo& que
 Json standings_json(const metadata::View& view, const std::vector<Standing>& standings, stats::GroupFigures& group) {
   Json json{{"partitions", Json::array()}};
   for (const Standing& one : standings) {
-    const auto groups = view.groups(*one.partition);
-    const auto stored = groups->find(group.name());
-    const auto queue = stored != groups->end() && !one.is_kafka ? stored->second.queue : nullptr;
+    const auto queue = one.is_kafka ? nullptr : view.groups(*one.partition)->get(group.name()).queue;
     if (queue) {
       add_queue(json, one.partition->index, *queue,
                 metadata::effective_settings(view, group.topic(), group.name(), queue->settings));

@@ -131,7 +131,9 @@ GroupHeartbeatResponse heartbeat_response(const metadata::View& view, const std:
                                           const consumer_groups::HeartbeatResult& result) {
   GroupHeartbeatResponse response{
       .epoch = result.epoch, .interval_ms = static_cast<std::int32_t>(result.interval / std::chrono::milliseconds(1))};
-  refuse(response, code_of(result.error), result.message);
+  const bool at_budget = result.error == GroupError::kPolicyViolation;
+  refuse(response, code_of(result.error),
+         at_budget ? std::string(error_text(ErrorCode::kMetadataFull)) : result.message);
   if (result.error == GroupError::kNone) response.member = member;
   if (!result.assignment) return response;
   std::vector<PartitionsOfTopicId>& topics = response.assignment.emplace().topics;

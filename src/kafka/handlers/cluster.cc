@@ -134,7 +134,7 @@ void handle_describe_log_dirs(const Context& context, const Caller& caller, cons
     for (const std::int32_t index : partitions) {
       const metadata::PartitionPtr partition = find_partition(*view, name, index);
       const auto is_here = [&](const metadata::SegmentInfo& segment) { return segment.has_replica(context.self); };
-      if (!partition || std::none_of(partition->segments.begin(), partition->segments.end(), is_here)) continue;
+      if (!partition || std::ranges::none_of(partition->segments.local(), is_here)) continue;
       held.push_back({partition->name, directory.topics.size(), topic.partitions.size()});
       topic.partitions.push_back({.index = index});
     }

@@ -1,6 +1,7 @@
 // Handles group membership and the admin requests about groups. Committed offsets are in offsets.cc.
 #include "kafka/handlers/groups.h"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <set>
@@ -221,26 +222,31 @@ void handle_leave_group(const Context& context, const Caller& caller, const Leav
 
 void handle_list_groups(const Context& context, const Caller& caller, const ListGroupsRequest& request,
                         Responder responder) {
-  struct Listing {
-    Responder responder;
-    std::size_t shards_left;
-    WordFilter states;
-    WordFilter types;
-    ListGroupsResponse response = {};
+  constexpr std::size_t kGroupsPerStep = 1'000;
+  constexpr std::size_t kBuckets = metadata::View::kBuckets;
+  const std::size_t groups = context.metadata.view()->counted_usage()[metadata::Table::kConsumerGroups].entries;
+  const std::size_t slices = std::min(1 + groups / kGroupsPerStep, kBuckets);
+  const auto filters = std::make_shared<const std::pair<WordFilter, WordFilter>>(request.states, request.types);
+  auto list_slice = [&context, filters, slices](const Caller& requester, ListGroupsResponse& response, std::size_t i,
+                                                Steps& steps) {
+    auto add = io::on_loop(context.loop, [&requester, &response, filters,
+                                          end = steps.call()](std::vector<consumer_groups::GroupSummary> listed) {
+      const bool sees_all = requester.may(Operation::kDescribe, metadata::Resource::kCluster);
+      for (consumer_groups::GroupSummary& group : listed) {
+        if (!filters->first.passes(group.state) || !filters->second.passes(group.type)) continue;
+        if (!sees_all && !requester.may(Operation::kDescribe, metadata::Resource::kGroup, group.name)) continue;
+        response.groups.push_back({std::move(group.name), std::move(group.protocol_type), group.state, group.type});
+      }
+      end();
+    });
+    context.coordinators.post(i / slices, [add, first = i % slices, slices](Coordinator& coordinator) mutable {
+      std::vector<consumer_groups::GroupSummary> listed;
+      for (std::size_t bucket = first; bucket < kBuckets; bucket += slices) coordinator.list(bucket, listed);
+      add(std::move(listed));
+    });
   };
-  const auto listing = std::make_shared<Listing>(std::move(responder), context.coordinators.shards.size(),
-                                                 WordFilter(request.states), WordFilter(request.types));
-  auto add = io::on_loop(context.loop, [listing, caller](std::vector<consumer_groups::GroupSummary> groups) {
-    const bool sees_all = caller.may(Operation::kDescribe, metadata::Resource::kCluster);
-    for (consumer_groups::GroupSummary& group : groups) {
-      if (!listing->states.passes(group.state) || !listing->types.passes(group.type)) continue;
-      if (!sees_all && !caller.may(Operation::kDescribe, metadata::Resource::kGroup, group.name)) continue;
-      listing->response.groups.push_back(
-          {std::move(group.name), std::move(group.protocol_type), group.state, group.type});
-    }
-    if (--listing->shards_left == 0) listing->responder.send(listing->response);
-  });
-  context.coordinators.post_to_all([add](Coordinator& coordinator) mutable { add(coordinator.list()); });
+  respond_in_steps(context, caller, ListGroupsResponse(), std::move(responder),
+                   slices * context.coordinators.shards.size(), Concurrency::kScans, std::move(list_slice));
 }
 
 void handle_describe_groups(const Context& context, const Caller& caller, Owned<DescribeGroupsRequest> request,

@@ -85,10 +85,9 @@ OffsetFetchResponse::Partition offset_in(const metadata::View& view, std::string
     return fetched(*position, partition);
   }
   // A service that switches from the text protocol to Kafka's continues from its text group of the same name.
-  const std::shared_ptr<const metadata::Groups> text_groups = view.groups(*found_partition);
-  const auto same_name = text_groups->find(name);
-  if (same_name == text_groups->end()) return {.partition = partition};
-  return {.partition = partition, .offset = static_cast<std::int64_t>(same_name->second.offset.value())};
+  const metadata::GroupInfo* const same_name = view.groups(*found_partition)->find(name);
+  if (same_name == nullptr) return {.partition = partition};
+  return {.partition = partition, .offset = static_cast<std::int64_t>(same_name->offset.value())};
 }
 
 void fetch_offsets(const Caller& caller, const metadata::View& view, const OffsetFetchRequest::Group& group_request,

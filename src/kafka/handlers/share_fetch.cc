@@ -58,8 +58,9 @@ KafkaError acknowledge_error(ErrorCode code) {
 }
 
 KafkaError acquire_error(ErrorCode code) {
-  if (code == ErrorCode::kRefused || code == ErrorCode::kInvalidArgument) return KafkaError::kInvalidRequest;
-  return code == ErrorCode::kOffsetOutOfRange ? KafkaError::kNotLeaderOrFollower : read_error(code);
+  using enum ErrorCode;
+  if (code == kRefused || code == kInvalidArgument || code == kMetadataFull) return KafkaError::kInvalidRequest;
+  return code == kOffsetOutOfRange ? KafkaError::kNotLeaderOrFollower : read_error(code);
 }
 
 /// A ShareFetch or ShareAcknowledge in flight. The next records are leased while the acknowledgements are written.

@@ -1,5 +1,6 @@
 #include "kafka/handlers/transactions.h"
 
+#include "base/refusal_log.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -27,6 +28,7 @@ KafkaError coordinator_error(ErrorCode code, bool knows_fenced) {
     case ErrorCode::kInvalidTransactionState:
     case ErrorCode::kInvalidArgument:
     case ErrorCode::kTopicNotFound:
+    case ErrorCode::kMetadataFull:
       return write_error(code);
     default:
       return KafkaError::kCoordinatorNotAvailable;
@@ -48,6 +50,9 @@ template <class Response>
 auto responding(Response response, Responder responder, std::int16_t fenced_since = kFencedSince) {
   return [response = std::move(response), responder = std::move(responder), fenced_since](const auto& result) mutable {
     if (!result && result.error().code == ErrorCode::kConflict) return responder.close_connection(result.error());
+    if (!result && result.error().code == ErrorCode::kMetadataFull) {
+      log_refusal("a new transactional id is refused: " + result.error().message());  // the response has no message
+    }
     const KafkaError error =
         result ? KafkaError::kNone : coordinator_error(result.error().code, responder.version() >= fenced_since);
     if constexpr (requires(Response any) { any.error; }) {

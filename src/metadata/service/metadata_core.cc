@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "metadata/service/logged_commands.h"
 #include "metadata/service/membership.h"
 #include "metadata/service/new_cluster.h"
 
@@ -62,9 +63,7 @@ Status MetadataCore::open(io::Disk& disk) {
 /// An older program stops at once, instead of waiting until a leader tells it that the new level is committed. If the
 /// raise was never committed, a newer program can start all the same.
 Status MetadataCore::check_levels_in_raft_log() const {
-  for (const std::string_view bytes : member_->commands_in_log()) {
-    Command command;
-    if (!command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) continue;
+  for (const Command& command : logged_commands(*member_, Command::kRaiseLevel)) {
     const std::uint32_t level = command.raise_level().level();
     if (level <= options_.known_level) continue;
     return fail(ErrorCode::kUnsupported, options_.directory + ": " + newer_program_needed(level, options_.known_level));

@@ -19,6 +19,7 @@
 #include "metadata/service/proposals.h"
 #include "metadata/service/proposer.h"
 #include "metadata/service/service_link.h"
+#include "metadata/service/stored_view.h"
 #include "metadata/state/cluster_state.h"
 #include "raft/consensus.h"
 #include "raft/snapshot_transfer.h"
@@ -37,6 +38,9 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   bool handle(NodeId from, io::Message& message, io::Reply& reply) override;
   MetadataClient& client() override { return *own_client_; }
   std::unique_ptr<MetadataClient> client_for(io::Loop& loop) override { return make_remote_client(link_, loop); }
+  Result<ViewPtr> stored_view(io::Disk& disk) override {
+    return view_after_stored_log(disk, options_.directory, *state_.copy());
+  }
   bool ready() const override { return feed_.view()->version() > 0; }
   bool is_leader() const override { return member_->leads(); }
   raft::Metrics status() const override;

@@ -168,7 +168,8 @@ raft::Metrics MetadataCore::status() const {
                        .last_log_index = member_->last_index(),
                        .log_length = member_->log_length(),
                        .cluster_size = member_->members().size(),
-                       .leader_changes = leader_changes_};
+                       .leader_changes = leader_changes_,
+                       .snapshot_bytes = member_->snapshot_bytes()};
   if (const auto leader = member_->leader()) status.leader_id = node_of(*leader);
   if (vote.voted_for != RaftId()) status.voted_for = node_of(vote.voted_for);
   if (!member_->leads()) return status;

@@ -49,7 +49,8 @@ struct MetadataServiceOptions {
   std::vector<std::string> join;  ///< internal addresses of members: to join at, and to notify of a move
   std::chrono::milliseconds election_timeout{300};
   std::chrono::milliseconds heartbeat{30};
-  std::uint32_t known_level = kKnownLevel;
+  std::uint32_t known_level = kKnownLevel;  ///< a lower one holds the cluster's level
+  std::uint64_t metadata_bytes = limits::kMetadataBytes;
   std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;  ///< as in raft::ConsensusOptions
   std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
 
@@ -91,6 +92,8 @@ class MetadataService {
   /// may outlive the service: its calls then fail with kShuttingDown.
   virtual std::unique_ptr<MetadataClient> client_for(io::Loop& loop) = 0;
 
+  /// Before start(): the state after all entries of this node's Raft log, committed or not (stored_view.h). Blocking.
+  virtual Result<ViewPtr> stored_view(io::Disk& disk) = 0;
   /// True once a leader has told this node what is committed, and so view() is not empty.
   virtual bool ready() const = 0;
   virtual bool is_leader() const = 0;

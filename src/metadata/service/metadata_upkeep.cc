@@ -9,9 +9,10 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "io/message.h"
+#include "metadata/service/logged_commands.h"
 #include "metadata/service/membership.h"
 #include "metadata/service/metadata_core.h"
-#include "metadata/state/nodes/listeners.h"
+#include "metadata/service/own_settings.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::metadata {
@@ -77,9 +78,7 @@ void MetadataCore::refresh_peer_addresses() {
     if (node.state != NodeState::kRemoved || node.member) found[id] = node.peer_address;
   }
   if (from_log) {
-    for (const std::string_view bytes : member_->commands_in_log()) {
-      Command command;
-      if (!command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) || !command.has_upsert_node()) continue;
+    for (const Command& command : logged_commands(*member_, Command::kUpsertNode)) {
       found[NodeId(command.upsert_node().node_id())] = command.upsert_node().peer_address();
     }
   }
@@ -107,9 +106,7 @@ std::optional<UpsertNode> MetadataCore::last_known_self() {
     last->set_peer_address(self->peer_address);
     last->set_client_address(self->client_address);
   }
-  for (const std::string_view bytes : member_->commands_in_log()) {
-    Command command;
-    if (!command.ParseFromArray(bytes.data(), static_cast<int>(bytes.size())) || !command.has_upsert_node()) continue;
+  for (const Command& command : logged_commands(*member_, Command::kUpsertNode)) {
     if (command.upsert_node().node_id() == options_.node_id.value()) last = command.upsert_node();
   }
   return last;
@@ -126,8 +123,7 @@ void MetadataCore::make_cluster() {
   propose_self();
 }
 
-/// Keeps this node's entry in the node table up to date: its addresses and its level. Listeners and rack
-/// have a command of their own, which the cluster accepts from level 2 on.
+/// Keeps this node's entry in the node table up to date: its addresses, its level and its settings.
 void MetadataCore::announce_self() {
   if (joining_ && member_->leads()) end_joining();  // it has moved, and there is no other leader to tell
   if (!member_->ready() || proposing_self_ || joining_) return;
@@ -136,9 +132,7 @@ void MetadataCore::announce_self() {
   const NodeInfo* self = view->find_node(options_.node_id);
   if (self != nullptr && self->peer_address == options_.peer_address &&
       self->client_address == options_.client_address && self->level == options_.known_level) {
-    const bool renamed =
-        view->level() >= kListenerLevel && (self->listeners != options_.listeners || self->rack != options_.rack);
-    if (renamed || (view->level() >= 2 && self->kafka_address != options_.kafka_address)) propose_listener();
+    if (settings_differ(options_, *self, view->level())) propose_listener();
     return;
   }
   propose_self();
@@ -147,14 +141,7 @@ void MetadataCore::announce_self() {
 void MetadataCore::propose_listener() {
   proposing_self_ = true;
   Command command;
-  SetListener& listener = *command.mutable_set_listener();
-  listener.set_node_id(options_.node_id.value());
-  listener.set_disk_id(uuid_bytes(options_.disk_id));
-  listener.set_kafka_address(options_.kafka_address);
-  if (feed_.view()->level() >= kListenerLevel) {
-    write_listeners(options_.listeners, *listener.mutable_listeners());
-    listener.set_rack(options_.rack);
-  }
+  *command.mutable_set_listener() = own_settings(options_, feed_.view()->level());
   proposer_->propose(command, [this](const Result<Applied>&) { proposing_self_ = false; });
 }
 

@@ -53,16 +53,20 @@ Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory) {
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state) {
   const auto names = disk.list(directory);
   if (!names) return names.error().code == ErrorCode::kNotFound ? Status() : fail(names.error());
-  std::uint64_t applied = 0;
   if (const std::string path = path_of_newest_snapshot(*names, directory); !path.empty()) {
     WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
     const auto snapshot = raft::decode_snapshot(bytes);
     if (!snapshot) return located(snapshot.error(), path);
     if (const Status restored = state.restore(snapshot->data); !restored) return located(restored.error(), path);
-    applied = snapshot->index;
-    if (state.version() < applied) state.advance(applied);
+    if (state.version() < snapshot->index) state.advance(snapshot->index);
     state.set_members(snapshot->members);
   }
+  WALRUS_TRY(view_after_stored_log(disk, directory, state));
+  return {};
+}
+
+Result<ViewPtr> view_after_stored_log(io::Disk& disk, const std::string& directory, ClusterState& state) {
+  const std::uint64_t applied = state.version();
   WALRUS_ASSIGN(const raft::LogFiles log, raft::read_log_files(disk, directory));
   if (!log.entries.empty() && log.first_index > applied + 1) {
     return fail(ErrorCode::kCorrupt,
@@ -75,7 +79,7 @@ Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterSt
     }
     ++index;
   }
-  return {};
+  return state.view();
 }
 
 }  // namespace walrus::metadata

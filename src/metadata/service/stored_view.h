@@ -20,5 +20,7 @@ class ClusterState;
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory);
 /// The same into a new `state`.
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state);
+/// The same for a `state` that has the newest snapshot already.
+Result<ViewPtr> view_after_stored_log(io::Disk& disk, const std::string& directory, ClusterState& state);
 
 }  // namespace walrus::metadata

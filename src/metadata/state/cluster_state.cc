@@ -9,15 +9,20 @@
 #include "metadata/state/access/access_changes.h"
 #include "metadata/state/backup/backup_table.h"
 #include "metadata/state/backup/restored_topic.h"
+#include "metadata/state/budget.h"
+#include "metadata/state/consumer_groups/consumer_group_store.h"
 #include "metadata/state/consumer_groups/consumer_group_table.h"
 #include "metadata/state/consumer_groups/group_config_table.h"
+#include "metadata/state/consumer_groups/group_expiry.h"
 #include "metadata/state/cursors/cursor_table.h"
 #include "metadata/state/nodes/node_table.h"
+#include "metadata/state/partitions/changed_partitions.h"
 #include "metadata/state/partitions/cleaning_table.h"
 #include "metadata/state/partitions/holder_table.h"
-#include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/segment_table.h"
 #include "metadata/state/partitions/topic_table.h"
+#include "metadata/state/snapshot_reader.h"
+#include "metadata/state/snapshot_writer.h"
 #include "metadata/state/transactions/producer_table.h"
 #include "metadata/state/transactions/transaction_index.h"
 #include "metadata/state/transactions/transaction_table.h"
@@ -25,8 +30,6 @@
 
 namespace walrus::metadata {
 namespace {
-
-constexpr std::uint32_t kSnapshotFormat = 1;
 
 Status init_cluster(Draft& draft, const InitCluster& command) {
   const Uuid id = uuid_from_bytes(command.cluster_id());
@@ -110,6 +113,8 @@ Status ClusterState::apply(Version index, const Command& command) {
       return open_consumer_group(draft_, index, command.open_consumer_group());
     case Command::kSetGroupConfigs:
       return set_group_configs(draft_, command.set_group_configs());
+    case Command::kExpireGroups:
+      return expire_groups(draft_, command.expire_groups());
     case Command::kCommitOffsets:
       return commit_offsets(draft_, index, command.commit_offsets(), results_);
     case Command::kChangeTransactions:
@@ -158,7 +163,10 @@ Status ClusterState::apply_to_backup(Version index, const ChangeBackup& command)
   const std::string topic = std::exchange(*draft_.backup_for_writing().state.mutable_staged(), {});
   const auto trial = copy();
   WALRUS_TRY(restore_topic(trial->draft_, index, topic));
-  if (const std::string broken = trial->broken_invariant(); !broken.empty()) return fail(ErrorCode::kConflict, broken);
+  if (const std::string broken = trial->broken_since(draft_); !broken.empty())
+    return fail(ErrorCode::kConflict, broken);
+  const std::uint64_t used = usage_of(draft_).bytes();
+  WALRUS_TRY(check_budget(draft_, std::max(used, usage_of(trial->draft_).bytes()) - used));
   *this = std::move(*trial);
   return {};
 }
@@ -178,66 +186,23 @@ ViewPtr ClusterState::view() {
   return published_;
 }
 
-std::string ClusterState::snapshot() const { return snapshot_with(draft_.all_partitions()); }
-
-/// Serialized messages that follow each other are parsed as one.
-raft::SnapshotSteps ClusterState::begin_snapshot() {
-  constexpr std::size_t kPartitionsPerStep = 1'000;
-  return [frozen = copy(), partitions = draft_.all_partitions(), written = std::size_t{0},
-          bytes = std::string()]() mutable -> std::optional<std::string> {
-    const auto rest = std::span(partitions).subspan(written);
-    if (rest.size() <= kPartitionsPerStep) return std::move(bytes) + frozen->snapshot_with(rest);
-    Snapshot part;
-    write_partitions(frozen->draft_, rest.first(kPartitionsPerStep), part);
-    part.AppendToString(&bytes);
-    written += kPartitionsPerStep;
-    return std::nullopt;
-  };
+std::string ClusterState::snapshot() const {
+  std::string bytes;
+  raft::SnapshotSteps next_step = write_snapshot({std::shared_ptr<void>(), &draft_});
+  while (!next_step(bytes)) {
+  }
+  return bytes;
 }
 
-std::string ClusterState::snapshot_with(std::span<const PartitionInfo* const> partitions) const {
-  Snapshot to;
-  to.set_format(kSnapshotFormat);
-  to.set_version(draft_.version());
-  to.set_level(draft_.level());
-  if (!draft_.cluster_id().is_nil()) to.set_cluster_id(uuid_bytes(draft_.cluster_id()));
-  write_nodes(draft_, to);
-  if (draft_.backup().state.ByteSizeLong() > 0) *to.mutable_backup() = draft_.backup().state;
-  write_partitions(draft_, partitions, to);
-  write_deleted_partitions(draft_, to);
-  write_former_topics(draft_, to);
-  write_producers(draft_, to);
-  write_consumer_groups(draft_, to);
-  write_group_configs(draft_, to);
-  write_transactions(draft_, to);
-  if (draft_.access()) write_access(*draft_.access(), *to.mutable_access());
-  return to.SerializeAsString();
+raft::SnapshotSteps ClusterState::begin_snapshot() { return snapshot_of(copy()); }
+
+raft::SnapshotSteps ClusterState::snapshot_of(const std::shared_ptr<const ClusterState>& frozen) {
+  return write_snapshot({frozen, &frozen->draft_});
 }
 
-Status ClusterState::restore(std::string_view bytes) {
-  Snapshot from;
-  if (!from.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-    return fail(ErrorCode::kCorrupt, "snapshot: not a protobuf message");
-  }
-  if (from.format() != kSnapshotFormat) {
-    return fail(ErrorCode::kUnsupported, fmt::format("snapshot: format {}", from.format()));
-  }
-  if (from.level() > draft_.known_level) {
-    return fail(ErrorCode::kUnsupported, "snapshot: " + newer_program_needed(from.level(), draft_.known_level));
-  }
+Status ClusterState::restore(std::string_view snapshot) {
   ClusterState fresh(draft_.known_level);
-  fresh.draft_.set_level(std::max(1U, from.level()));
-  fresh.draft_.set_version(from.version());
-  fresh.draft_.set_cluster_id(uuid_from_bytes(from.cluster_id()));
-  WALRUS_TRY(restore_nodes(fresh.draft_, from));
-  if (from.has_backup()) fresh.draft_.backup_for_writing().state = from.backup();
-  WALRUS_TRY(restore_topics(fresh.draft_, from));
-  restore_former_topics(fresh.draft_, from);
-  WALRUS_TRY(restore_producers(fresh.draft_, from));
-  WALRUS_TRY(restore_consumer_groups(fresh.draft_, from));
-  WALRUS_TRY(restore_group_configs(fresh.draft_, from));
-  WALRUS_TRY(restore_transactions(fresh.draft_, from));
-  if (from.has_access()) WALRUS_TRY(put_access(fresh.draft_, read_access(from.access())));
+  WALRUS_TRY(read_snapshot(snapshot, fresh.draft_));
   if (const std::string broken = fresh.broken_invariant(); !broken.empty()) {
     return fail(ErrorCode::kCorrupt, "snapshot: " + broken);
   }
@@ -246,15 +211,27 @@ Status ClusterState::restore(std::string_view bytes) {
 }
 
 std::string ClusterState::broken_invariant() const {
-  for (const View::Bucket& bucket : draft_.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      for (const auto check : {broken_segments, broken_cleaning, broken_backup, broken_cursors, broken_topic}) {
-        if (std::string broken = check(draft_, *partition); !broken.empty()) return broken;
-      }
+  const std::string broken = broken_since(*View::empty());
+  return broken.empty() ? broken_consumer_group_sums(draft_) : broken;
+}
+
+std::string ClusterState::broken_since(const View& sound) const {
+  std::string broken;
+  each_changed_partition(&sound, draft_, [&](const PartitionInfo*, const PartitionInfo& partition) {
+    for (const auto check : {broken_segments, broken_cleaning, broken_backup, broken_cursors, broken_topic}) {
+      if (broken.empty()) broken = check(draft_, partition);
+    }
+  });
+  if (broken.empty()) broken = broken_transactions(draft_);
+  for (std::size_t i = 0; i < View::kBuckets; ++i) {
+    const auto& groups = draft_.bucket(i).consumer_groups;
+    if (&draft_.bucket(i) == &sound.bucket(i)) continue;
+    for (const auto& [name, group] : groups) {
+      const bool changed = group != sound.bucket(i).consumer_groups.get(name);
+      if (broken.empty() && changed) broken = broken_consumer_group(draft_, name, *group);
     }
   }
-  if (std::string broken = broken_transactions(draft_); !broken.empty()) return broken;
-  return broken_consumer_groups(draft_);
+  return broken;
 }
 
 }  // namespace walrus::metadata

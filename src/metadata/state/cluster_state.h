@@ -6,7 +6,7 @@
 //
 // It is made of tables, each with its commands, its part of the snapshot and its invariants: nodes, topics, segments,
 // holders, cursors, producers, consumer groups and transactions (<name>_table.h), and users with their ACLs
-// (access_changes.h).
+// (access_changes.h). All share one budget (budget.h).
 //
 // Happy path: apply() each committed command with its Raft index, then view() once for the whole batch. Views are
 // immutable and share everything that did not change since the view before.
@@ -21,7 +21,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <span>
 #include <string>
 #include <string_view>
 
@@ -56,17 +55,21 @@ class ClusterState {
 
   /// Serialized metadata.Snapshot. The members are not in it: they belong to Raft's own part of a snapshot.
   std::string snapshot() const;
-  /// The same message, for the state as it is now. Its fields may have another order.
+  /// The same bytes in steps, for the state as it is now.
   raft::SnapshotSteps begin_snapshot();
+  /// Likewise for a state that no longer changes. Any thread.
+  static raft::SnapshotSteps snapshot_of(const std::shared_ptr<const ClusterState>& frozen);
   Status restore(std::string_view snapshot);
 
   /// The first broken invariant, by name, with the partition; empty when all hold. For tests and after a restore.
   std::string broken_invariant() const;
 
- private:
   /// Later commands to either state do not change the other.
   std::shared_ptr<ClusterState> copy();
-  std::string snapshot_with(std::span<const PartitionInfo* const> partitions) const;
+
+ private:
+  /// As broken_invariant(), for what differs from a state in which all hold.
+  std::string broken_since(const View& sound) const;
   Status apply_to_backup(Version index, const ChangeBackup& command);
 
   Draft draft_;

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "metadata/state/budget.h"
+
 namespace walrus::metadata {
 
 ViewPtr Draft::publish() {
@@ -11,18 +13,32 @@ ViewPtr Draft::publish() {
   return std::make_shared<const View>(*this);
 }
 
+void Draft::count_partition(const PartitionInfo* before, const PartitionInfo* after) {
+  const auto own_cost = [](const PartitionInfo* one) { return one != nullptr ? cost_of(*one) : TableUse(); };
+  const auto of_segments = [](const PartitionInfo* one) {
+    const std::uint64_t segments = one != nullptr ? one->segments.size() : 0;
+    return TableUse{segments, segments * kSegmentCost};
+  };
+  const auto topics = [](const PartitionInfo* one) -> std::size_t { return one != nullptr && one->index == 0 ? 1 : 0; };
+  const auto compacted = [&](const PartitionInfo* one) -> std::size_t {
+    return topics(one) > 0 && one->topic->options.compacted ? 1 : 0;
+  };
+  count(Table::kPartitions, own_cost(before), own_cost(after));
+  count(Table::kSegments, of_segments(before), of_segments(after));
+  topic_count_ += topics(after) - topics(before);
+  compacted_topics_ += compacted(after) - compacted(before);
+}
+
 void Draft::put_partition(PartitionPtr partition) {
-  const bool is_new = !std::exchange(ids_for_writing(partition->id).partitions[partition->id], partition);
-  if (is_new && partition->index == 0) ++topic_count_;
+  const PartitionPtr before = std::exchange(ids_for_writing(partition->id).partitions[partition->id], partition);
+  count_partition(before.get(), partition.get());
   bucket_for_writing(partition->name).partitions[partition->name] = std::move(partition);
 }
 
 void Draft::erase_partition(const PartitionInfo& partition) {
-  if (partition.index == 0) --topic_count_;
+  count_partition(&partition, nullptr);
   ids_for_writing(partition.id).partitions.erase(partition.id);
-  Bucket& bucket = bucket_for_writing(partition.name);
-  bucket.groups.erase(partition.id);
-  bucket.partitions.erase(partition.name);
+  bucket_for_writing(partition.name).partitions.erase(partition.name);
 }
 
 }  // namespace walrus::metadata

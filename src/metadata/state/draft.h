@@ -29,17 +29,16 @@ class Draft : public View {
   void set_level(std::uint32_t level) { level_ = level; }
   void set_cluster_id(const Uuid& id) { cluster_id_ = id; }
   void set_access(std::shared_ptr<const Access> access) { access_ = std::move(access); }
+  void set_budget_since(Version index) { budget_since_ = index; }
+  /// An entry of the table that cost `before` costs `after` now (budget.h).
+  void count(Table table, TableUse before, TableUse after) { usage_.replace(table, before, after); }
   void put_partition(PartitionPtr partition);
-  /// With its cursors.
+  /// REQUIRES: it has no cursors.
   void erase_partition(const PartitionInfo& partition);
   Bucket& bucket_for_writing(std::string_view name) { return for_writing(buckets_[bucket_of(name)]); }
   Ids& ids_for_writing(auto id) { return for_writing(ids_[bucket_of(id)]); }
-  Groups& groups_for_writing(const PartitionInfo& partition) {
-    return for_writing(bucket_for_writing(partition.name).groups, partition.id);
-  }
   std::map<NodeId, NodeInfo>& nodes_for_writing() { return for_writing(nodes_); }
   std::map<PartitionId, DeletedPartition>& deleted_for_writing() { return for_writing(deleted_); }
-  ConfiguredGroups& configured_groups_for_writing() { return for_writing(configured_groups_); }
   SegmentsLed& segments_led_for_writing() { return for_writing(segments_led_); }
   Backup& backup_for_writing() { return for_writing(backup_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
@@ -73,9 +72,13 @@ class Draft : public View {
   raft::Members members;      ///< of the Raft group
   std::map<Version, ProducerPtr> producers_by_age;
   std::size_t consumer_weight = 0;       ///< of all consumer groups
+  std::size_t pending_weight = 0;        ///< likewise
   std::size_t stored_members_bytes = 0;  ///< likewise
 
  private:
+  /// Either may be null.
+  void count_partition(const PartitionInfo* before, const PartitionInfo* after);
+
   std::unordered_set<const void*> own_parts_;  // no view shares these, so they are written in place
 };
 

@@ -11,8 +11,8 @@ namespace walrus::metadata {
 std::string newer_program_needed(std::uint32_t active, std::uint32_t known) {
   return fmt::format(
       "the cluster has metadata level {}, the node's walrusd knows level {} at most: install a newer walrusd; the "
-      "node's data is intact",
-      active, known);
+      "node's data is intact{}",
+      active, known, known < kKnownLevel ? ". If it has --max-metadata-level, raise that" : "");
 }
 
 Status allowed_at(std::uint32_t active, const google::protobuf::Message& command) {

@@ -12,6 +12,7 @@
 #include <iterator>
 #include <memory>
 #include <utility>
+#include <variant>
 #include <vector>
 
 namespace walrus::metadata {
@@ -47,6 +48,8 @@ class SharedMap {
   };
 
   std::size_t size() const { return size_; }
+  bool empty() const { return size_ == 0; }
+  bool contains(const auto& key) const { return find(key) != nullptr; }
   Iterator begin() const { return {leaves_.data(), 0}; }
   Iterator end() const { return {leaves_.data() + leaves_.size(), 0}; }
 
@@ -77,7 +80,11 @@ class SharedMap {
   /// A write. Adds the key if it is new.
   Value& operator[](const Key& key) {
     const std::size_t index = leaves_.empty() ? 0 : leaf_for(key);
-    auto leaf = leaves_.empty() ? std::make_shared<Leaf>() : std::make_shared<Leaf>(*leaves_[index]);
+    const auto leaf = std::make_shared<Leaf>();
+    if (!leaves_.empty()) {
+      leaf->reserve(leaves_[index]->size() + 1);
+      *leaf = *leaves_[index];
+    }
     auto entry = lower_bound_in(*leaf, key);
     if (entry == leaf->end() || entry->first != key) {
       entry = leaf->emplace(entry, key, Value());
@@ -86,11 +93,20 @@ class SharedMap {
     (leaves_.empty() ? leaves_.emplace_back() : leaves_[index]) = leaf;
     if (leaf->size() <= kMaxLeafEntries) return entry->second;
     const auto middle = leaf->begin() + kMaxLeafEntries / 2;
+    const auto lower = std::make_shared<Leaf>(std::move_iterator(leaf->begin()), std::move_iterator(middle));
     const auto upper = std::make_shared<Leaf>(std::move_iterator(middle), std::move_iterator(leaf->end()));
-    if (entry >= middle) entry = upper->begin() + (entry - middle);
-    leaf->erase(middle, leaf->end());
+    leaves_[index] = lower;
     leaves_.insert(leaves_.begin() + static_cast<std::ptrdiff_t>(index + 1), upper);
-    return entry->second;
+    return (entry < middle ? lower->begin() + (entry - leaf->begin()) : upper->begin() + (entry - middle))->second;
+  }
+
+  /// A write. Calls `change(key, value)` for each entry.
+  void change_each(auto&& change) {
+    for (LeafPtr& shared : leaves_) {
+      const auto leaf = std::make_shared<Leaf>(*shared);
+      for (auto& [key, value] : *leaf) change(std::as_const(key), value);
+      shared = leaf;
+    }
   }
 
   void erase(const Key& key) {
@@ -134,5 +150,8 @@ class SharedMap {
   std::vector<LeafPtr> leaves_;
   std::size_t size_ = 0;
 };
+
+template <class Key>
+using SharedSet = SharedMap<Key, std::monostate>;
 
 }  // namespace walrus::metadata

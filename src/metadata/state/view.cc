@@ -107,11 +107,7 @@ ProducerPtr View::find_producer(std::string_view name) const { return buckets_[b
 
 ProducerPtr View::find_producer(ProducerId id) const { return ids_[bucket_of(id)]->producers.get(id); }
 
-Offset View::shared_cursor(const PartitionInfo& partition) const {
-  const std::shared_ptr<const Groups> all = groups(partition);
-  const auto found = all->find(kSharedGroup);
-  return found == all->end() ? Offset(0) : found->second.offset;
-}
+Offset View::shared_cursor(const PartitionInfo& partition) const { return groups(partition)->get(kSharedGroup).offset; }
 
 std::shared_ptr<const Groups> View::groups(const PartitionInfo& partition) const {
   static const auto none = std::make_shared<const Groups>();
@@ -138,12 +134,6 @@ bool View::stays(NodeId id) const {
 bool View::original(const SegmentInfo& segment, NodeId node) const {
   const NodeInfo* info = find_node(node);
   return info != nullptr && info->incarnation < segment.epoch.value();
-}
-
-std::size_t View::partition_count() const {
-  std::size_t count = 0;
-  for (const auto& bucket : buckets_) count += bucket->partitions.size();
-  return count;
 }
 
 std::vector<const PartitionInfo*> View::all_partitions() const {

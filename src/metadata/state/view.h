@@ -13,9 +13,11 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "base/ids.h"
+#include "base/limits.h"
 #include "base/partition_id.h"
 #include "base/principal.h"
 #include "base/producer.h"
@@ -25,6 +27,7 @@
 #include "metadata/state/partitions/segments.h"
 #include "metadata/state/partitions/topics.h"
 #include "metadata/state/shared_map.h"
+#include "metadata/state/table_use.h"
 
 namespace walrus::metadata {
 
@@ -50,7 +53,8 @@ struct NodeInfo {
   std::string client_address;      ///< host:port of the client port
   std::string kafka_address = {};  ///< host:port of its first listener for Kafka clients; empty while it has none
   NamedListeners listeners = {};
-  std::string rack = {};  ///< nodes without one count as one rack
+  std::string rack = {};                                  ///< nodes without one count as one rack
+  std::uint64_t metadata_bytes = limits::kMetadataBytes;  ///< its setting of the budget (budget.h)
   NodeState state = NodeState::kUp;
   Degradation degradation = {};    ///< while it is up: why it leads nothing and gets no new segments
   bool draining = false;           ///< gets no new segments; its replicas are copied to other nodes
@@ -131,8 +135,8 @@ using GroupConfigs = std::map<std::string, std::string, std::less<>>;
 struct ConfiguredGroup {
   GroupConfigs configs = {};
   std::optional<Principal> dead_topic_set_by = {};  ///< as in QueueSettings
+  Version changed = 0;                              ///< or its group was deleted; 0 before kBudgetLevel
 };
-using ConfiguredGroups = std::map<std::string, std::shared_ptr<const ConfiguredGroup>, std::less<>>;
 
 /// How many open segments each node leads.
 using SegmentsLed = std::map<NodeId, std::uint64_t>;
@@ -153,6 +157,10 @@ class View {
     SharedMap<PartitionId, std::shared_ptr<const Groups>> groups;
     SharedMap<std::string, ProducerPtr> producers;
     SharedMap<std::string, std::shared_ptr<const ConsumerGroup>> consumer_groups;  ///< of Kafka clients
+    SharedMap<std::string, std::shared_ptr<const ConfiguredGroup>> group_configs;
+    // Indexes, in the bucket of the group's name.
+    SharedSet<std::pair<PartitionId, std::string>> groups_by_topic;  ///< see ConsumerGroup::topics
+    SharedSet<std::pair<std::string, PartitionId>> share_queues;     ///< by group and partition
   };
 
   Version version() const { return version_; }
@@ -183,8 +191,6 @@ class View {
   /// a record, and neither leads nor recovers the segment.
   bool original(const SegmentInfo& segment, NodeId node) const;
   const std::map<PartitionId, DeletedPartition>& deleted_partitions() const { return *deleted_; }
-  /// Null while no group has had configs.
-  const ConfiguredGroups* configured_groups() const { return configured_groups_.get(); }
   /// Null while everybody may do everything.
   const std::shared_ptr<const Access>& access() const { return access_; }
   /// Changes of transactions leave same_partitions() true; this is another object after one.
@@ -200,13 +206,18 @@ class View {
   auto buckets() const {
     return buckets_ | std::views::transform([](const auto& bucket) -> const Bucket& { return *bucket; });
   }
-  std::size_t partition_count() const;
+  std::size_t partition_count() const { return usage_[Table::kPartitions].entries; }
   /// By id.
   std::vector<const PartitionInfo*> all_partitions() const;
   const SegmentsLed& segments_led() const { return *segments_led_; }
   /// The shortest interval for a periodic scan of all partitions, so that scans take a constant share of a loop's time.
   std::chrono::nanoseconds scan_interval() const { return std::chrono::microseconds(50 * partition_count()); }
   std::size_t topic_count() const { return topic_count_; }
+  bool has_compacted_topics() const { return compacted_topics_ > 0; }
+  /// Of the entries that are counted as they change; usage_of() in budget.h adds the rest.
+  const Usage& counted_usage() const { return usage_; }
+  /// The Raft index at which the level reached kBudgetLevel. Earlier uses of work queues and configs are not known.
+  Version budget_since() const { return budget_since_; }
   /// True when no partition and no producer differs between the two views. Positions of groups do not count.
   bool same_partitions(const View& other) const { return ids_ == other.ids_; }
 
@@ -229,10 +240,12 @@ class View {
   std::uint32_t level_ = 1;
   std::uint64_t lost_segments_ = 0;
   std::size_t topic_count_ = 0;
+  std::size_t compacted_topics_ = 0;
+  Usage usage_;
+  Version budget_since_ = 0;
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();
-  std::shared_ptr<const ConfiguredGroups> configured_groups_;
   std::shared_ptr<const Backup> backup_;  // null until a node has a bucket
   std::shared_ptr<const Access> access_;
   std::shared_ptr<const Transactions> transactions_;             // null before the first one

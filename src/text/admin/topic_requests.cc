@@ -15,12 +15,6 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-std::uint64_t sealed_bytes(const metadata::PartitionInfo& partition) {
-  std::uint64_t bytes = 0;
-  for (const metadata::SegmentInfo& segment : partition.segments) bytes += segment.bytes;
-  return bytes;
-}
-
 /// Leader and offsets are those of partition 0.
 std::string topics_json(const admin::TopicPage& page) {
   auto list = Json::array();
@@ -32,7 +26,7 @@ std::string topics_json(const admin::TopicPage& page) {
     for (std::uint32_t index = 0; index < topic->partitions; ++index) {
       const metadata::PartitionPtr partition = page.view->find_partition(*topic, index);
       segments += partition->segments.size();
-      bytes += sealed_bytes(*partition);
+      bytes += partition->segments.bytes();
       if (index > 0) copies_up = std::min(copies_up, metadata::replicas_up(*page.view, *partition));
     }
     list.push_back({{"topic", topic->name},

@@ -49,7 +49,7 @@ TEST_F(ViewChangeTest, APositionOfAGroupConcernsNoTopic) {
   position.set_offset(7);
   position.set_revision(1);
   apply(command);
-  ASSERT_EQ(now_->groups(*topic_)->at("readers").offset, Offset(7));
+  ASSERT_EQ(now_->groups(*topic_)->get("readers").offset, Offset(7));
   EXPECT_FALSE(ViewChange(*before_, *now_).partitions_or_nodes());
   EXPECT_EQ(concerned(), 0u);
 }

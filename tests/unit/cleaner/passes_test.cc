@@ -81,7 +81,10 @@ class Passes : public SegmentsFixture {
   Cleaning cleaning() { return *topic()->cleaning; }
   /// Executes what the controller wants now; true if there is a pass then.
   bool plan() {
-    for (const Command& command : controller::plan_cleaning(*state_.view(), time_)) EXPECT_TRUE(execute(command));
+    const metadata::ViewPtr view = state_.view();
+    controller::CleaningPlanner planner(*view, time_);
+    for (const metadata::PartitionInfo* partition : view->all_partitions()) planner.add(*partition);
+    for (const Command& command : planner.take_commands()) EXPECT_TRUE(execute(command));
     return cleaning().pass.has_value();
   }
   auto& addressed(auto* command) {

@@ -2,40 +2,52 @@
 
 #include <gtest/gtest.h>
 
-#include "metadata/state/consumer_groups/consumer_groups.h"
-#include "tests/fakes/fake_metadata.h"
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <string>
+
+#include "controller/deletion/expired_transactions.h"
+#include "metadata/state/budget.h"
+#include "tests/fakes/group_commands.h"
 
 namespace walrus::controller {
 namespace {
 
+using metadata::GroupType;
+using std::chrono::days;
+
 class ExpiredGroups : public testing::Test {
  protected:
-  ExpiredGroups() {
-    cluster_.add_node(NodeId(1));
-    metadata::Command open;
-    open.mutable_open_consumer_group()->set_group("billing");
-    open.mutable_open_consumer_group()->set_node_id(1);
-    cluster_.apply(open);
+  explicit ExpiredGroups(std::uint32_t level = metadata::kKnownLevel) : cluster_(level) {
+    EXPECT_TRUE(cluster_.create_topic("logs", 2) && cluster_.commit("billing", "logs"));
   }
-  void commit(std::uint32_t members) {
-    const auto group = metadata::find_consumer_group(*cluster_.view(), "billing");
-    metadata::Command command;
-    metadata::CommitOffsets::Change& change = *command.mutable_commit_offsets()->add_changes();
-    change.set_group("billing");
-    change.set_epoch(group->epoch.value());
-    change.set_revision(group->revision + 1);
-    change.set_generation(group->generation + 1);
-    change.set_members(members);
-    ASSERT_TRUE(cluster_.apply(command).status);
-  }
-  void pass(std::chrono::hours time) {
+  void commit(std::uint32_t members) { ASSERT_TRUE(cluster_.set_members("billing", GroupType::kClassic, members)); }
+  void pass(io::Duration time) {
     for (const io::TimePoint until = now_ + time; now_ < until; now_ += PassedTime::kLongestStep) {
       time_.observe(cluster_.view()->version(), now_, 1);
     }
   }
-  std::vector<metadata::Command> plan() { return plan_expired_groups(*cluster_.view(), time_, 10); }
+  std::vector<metadata::Command> plan() {
+    std::vector<metadata::Command> commands;
+    for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
+      std::ranges::move(plan_expired_groups(*cluster_.view(), i, time_, retention_), std::back_inserter(commands));
+    }
+    return commands;
+  }
+  void expire_after(io::Duration time) {
+    pass(time);
+    for (const metadata::Command& command : plan()) EXPECT_TRUE(cluster_.apply(command).status);
+  }
+  bool exists(const std::string& group) { return metadata::find_consumer_group(*cluster_.view(), group) != nullptr; }
+  void make_share_group() {
+    ASSERT_TRUE(cluster_.set_members("mail", GroupType::kShare, 0) && cluster_.configure("mail", {{"a", "b"}}));
+    ASSERT_TRUE(cluster_.write_queue("mail", "logs", true) && cluster_.write_queue("mail", "logs#1", true));
+  }
+  std::uint64_t entries(metadata::Table table) { return metadata::usage_of(*cluster_.view())[table].entries; }
 
-  testing_fakes::FakeMetadata cluster_;
+  testing_fakes::ClusterWithGroups cluster_;
+  metadata::RetentionTimes retention_{.share_groups = days(2)};
   PassedTime time_;
   io::TimePoint now_{};
 };
@@ -63,6 +75,83 @@ TEST_F(ExpiredGroups, StayWhenTheyAreUsedMeanwhile) {
   commit(0);
   cluster_.apply(commands[0]);
   EXPECT_NE(metadata::find_consumer_group(*cluster_.view(), "billing"), nullptr);
+}
+
+TEST_F(ExpiredGroups, WithoutOffsetsGoAfterMinutes) {
+  ASSERT_TRUE(cluster_.set_members("probe", GroupType::kConsumer, 0));
+  expire_after(std::chrono::minutes(9));
+  EXPECT_TRUE(exists("probe"));
+  expire_after(std::chrono::minutes(3));
+  EXPECT_FALSE(exists("probe"));
+  EXPECT_TRUE(exists("billing"));
+}
+
+TEST_F(ExpiredGroups, AShareGroupGoesWithItsQueuesAndLaterItsConfigs) {
+  make_share_group();
+  ASSERT_TRUE(cluster_.write_queue("text", "logs", false));
+  expire_after(std::chrono::hours(47));
+  EXPECT_EQ(entries(metadata::Table::kCursors), 3U);
+  expire_after(std::chrono::hours(5));
+  EXPECT_FALSE(exists("mail"));
+  EXPECT_EQ(entries(metadata::Table::kCursors), 1U) << "the queue of the text protocol stays";
+  expire_after(std::chrono::hours(47));
+  EXPECT_EQ(entries(metadata::Table::kGroupConfigs), 1U);
+  expire_after(std::chrono::hours(5));
+  EXPECT_EQ(entries(metadata::Table::kGroupConfigs), 0U);
+}
+
+TEST_F(ExpiredGroups, AShareGroupStaysWhileAnyWorkerUsesAQueueOfIt) {
+  make_share_group();
+  pass(days(3));
+  const std::vector<metadata::Command> commands = plan();
+  ASSERT_EQ(commands.size(), 1U);
+  ASSERT_TRUE(cluster_.write_queue("mail", "logs#1", true));
+  cluster_.apply(commands[0]);
+  expire_after(days(1));
+  EXPECT_EQ(entries(metadata::Table::kCursors), 2U);
+}
+
+TEST_F(ExpiredGroups, AShareGroupStaysWithMembersOrWithoutARetention) {
+  make_share_group();
+  ASSERT_TRUE(cluster_.set_members("mail", GroupType::kShare, 1));
+  expire_after(days(3));
+  ASSERT_TRUE(cluster_.set_members("mail", GroupType::kShare, 0));
+  retention_.share_groups = {};
+  expire_after(days(3));
+  EXPECT_EQ(entries(metadata::Table::kCursors), 2U);
+}
+
+class ExpiredGroupsAfterAnUpgrade : public ExpiredGroups {
+ protected:
+  ExpiredGroupsAfterAnUpgrade() : ExpiredGroups(metadata::kBudgetLevel - 1) {}
+};
+
+TEST_F(ExpiredGroupsAfterAnUpgrade, ShareGroupsGetTheirWholeTimeFromThen) {
+  make_share_group();
+  expire_after(days(3));
+  cluster_.raise_level();
+  expire_after(days(1));
+  EXPECT_TRUE(exists("mail"));
+  expire_after(std::chrono::hours(28));
+  EXPECT_FALSE(exists("mail"));
+}
+
+TEST_F(ExpiredGroups, TransactionalIdsGoWhenIdleAndTransactionsWhenTimedOut) {
+  ASSERT_TRUE(cluster_.init("idle") && cluster_.init("open") && cluster_.commit("billing", "logs", "open"));
+  const auto expire_ids = [&] {
+    for (std::size_t i = 0; i < metadata::TransactionalIds::kBuckets; ++i) {
+      for (const auto& command : plan_expired_ids(*cluster_.view(), i, time_, days(1))) cluster_.apply(command);
+    }
+    return entries(metadata::Table::kTransactionalIds);
+  };
+  pass(std::chrono::seconds(50));
+  EXPECT_TRUE(plan_timeouts(*cluster_.view(), time_).empty());
+  EXPECT_EQ(expire_ids(), 2U);
+  pass(days(2));
+  EXPECT_EQ(expire_ids(), 1U);
+  for (const metadata::Command& command : plan_timeouts(*cluster_.view(), time_)) cluster_.apply(command);
+  EXPECT_TRUE(cluster_.view()->transactions().ids.find("open")->aborted_by_cluster);
+  EXPECT_TRUE(cluster_.view()->transactions().unfinished.empty());
 }
 
 }  // namespace

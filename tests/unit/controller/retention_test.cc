@@ -58,10 +58,8 @@ class RetentionTest : public testing::Test {
   }
   /// How many segments are left when retention has done its work.
   std::size_t left() {
-    for (const metadata::Command& command : plan_trims(*cluster_.view(), time_, 10)) {
-      EXPECT_TRUE(cluster_.apply(command).status);
-    }
-    EXPECT_TRUE(plan_trims(*cluster_.view(), time_, 10).empty()) << "not done in one go";
+    if (const auto command = plan_trim(*cluster_.view(), *topic(), time_)) EXPECT_TRUE(cluster_.apply(*command).status);
+    EXPECT_FALSE(plan_trim(*cluster_.view(), *topic(), time_)) << "not done in one go";
     return topic()->segments.size();
   }
   metadata::PartitionPtr topic() { return cluster_.view()->find_partition("t"); }
@@ -175,8 +173,8 @@ TEST_F(RetentionTest, SegmentsFromTheFutureAreNamed) {
   metadata::TopicSettings settings;
   settings.set_retention_ms(1000);
   make(settings, 3, kNow);
-  EXPECT_FALSE(find_future(*cluster_.view(), kNow));
-  const auto found = find_future(*cluster_.view(), kNow - 3'600'000);
+  EXPECT_FALSE(find_future(*topic(), kNow));
+  const auto found = find_future(*topic(), kNow - 3'600'000);
   ASSERT_TRUE(found);
   EXPECT_EQ(found->partition, "t");
   EXPECT_EQ(found->segment, SegmentId(2));

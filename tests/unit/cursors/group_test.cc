@@ -75,8 +75,7 @@ class GroupTest : public BrokerTest {
   }
   metadata::GroupInfo stored(std::string_view group) {
     const auto groups = cluster_.view()->groups(*cluster_.view()->find_partition("logs"));
-    const auto found = groups->find(group);
-    return found == groups->end() ? metadata::GroupInfo{} : found->second;
+    return groups->get(group);
   }
 };
 

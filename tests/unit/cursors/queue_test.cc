@@ -77,8 +77,7 @@ class QueueTest : public BrokerTest {
   }
   metadata::GroupInfo stored() {
     const auto groups = cluster_.view()->groups(*cluster_.view()->find_partition("jobs"));
-    const auto found = groups->find("w");
-    return found == groups->end() ? metadata::GroupInfo{} : found->second;
+    return groups->get("w");
   }
 };
 

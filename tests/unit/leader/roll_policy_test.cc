@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "metadata/state/partitions/topic_settings.h"
+#include "tests/fakes/group_commands.h"
 
 namespace walrus::leader {
 namespace {
@@ -112,6 +113,24 @@ TEST(RollPolicy, FollowsRetentionButKeepsItsLimitOfRecords) {
   policy.follow({.segment_entries = 5, .options = {.retention_records = 40}});
   EXPECT_EQ(policy.by_records(10), Fullness::kNotFull);
   EXPECT_EQ(policy.at_check({.fill = {10}}), Roll::kSeal);
+}
+
+TEST(RollPolicy, WhileSegmentsAreScarceOnlyRetentionAndKafkasDefaultsEndOne) {
+  using enum Fullness;
+  testing_fakes::ClusterWithGroups cluster;
+  ASSERT_TRUE(cluster.create_topic("logs", 1));
+  const PartitionId id = cluster.view()->find_partition("logs")->id;
+  RollPolicy policy(topic_of({{"segment.ms", "1"}}, {.retention_ms = 400'000}), kDefaultRecords);
+  const SegmentFill fill{kDefaultRecords, kOneMiB, milliseconds(60'000)};
+  cluster.set_budget(1'000);
+  policy.follow_budget(*cluster.view(), id);
+  EXPECT_EQ(policy.before_append(fill, 1, 1), kNotFull);
+  EXPECT_EQ(policy.at_check({.fill = fill}), Roll::kNo);
+  EXPECT_EQ(policy.before_append(fill, 1, limits::kSegmentBytes), kFull);
+  EXPECT_EQ(policy.at_check({.fill = {1, 1, milliseconds(100'000)}}), Roll::kSeal);
+  cluster.set_budget(kOneMiB);
+  policy.follow_budget(*cluster.view(), id);
+  EXPECT_EQ(policy.before_append(fill, 1, 1), kFull);
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <random>
 
 #include "base/limits.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/uuid_bytes.h"
@@ -195,7 +196,7 @@ TEST_F(ClusterConsumerGroups, LongMetadataCountsForMany) {
 TEST_F(ClusterConsumerGroups, TheClusterKeepsABoundedNumberOfPositions) {
   constexpr std::size_t kWeight = 2 + kMaxPositionMetadataBytes / 64;
   std::size_t committed = 0;
-  for (std::size_t i = 0; i <= limits::kMaxConsumerPositions / kWeight; ++i) {
+  for (std::size_t i = 0; i <= kFormerMaxPositions / kWeight; ++i) {
     const std::string name = "g" + std::to_string(i);
     Command command;
     command.mutable_open_consumer_group()->set_group(name);
@@ -212,7 +213,7 @@ TEST_F(ClusterConsumerGroups, TheClusterKeepsABoundedNumberOfPositions) {
       EXPECT_EQ(status.error().code, ErrorCode::kOverloaded);
     }
   }
-  EXPECT_EQ(committed, limits::kMaxConsumerPositions / kWeight);
+  EXPECT_EQ(committed, kFormerMaxPositions / kWeight);
   EXPECT_EQ(state_.broken_invariant(), "");
 }
 

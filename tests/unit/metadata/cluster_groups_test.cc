@@ -24,8 +24,7 @@ class ClusterGroups : public testing::Test {
   PartitionPtr topic() { return state_.view()->find_partition("logs"); }
   GroupInfo group(const std::string& name) {
     const auto groups = state_.view()->groups(*topic());
-    const auto found = groups->find(name);
-    return found == groups->end() ? GroupInfo{} : found->second;
+    return groups->get(name);
   }
   CommitCursors::Position position(std::uint64_t offset, std::uint64_t revision, std::uint64_t generation = 0) {
     CommitCursors::Position to;
@@ -124,7 +123,7 @@ TEST_F(ClusterGroups, GroupsAndTheStateOfWorkQueuesSurviveASnapshot) {
   ASSERT_TRUE(again.restore(snapshot));
   EXPECT_EQ(again.snapshot(), snapshot);
   const auto groups = again.view()->groups(*again.view()->find_partition("logs"));
-  const GroupInfo restored = groups->at("g");
+  const GroupInfo restored = groups->get("g");
   EXPECT_EQ(restored.generation, 1u);
   EXPECT_EQ(restored.revision, 3u);
   ASSERT_NE(restored.queue, nullptr);
@@ -174,7 +173,7 @@ TEST_F(ClusterGroups, AViewThatWasGivenOutDoesNotChange) {
   const ViewPtr before = state_.view();
   ASSERT_TRUE(commit(position(2, 2)));
   ASSERT_TRUE(commit(position(3, 3)));
-  EXPECT_EQ(before->groups(*before->find_partition("logs"))->at("g").offset, Offset(1));
+  EXPECT_EQ(before->groups(*before->find_partition("logs"))->get("g").offset, Offset(1));
   EXPECT_EQ(group("g").offset, Offset(3));
 }
 

@@ -164,14 +164,15 @@ TEST_F(ClusterPartitions, ASnapshotInStepsHasTheStateOfItsBeginning) {
   ASSERT_TRUE(apply(partitions("other", 2)));
   const std::string whole = state.snapshot();
   raft::SnapshotSteps next_step = state.begin_snapshot();
-  ASSERT_FALSE(next_step());
+  std::string bytes;
+  ASSERT_FALSE(next_step(bytes));
   roll("logs#3499");
   ASSERT_TRUE(trim("logs#3499", 5));
   ASSERT_TRUE(apply(removal("other")));
-  std::optional<std::string> bytes;
-  while (!bytes) bytes = next_step();
+  while (!next_step(bytes)) {
+  }
   ClusterState restored;
-  ASSERT_TRUE(restored.restore(*bytes));
+  ASSERT_TRUE(restored.restore(bytes));
   EXPECT_TRUE(restored.snapshot() == whole);
   EXPECT_EQ(restored.view()->partition_count(), 3'502U);
 }

@@ -2,6 +2,8 @@
 
 #include <map>
 #include <random>
+#include <ranges>
+#include <string>
 #include <vector>
 
 #include "metadata/state/partitions/segments.h"
@@ -135,6 +137,39 @@ TEST(SegmentListTest, IsAVectorWhoseCopiesAreNotTouched) {
       }
     }
   }
+}
+
+/// Compares what the list knows of its evicted run with a look at each segment.
+void expect_evicted_run(const SegmentList& list, std::int64_t time_ms) {
+  std::size_t run = 0;
+  std::uint64_t bytes = 0;
+  for (; list[run].evicted; ++run) bytes += list[run].bytes;
+  ASSERT_EQ(list.evicted().size(), run);
+  EXPECT_EQ(list.evicted_bytes(), bytes);
+  EXPECT_EQ(content_of(list.local()),
+            content_of(std::ranges::subrange(list.begin() + std::ssize(list.evicted()), list.end())));
+  EXPECT_EQ(list.local(list.size() - 1).size(), 1U);
+  for (std::size_t i = 0; i < list.skip_older(0, time_ms); ++i) EXPECT_LT(list[i].latest_ms, time_ms);
+  EXPECT_EQ(list.skip_older(0, INT64_MAX), run);
+}
+
+TEST(SegmentList, KnowsItsRunOfEvictedSegments) {
+  const std::uint64_t seed = test_seed();
+  SCOPED_TRACE("seed " + std::to_string(seed));
+  std::mt19937_64 random(seed);
+  SegmentList list;
+  for (std::uint64_t id = 5; id < 2'000; ++id) {
+    SegmentInfo next = segment(id);
+    next.end = Offset(1);
+    next.bytes = random() % 1'000;
+    next.latest_ms = static_cast<std::int64_t>(1 + id + random() % 100);
+    list.push_back(next);
+    const std::size_t position = list.evicted().size() + random() % 2;
+    if (position + 1 < list.size()) list.evict(position);
+    if (random() % 100 == 0) list.drop_front(random() % list.size());
+    expect_evicted_run(list, static_cast<std::int64_t>(random() % 2'000));
+  }
+  expect_evicted_run(SegmentList(std::vector(list.begin(), list.end())), 1'900);
 }
 
 }  // namespace

@@ -33,8 +33,12 @@ void ListMachine::apply_members(std::uint64_t index, const Members& members) {
 SnapshotSteps ListMachine::begin_snapshot() {
   std::string data = fmt::format("{}\n", last);
   for (const auto& [index, entry] : applied) data += fmt::format("{} {} {}\n", index, entry.term, entry.command);
-  return [data, left = last % group->max_snapshot_steps]() mutable {
-    return left-- == 0 ? std::optional(data) : std::nullopt;
+  data.append(group->snapshot_padding, '#');
+  return [data, left = 1 + last % group->max_snapshot_steps](std::string& out) mutable {
+    const std::size_t part = data.size() / left;
+    out += std::string_view(data).substr(0, part);
+    data.erase(0, part);
+    return --left == 0;
   };
 }
 
@@ -50,7 +54,7 @@ Status ListMachine::restore(std::uint64_t index, std::string_view data, const Me
   };
   last = take_number('\n');
   EXPECT_EQ(last, index);
-  while (!data.empty()) {
+  while (!data.empty() && !data.starts_with('#')) {
     const std::uint64_t at = take_number(' ');
     const std::uint64_t term = take_number(' ');
     applied[at] = {term, std::string(data.substr(0, data.find('\n')))};

@@ -111,6 +111,7 @@ class RaftGroup {
 
   const Options options;
   std::uint64_t max_snapshot_steps = 1;
+  std::size_t snapshot_padding = 0;  ///< bytes
   io::SimWorld world;
   std::map<NodeId, std::unique_ptr<GroupNode>> nodes;
   std::set<std::pair<NodeId, NodeId>> cuts;

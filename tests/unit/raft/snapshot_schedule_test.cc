@@ -21,7 +21,9 @@ TEST(SnapshotSchedule, WaitsForEnoughEntriesAndLongerWhenTheStateIsLarge) {
            Row{1100, 5000, 5001, false},                                     // a large state, small entries
            Row{1799, 5000, 5001, false}, Row{1800, 5000, 5001, true},        // eight times the threshold
            Row{1999, 5000, 128'000, false}, Row{2000, 5000, 128'000, true},  // in proportion to a still larger state
-           Row{1001, limits::kSnapshotTrailingBytes, 1u << 30, true}         // few entries, but large ones
+           Row{1001, limits::kSnapshotTrailingBytes, 64u << 20, true},       // few entries, but large ones
+           Row{1001, (128u << 20) - 1, 1u << 30, false},
+           Row{1001, 128u << 20, 1u << 30, true}  // an eighth of the state
        }) {
     SnapshotSchedule schedule(kThreshold);
     schedule.entry_applied(row.bytes_applied);

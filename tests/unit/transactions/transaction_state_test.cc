@@ -5,6 +5,7 @@
 #include <random>
 
 #include "io/sim/sim_loop.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/change_results.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/partitions/sealing.h"
@@ -156,7 +157,7 @@ TEST_F(TransactionState, TransactionsThatWaitForMarkersAreBounded) {
 
 TEST_F(TransactionState, AtTheLimitOfIdsIdleOnesAreForgottenAndBusyOnesStay) {
   ASSERT_TRUE(init(by("busy")) && add(by("busy"), a_) && init(by("idle")));
-  for (std::size_t number = 0; number < limits::kMaxTransactionalIds + 2 * kIdsOfACommand;) {
+  for (std::size_t number = 0; number < kFormerMaxTransactionalIds + 2 * kIdsOfACommand;) {
     Command command;
     for (std::size_t i = 0; i < kIdsOfACommand; ++i) {
       Change& change = *command.mutable_change_transactions()->add_changes();
@@ -165,7 +166,7 @@ TEST_F(TransactionState, AtTheLimitOfIdsIdleOnesAreForgottenAndBusyOnesStay) {
     }
     cluster_.apply(command);
   }
-  EXPECT_EQ(cluster_.view()->transactions().ids.size, limits::kMaxTransactionalIds);
+  EXPECT_EQ(cluster_.view()->transactions().ids.size, kFormerMaxTransactionalIds);
   EXPECT_TRUE(id("busy"));
   EXPECT_FALSE(id("idle"));
 }

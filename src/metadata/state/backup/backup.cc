@@ -75,7 +75,7 @@ Cuts cuts_of(const View& view) {
 
 bool checkpoint_awaits(const View& view, const PartitionInfo& partition, Offset end) {
   const Epoch began(view.backup().state.in_flight());
-  return std::ranges::any_of(partition.segments, [&](const SegmentInfo& segment) {
+  return std::ranges::any_of(partition.segments.local(), [&](const SegmentInfo& segment) {
     return segment.opened() < began && segment.base < end && segment.end > segment.base && !segment.fully_uploaded();
   });
 }

@@ -130,10 +130,7 @@ Status evict_segments(Draft& draft, Version index, const ChangeBackup::Evict& co
     }
     const auto& upload = partition->segments[*position].upload;
     if (draft.level() >= kClaimLevel && upload && upload->recorded() > draft.backup().state.confirmed()) continue;
-    SegmentInfo& segment = partition->segments.change(*position);
-    segment.evicted = true;
-    segment.replicas.clear();
-    segment.discards.clear();
+    partition->segments.evict(*position);
   }
   partition->last_eviction = index;
   draft.put_partition(std::move(partition));

@@ -8,6 +8,8 @@
 
 #include "base/limits.h"
 #include "metadata/state/backup/backup.h"
+#include "metadata/state/budget.h"
+#include "metadata/state/consumer_groups/consumer_group_store.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/partitions/segment_table.h"
 #include "metadata/state/partitions/topic_table.h"
@@ -109,8 +111,8 @@ Status adopt_transactions(Draft& draft, Version index, NewIds& ids, Snapshot& co
 }
 
 Status adopt_offsets(Draft& draft, Version index, NewIds& ids, const Snapshot::ConsumerGroup& from) {
-  ConsumerGroupPtr& slot = draft.bucket_for_writing(from.name()).consumer_groups[from.name()];
-  ConsumerGroup group = slot ? *slot : ConsumerGroup{.epoch = Epoch(index), .protocol_type = from.protocol_type()};
+  const ConsumerGroupPtr before = find_consumer_group(draft, from.name());
+  ConsumerGroup group = before ? *before : ConsumerGroup{.epoch = Epoch(index), .protocol_type = from.protocol_type()};
   for (const Snapshot::ConsumerPosition& one : from.positions()) {
     const ConsumerPositions::Change change{.position = {.partition = PartitionId(ids[one.log()]),
                                                         .offset = Offset(one.offset()),
@@ -119,9 +121,9 @@ Status adopt_offsets(Draft& draft, Version index, NewIds& ids, const Snapshot::C
     group.positions.apply({&change, 1});
   }
   group.changed = index;
-  draft.consumer_weight += group.weight() - (slot ? slot->weight() : 0);
-  slot = std::make_shared<const ConsumerGroup>(std::move(group));
-  if (draft.consumer_weight <= limits::kMaxConsumerPositions) return {};
+  find_topics(draft, group);
+  put_consumer_group(draft, from.name(), std::make_shared<const ConsumerGroup>(std::move(group)));
+  if (draft.level() >= kBudgetLevel || draft.consumer_weight <= kFormerMaxPositions) return {};
   return fail(ErrorCode::kRefused, "the cluster would have too many committed offsets");
 }
 

@@ -8,9 +8,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/limits.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/change_results.h"
+#include "metadata/state/consumer_groups/consumer_group_store.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/consumer_groups/group_config_table.h"
 #include "metadata/state/transactions/transaction_table.h"
 
 namespace walrus::metadata {
@@ -38,24 +40,6 @@ Result<std::vector<ConsumerPositions::Change>> positions_from(const CommitOffset
   return positions;
 }
 
-Result<GroupType> group_type_from(std::uint32_t number) {
-  if (number > std::to_underlying(GroupType::kShare)) return fail(ErrorCode::kCorrupt, "unknown type of group");
-  return static_cast<GroupType>(number);
-}
-
-/// `budget`: the bytes that the group's stored members may occupy.
-void add_piece(const MembersPiece& piece, std::size_t budget, ConsumerGroup& group) {
-  StoredMembers stored{.total_bytes = piece.total_bytes(), .checksum = piece.checksum()};
-  if (group.stored) stored = *group.stored;
-  const bool continues = piece.total_bytes() == stored.total_bytes && piece.checksum() == stored.checksum &&
-                         piece.offset() == stored.bytes;
-  stored.bytes += piece.bytes().size();
-  const bool fits = stored.bytes <= stored.total_bytes && stored.total_bytes <= std::min(budget, kMaxStoredGroupBytes);
-  if (!continues || !fits || piece.bytes().empty()) return;
-  stored.pieces.push_back(SharedBytes::copy_of(piece.bytes()));
-  group.stored = std::make_shared<const StoredMembers>(std::move(stored));
-}
-
 /// The bytes that the members of `group` may occupy, if they have `size`.
 std::size_t space_for_members(const Draft& draft, const ConsumerGroup& group, std::size_t size) {
   const bool has_reserve = draft.level() >= kStoredReserveLevel && size <= kSmallStoredGroupBytes;
@@ -63,61 +47,7 @@ std::size_t space_for_members(const Draft& draft, const ConsumerGroup& group, st
   return limit - std::min(limit, draft.stored_members_bytes - group.stored_bytes());
 }
 
-void write_pieces(const StoredMembers& stored, Snapshot::ConsumerGroup& to) {
-  std::size_t offset = 0;
-  for (const SharedBytes& bytes : stored.pieces) {
-    MembersPiece& piece = *to.add_members_pieces();
-    piece.set_total_bytes(static_cast<std::uint32_t>(stored.total_bytes));
-    piece.set_checksum(stored.checksum);
-    piece.set_offset(static_cast<std::uint32_t>(offset));
-    piece.set_bytes(std::string(bytes.view()));
-    offset += bytes.size();
-  }
-}
-
-void write_subscriptions(const SubscribedTopics& topics, Snapshot::ConsumerGroup& to) {
-  for (const auto& [topic, since] : topics) {
-    Snapshot::SubscribedTopic& one = *to.add_subscribed();
-    one.set_topic_id(topic.value());
-    one.set_since(since);
-  }
-}
-
-void restore_subscriptions(const Snapshot::ConsumerGroup& from, ConsumerGroup& to) {
-  SubscribedTopics topics;
-  for (const Snapshot::SubscribedTopic& one : from.subscribed()) topics[PartitionId(one.topic_id())] = one.since();
-  if (!topics.empty()) to.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
-}
-
-using PositionMessages = google::protobuf::RepeatedPtrField<Snapshot::ConsumerPosition>;
 using PositionChanges = std::vector<ConsumerPositions::Change>;
-
-void write_positions(const ConsumerPositions& from, PositionMessages& to) {
-  from.each([&](const ConsumerPosition& position) {
-    Snapshot::ConsumerPosition& one = *to.Add();
-    one.set_log(position.partition.value());
-    one.set_offset(position.offset.value());
-    one.set_leader_epoch(position.leader_epoch);
-    one.set_metadata(position.metadata);
-    one.set_committed_ms(position.committed_ms);
-  });
-}
-
-Status restore_positions(const std::string& group, const PositionMessages& from, ConsumerPositions& to) {
-  PositionChanges positions;
-  for (const Snapshot::ConsumerPosition& one : from) {
-    if (!positions.empty() && positions.back().position.partition >= PartitionId(one.log())) {
-      return fail(ErrorCode::kCorrupt, fmt::format("snapshot: positions of group {} are out of order", group));
-    }
-    positions.push_back({.position = {.partition = PartitionId(one.log()),
-                                      .offset = Offset(one.offset()),
-                                      .leader_epoch = one.leader_epoch(),
-                                      .metadata = one.metadata(),
-                                      .committed_ms = one.committed_ms()}});
-  }
-  to.apply(positions);
-  return {};
-}
 
 /// Removes the pending offsets of these partitions; with `producer`, only its own.
 void drop_pending(const PositionChanges& newer, std::optional<ProducerId> producer, ConsumerGroup& group) {
@@ -158,35 +88,48 @@ void add_subscriptions(const Draft& draft, Version index, const CommitOffsets::C
   SubscribedTopics topics = group.subscribed ? *group.subscribed : SubscribedTopics();
   std::size_t weight = draft.consumer_weight;
   for (const std::uint64_t id : change.subscribed_topics()) {
-    if (weight >= limits::kMaxConsumerPositions) break;
-    if (draft.find_topic(PartitionId(id)) && topics.emplace(PartitionId(id), index).second) ++weight;
+    if (draft.level() < kBudgetLevel && weight >= kFormerMaxPositions) break;
+    if (!check_budget(draft, (weight + 1 - draft.consumer_weight) * cost_of_group_in_topic(change.group()))) break;
+    if (!draft.find_topic(PartitionId(id)) || !topics.emplace(PartitionId(id), index).second) continue;
+    ++weight;
+    add_topic_of(draft, PartitionId(id), group);
   }
   group.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
 }
 
-/// The weight of all groups once `after` has replaced `before`. kOverloaded when the cluster would keep too many
-/// offsets.
-Result<std::size_t> weight_after(const Draft& draft, const ConsumerGroup* before, const ConsumerGroup* after) {
+/// Below kBudgetLevel: kOverloaded when the cluster would keep too many offsets once `after` has replaced `before`.
+Status check_former_limit(const Draft& draft, const ConsumerGroup* before, const ConsumerGroup& after) {
   const std::size_t old_weight = before == nullptr ? 0 : before->weight();
-  const std::size_t new_weight = after == nullptr ? 0 : after->weight();
-  const std::size_t weight = draft.consumer_weight - old_weight + new_weight;
-  if (weight <= limits::kMaxConsumerPositions || new_weight <= old_weight) return weight;
+  if (draft.level() >= kBudgetLevel || after.weight() <= old_weight) return {};
+  if (draft.consumer_weight - old_weight + after.weight() <= kFormerMaxPositions) return {};
   return fail(ErrorCode::kOverloaded,
-              fmt::format("the cluster keeps {} positions of consumer groups", limits::kMaxConsumerPositions));
+              fmt::format("the cluster keeps {} positions of consumer groups", kFormerMaxPositions));
 }
 
-/// Fails as weight_after(). A null `after` deletes the group.
-Status put_consumer_group(Draft& draft, const std::string& name, ConsumerGroupPtr after) {
-  const ConsumerGroupPtr before = find_consumer_group(draft, name);
-  WALRUS_ASSIGN(draft.consumer_weight, weight_after(draft, before.get(), after.get()));
-  draft.stored_members_bytes += (after ? after->stored_bytes() : 0) - (before ? before->stored_bytes() : 0);
-  auto& groups = draft.bucket_for_writing(name).consumer_groups;
-  if (after == nullptr) {
-    groups.erase(name);
-  } else {
-    groups[name] = std::move(after);
+/// Notes the topics of the positions in `group`, which does not have them yet. Only what makes it larger than it is
+/// counts: at the limit a group still commits in the partitions that it has.
+Status admit_positions(const Draft& draft, const std::string& name, const PositionChanges& positions,
+                       ConsumerGroup& group) {
+  const std::size_t topics = group.topics->size();
+  std::size_t more_weight = 0;
+  for (const ConsumerPositions::Change& change : positions) {
+    if (change.forget) continue;
+    const ConsumerPosition* const known = group.positions.find(change.position.partition);
+    if (known == nullptr) add_topic_of(draft, change.position.partition, group);
+    more_weight += change.position.weight() - std::min(change.position.weight(), known ? known->weight() : 0);
   }
-  return {};
+  return check_budget(draft,
+                      more_weight * kPositionCost + (group.topics->size() - topics) * cost_of_group_in_topic(name));
+}
+
+/// Pending offsets last as long as their transaction. They have a limit of their own, so that they work at the
+/// budget's.
+Status admit_pending(const Draft& draft, const ConsumerGroup& before, const ConsumerGroup& after) {
+  constexpr std::uint64_t kPendingShares = 8;
+  const std::size_t weight = draft.pending_weight - before.pending_weight() + after.pending_weight();
+  if (draft.level() < kBudgetLevel || weight <= draft.pending_weight) return check_former_limit(draft, &before, after);
+  if (weight * kPositionCost <= budget_of(draft) / kPendingShares) return {};
+  return fail(ErrorCode::kMetadataFull, "offsets in open transactions may take an eighth of it");
 }
 
 Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::Change& change) {
@@ -204,19 +147,26 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
   if (change.forget() && !before->pending.empty()) {
     return fail(ErrorCode::kRefused, fmt::format("group {} has offsets in an open transaction", change.group()));
   }
-  if (change.forget()) return put_consumer_group(draft, change.group(), nullptr);
+  if (change.forget()) {
+    delete_consumer_group(draft, change.group());
+    return {};
+  }
   WALRUS_ASSIGN(const GroupType type, group_type_from(change.group_type()));
   WALRUS_ASSIGN(const auto positions, positions_from(change, draft));
   auto after = std::make_shared<ConsumerGroup>(*before);
+  WALRUS_TRY(admit_positions(draft, change.group(), positions, *after));
   if (change.has_transaction()) {
     add_pending(positions, ProducerId(change.transaction().id()), *after);
-    WALRUS_TRY(weight_after(draft, before.get(), after.get()));
+    WALRUS_TRY(admit_pending(draft, *before, *after));
     WALRUS_TRY(join_transaction(draft, index, change));
   } else {
     set_positions(positions, *after);
   }
   add_subscriptions(draft, index, change, *after);
   for (const std::uint64_t topic : change.forgotten_topics()) forget_subscription(PartitionId(topic), *after);
+  if (!change.forgotten_topics().empty() || std::ranges::any_of(positions, &ConsumerPositions::Change::forget)) {
+    find_topics(draft, *after);
+  }
   after->revision = std::max(before->revision, change.revision());
   after->changed = index;
   if (change.has_generation()) {
@@ -230,7 +180,9 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
     const MembersPiece& piece = change.members_piece();
     add_piece(piece, space_for_members(draft, *before, piece.total_bytes()), *after);
   }
-  return put_consumer_group(draft, change.group(), std::move(after));
+  WALRUS_TRY(check_former_limit(draft, before.get(), *after));
+  put_consumer_group(draft, change.group(), std::move(after));
+  return {};
 }
 
 }  // namespace
@@ -256,7 +208,15 @@ Status open_consumer_group(Draft& draft, Version index, const OpenConsumerGroup&
   }
   after->revision = 0;
   after->changed = index;
-  return put_consumer_group(draft, command.group(), std::move(after));
+  WALRUS_TRY(check_former_limit(draft, before.get(), *after));
+  if (before == nullptr) WALRUS_TRY(check_budget(draft, cost_of(command.group(), *after).bytes));
+  put_consumer_group(draft, command.group(), std::move(after));
+  return {};
+}
+
+void delete_consumer_group(Draft& draft, const std::string& name) {
+  put_consumer_group(draft, name, nullptr);
+  renew_group_configs(draft, name);
 }
 
 Status commit_offsets(Draft& draft, Version index, const CommitOffsets& command, ChangeResults& results) {
@@ -277,6 +237,7 @@ void end_pending_positions(Draft& draft, Version index, const std::string& group
   auto after = std::make_shared<ConsumerGroup>(*before);
   after->changed = index;
   after->pending.clear();
+  bool may_lose_topic = false;
   for (const PendingPositions& pending : before->pending) {
     if (pending.producer != producer) {
       after->pending.push_back(pending);
@@ -284,100 +245,38 @@ void end_pending_positions(Draft& draft, Version index, const std::string& group
       PositionChanges positions;
       pending.positions.each([&](const ConsumerPosition& position) { positions.push_back({.position = position}); });
       set_positions(positions, *after);
-    }
-  }
-  (void)put_consumer_group(draft, group, std::move(after));  // pending offsets were counted, so it is not refused
-}
-
-void forget_consumer_positions(Draft& draft, PartitionId partition) {
-  const std::vector<ConsumerPositions::Change> forget{{.position = {.partition = partition}, .forget = true}};
-  for (std::size_t i = 0; i < View::kBuckets; ++i) {
-    std::vector<std::string> concerned;
-    for (const auto& [name, group] : draft.bucket(i).consumer_groups) {
-      const bool has_offset = group->positions.find(partition) != nullptr || group->is_pending(partition);
-      if (has_offset || group->subscribes_to(partition)) concerned.push_back(name);
-    }
-    for (const std::string& name : concerned) {
-      auto after = std::make_shared<ConsumerGroup>(*find_consumer_group(draft, name));
-      set_positions(forget, *after);
-      forget_subscription(partition, *after);
-      (void)put_consumer_group(draft, name, std::move(after));  // smaller than before, so it is not refused
-    }
-  }
-}
-
-void write_consumer_groups(const Draft& draft, Snapshot& to) {
-  for (const View::Bucket& bucket : draft.buckets()) {
-    for (const auto& [name, group] : bucket.consumer_groups) {
-      Snapshot::ConsumerGroup& written = *to.add_consumer_groups();
-      written.set_name(name);
-      written.set_epoch(group->epoch.value());
-      written.set_coordinator(group->coordinator.value());
-      written.set_generation(group->generation);
-      written.set_members(group->members);
-      written.set_protocol_type(group->protocol_type);
-      written.set_revision(group->revision);
-      written.set_changed(group->changed);
-      written.set_group_type(std::to_underlying(group->type));
-      if (group->stored) write_pieces(*group->stored, written);
-      if (group->subscribed) write_subscriptions(*group->subscribed, written);
-      write_positions(group->positions, *written.mutable_positions());
-      for (const PendingPositions& pending : group->pending) {
-        Snapshot::PendingPositions& one = *written.add_pending();
-        one.set_producer_id(pending.producer.value());
-        write_positions(pending.positions, *one.mutable_positions());
-      }
-    }
-  }
-}
-
-Status restore_consumer_groups(Draft& draft, const Snapshot& from) {
-  for (const Snapshot::ConsumerGroup& read : from.consumer_groups()) {
-    auto group = std::make_shared<ConsumerGroup>(ConsumerGroup{.epoch = Epoch(read.epoch()),
-                                                               .coordinator = NodeId(read.coordinator()),
-                                                               .generation = read.generation(),
-                                                               .members = read.members(),
-                                                               .protocol_type = read.protocol_type(),
-                                                               .revision = read.revision(),
-                                                               .changed = read.changed()});
-    WALRUS_ASSIGN(group->type, group_type_from(read.group_type()));
-    WALRUS_TRY(restore_positions(read.name(), read.positions(), group->positions));
-    restore_subscriptions(read, *group);
-    for (const Snapshot::PendingPositions& one : read.pending()) {
-      group->pending.push_back({.producer = ProducerId(one.producer_id())});
-      WALRUS_TRY(restore_positions(read.name(), one.positions(), group->pending.back().positions));
-    }
-    for (const MembersPiece& piece : read.members_pieces()) {
-      add_piece(piece, kMaxStoredMembersBytes + kStoredReserveBytes - draft.stored_members_bytes, *group);
-    }
-    if (find_consumer_group(draft, read.name()) != nullptr) {
-      return fail(ErrorCode::kCorrupt, fmt::format("snapshot: consumer group {} is there twice", read.name()));
-    }
-    WALRUS_TRY(put_consumer_group(draft, read.name(), std::move(group)));
-  }
-  return {};
-}
-
-std::string broken_consumer_groups(const Draft& draft) {
-  std::size_t weight = 0;
-  std::size_t stored_bytes = 0;
-  for (const View::Bucket& bucket : draft.buckets()) {
-    for (const auto& [name, group] : bucket.consumer_groups) {
-      weight += group->weight();
-      stored_bytes += group->stored_bytes();
-      if (group->epoch.value() > group->changed || group->changed > draft.version()) {
-        return fmt::format("consumer group {} has an epoch or a change from the future", name);
-      }
-      std::string unknown;
-      group->positions.each([&](const ConsumerPosition& position) {
-        if (draft.find_partition(position.partition) == nullptr) unknown = fmt::format("{}", position.partition);
+    } else {
+      pending.positions.each([&](const ConsumerPosition& position) {
+        may_lose_topic = may_lose_topic || after->positions.find(position.partition) == nullptr;
       });
-      if (!unknown.empty()) return fmt::format("consumer group {} has a position in the unknown log {}", name, unknown);
     }
   }
-  if (weight != draft.consumer_weight) return "the positions of consumer groups are counted wrongly";
-  if (stored_bytes != draft.stored_members_bytes) return "the members of consumer groups are counted wrongly";
-  return {};
+  if (may_lose_topic) find_topics(draft, *after);
+  put_consumer_group(draft, group, std::move(after));
+}
+
+void forget_consumer_positions(Draft& draft, const TopicInfo& topic) {
+  std::vector<PartitionId> partitions;
+  for (std::uint32_t i = 0; i < topic.partitions; ++i) partitions.push_back(draft.find_partition(topic, i)->id);
+  std::ranges::sort(partitions);
+  for (const std::string& name : groups_in_topic(draft, topic.id)) {
+    auto after = std::make_shared<ConsumerGroup>(*find_consumer_group(draft, name));
+    PositionChanges forget;
+    const auto consider = [&](PartitionId partition) { forget.push_back({{.partition = partition}, true}); };
+    if (after->pending.empty() && after->positions.size() < partitions.size()) {
+      after->positions.each([&](const ConsumerPosition& position) {
+        if (std::ranges::binary_search(partitions, position.partition)) consider(position.partition);
+      });
+    } else {
+      std::ranges::for_each(partitions, consider);
+    }
+    set_positions(forget, *after);
+    forget_subscription(topic.id, *after);
+    std::vector<PartitionId> topics = *after->topics;
+    std::erase(topics, topic.id);
+    after->topics = std::make_shared<const std::vector<PartitionId>>(std::move(topics));
+    put_consumer_group(draft, name, std::move(after));
+  }
 }
 
 }  // namespace walrus::metadata

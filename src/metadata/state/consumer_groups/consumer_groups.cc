@@ -72,8 +72,17 @@ const ConsumerPosition* ConsumerPositions::find(PartitionId partition) const {
   return found == chunk.end() || found->partition != partition ? nullptr : &*found;
 }
 
+const std::shared_ptr<const std::vector<PartitionId>>& no_topics() {
+  static const auto none = std::make_shared<const std::vector<PartitionId>>();
+  return none;
+}
+
 std::size_t ConsumerGroup::weight() const {
-  std::size_t weight = 1 + positions.weight() + (subscribed ? subscribed->size() : 0);
+  return 1 + positions.weight() + pending_weight() + (subscribed ? subscribed->size() : 0);
+}
+
+std::size_t ConsumerGroup::pending_weight() const {
+  std::size_t weight = 0;
   for (const PendingPositions& one : pending) weight += one.positions.weight();
   return weight;
 }
@@ -84,6 +93,18 @@ bool ConsumerGroup::is_pending(PartitionId partition) const {
 
 ConsumerGroupPtr find_consumer_group(const View& view, std::string_view name) {
   return view.bucket(View::bucket_of(name)).consumer_groups.get(name);
+}
+
+std::vector<std::string> groups_in_topic(const View& view, PartitionId topic) {
+  std::vector<std::string> names;
+  for (const View::Bucket& bucket : view.buckets()) {
+    const auto& index = bucket.groups_by_topic;
+    for (auto at = index.lower_bound(std::pair(topic, std::string())); at != index.end(); ++at) {
+      if (at->first.first != topic) break;
+      names.push_back(at->first.second);
+    }
+  }
+  return names;
 }
 
 NodeId coordinator_of(const View& view, std::string_view name) {

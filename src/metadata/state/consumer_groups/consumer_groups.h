@@ -44,7 +44,7 @@ struct ConsumerPosition {
 
   /// Clients commit -1 and -2 for "none".
   bool has_offset() const { return static_cast<std::int64_t>(offset.value()) >= 0; }
-  /// How much it counts towards limits::kMaxConsumerPositions: long metadata counts more.
+  /// How much it counts towards the budget: long metadata counts more.
   std::size_t weight() const { return 1 + metadata.size() / 64; }
   friend bool operator==(const ConsumerPosition&, const ConsumerPosition&) = default;
 };
@@ -110,6 +110,8 @@ constexpr const char* name_of(GroupType type) {
 /// By the id of a topic, the Raft index from which a share group has it.
 using SubscribedTopics = std::map<PartitionId, Version>;
 
+const std::shared_ptr<const std::vector<PartitionId>>& no_topics();
+
 struct ConsumerGroup {
   Epoch epoch;  ///< Raft index of the command that named the coordinator
   NodeId coordinator;
@@ -125,18 +127,24 @@ struct ConsumerGroup {
   GroupType type = GroupType::kClassic;
   /// Of a share group; null: none. A topic stays without members, until it or the group's offsets in it are deleted.
   std::shared_ptr<const SubscribedTopics> subscribed = {};
+  /// The ids of the topics in which it has offsets, pending offsets or a subscription; sorted. Never null.
+  std::shared_ptr<const std::vector<PartitionId>> topics = no_topics();
 
   bool subscribes_to(PartitionId topic) const { return subscribed && subscribed->contains(topic); }
   bool has_stored_members() const { return stored && stored->bytes == stored->total_bytes; }
   std::size_t stored_bytes() const { return stored ? stored->total_bytes : 0; }
   /// A group counts as a position, too, and so does each of its subscribed topics.
   std::size_t weight() const;
+  std::size_t pending_weight() const;
   bool is_pending(PartitionId partition) const;
 };
 using ConsumerGroupPtr = std::shared_ptr<const ConsumerGroup>;
 
 /// Null when there is none of this name.
 ConsumerGroupPtr find_consumer_group(const View& view, std::string_view name);
+
+/// The names of the groups that have this topic among ConsumerGroup::topics.
+std::vector<std::string> groups_in_topic(const View& view, PartitionId topic);
 
 /// The node that coordinates the group, or has to open it next: the named one while it is up, else one that all nodes
 /// with this view agree on. No node when none serves Kafka clients.

@@ -5,6 +5,7 @@
 #include <memory>
 #include <utility>
 
+#include "metadata/state/budget.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/cursors/queue_message.h"
@@ -20,6 +21,25 @@ GroupConfigs group_configs_in(const ConfigList& list) {
   return configs;
 }
 
+/// Empty configs are removed.
+void put_group_configs(Draft& draft, const std::string& group, ConfiguredGroup after) {
+  auto& groups = draft.bucket_for_writing(group).group_configs;
+  const auto before = groups.get(group);
+  draft.count(Table::kGroupConfigs, before ? cost_of(group, *before) : TableUse(),
+              after.configs.empty() ? TableUse() : cost_of(group, after));
+  if (after.configs.empty()) return groups.erase(group);
+  groups[group] = std::make_shared<const ConfiguredGroup>(std::move(after));
+}
+
+Status check_sizes(const SetGroupConfigs& command) {
+  if (!command.group().empty() && command.group().size() <= kMaxConsumerGroupBytes &&
+      command.configs().ByteSizeLong() <= kMaxGroupConfigBytes) {
+    return {};
+  }
+  return fail(ErrorCode::kInvalidArgument, fmt::format("a group has a name of 1 to {} bytes, and {} bytes of configs",
+                                                       kMaxConsumerGroupBytes, kMaxGroupConfigBytes));
+}
+
 }  // namespace
 
 ConfigList to_config_list(const GroupConfigs& configs) {
@@ -33,11 +53,7 @@ ConfigList to_config_list(const GroupConfigs& configs) {
 }
 
 Status set_group_configs(Draft& draft, const SetGroupConfigs& command) {
-  if (command.group().empty() || command.group().size() > kMaxConsumerGroupBytes ||
-      command.configs().ByteSizeLong() > kMaxGroupConfigBytes) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("a group has a name of 1 to {} bytes, and {} bytes of configs",
-                                                         kMaxConsumerGroupBytes, kMaxGroupConfigBytes));
-  }
+  WALRUS_TRY(check_sizes(command));
   const GroupConfigs before = group_configs(draft, command.group());
   ConfiguredGroup after{.configs = group_configs_in(command.configs()),
                         .dead_topic_set_by = principal_from(command.dead_topic_set_by())};
@@ -48,31 +64,45 @@ Status set_group_configs(Draft& draft, const SetGroupConfigs& command) {
   if (!after.dead_topic_set_by && text_in(after.configs, kDeadTopicConfig) == text_in(before, kDeadTopicConfig)) {
     after.dead_topic_set_by = configured_group(draft, command.group()).dead_topic_set_by;
   }
-  ConfiguredGroups& groups = draft.configured_groups_for_writing();
-  if (before.empty() && groups.size() >= kMaxConfiguredGroups) {
-    return fail(ErrorCode::kRefused, fmt::format("{} groups have configs already", kMaxConfiguredGroups));
+  if (draft.level() >= kBudgetLevel) {
+    after.changed = draft.version();
+    if (before.empty() && !after.configs.empty())
+      WALRUS_TRY(check_budget(draft, cost_of(command.group(), after).bytes));
+  } else if (before.empty() && draft.counted_usage()[Table::kGroupConfigs].entries >= kFormerMaxConfiguredGroups) {
+    return fail(ErrorCode::kRefused, fmt::format("{} groups have configs already", kFormerMaxConfiguredGroups));
   }
-  if (after.configs.empty()) {
-    groups.erase(command.group());
-  } else {
-    groups[command.group()] = std::make_shared<const ConfiguredGroup>(std::move(after));
-  }
+  put_group_configs(draft, command.group(), std::move(after));
   return {};
 }
 
-void write_group_configs(const Draft& draft, Snapshot& to) {
-  if (draft.configured_groups() == nullptr) return;
-  for (const auto& [group, configured] : *draft.configured_groups()) {
+void renew_group_configs(Draft& draft, const std::string& group) {
+  ConfiguredGroup renewed = configured_group(draft, group);
+  if (draft.level() < kBudgetLevel || renewed.configs.empty()) return;
+  renewed.changed = draft.version();
+  put_group_configs(draft, group, std::move(renewed));
+}
+
+void erase_group_configs(Draft& draft, const std::string& group) { put_group_configs(draft, group, {}); }
+
+void write_group_configs(const View::Bucket& bucket, Snapshot& to) {
+  for (const auto& [group, configured] : bucket.group_configs) {
     SetGroupConfigs& written = *to.add_group_configs();
     written.set_group(group);
     *written.mutable_configs() = to_config_list(configured->configs);
     if (const auto& user = configured->dead_topic_set_by) *written.mutable_dead_topic_set_by() = to_message(*user);
+    written.set_changed(configured->changed);
   }
 }
 
 Status restore_group_configs(Draft& draft, const Snapshot& from) {
   for (const SetGroupConfigs& read : from.group_configs()) {
-    if (!set_group_configs(draft, read)) return fail(ErrorCode::kCorrupt, "snapshot: invalid configs of a group");
+    if (!check_sizes(read) || !group_configs(draft, read.group()).empty()) {
+      return fail(ErrorCode::kCorrupt, "snapshot: invalid configs of a group");
+    }
+    put_group_configs(draft, read.group(),
+                      {.configs = group_configs_in(read.configs()),
+                       .dead_topic_set_by = principal_from(read.dead_topic_set_by()),
+                       .changed = read.changed()});
   }
   return {};
 }

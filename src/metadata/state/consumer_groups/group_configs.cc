@@ -20,9 +20,8 @@ GroupTiming timing_in(const GroupConfigs& configs, std::string_view session_conf
 
 const ConfiguredGroup& configured_group(const View& view, std::string_view group) {
   static const ConfiguredGroup none;
-  if (view.configured_groups() == nullptr) return none;
-  const auto found = view.configured_groups()->find(group);
-  return found == view.configured_groups()->end() ? none : *found->second;
+  const auto* const found = view.bucket(View::bucket_of(group)).group_configs.find(group);
+  return found == nullptr ? none : **found;
 }
 
 std::optional<std::string_view> text_in(const GroupConfigs& configs, std::string_view name) {
@@ -48,7 +47,7 @@ GroupTiming share_timing(const GroupConfigs& configs) {
 
 QueueSettings effective_settings(const View& view, std::string_view topic, std::string_view group, QueueSettings own) {
   if (!own.of_share_group) return own;
-  const auto& [configs, dead_topic_set_by] = configured_group(view, group);
+  const auto& [configs, dead_topic_set_by, changed] = configured_group(view, group);
   own.lease_ms = number_in(configs, kShareLeaseConfig).value_or(own.lease_ms);
   own.max_attempts = number_in(configs, kShareAttemptsConfig).value_or(own.max_attempts);
   own.in_flight = number_in(configs, kShareInFlightConfig).value_or(own.in_flight);
@@ -65,23 +64,21 @@ QueueSettings effective_settings(const View& view, std::string_view topic, std::
 }
 
 const GroupInfo* find_queue(const View& view, const PartitionInfo& partition, std::string_view group) {
-  const std::shared_ptr<const Groups> groups = view.groups(partition);
-  const auto found = groups->find(group);
-  return found != groups->end() && found->second.queue ? &found->second : nullptr;
+  const GroupInfo* const found = view.groups(partition)->find(group);
+  return found != nullptr && found->queue ? found : nullptr;
 }
 
 bool has_share_queue(const View& view, const PartitionInfo& partition, std::string_view group) {
   const GroupInfo* const found = find_queue(view, partition, group);
-  return found != nullptr && found->queue->settings.of_share_group;
+  return found != nullptr && found->of_share_group();
 }
 
 std::vector<PartitionPtr> share_partitions(const View& view, std::string_view group) {
   std::vector<PartitionPtr> partitions;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [id, groups] : bucket.groups) {
-      PartitionPtr partition = groups->contains(group) ? view.find_partition(id) : nullptr;
-      if (partition && has_share_queue(view, *partition, group)) partitions.push_back(std::move(partition));
-    }
+  const auto& index = view.bucket(View::bucket_of(group)).share_queues;
+  for (auto at = index.lower_bound(std::pair(std::string(group), PartitionId())); at != index.end(); ++at) {
+    if (at->first.first != group) break;
+    partitions.push_back(view.find_partition(at->first.second));
   }
   std::ranges::sort(partitions, {}, [](const auto& one) { return std::pair(one->topic->id, one->index); });
   return partitions;

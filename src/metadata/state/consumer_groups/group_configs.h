@@ -1,9 +1,8 @@
 // Reads the configs that Kafka clients set for a group; admin/group_configs.h checks them. They belong to the name:
-// they can be set before the group exists, and outlive it. Pure; any thread.
+// they can be set before the group exists, and outlive it for a time (group_expiry.h). Pure; any thread.
 #pragma once
 
 #include <chrono>
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
@@ -12,8 +11,6 @@
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
-
-inline constexpr std::size_t kMaxConfiguredGroups = 10'000;
 
 inline constexpr std::string_view kConsumerSessionConfig = "consumer.session.timeout.ms";
 inline constexpr std::string_view kConsumerHeartbeatConfig = "consumer.heartbeat.interval.ms";
@@ -54,7 +51,6 @@ QueueSettings effective_settings(const View& view, std::string_view topic, std::
 
 /// The group's state in the partition, if it is a work queue there. It lives as long as the view.
 const GroupInfo* find_queue(const View& view, const PartitionInfo& partition, std::string_view group);
-/// A work queue that the share group has never used is not one of its own, whatever its name.
 bool has_share_queue(const View& view, const PartitionInfo& partition, std::string_view group);
 /// All such partitions, ordered by topic and index.
 std::vector<PartitionPtr> share_partitions(const View& view, std::string_view group);

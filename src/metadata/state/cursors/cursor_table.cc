@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/cursors/queue_message.h"
 
 namespace walrus::metadata {
@@ -29,13 +30,37 @@ void advance_to_start(GroupInfo& group, Offset start) {
   group.queue = std::make_shared<const QueueInfo>(std::move(queue));
 }
 
-void write_group(const std::string& name, const GroupInfo& from, Snapshot::Group& to) {
-  to.set_name(name);
-  to.set_offset(from.offset.value());
-  to.set_generation(from.generation);
-  to.set_revision(from.revision);
-  to.set_reads(from.reads);
-  if (from.queue) *to.mutable_queue() = to_message(*from.queue);
+Groups& groups_for_writing(Draft& draft, const PartitionInfo& partition) {
+  return draft.for_writing(draft.bucket_for_writing(partition.name).groups, partition.id);
+}
+
+/// Keeps the usage and the index of share queues in step. Either state may be null.
+void account(Draft& draft, const PartitionInfo& partition, const std::string& name, const GroupInfo* before,
+             const GroupInfo* after) {
+  draft.count(Table::kCursors, before != nullptr ? cost_of(name, *before) : TableUse(),
+              after != nullptr ? cost_of(name, *after) : TableUse());
+  const bool is_shared = after != nullptr && after->of_share_group();
+  if (is_shared == (before != nullptr && before->of_share_group())) return;
+  auto& index = draft.bucket_for_writing(name).share_queues;
+  is_shared ? void(index[{name, partition.id}]) : index.erase({name, partition.id});
+  std::size_t& count = groups_for_writing(draft, partition).of_share_groups;
+  is_shared ? ++count : --count;
+}
+
+void put_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name, GroupInfo after) {
+  Groups& groups = groups_for_writing(draft, partition);
+  account(draft, partition, name, groups.find(name), &after);
+  groups[name] = std::move(after);
+}
+
+/// `change` does not make a group one of a share group, or the reverse.
+void change_cursors(Draft& draft, const PartitionInfo& partition, const auto& change) {
+  if (draft.groups(partition)->empty()) return;
+  groups_for_writing(draft, partition).change_each([&](const std::string& name, GroupInfo& group) {
+    const TableUse before = cost_of(name, group);
+    change(group);
+    draft.count(Table::kCursors, before, cost_of(name, group));
+  });
 }
 
 Result<GroupInfo> read_group(const Snapshot::Group& from) {
@@ -43,7 +68,8 @@ Result<GroupInfo> read_group(const Snapshot::Group& from) {
                   .generation = from.generation(),
                   .revision = from.revision(),
                   .queue = nullptr,
-                  .reads = from.reads()};
+                  .reads = from.reads(),
+                  .changed = from.changed()};
   if (from.has_queue()) {
     WALRUS_ASSIGN(QueueInfo queue, queue_from(from.queue(), group.offset));
     group.queue = std::make_shared<const QueueInfo>(std::move(queue));
@@ -64,12 +90,12 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
   }
   const std::string name = position.group().empty() ? std::string(kSharedGroup) : position.group();
   const std::shared_ptr<const Groups> groups = draft.groups(*partition);
-  const auto known = groups->find(name);
-  const GroupInfo before = known != groups->end() ? known->second : GroupInfo{};
+  const bool known = groups->contains(name);
+  const GroupInfo before = groups->get(name);
   if (position.forget()) {
     // A group of the same name that was made since then stays.
-    const bool meant = known != groups->end() && name != kSharedGroup && position.revision() > before.revision;
-    if (meant) draft.groups_for_writing(*partition).erase(name);
+    const bool meant = known && name != kSharedGroup && position.revision() > before.revision;
+    if (meant) erase_cursor(draft, *partition, name);
     return {};
   }
   // Of one owner's proposals the last one counts, in whatever order they arrive. Without a revision, the highest offset
@@ -77,20 +103,23 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
   const bool newer = position.revision() != 0 ? position.revision() > before.revision : offset > before.offset;
   if (!newer || position.generation() < before.generation) return {};
   if (position.generation() == before.generation && offset < before.offset) return {};
-  if (known == groups->end() && groups->size() >= limits::kMaxGroups + 1) {
+  // The partition's leader has checked the budget: it could not tell a refusal here from the loss of its leadership.
+  const bool budgeted = draft.level() >= kBudgetLevel && position.queue().settings().of_share_group();
+  if (!known && !budgeted && count_limited_groups(draft, *groups) > limits::kMaxGroups) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has at most {} groups", limits::kMaxGroups));
   }
   GroupInfo after{.offset = offset,
                   .generation = position.generation(),
                   .revision = std::max(position.revision(), before.revision),
                   .queue = nullptr,
-                  .reads = position.reads()};
+                  .reads = position.reads(),
+                  .changed = budgeted ? draft.version() : 0};
   if (position.has_queue()) {
     WALRUS_ASSIGN(QueueInfo queue, queue_from(position.queue(), offset));
     after.queue = std::make_shared<const QueueInfo>(std::move(queue));
   }
   advance_to_start(after, partition->start());  // a trim may have come first
-  draft.groups_for_writing(*partition)[name] = std::move(after);
+  put_cursor(draft, *partition, name, std::move(after));
   return {};
 }
 
@@ -107,6 +136,28 @@ Status commit_cursors(Draft& draft, const CommitCursors& command) {
   return result;
 }
 
+std::size_t count_limited_groups(const View& view, const Groups& groups) {
+  return groups.size() - (view.level() >= kBudgetLevel ? groups.of_share_groups : 0);
+}
+
+void advance_shared_cursor(Draft& draft, const PartitionInfo& partition, Offset offset) {
+  GroupInfo shared = draft.groups(partition)->get(kSharedGroup);
+  shared.offset = std::max(shared.offset, offset);
+  put_cursor(draft, partition, std::string(kSharedGroup), std::move(shared));
+}
+
+void erase_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name) {
+  Groups& groups = groups_for_writing(draft, partition);
+  account(draft, partition, name, groups.find(name), nullptr);
+  groups.erase(name);
+}
+
+void forget_cursors(Draft& draft, const PartitionInfo& partition) {
+  const Groups groups = *draft.groups(partition);
+  for (const auto& [name, group] : groups) account(draft, partition, name, &group, nullptr);
+  draft.bucket_for_writing(partition.name).groups.erase(partition.id);
+}
+
 std::optional<Offset> cursor_past(const Draft& draft, const PartitionInfo& partition, Offset end) {
   Offset furthest = end;
   for (const auto& [name, group] : *draft.groups(partition)) furthest = std::max(furthest, group.offset);
@@ -117,42 +168,45 @@ void advance_groups_to_start(Draft& draft, const PartitionInfo& partition) {
   const Offset start = partition.start();
   const std::shared_ptr<const Groups> groups = draft.groups(partition);
   if (std::ranges::none_of(*groups, [start](const auto& group) { return group.second.offset < start; })) return;
-  for (auto& [name, group] : draft.groups_for_writing(partition)) advance_to_start(group, start);
+  change_cursors(draft, partition, [start](GroupInfo& group) { advance_to_start(group, start); });
 }
 
 void rewind_groups_to(Draft& draft, const PartitionInfo& partition, Offset end) {
-  if (draft.groups(partition)->empty()) return;
-  for (auto& [name, group] : draft.groups_for_writing(partition)) {
+  change_cursors(draft, partition, [end](GroupInfo& group) {
     if (group.offset > end) ++group.generation;  // as a SEEK
     group.offset = std::min(group.offset, end);
-    if (group.queue == nullptr) continue;
+    if (group.queue == nullptr) return;
     QueueInfo queue = *group.queue;
     std::erase_if(queue.done, [end](const OffsetRange& range) { return range.begin >= end; });
     if (!queue.done.empty()) queue.done.back().end = std::min(queue.done.back().end, end);
     std::erase_if(queue.failures, [end](const QueueFailure& one) { return one.offset >= end; });
     std::erase_if(queue.leases, [end](const QueueLease& one) { return one.first + one.count > end; });
     group.queue = std::make_shared<const QueueInfo>(std::move(queue));
-  }
+  });
 }
 
 void move_groups_past_loss(Draft& draft, const PartitionInfo& partition, Offset base, Offset end) {
   rewind_groups_to(draft, partition, base);  // also forgets what work queues noted about lost records
-  if (draft.groups(partition)->empty()) return;
-  for (auto& [name, group] : draft.groups_for_writing(partition)) {
+  change_cursors(draft, partition, [base, end](GroupInfo& group) {
     if (group.offset == base) group.offset = end;
-  }
+  });
 }
 
-void write_cursors(const Draft& draft, const PartitionInfo& partition, Snapshot::Topic& to) {
-  for (const auto& [name, group] : *draft.groups(partition)) write_group(name, group, *to.add_groups());
+void write_cursor(const std::string& name, const GroupInfo& from, Snapshot::Group& to) {
+  to.set_name(name);
+  to.set_offset(from.offset.value());
+  to.set_generation(from.generation);
+  to.set_revision(from.revision);
+  to.set_reads(from.reads);
+  to.set_changed(from.changed);
+  if (from.queue) *to.mutable_queue() = to_message(*from.queue);
 }
 
 Status restore_cursors(Draft& draft, const PartitionInfo& partition, const Snapshot::Topic& from) {
-  if (from.shared_cursor() != 0) {
-    draft.groups_for_writing(partition)[std::string(kSharedGroup)].offset = Offset(from.shared_cursor());
-  }
-  for (const Snapshot::Group& group : from.groups()) {
-    WALRUS_ASSIGN(draft.groups_for_writing(partition)[group.name()], read_group(group));
+  if (from.shared_cursor() != 0) advance_shared_cursor(draft, partition, Offset(from.shared_cursor()));
+  for (const Snapshot::Group& read : from.groups()) {
+    WALRUS_ASSIGN(GroupInfo group, read_group(read));
+    put_cursor(draft, partition, read.name(), std::move(group));
   }
   return {};
 }

@@ -1,6 +1,7 @@
 // How far the groups and work queues of the text protocol have read each partition.
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string>
 
@@ -9,6 +10,14 @@
 namespace walrus::metadata {
 
 Status commit_cursors(Draft& draft, const CommitCursors& command);
+/// Those that count towards limits::kMaxGroups, and GET's.
+std::size_t count_limited_groups(const View& view, const Groups& groups);
+/// Creates GET's cursor if it is missing. It does not move back.
+void advance_shared_cursor(Draft& draft, const PartitionInfo& partition, Offset offset);
+/// REQUIRES: it exists.
+void erase_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name);
+/// The partition is deleted.
+void forget_cursors(Draft& draft, const PartitionInfo& partition);
 /// The cursor that has read furthest, if that is past `end`.
 std::optional<Offset> cursor_past(const Draft& draft, const PartitionInfo& partition, Offset end);
 /// Moves cursors that had not read all trimmed records to the start of the partition.
@@ -18,7 +27,7 @@ void rewind_groups_to(Draft& draft, const PartitionInfo& partition, Offset end);
 /// Every record from `base` up to `end` was lost: cursors at `base` continue at `end`.
 void move_groups_past_loss(Draft& draft, const PartitionInfo& partition, Offset base, Offset end);
 
-void write_cursors(const Draft& draft, const PartitionInfo& partition, Snapshot::Topic& to);
+void write_cursor(const std::string& name, const GroupInfo& from, Snapshot::Group& to);
 Status restore_cursors(Draft& draft, const PartitionInfo& partition, const Snapshot::Topic& from);
 /// The first broken invariant; empty when all hold.
 std::string broken_cursors(const Draft& draft, const PartitionInfo& partition);

@@ -3,9 +3,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -15,6 +14,7 @@
 #include "base/ids.h"
 #include "base/limits.h"
 #include "base/principal.h"
+#include "metadata/state/shared_map.h"
 
 namespace walrus::metadata {
 
@@ -99,6 +99,10 @@ struct GroupInfo {
   std::uint64_t revision = 0;              ///< grows with each state that the group's owner has proposed
   std::shared_ptr<const QueueInfo> queue;  ///< null: a plain group
   bool reads = false;                      ///< clients READ or COMMIT with it, so a LEASE does not make it a work queue
+  std::uint64_t changed = 0;               ///< Raft index; only of a share group's queue, from kBudgetLevel on
+
+  /// A work queue that a share group has never used is not one of its own, whatever its name.
+  bool of_share_group() const { return queue && queue->settings.of_share_group; }
 };
 /// The first metadata level that keeps GroupInfo::reads.
 inline constexpr std::uint32_t kReadingGroupsLevel = 3;
@@ -123,6 +127,9 @@ inline std::uint64_t lag_of(const GroupInfo& group, Offset start, Offset end) {
   return lag;
 }
 
-using Groups = std::map<std::string, GroupInfo, std::less<>>;  ///< by name
+/// By name.
+struct Groups : SharedMap<std::string, GroupInfo> {
+  std::size_t of_share_groups = 0;  ///< how many of them
+};
 
 }  // namespace walrus::metadata

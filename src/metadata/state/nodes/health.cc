@@ -38,7 +38,7 @@ bool out_of_reach(const View& view, NodeId from, NodeId to) {
 
 std::uint32_t replicas_up(const View& view, const PartitionInfo& partition) {
   std::size_t fewest = std::numeric_limits<std::uint32_t>::max();
-  for (const SegmentInfo& segment : partition.segments) {
+  for (const SegmentInfo& segment : partition.segments.local()) {
     if (!segment.remote()) fewest = std::min(fewest, count_replicas_up(view, segment));
   }
   return static_cast<std::uint32_t>(fewest);
@@ -59,7 +59,7 @@ bool lacks_replicas(const View& view, NodeId node) {
   const auto nodes = static_cast<std::size_t>(std::ranges::count_if(std::views::values(view.nodes()), can_hold));
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      for (const SegmentInfo& segment : partition->segments) {
+      for (const SegmentInfo& segment : partition->segments.local()) {
         if (segment.has_replica(node) && (segment.sealed() || view.original(segment, node))) continue;
         const std::size_t up = count_replicas_up(view, segment);  // without one there is nothing to copy
         if (up > 0 && up < std::min<std::size_t>(partition->topic->replicas_wanted, nodes)) return true;
@@ -75,7 +75,8 @@ void PartitionHealth::add(const View& view, const PartitionInfo& partition, cons
   if (!has_quorum || unreachable.contains(open.leader)) ++unavailable;
   const std::size_t expected = expected_replicas(view, *partition.topic);
   bool lacks_replicas = false;
-  for (const SegmentInfo& segment : partition.segments) {
+  remote_bytes += partition.segments.evicted_bytes();
+  for (const SegmentInfo& segment : partition.segments.local()) {
     if (segment.remote()) {
       remote_bytes += segment.bytes;
       continue;

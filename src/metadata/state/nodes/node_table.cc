@@ -7,6 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "base/limits.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/feature_level.h"
 #include "metadata/state/nodes/listeners.h"
 #include "metadata/state/nodes/placement.h"
@@ -17,6 +19,10 @@
 
 namespace walrus::metadata {
 namespace {
+
+std::uint64_t metadata_bytes_in(const auto& message) {
+  return message.metadata_bytes() != 0 ? message.metadata_bytes() : limits::kMetadataBytes;
+}
 
 void write_node(const NodeInfo& from, Snapshot::Node& to) {
   to.set_node_id(from.id.value());
@@ -32,6 +38,7 @@ void write_node(const NodeInfo& from, Snapshot::Node& to) {
   to.set_kafka_address(from.kafka_address);
   write_listeners(from.listeners, *to.mutable_listeners());
   to.set_rack(from.rack);
+  if (from.metadata_bytes != limits::kMetadataBytes) to.set_metadata_bytes(from.metadata_bytes);
   to.set_trouble(static_cast<std::uint32_t>(from.degradation));
 }
 
@@ -81,7 +88,7 @@ Status check_dispensable(const Draft& draft, NodeId node) {
   std::string first;
   for (const View::Bucket& bucket : draft.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      for (const SegmentInfo& segment : partition->segments) {
+      for (const SegmentInfo& segment : partition->segments.local()) {
         if (!needs(draft, segment, node)) continue;
         // The smallest name, so that the result does not depend on hash order.
         if (needed++ == 0 || partition->name < first) first = partition->name;
@@ -191,13 +198,16 @@ Status set_listener(Draft& draft, const SetListener& command) {
   if (node == nullptr) return fail(ErrorCode::kNotFound, "no such node");
   if (node->disk_id != uuid_from_bytes(command.disk_id())) return fail(ErrorCode::kConflict, "another disk by now");
   NamedListeners listeners = read_listeners(command.listeners());
-  if (node->kafka_address == command.kafka_address() && node->listeners == listeners && node->rack == command.rack()) {
+  const std::uint64_t metadata_bytes = metadata_bytes_in(command);
+  if (node->kafka_address == command.kafka_address() && node->listeners == listeners && node->rack == command.rack() &&
+      node->metadata_bytes == metadata_bytes) {
     return {};
   }
   NodeInfo& changed = draft.nodes_for_writing().at(NodeId(command.node_id()));
   changed.kafka_address = command.kafka_address();
   changed.listeners = std::move(listeners);
   changed.rack = command.rack();
+  changed.metadata_bytes = metadata_bytes;
   return {};
 }
 
@@ -208,6 +218,7 @@ Status raise_level(Draft& draft, const RaiseLevel& command) {
     return fail(ErrorCode::kUnsupported, newer_program_needed(command.level(), draft.known_level));
   }
   if (draft.level() < kTruncationsLevel && command.level() >= kTruncationsLevel) begin_recording_truncations(draft);
+  if (draft.level() < kBudgetLevel && command.level() >= kBudgetLevel) draft.set_budget_since(draft.version());
   draft.set_level(command.level());
   return {};
 }
@@ -243,6 +254,7 @@ Status restore_nodes(Draft& draft, const Snapshot& from) {
                   .kafka_address = read.kafka_address(),
                   .listeners = read_listeners(read.listeners()),
                   .rack = read.rack(),
+                  .metadata_bytes = metadata_bytes_in(read),
                   .state = state,
                   .degradation = static_cast<Degradation>(read.trouble()),
                   .draining = read.draining(),

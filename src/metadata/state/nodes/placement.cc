@@ -132,7 +132,7 @@ std::uint64_t thin_without(const View& view, NodeId node) {
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
       const std::size_t wanted = std::min<std::size_t>(partition->topic->replicas_wanted, staying);
-      for (const SegmentInfo& segment : partition->segments) {
+      for (const SegmentInfo& segment : partition->segments.local()) {
         if (!segment.has_replica(node)) continue;
         if (static_cast<std::size_t>(std::ranges::count_if(segment.replicas, stays)) < wanted) ++thin;
       }

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <ranges>
 #include <utility>
 #include <vector>
 
@@ -106,7 +107,7 @@ void remove_from_holders(Draft& draft, NodeId node) {
   std::vector<PartitionPtr> partitions;
   for (const View::Bucket& bucket : draft.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      if (holds_staged(*partition) || std::ranges::any_of(partition->segments, concerned)) {
+      if (holds_staged(*partition) || std::ranges::any_of(partition->segments.local(), concerned)) {
         partitions.push_back(partition);
       }
     }
@@ -114,13 +115,11 @@ void remove_from_holders(Draft& draft, NodeId node) {
   for (const PartitionPtr& before : partitions) {
     auto partition = std::make_shared<PartitionInfo>(*before);
     if (holds_staged(*partition)) cancel_cleaning(*partition);
-    std::vector<SegmentInfo> segments(partition->segments.begin(), partition->segments.end());
-    for (SegmentInfo& segment : segments) {
-      if (!concerned(segment)) continue;
+    for (const SegmentInfo& held : before->segments.local() | std::views::filter(concerned)) {
+      SegmentInfo& segment = partition->segments.change(*before->segments.position_of(held.id));
       std::erase_if(segment.discards, [node](const Discard& discard) { return discard.node == node; });
       if (std::erase(segment.replicas, node) > 0 && segment.lost()) ++draft.lost_segments_for_writing();
     }
-    partition->segments = SegmentList(std::move(segments));
     draft.put_partition(std::move(partition));
   }
 }

@@ -190,8 +190,7 @@ Status seal_and_open(Draft& draft, Version index, const SealAndOpen& command) {
   }
   --draft.segments_led_for_writing()[last.leader];
   ++draft.segments_led_for_writing()[partition->last().leader];
-  Offset& shared = draft.groups_for_writing(*partition)[std::string(kSharedGroup)].offset;
-  shared = std::max(shared, Offset(command.shared_cursor()));
+  advance_shared_cursor(draft, *partition, Offset(command.shared_cursor()));
   draft.put_partition(std::move(partition));
   return {};
 }
@@ -274,8 +273,7 @@ Status trim_topic(Draft& draft, const TrimTopic& command) {
   const SegmentInfo* staged = partition->cleaning->staged();
   if (staged != nullptr && staged->epoch < partition->segments.front().opened()) cancel_cleaning(*partition);
   forget_old_aborts(draft, *partition);
-  // Creates the shared cursor, so that it begins at the partition's start from now on, not at 0.
-  draft.groups_for_writing(*partition)[std::string(kSharedGroup)];
+  advance_shared_cursor(draft, *partition, Offset(0));  // creates it, so that it begins at the partition's start
   advance_groups_to_start(draft, *partition);
   draft.put_partition(std::move(partition));
   return {};
@@ -297,10 +295,6 @@ Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32
   if (!order.empty()) std::ranges::rotate(order, order.end() - 1);  // the least loaded one itself leads
   spread_over_racks(draft.nodes(), order);
   return new_segment(draft, index, SegmentId(0), Offset(0), std::move(order), wanted);
-}
-
-void write_segments(const PartitionInfo& from, Snapshot::Topic& to) {
-  for (const SegmentInfo& segment : from.segments) write_segment(segment, *to.add_segments());
 }
 
 void write_segment(const SegmentInfo& segment, Snapshot::Segment& written) {

@@ -15,7 +15,6 @@ Status fence_topic(Draft& draft, const FenceTopic& command);
 /// The first segment of a new partition, led by the least loaded node.
 Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted);
 
-void write_segments(const PartitionInfo& from, Snapshot::Topic& to);
 void write_segment(const SegmentInfo& segment, Snapshot::Segment& written);
 Result<SegmentInfo> read_segment(const Snapshot::Segment& from);
 Result<SegmentList> restore_segments(Draft& draft, const Snapshot::Topic& from);

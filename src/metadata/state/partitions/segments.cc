@@ -27,6 +27,34 @@ SegmentList::SegmentList(std::vector<SegmentInfo> segments) {
     chunk.push_back(std::move(segment));
   }
   chunks_.push_back(std::make_shared<const Chunk>(std::move(chunk)));
+  extend_evicted_run();
+}
+
+void SegmentList::extend_evicted_run() {
+  for (; evicted_ + 1 < uncleaned_size() && uncleaned(evicted_).evicted; ++evicted_) {
+    const SegmentInfo& segment = uncleaned(evicted_);
+    evicted_bytes_ += segment.bytes;
+    evicted_latest_ms_.resize((skip_ + evicted_) / kChunk + 1);
+    if (segment.end == segment.base) continue;
+    std::int64_t& latest_ms = evicted_latest_ms_.back();
+    latest_ms = std::max(latest_ms, segment.latest_ms > 0 ? segment.latest_ms : INT64_MAX);
+  }
+}
+
+std::uint64_t SegmentList::bytes() const {
+  std::uint64_t sum = evicted_bytes_;
+  for (const SegmentInfo& segment : local()) sum += segment.bytes;
+  return sum;
+}
+
+std::size_t SegmentList::skip_older(std::size_t position, std::int64_t time_ms) const {
+  const std::size_t split = cleaned().size();
+  if (position < split) return position;
+  std::size_t i = position - split;
+  while (i < evicted_ && evicted_latest_ms_[(skip_ + i) / kChunk] < time_ms) {
+    i = std::min(evicted_, i + kChunk - (skip_ + i) % kChunk);
+  }
+  return split + i;
 }
 
 const SegmentInfo* SegmentList::find(SegmentId id) const {
@@ -46,12 +74,6 @@ std::optional<std::size_t> SegmentList::position_of(SegmentId id) const {
 
 SegmentList::Iterator SegmentList::from_number(SegmentId number) const {
   return std::partition_point(begin(), end(), [number](const SegmentInfo& each) { return each.number() < number; });
-}
-
-const SegmentList::Chunk* SegmentList::chunk_of(SegmentId id) const {
-  const SegmentInfo* segment = find(id);
-  if (segment == nullptr) return nullptr;
-  return chunks_[(skip_ + id.value() - first_uncleaned().id.value()) / kChunk].get();
 }
 
 void SegmentList::push_back(SegmentInfo segment) {
@@ -77,6 +99,14 @@ SegmentInfo& SegmentList::change(std::size_t position) {
   const auto copy = std::make_shared<Chunk>(*chunks_[(skip_ + position) / kChunk]);
   chunks_[(skip_ + position) / kChunk] = copy;
   return (*copy)[(skip_ + position) % kChunk];
+}
+
+void SegmentList::evict(std::size_t position) {
+  SegmentInfo& segment = change(position);
+  segment.evicted = true;
+  segment.replicas = std::vector<NodeId>();
+  segment.discards = std::vector<Discard>();
+  extend_evicted_run();
 }
 
 void SegmentList::drop_front(std::size_t count) {
@@ -108,9 +138,16 @@ void SegmentList::erase(std::size_t first, std::size_t end) {
     list.erase(list.begin() + static_cast<std::ptrdiff_t>(first),
                list.begin() + static_cast<std::ptrdiff_t>(cleaned_end));
   }
+  const std::size_t of_run = std::min(evicted_, end - cleaned_end);
+  for (std::size_t i = 0; i < of_run; ++i) evicted_bytes_ -= uncleaned(i).bytes;
+  evicted_ -= of_run;
   skip_ += end - cleaned_end;
-  chunks_.erase(chunks_.begin(), chunks_.begin() + static_cast<std::ptrdiff_t>(skip_ / kChunk));
+  const auto chunks = static_cast<std::ptrdiff_t>(skip_ / kChunk);
+  chunks_.erase(chunks_.begin(), chunks_.begin() + chunks);
+  evicted_latest_ms_.erase(evicted_latest_ms_.begin(),
+                           evicted_latest_ms_.begin() + std::min(chunks, std::ssize(evicted_latest_ms_)));
   skip_ %= kChunk;
+  extend_evicted_run();
 }
 
 }  // namespace walrus::metadata

@@ -7,6 +7,9 @@
 // Compaction replaces segments at the front by cleaned ones (docs/internals/adr/0030). Such a one is sealed, and stands
 // for its inputs: it has the base and epoch of the first, and the end, leader and number() of the last.
 //
+// With tiering nearly all segments are evicted ones, at the front. The list knows that run and its sums, so that work
+// which concerns the nodes' files can leave it out (local()).
+//
 // Any thread may copy and read a list; only its sole owner may change it.
 #pragma once
 
@@ -17,6 +20,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <ranges>
 #include <span>
 #include <vector>
 
@@ -131,6 +135,25 @@ class SegmentList {
   /// All with a lower id were trimmed or cleaned.
   const SegmentInfo& first_uncleaned() const { return uncleaned(0); }
 
+  /// The run of evicted segments that follows the cleaned ones.
+  auto evicted() const {
+    return std::ranges::subrange(Iterator(*this, cleaned().size()), Iterator(*this, cleaned().size() + evicted_));
+  }
+  std::uint64_t evicted_bytes() const { return evicted_bytes_; }
+  /// All others, in order; with `from`, those at that position of the whole list or later. Some may be evicted, too.
+  auto local(std::size_t from = 0) const {
+    const std::size_t split = cleaned().size();
+    const std::size_t first = from < split ? from : std::max(from, split + evicted_) - evicted_;
+    return std::views::iota(std::min(first, size() - evicted_), size() - evicted_) |
+           std::views::transform(
+               [this, split](std::size_t i) -> const SegmentInfo& { return (*this)[i < split ? i : i + evicted_]; });
+  }
+  /// Of the sealed segments.
+  std::uint64_t bytes() const;
+  /// The first position from `position` on whose segment may have a record as late as `time_ms`, as far as a look at
+  /// whole chunks of evicted segments tells.
+  std::size_t skip_older(std::size_t position, std::int64_t time_ms) const;
+
   /// Null when it is not in the list.
   const SegmentInfo* find(SegmentId id) const;
   std::optional<std::size_t> position_of(SegmentId id) const;
@@ -145,6 +168,8 @@ class SegmentList {
   /// The reference may be written to until the list is changed in another way.
   SegmentInfo& change(std::size_t position);
   SegmentInfo& change_back() { return change(size() - 1); }
+  /// REQUIRES: the segment is sealed.
+  void evict(std::size_t position);
   void drop_front(std::size_t count);
   /// Puts a cleaned segment in place of those at the positions from `first` up to `end`. REQUIRES: all before `first`
   /// are cleaned, and the last of the list stays.
@@ -162,13 +187,15 @@ class SegmentList {
   std::vector<SegmentInfo>& cleaned_for_writing();
   /// As for replace().
   void erase(std::size_t first, std::size_t end);
-  /// The one with this id; null when it is not in the list.
-  const Chunk* chunk_of(SegmentId id) const;
+  void extend_evicted_run();
   static std::size_t position_in_chunk(SegmentId id) { return id.value() % kChunk; }
 
   std::shared_ptr<const std::vector<SegmentInfo>> cleaned_;  // may be null
   std::vector<std::shared_ptr<const Chunk>> chunks_;         // all but the last one are full
   std::size_t skip_ = 0;                                     // unused slots at the front of the first chunk
+  std::size_t evicted_ = 0;                                  // the length of evicted()
+  std::uint64_t evicted_bytes_ = 0;
+  std::vector<std::int64_t> evicted_latest_ms_;  // for each chunk with a part of that run: no record of it is later
 };
 
 template <class Visit>
@@ -178,10 +205,14 @@ void SegmentList::each_changed(const SegmentList* before, Visit&& visit) const {
   if (cleaned_ != old.cleaned_) {
     for (const SegmentInfo& segment : cleaned()) visit(segment, old.find(segment.id));
   }
-  for (std::size_t position = 0; position < uncleaned_size();) {
+  if (empty()) return;
+  const std::uint64_t first_chunk = first_uncleaned().id.value() / kChunk;
+  const std::uint64_t old_first_chunk = old.empty() ? 0 : old.first_uncleaned().id.value() / kChunk;
+  for (std::size_t position = 0, end = uncleaned_size(); position < end;) {
     const std::size_t chunk = (skip_ + position) / kChunk;
-    const std::size_t next = std::min((chunk + 1) * kChunk - skip_, uncleaned_size());
-    const bool shared = chunks_[chunk].get() == old.chunk_of(uncleaned(position).id);
+    const std::size_t next = std::min((chunk + 1) * kChunk - skip_, end);
+    const std::uint64_t old_chunk = first_chunk + chunk - old_first_chunk;  // wraps round if `old` begins later
+    const bool shared = old_chunk < old.chunks_.size() && chunks_[chunk] == old.chunks_[old_chunk];
     for (; position < next && !shared; ++position) visit(uncleaned(position), old.find(uncleaned(position).id));
     position = next;
   }

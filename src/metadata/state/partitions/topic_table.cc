@@ -11,6 +11,7 @@
 
 #include "base/limits.h"
 #include "base/partition_id.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/consumer_groups/consumer_group_table.h"
 #include "metadata/state/cursors/cursor_table.h"
 #include "metadata/state/partitions/cleaning_table.h"
@@ -70,6 +71,7 @@ Status check_count(const Draft& draft, const TopicInfo& topic, std::uint32_t cou
 /// Stores the topic with `count` partitions, and creates those that it lacks.
 Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t count) {
   const std::uint32_t before = std::exchange(changed.partitions, count);
+  WALRUS_TRY(check_budget(draft, (count - before) * cost_of_new_partition(changed.name)));
   changed.effective = parse_configs(changed);
   const auto topic = std::make_shared<const TopicInfo>(std::move(changed));
   const std::uint64_t first_epoch = first_epoch_of(draft, topic->name);
@@ -103,32 +105,10 @@ void delete_partition(Draft& draft, const PartitionInfo& partition) {
   }
   if (!partition.last().sealed()) --draft.segments_led_for_writing()[partition.last().leader];
   draft.lost_segments_for_writing() -=
-      static_cast<std::uint64_t>(std::ranges::count_if(partition.segments, &SegmentInfo::lost));
+      static_cast<std::uint64_t>(std::ranges::count_if(partition.segments.local(), &SegmentInfo::lost));
+  forget_cursors(draft, partition);
   draft.erase_partition(partition);
-  forget_consumer_positions(draft, partition.id);
   forget_partition_transactions(draft, partition.id);
-}
-
-void write_partition(const Draft& draft, const PartitionInfo& from, Snapshot::Topic& to) {
-  const TopicInfo& topic = *from.topic;
-  to.set_id(from.id.value());
-  to.set_name(from.name);
-  to.set_token(from.token);
-  to.set_first_kept(from.first_kept.value());
-  to.set_last_eviction(from.last_eviction);
-  write_truncations(from, to);
-  write_segments(from, to);
-  write_cleaning(from, to);
-  write_cursors(draft, from, to);
-  // Each partition repeats the options of its topic, as released versions read them.
-  to.set_segment_entries(topic.segment_entries);
-  to.set_replicas_wanted(topic.replicas_wanted);
-  *to.mutable_settings() = to_settings(topic.options);
-  to.set_options_version(topic.options_version);
-  to.set_keeps_leader(!topic.rotates_leader);
-  if (from.index != 0) return to.set_head(topic.id.value());
-  if (topic.partitions > 1) to.set_partitions(topic.partitions);
-  if (!topic.configs.empty()) write_configs(topic.configs, *to.mutable_configs());
 }
 
 /// The record of partition 0 comes before the others, and stands for the topic.
@@ -230,6 +210,7 @@ Status delete_topic(Draft& draft, const DeleteTopic& command) {
   WALRUS_ASSIGN(const TopicPtr topic, whole_topic(draft.find_partition(PartitionId(command.topic_id()))));
   if (topic == nullptr) return {};
   remember_epochs(draft, *topic);
+  forget_consumer_positions(draft, *topic);
   for (std::uint32_t number = 0; number < topic->partitions; ++number) {
     delete_partition(draft, *draft.find_partition(*topic, number));
   }
@@ -260,8 +241,24 @@ void forget_deletions_of(Draft& draft, NodeId node) {
   std::erase_if(deleted, [](const auto& partition) { return partition.second.nodes.empty(); });
 }
 
-void write_partitions(const Draft& draft, std::span<const PartitionInfo* const> partitions, Snapshot& to) {
-  for (const PartitionInfo* partition : partitions) write_partition(draft, *partition, *to.add_topics());
+void write_partition_head(const PartitionInfo& from, Snapshot::Topic& to) {
+  const TopicInfo& topic = *from.topic;
+  to.set_id(from.id.value());
+  to.set_name(from.name);
+  to.set_token(from.token);
+  to.set_first_kept(from.first_kept.value());
+  to.set_last_eviction(from.last_eviction);
+  write_truncations(from, to);
+  write_cleaning(from, to);
+  // Each partition repeats the options of its topic, as released versions read them.
+  to.set_segment_entries(topic.segment_entries);
+  to.set_replicas_wanted(topic.replicas_wanted);
+  *to.mutable_settings() = to_settings(topic.options);
+  to.set_options_version(topic.options_version);
+  to.set_keeps_leader(!topic.rotates_leader);
+  if (from.index != 0) return to.set_head(topic.id.value());
+  if (topic.partitions > 1) to.set_partitions(topic.partitions);
+  if (!topic.configs.empty()) write_configs(topic.configs, *to.mutable_configs());
 }
 
 void write_deleted_partitions(const Draft& draft, Snapshot& to) {

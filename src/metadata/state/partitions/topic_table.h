@@ -1,7 +1,7 @@
 // Topics, their options and their partitions, and the deleted partitions of which nodes may still have files.
 #pragma once
 
-#include <span>
+#include <cstddef>
 #include <string>
 
 #include "metadata/state/draft.h"
@@ -19,7 +19,8 @@ Status confirm_deletions(Draft& draft, const ConfirmDeletions& command);
 /// The node's disk is gone permanently: the cluster no longer waits until it has deleted files.
 void forget_deletions_of(Draft& draft, NodeId node);
 
-void write_partitions(const Draft& draft, std::span<const PartitionInfo* const> partitions, Snapshot& to);
+/// Without its segments and cursors.
+void write_partition_head(const PartitionInfo& from, Snapshot::Topic& to);
 void write_deleted_partitions(const Draft& draft, Snapshot& to);
 Status restore_topics(Draft& draft, const Snapshot& from);
 /// What is wrong with the partition as a part of its topic; empty when nothing is.

@@ -6,17 +6,20 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/budget.h"
 
 namespace walrus::metadata {
 namespace {
 
 void put_producer(Draft& draft, ProducerPtr producer) {
+  draft.count(Table::kProducers, {}, cost_of(*producer));
   draft.producers_by_age[producer->registered] = producer;
   draft.ids_for_writing(producer->id).producers[producer->id] = producer;
   draft.bucket_for_writing(producer->name).producers[producer->name] = std::move(producer);
 }
 
 void drop_producer(Draft& draft, const ProducerInfo& producer) {
+  draft.count(Table::kProducers, cost_of(producer), {});
   draft.producers_by_age.erase(producer.registered);
   draft.ids_for_writing(producer.id).producers.erase(producer.id);
   draft.bucket_for_writing(producer.name).producers.erase(producer.name);
@@ -48,6 +51,8 @@ Status register_producer(Draft& draft, Version index, const RegisterProducer& co
     drop_producer(draft, *before);
   } else if (draft.producers_by_age.size() >= limits::kMaxProducers) {
     drop_producer(draft, ProducerInfo(*draft.producers_by_age.begin()->second));
+  } else {
+    WALRUS_TRY(check_budget(draft, cost_of(producer).bytes));
   }
   put_producer(draft, std::make_shared<const ProducerInfo>(std::move(producer)));
   return {};

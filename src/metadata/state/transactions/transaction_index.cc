@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "metadata/state/budget.h"
+
 namespace walrus::metadata {
 namespace {
 
@@ -66,7 +68,7 @@ bool restore_transaction(Draft& draft, const Snapshot::Transaction& from, Transa
   const bool in_order = id.open() == nullptr && from.serial() <= id.serial &&
                         from.serial() > (id.unfinished.empty() ? 0 : id.unfinished.back()->serial);
   if (!in_order || !is_outcome(from.outcome()) || from.partitions_size() != from.from_segments_size()) return false;
-  Transaction& transaction = draft.for_writing(id.unfinished.emplace_back());
+  Transaction& transaction = add_transaction(draft, id);
   transaction.producer = {ProducerId(from.producer_id()), static_cast<std::uint16_t>(from.epoch())};
   transaction.serial = from.serial();
   transaction.outcome = static_cast<Outcome>(from.outcome());
@@ -117,6 +119,7 @@ bool is_listed_everywhere(const Draft& draft, const Transaction& transaction) {
 
 TransactionalId& id_for_writing(Draft& draft, std::string_view name) {
   const auto known = draft.transactions().ids.find(name);
+  if (!known) draft.count(Table::kTransactionalIds, {}, cost_of_transactional_id(name));
   auto kept = known ? known->name : std::make_shared<const std::string>(name);
   TransactionalId& id = item_for_writing(draft, draft.transactions_for_writing().ids, std::string_view(*kept));
   id.name = std::move(kept);
@@ -129,7 +132,20 @@ PartitionTransactions& partition_transactions_for_writing(Draft& draft, Partitio
   return found;
 }
 
-void erase_id(Draft& draft, std::string_view name) { erase_item(draft, draft.transactions_for_writing().ids, name); }
+void erase_id(Draft& draft, std::string_view name) {
+  draft.count(Table::kTransactionalIds, cost_of_transactional_id(name), {});
+  erase_item(draft, draft.transactions_for_writing().ids, name);
+}
+
+Transaction& add_transaction(Draft& draft, TransactionalId& id) {
+  if (id.unfinished.empty()) draft.transactions_for_writing().unfinished[*id.name];
+  return draft.for_writing(id.unfinished.emplace_back());
+}
+
+void finish_transaction(Draft& draft, TransactionalId& id, std::uint64_t serial) {
+  id.unfinished.erase(std::ranges::find(id.unfinished, serial, &Transaction::serial));
+  if (id.unfinished.empty()) draft.transactions_for_writing().unfinished.erase(*id.name);
+}
 
 void list_in_partition(Draft& draft, TransactionalId& id, PartitionId partition, SegmentId from) {
   Transaction& transaction = draft.for_writing(id.unfinished.back());
@@ -153,11 +169,11 @@ void unlist(Draft& draft, PartitionId partition, ListedTransaction transaction) 
   auto& listed = partition_transactions_for_writing(draft, partition).listed;
   listed.erase(listed_position(listed, transaction));
   --draft.transactions_for_writing().entries;
-  auto& unfinished = id_for_writing(draft, *transaction.transactional_id).unfinished;
-  const auto found = std::ranges::find(unfinished, transaction.serial, &Transaction::serial);
+  TransactionalId& id = id_for_writing(draft, *transaction.transactional_id);
+  const auto found = std::ranges::find(id.unfinished, transaction.serial, &Transaction::serial);
   auto& partitions = draft.for_writing(*found).partitions;
   partitions.erase(std::ranges::lower_bound(partitions, partition));
-  if (partitions.empty() && !transaction.open()) unfinished.erase(found);
+  if (partitions.empty() && !transaction.open()) finish_transaction(draft, id, transaction.serial);
 }
 
 void forget_partition_transactions(Draft& draft, PartitionId partition) {
@@ -182,14 +198,19 @@ void cut_aborts(Draft& draft, PartitionId partition, Offset end) {
   for (AbortEntry& entry : aborts) entry.marker = std::min(entry.marker, Offset(end.value() - 1));
 }
 
-void write_transactions(const Draft& draft, Snapshot& to) {
-  draft.transactions().ids.each([&](const TransactionalId& id) { write_id(draft, id, *to.add_transactional_ids()); });
-  draft.transactions().partitions.each([&](const PartitionTransactions& from) {
+void write_transactional_ids(const Draft& draft, std::size_t bucket, Snapshot& to) {
+  for (const auto& [name, id] : draft.transactions().ids.bucket(bucket))
+    write_id(draft, *id, *to.add_transactional_ids());
+}
+
+void write_aborts(const Draft& draft, std::size_t bucket, Snapshot& to) {
+  for (const auto& [partition, transactions] : draft.transactions().partitions.bucket(bucket)) {
+    const PartitionTransactions& from = *transactions;
     Snapshot::PartitionAborts& written = *to.add_aborts();
     written.set_partition(from.partition.value());
     written.set_version(from.aborts_version);
     for (const AbortEntry& entry : *from.aborts) entry.write(*written.add_entries());
-  });
+  }
 }
 
 Status restore_transactions(Draft& draft, const Snapshot& from) {
@@ -211,7 +232,8 @@ std::string broken_transactions(const Draft& draft) {
   std::string broken;
   std::size_t partitions = 0;
   std::size_t groups = 0;
-  draft.transactions().ids.each([&](const TransactionalId& id) {
+  draft.transactions().each_unfinished([&](const TransactionalId& id) {
+    if (id.unfinished.empty()) broken = fmt::format("{} is listed with an unfinished transaction", *id.name);
     for (const auto& transaction : id.unfinished) {
       partitions += transaction->partitions.size();
       groups += transaction->groups.size();

@@ -2,6 +2,8 @@
 // transactions that name it. The rules of the protocol are in transaction_table.h.
 #pragma once
 
+#include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -15,6 +17,10 @@ PartitionTransactions& partition_transactions_for_writing(Draft& draft, Partitio
 /// REQUIRES: it exists, and has no unfinished transaction.
 void erase_id(Draft& draft, std::string_view name);
 
+/// An empty one, after the id's other unfinished transactions.
+Transaction& add_transaction(Draft& draft, TransactionalId& id);
+/// REQUIRES: no partition lists it.
+void finish_transaction(Draft& draft, TransactionalId& id, std::uint64_t serial);
 /// REQUIRES: the id's last unfinished transaction lacks the partition.
 void list_in_partition(Draft& draft, TransactionalId& id, PartitionId partition, SegmentId from);
 /// Copies the outcome to the transaction's partitions.
@@ -29,7 +35,9 @@ void forget_old_aborts(Draft& draft, const PartitionInfo& partition);
 /// The records from `end` on are lost, and new ones get their offsets: no aborted range may cover those.
 void cut_aborts(Draft& draft, PartitionId partition, Offset end);
 
-void write_transactions(const Draft& draft, Snapshot& to);
+/// Each writes one bucket of its table.
+void write_transactional_ids(const Draft& draft, std::size_t bucket, Snapshot& to);
+void write_aborts(const Draft& draft, std::size_t bucket, Snapshot& to);
 /// REQUIRES: the topics are restored.
 Status restore_transactions(Draft& draft, const Snapshot& from);
 /// The first broken invariant; empty when all hold.

@@ -7,6 +7,7 @@
 #include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/planted_bug.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/change_results.h"
 #include "metadata/state/consumer_groups/consumer_group_table.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -73,12 +74,13 @@ class TransactionChange {
     return {};
   }
 
-  /// At the limit, forgets the id of the new one's bucket that has been idle for longest.
+  /// At the limit of earlier levels, forgets the id of the new one's bucket that has been idle for longest.
   Status make_space_for_id() {
     const std::string& name = named_.transactional_id();
     if (name.empty() || name.size() > limits::kMaxTransactionalIdBytes) return fail(ErrorCode::kInvalidArgument);
+    if (draft_.level() >= kBudgetLevel) return check_budget(draft_, cost_of_transactional_id(name).bytes);
     const auto& ids = draft_.transactions().ids;
-    if (ids.size < limits::kMaxTransactionalIds) return {};
+    if (ids.size < kFormerMaxTransactionalIds) return {};
     const auto rank = [](const auto& id) { return std::pair(!id->unfinished.empty(), id->changed); };
     std::shared_ptr<const TransactionalId> oldest;
     for (const auto& [key, id] : ids.bucket(TransactionalIds::bucket_of(name))) {
@@ -137,7 +139,7 @@ class TransactionChange {
   }
 
   void begin(TransactionalId& id, std::int64_t time_ms) {
-    Transaction& transaction = draft_.for_writing(id.unfinished.emplace_back());
+    Transaction& transaction = add_transaction(draft_, id);
     transaction.producer = id.producer;
     transaction.serial = ++id.serial;
     id.begun = index_;
@@ -185,7 +187,7 @@ class TransactionChange {
       for (const std::string& group : std::exchange(transaction.groups, {})) {
         end_pending_positions(draft_, index_, group, id.producer.id, outcome);
       }
-      if (transaction.partitions.empty()) id.unfinished.pop_back();
+      if (transaction.partitions.empty()) finish_transaction(draft_, id, transaction.serial);
     }
     id.last_outcome = outcome;
     id.aborted_by_cluster = false;

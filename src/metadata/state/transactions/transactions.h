@@ -121,7 +121,7 @@ struct PartitionTransactions {
 using PartitionTransactionsPtr = std::shared_ptr<const PartitionTransactions>;
 
 /// A SharedMap in buckets, so that a copy is cheap at any size. The buckets are fixed for all versions: they decide the
-/// order in a snapshot, and which transactional id is forgotten at the limit.
+/// order in a snapshot, and, below kBudgetLevel, which transactional id is forgotten at the limit.
 template <class Key, class Item>
 struct BucketedMap {
   static constexpr std::size_t kBuckets = 127;
@@ -153,8 +153,14 @@ using TransactionalIds = BucketedMap<std::string_view, TransactionalId>;
 
 struct Transactions {
   TransactionalIds ids;
+  SharedSet<std::string> unfinished;                           ///< the ids that have an unfinished transaction
   BucketedMap<PartitionId, PartitionTransactions> partitions;  ///< all that have ever been in a transaction
   std::size_t entries = 0;                                     ///< partitions and groups of all unfinished transactions
+
+  /// Visits the ids that have an unfinished transaction, by name.
+  void each_unfinished(auto visit) const {
+    for (const auto& [name, nothing] : unfinished) visit(*ids.find(name));
+  }
 };
 
 }  // namespace walrus::metadata

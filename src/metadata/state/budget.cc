@@ -1,0 +1,105 @@
+#include "metadata/state/budget.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <optional>
+
+#include "base/limits.h"
+#include "metadata/state/access/access.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/transactions/transactions.h"
+
+namespace walrus::metadata {
+namespace {
+
+constexpr std::uint64_t kPartitionCost = 640;
+constexpr std::uint64_t kTopicCost = 384;
+constexpr std::uint64_t kDeletedPartitionCost = 320;
+constexpr std::uint64_t kCursorCost = 128;
+constexpr std::uint64_t kQueueCost = 512;
+constexpr std::uint64_t kQueueExceptionCost = 32;
+constexpr std::uint64_t kConsumerGroupCost = 448;
+constexpr std::uint64_t kMapEntryCost = 112;  // also of a config, and of a group in a topic
+constexpr std::uint64_t kProducerCost = 256;
+constexpr std::uint64_t kTransactionalIdCost = 256;
+constexpr std::uint64_t kTransactionEntryCost = 128;
+constexpr std::uint64_t kUserCost = 768;
+constexpr std::uint64_t kAclCost = 256;
+
+std::uint64_t cost_of_configs(const auto& configs) {
+  std::uint64_t bytes = 0;
+  for (const auto& [name, value] : configs) bytes += kMapEntryCost + name.size() + value.size();
+  return bytes;
+}
+
+}  // namespace
+
+TableUse cost_of(const PartitionInfo& partition) {
+  const std::uint64_t of_topic = partition.index == 0 ? kTopicCost + cost_of_configs(partition.topic->configs) : 0;
+  return {1, kPartitionCost + 2 * partition.name.size() + of_topic};
+}
+
+TableUse cost_of(std::string_view name, const GroupInfo& cursor) {
+  if (!cursor.queue) return {1, kCursorCost + name.size()};
+  const std::size_t exceptions =
+      cursor.queue->done.size() + cursor.queue->failures.size() + cursor.queue->leases.size();
+  return {1, kCursorCost + kQueueCost + 2 * name.size() + kQueueExceptionCost * exceptions};
+}
+
+TableUse cost_of(std::string_view name, const ConsumerGroup& group) {
+  return {1, kConsumerGroupCost + name.size() + group.protocol_type.size() + group.stored_bytes() +
+                 group.topics->size() * cost_of_group_in_topic(name)};
+}
+
+TableUse cost_of_offsets(const ConsumerGroup& group) {
+  return {group.positions.size(), kPositionCost * (group.positions.weight() + group.pending_weight())};
+}
+
+TableUse cost_of(std::string_view name, const ConfiguredGroup& configured) {
+  return {1, 2 * kMapEntryCost + name.size() + cost_of_configs(configured.configs)};
+}
+
+TableUse cost_of(const ProducerInfo& producer) { return {1, kProducerCost + 2 * producer.name.size()}; }
+
+TableUse cost_of_transactional_id(std::string_view name) { return {1, kTransactionalIdCost + name.size()}; }
+
+std::uint64_t cost_of_group_in_topic(std::string_view name) { return kMapEntryCost + name.size(); }
+
+std::uint64_t cost_of_new_partition(std::string_view topic) { return kPartitionCost + 2 * topic.size() + kSegmentCost; }
+
+Usage usage_of(const View& view) {
+  Usage usage = view.counted_usage();
+  usage.replace(Table::kPartitions, {}, {0, kDeletedPartitionCost * view.deleted_partitions().size()});
+  usage.replace(Table::kTransactionalIds, {}, {0, kTransactionEntryCost * view.transactions().entries});
+  if (const AccessPtr& access = view.access()) {
+    usage.replace(Table::kUsersAndAcls, {},
+                  {access->users.size() + access->acls.size(),
+                   kUserCost * access->users.size() + kAclCost * access->acls.size()});
+  }
+  return usage;
+}
+
+std::uint64_t budget_of(const View& view) {
+  std::optional<std::uint64_t> lowest;
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.state == NodeState::kUp) lowest = std::min(lowest.value_or(node.metadata_bytes), node.metadata_bytes);
+  }
+  return lowest.value_or(limits::kMetadataBytes);
+}
+
+Status check_budget(const View& view, std::uint64_t more_bytes) {
+  if (view.level() < kBudgetLevel || more_bytes == 0) return {};
+  const Usage usage = usage_of(view);
+  if (usage.bytes() + more_bytes <= budget_of(view)) return {};
+  return fail(ErrorCode::kMetadataFull,
+              fmt::format("{} MiB, of which {} take the most", budget_of(view) / limits::kMiB, usage.largest()));
+}
+
+bool segments_are_scarce(const View& view, const PartitionInfo& partition) {
+  if (partition.segments.local().size() >= limits::kManySegments) return true;
+  const Usage usage = usage_of(view);
+  return usage[Table::kSegments].bytes > budget_of(view) / 2 || usage.bytes() >= budget_of(view);
+}
+
+}  // namespace walrus::metadata

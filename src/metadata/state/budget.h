@@ -1,0 +1,50 @@
+// One budget for the whole replicated state (docs/internals/adr/0045). Pure; any thread.
+//
+// Each entry of a table has a cost, which is about the memory that it takes on a node. The costs decide which commands
+// are refused, so they are the same on every machine, and change only with the metadata level.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "base/result.h"
+#include "metadata/state/table_use.h"
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+/// From this level on the budget replaces the limits of single tables.
+inline constexpr std::uint32_t kBudgetLevel = 8;
+// Those limits.
+inline constexpr std::size_t kFormerMaxTransactionalIds = 65'536;
+inline constexpr std::size_t kFormerMaxPositions = 200'000;  ///< as ConsumerGroup::weight() counts them
+inline constexpr std::size_t kFormerMaxConfiguredGroups = 10'000;
+
+inline constexpr std::uint64_t kSegmentCost = 384;
+inline constexpr std::uint64_t kPositionCost = 64;  ///< for each unit of ConsumerPosition::weight()
+
+/// Without its segments. Partition 0 also pays for its topic.
+TableUse cost_of(const PartitionInfo& partition);
+TableUse cost_of(std::string_view name, const GroupInfo& cursor);
+/// Without its offsets.
+TableUse cost_of(std::string_view name, const ConsumerGroup& group);
+TableUse cost_of_offsets(const ConsumerGroup& group);
+TableUse cost_of(std::string_view name, const ConfiguredGroup& configured);
+TableUse cost_of(const ProducerInfo& producer);
+TableUse cost_of_transactional_id(std::string_view name);
+/// That a group has offsets or a subscription in a topic.
+std::uint64_t cost_of_group_in_topic(std::string_view name);
+/// With its first segment.
+std::uint64_t cost_of_new_partition(std::string_view topic);
+
+Usage usage_of(const View& view);
+/// The lowest --metadata-bytes of the nodes that are up.
+std::uint64_t budget_of(const View& view);
+/// kMetadataFull when the state would exceed its budget with `more_bytes`. Nothing is refused below kBudgetLevel.
+Status check_budget(const View& view, std::uint64_t more_bytes);
+
+/// A roll is never refused, so leaders roll less often instead: while segments take half of the budget, while nothing
+/// is left of it, and while the partition has limits::kManySegments on nodes.
+bool segments_are_scarce(const View& view, const PartitionInfo& partition);
+
+}  // namespace walrus::metadata
