@@ -244,7 +244,10 @@ inline constexpr auto kReturnDelay = 1s;      ///< the same right after a node h
 inline constexpr auto kHandOverTimeout = 5s;  ///< how long a stopping node waits for others to lead its partitions
 /// A node with less free disk space leads no partitions, as long as another node can.
 inline constexpr std::size_t kMinFreeBytes = 16 * kMiB;
-inline constexpr std::size_t kNodeReserveBytes = 8 * kMiB;   ///< of its volume, which a node never fills with records
+inline constexpr std::size_t kNodeReserveBytes = 8 * kMiB;  ///< of its volume, which a node never fills with records
+/// Kept from writers besides, while topics are compacted: for a whole segment and its way through the WAL. At most a
+/// tenth of the volume.
+inline constexpr std::uint64_t kCompactionReserveBytes = 1280 * kMiB;
 inline constexpr std::size_t kStoreReserveBytes = 1 * kMiB;  ///< the same of an embedded store
 inline constexpr auto kSlowAfter = 1s;            ///< a node is degraded once its disk or CPU is slow for so long
 inline constexpr auto kDegradedPause = 10s;       ///< a node stays degraded for this long after the last symptom

@@ -36,7 +36,6 @@ struct CleanerContext {
   std::function<bool(std::string_view partition)> owns;  ///< which partitions are this shard's
   std::size_t map_bytes = limits::kKeyMapBytes;
   std::uint64_t merged_bytes = limits::kCleanedSegmentBytes;  ///< a topic's configs may lower it
-  std::function<std::uint64_t()> free_bytes = {};             ///< of this node's disk; empty: unlimited
 };
 
 }  // namespace walrus::cleaner

@@ -153,6 +153,9 @@ io::Flow<Result<std::size_t>> Pass::clean_from(std::size_t position) {
 bool Pass::merges(Offset base, std::uint64_t bytes, const metadata::SegmentInfo& next) const {
   if (next.base >= filter_->mapped_end()) return false;
   if (next.base == base) return true;  // only empty segments so far
+  // Each swap frees the space of its inputs.
+  const metadata::NodeInfo* const self = context_.metadata.view()->find_node(context_.self);
+  if (self != nullptr && self->degradation == metadata::Degradation::kDiskFull && bytes > limits::kMiB) return false;
   if (std::ranges::binary_search(plan_.boundaries, next.base)) return false;
   // How much of an uncleaned segment remains is not known yet. Often it is little, and a small result is not worth a
   // file.

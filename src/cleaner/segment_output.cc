@@ -11,7 +11,6 @@ namespace walrus::cleaner {
 namespace {
 
 constexpr std::uint64_t kMaxUnsyncedBytes = 256 * limits::kKiB;
-constexpr std::uint64_t kSpaceForWriters = 4 * limits::kMinFreeBytes;
 constexpr auto kBusyStorePause = std::chrono::milliseconds(50);
 constexpr int kMaxBusyStorePauses = 600;
 
@@ -27,15 +26,13 @@ io::Flow<Status> SegmentOutput::append(storage::Batches batches) {
     }
   }
   if (bytes_ - synced_bytes_ < kMaxUnsyncedBytes) co_return Status();
-  if (context_.free_bytes && context_.free_bytes() < kSpaceForWriters) {
-    co_return fail(ErrorCode::kDiskFull, "the rest of the space is left to writers");
-  }
   co_return co_await sync();
 }
 
 Status SegmentOutput::append_now(const SharedBytes& batch) {
   WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
   WALRUS_ASSIGN(storage::Segment * file, segment());
+  file->use_space_for_compaction();
   WALRUS_TRY(file->append(batch));
   content_.end = header.end_offset();
   content_.hash = storage::extend_hash(content_.hash, header);

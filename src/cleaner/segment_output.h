@@ -1,7 +1,7 @@
 // Writes one cleaned segment to this node's store, through the write-ahead log as any other, and verifies it.
 //
-// Failure: the store's error; kDiskFull already while writers still have space. What was written stays until the
-// metadata has given up its id (controller/deletion/file_deletion.h). Loop thread only.
+// Failure: the store's error; kDiskFull once the space that is kept for compaction is used up. What was written stays
+// until the metadata has given up its id (controller/deletion/file_deletion.h). Loop thread only.
 #pragma once
 
 #include "cleaner/cleaner_context.h"

@@ -83,7 +83,11 @@ void Node::start() {
   metadata_->start();
   controller_->keep_time_in(disk_, options_.directory + "/passed_time");
   controller_->set_retention_times(options_.kafka.retention_times);
-  controller_->watch({.free_bytes = [volume = options_.engine.volume] { return volume->unclaimed(); },
+  const auto follow_topics = [volume = options_.engine.volume](const auto&, const metadata::ViewPtr& now) {
+    volume->keep_space_for_compaction(now->has_compacted_topics());
+  };
+  compacted_topics_ = metadata_->client().subscribe(follow_topics);
+  controller_->watch({.free_bytes = [volume = options_.engine.volume] { return volume->free_for_writers(); },
                       .lags = options_.leader.disk_lags},
                      [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();

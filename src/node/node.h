@@ -94,6 +94,7 @@ class Node {
   storage::RecoveryReport recovery_;
   std::unique_ptr<metadata::MetadataService> metadata_;
   metadata::MetadataClient::Subscription node_table_;
+  metadata::MetadataClient::Subscription compacted_topics_;
   std::unique_ptr<controller::Controller> controller_;
   io::RunningFlow no_bucket_;
 

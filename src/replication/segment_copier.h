@@ -31,6 +31,7 @@ struct CopyOptions {
   Epoch next_epoch;             ///< of the next segment
   std::vector<NodeId> sources;  ///< holders, the best first
   std::uint64_t version = 0;    ///< of the metadata that names them
+  bool of_compaction = false;   ///< it is about to replace larger segments
 };
 
 class SegmentCopier {

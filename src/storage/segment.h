@@ -81,6 +81,8 @@ class Segment {
   /// before everything that waits for space, into reserved WAL space (EngineOptions::wal_kept_bytes), and they do not
   /// wait for segment files.
   virtual void set_vital() {}
+  /// Later appends may take the space that is kept for compaction (volume.h).
+  virtual void use_space_for_compaction() {}
 
   /// `changed` runs each time durable_end() has moved, and once when the segment fails. It replaces the previous
   /// watcher; an empty one removes it.

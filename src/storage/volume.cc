@@ -15,14 +15,16 @@ constexpr std::uint64_t kClaimShares = limits::kMaxShards;
 
 }  // namespace
 
-std::uint64_t Volume::unclaimed() const {
-  const std::uint64_t free = disk_.free_bytes(directory_).value_or(UINT64_MAX);
-  return free - std::min(free, claimed_.load());
+std::pair<std::uint64_t, std::uint64_t> Volume::free_for(SpaceUse use) const {
+  const io::DiskSpace space = disk_.space(directory_).value_or(io::DiskSpace{.free_bytes = UINT64_MAX});
+  const std::uint64_t kept =
+      keeps_space_ && use == SpaceUse::kRecords ? std::min(limits::kCompactionReserveBytes, space.size_bytes / 10) : 0;
+  return {space.free_bytes - std::min(space.free_bytes, claimed_.load() + kept), kept};
 }
 
-std::uint64_t Volume::available() const {
-  const std::uint64_t free = unclaimed();
-  return free - std::min(free, reserve_);
+std::uint64_t Volume::available(SpaceUse use) const {
+  const std::uint64_t free = free_for(use).first;
+  return free - std::min(free, use == SpaceUse::kCompaction ? reserve_ / 2 : reserve_);
 }
 
 void SpaceClaim::settle(std::uint64_t owes) {
@@ -31,19 +33,23 @@ void SpaceClaim::settle(std::uint64_t owes) {
   left_ = 0;
 }
 
-Status SpaceClaim::renew(std::uint64_t owes, std::uint64_t bytes) {
+Status SpaceClaim::renew(std::uint64_t owes, std::uint64_t bytes, SpaceUse use) {
   if (!volume_) {
     left_ = UINT64_MAX;
     return {};
   }
   settle(owes);
-  const std::uint64_t available = volume_->available();
+  const std::uint64_t available = volume_->available(use);
   if (available < bytes) {
+    const std::uint64_t kept = volume_->free_for(use).second;
     return fail(ErrorCode::kDiskFull,
-                fmt::format("{}: the last {} MiB are kept for a restart; trim or delete a topic, or add space",
-                            volume_->directory_, volume_->reserve_ / limits::kMiB));
+                fmt::format("{}: the last {} MiB are kept for a restart{}; trim or delete a topic, or add space",
+                            volume_->directory_, (volume_->reserve_ + kept) / limits::kMiB,
+                            kept > 0 ? " and for compaction" : ""));
   }
-  const std::uint64_t more = std::min(kClaimBytes, (available - bytes) / kClaimShares);
+  // Writers would take what compaction has claimed ahead.
+  const std::uint64_t more =
+      use == SpaceUse::kCompaction ? 0 : std::min(kClaimBytes, (available - bytes) / kClaimShares);
   settle(owes + bytes + more);
   left_ = more;
   return {};

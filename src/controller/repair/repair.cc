@@ -169,7 +169,8 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
       replication::CopyOptions{.segment = {.key = key, .base = segment.base, .end = segment.end, .hash = segment.hash},
                                .next_epoch = partition.after(segment).opened(),
                                .sources = std::move(sources),
-                               .version = view.version()},
+                               .version = view.version(),
+                               .of_compaction = &segment == partition.cleaning->staged()},
       [this, key](const Status& status) { on_copied(key, status); });
   running_[key] = copier;
   copier->start();

@@ -26,6 +26,7 @@
 #include "storage/segment/segment_file.h"
 #include "storage/segment/segment_tail.h"
 #include "storage/segment/segment_watcher.h"
+#include "storage/volume.h"
 #include "storage/wal/wal_writer.h"
 
 namespace walrus::storage {
@@ -55,6 +56,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   Status append(SharedBytes batch) override;
   void set_sync(SyncPolicy policy) override { sync_ = policy; }
   void set_vital() override { vital_ = true; }
+  void use_space_for_compaction() override { space_use_ = SpaceUse::kCompaction; }
   void watch(std::move_only_function<void()> changed) override { watcher_.set(std::move(changed)); }
   void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
   std::optional<TimeRange> times() const override;
@@ -157,6 +159,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   bool notify_posted_ = false;  // the watcher will run at the end of this turn
   bool logged_ = false;
   bool vital_ = false;  // set_vital()
+  SpaceUse space_use_ = SpaceUse::kRecords;
   bool damaged_ = false;
   Offset transactional_end_;  // of the last transactional batch: up to there only the WAL makes records durable
   Offset weak_durable_end_;   // end of the records that count as durable by the segment's policy, weaker than the WAL's

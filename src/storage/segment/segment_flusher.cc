@@ -286,10 +286,10 @@ std::uint64_t SegmentFlusher::owed_bytes() const {
          (unwritten_bytes_ > 0 ? waiting_.size() * kSegmentBlocksBytes : 0);
 }
 
-Status SegmentFlusher::admit(std::uint64_t bytes, bool first) {
+Status SegmentFlusher::admit(std::uint64_t bytes, bool first, SpaceUse use) {
   if (no_space_) retry();
   const std::uint64_t needed = 2 * bytes + (first ? kSegmentBlocksBytes : 0);  // in the WAL, and in the segment's file
-  if (!space_.take(needed)) WALRUS_TRY(space_.renew(owed_bytes(), needed));
+  if (!space_.take(needed)) WALRUS_TRY(space_.renew(owed_bytes(), needed, use));
   if (unwritten_bytes_ + held_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
   if (no_space_) return walrus::fail(*no_space_);
   return walrus::fail(ErrorCode::kOverloaded, "too much data waits to be written to segment files");

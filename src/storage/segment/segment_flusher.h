@@ -68,7 +68,7 @@ class SegmentFlusher {
 
   /// Refuses an append, with kOverloaded or kDiskFull, while too much data waits for segment files, and when the
   /// volume has no space for these `bytes`. `first`: of a segment that has no files yet.
-  Status admit(std::uint64_t bytes, bool first);
+  Status admit(std::uint64_t bytes, bool first, SpaceUse use);
   /// True while so much data waits for segment files that callers should wait as well. False when the disk is full, so
   /// that callers get the error from admit().
   bool behind() const {
