@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "backup/format/layout.h"
+#include "base/limits.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
 
@@ -109,8 +110,27 @@ std::string rack_warning(const OrderedJson& nodes) {
 }
 
 std::string size_text(std::uint64_t bytes) {
+  if (bytes < 1'000'000) return fmt::format("{} kB", (bytes + 999) / 1'000);
   const double gigabytes = static_cast<double>(bytes) / 1e9;
   return gigabytes < 1 ? fmt::format("{:.0f} MB", gigabytes * 1'000) : fmt::format("{:.1f} GB", gigabytes);
+}
+
+std::uint64_t percent_used(const OrderedJson& metadata) {
+  return 100 * metadata.value("used_bytes", std::uint64_t{0}) /
+         std::max<std::uint64_t>(metadata.value("budget_bytes", std::uint64_t{0}), 1);
+}
+
+std::string metadata_line(const OrderedJson& metadata) {
+  std::string text =
+      fmt::format("Metadata: {} of {} ({} %)\n", size_text(metadata.value("used_bytes", std::uint64_t{0})),
+                  size_text(metadata.value("budget_bytes", std::uint64_t{0})), percent_used(metadata));
+  for (const OrderedJson& table : metadata.value("tables", OrderedJson::array())) {
+    const auto bytes = table.value("bytes", std::uint64_t{0});
+    if (bytes == 0) continue;
+    text += fmt::format("  {:<18}{:>10}{:>12}\n", table.value("name", std::string()),
+                        table.value("entries", std::uint64_t{0}), size_text(bytes));
+  }
+  return text;
 }
 
 std::string backup_line(const OrderedJson& figures) {
@@ -172,6 +192,13 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
       const OrderedJson error = backup.value("error", OrderedJson());
       if (error.is_string()) problems.push_back("the backup is held up: " + error.get<std::string>());
     }
+    if (const OrderedJson metadata = cluster->value("metadata", OrderedJson()); metadata.is_object()) {
+      status["metadata"] = metadata;
+      if (percent_used(metadata) >= limits::kMetadataWarningPercent) {
+        problems.push_back(
+            fmt::format("the metadata takes {} % of its budget (--metadata-bytes)", percent_used(metadata)));
+      }
+    }
     add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
     add_count(problems, *cluster, "partitions_short_of_copies", "partitions with fewer copies than they want");
     add_count(problems, *cluster, "lost_segments", "lost segments, which no node has any more");
@@ -202,6 +229,7 @@ std::string status_text(const OrderedJson& status) {
     text += fmt::format("\n{} topics; {} groups have not come to the newest segment\n", status.at("topics").dump(),
                         status.at("groups_behind").dump());
   }
+  if (status.contains("metadata")) text += metadata_line(status.at("metadata"));
   if (status.contains("backup")) {
     text += backup_line(status.at("backup"));
     for (const OrderedJson& notice : status.at("backup").value("notices", OrderedJson::array())) {

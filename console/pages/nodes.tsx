@@ -52,6 +52,25 @@ export function NodeTable({ nodes }: { nodes?: Node[] }) {
   );
 }
 
+function Metadata({ usage }: { usage: Cluster["metadata"] }) {
+  const percent = (used: number): string => `${Math.floor((100 * used) / usage.budget_bytes)} %`;
+  return (
+    <section>
+      <h2>Metadata</h2>
+      <p className="muted">
+        Every node keeps {plain(bytes(usage.used_bytes))} in memory, {percent(usage.used_bytes)} of the budget
+        of {plain(bytes(usage.budget_bytes))}.
+      </p>
+      <Table label="Tables of the metadata" rows={usage.tables} id={(table) => table.name} columns={[
+        { title: "Table", cell: (table) => table.name },
+        { title: "Entries", width: 104, number: true, cell: (table) => whole(table.entries) },
+        { title: "Size", width: 92, number: true, cell: (table) => <Amount value={table.bytes} as={bytes} /> },
+        { title: "Of the budget", width: 120, number: true, only: "wide", cell: (table) => percent(table.bytes) },
+      ]} />
+    </section>
+  );
+}
+
 export function NodesPage({ cluster }: { cluster?: Cluster }) {
   const { data, error } = useResource<NodeList>(api(["nodes"]));
   const pending = cluster?.repair_pending_bytes ?? 0;
@@ -64,6 +83,7 @@ export function NodesPage({ cluster }: { cluster?: Cluster }) {
       <Failure error={error} />
       <NodeTable nodes={data?.nodes} />
       {data && <Connections />}
+      {data && cluster && <Metadata usage={cluster.metadata} />}
     </>
   );
 }

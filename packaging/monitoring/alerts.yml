@@ -49,9 +49,23 @@ groups:
         annotations:
           summary: "At this rate the disk of {{ $labels.instance }} is full within 4 hours."
           description: "Shorten the retention of large topics, or enlarge the disk."
+      - alert: WalrusMetadataFull
+        expr: max by (job) (sum without (table) (walrus_metadata_bytes) / walrus_metadata_budget_bytes) >= 0.99
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.job }} refuses new topics, groups and transactional ids, or is about to."
+          description: "walrus-cli status shows which table takes the metadata's budget. Delete what is unused, or raise --metadata-bytes."
 
   - name: walrus-warning
     rules:
+      - alert: WalrusMetadataNearlyFull
+        expr: max by (job) (sum without (table) (walrus_metadata_bytes) / walrus_metadata_budget_bytes) >= 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The metadata of {{ $labels.job }} takes {{ $value | humanizePercentage }} of its budget."
+          description: "walrus-cli status shows which table takes it. Delete what is unused, or raise --metadata-bytes."
       - alert: WalrusNodeDown
         expr: up{job=~".*walrus.*"} == 0
         for: 2m

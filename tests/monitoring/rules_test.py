@@ -9,6 +9,7 @@ import yaml
 from scraping import SHIPPED, needs_prometheus
 
 GROUP = '{topic="t",group="g",kind="kafka"}'
+IDS = 'walrus_metadata_bytes{table="transactional_ids"}'
 WRITES = 'walrus_request_duration_seconds_bucket{{op="write",le="{}"}}'
 # Two hours, a sample a minute. A number is a constant, and a pair is a first value and a step.
 HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable": 0, "walrus_lost_segments": 0,
@@ -18,6 +19,7 @@ HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable"
            WRITES.format("0.5"): (0, 995), WRITES.format("1"): (0, 1000), WRITES.format("+Inf"): (0, 1000),
            "walrus_request_duration_seconds_count": (0, 1000), 'walrus_request_errors_total{fault="server"}': (0, 5),
            'walrus_request_errors_total{fault="client"}': (0, 500), "walrus_failed_logins_total": (0, 30),
+           "walrus_metadata_budget_bytes": 1000, IDS: 400, 'walrus_metadata_bytes{table="offsets"}': 390,
            "walrus_certificate_expires_timestamp_seconds": 40 * 86400}
 # The alerts that fire, and how the first of two nodes differs from a healthy one; with BOTH, so does the second.
 BOTH = True
@@ -30,6 +32,8 @@ CASES = [("", {}, BOTH),
          ("SegmentsLost", {"walrus_lost_segments": 1}, not BOTH),
          ("DiskNearlyFull", {"walrus_disk_free_bytes": 900}, not BOTH),
          ("DiskFillsUp", {"walrus_disk_free_bytes": (6000, -30)}, not BOTH),
+         ("MetadataNearlyFull", {IDS: 410}, BOTH),
+         ("MetadataNearlyFull MetadataFull", {IDS: 605}, BOTH),
          ("NodeUnreachable", {'walrus_peer_up{peer="3"}': 0}, BOTH),
          ("NodeDegraded", {"walrus_in_trouble": 1}, not BOTH),
          ("UnderReplicated", {"walrus_partitions_short_of_copies": 2}, BOTH),
