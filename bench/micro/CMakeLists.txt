@@ -14,3 +14,7 @@ endfunction()
 walrus_micro_benchmark(record_batch_benchmark walrus_client_batches PkgConfig::CODECS)
 walrus_micro_benchmark(store_benchmark walrus_embedded)
 walrus_micro_benchmark(metadata_benchmark walrus_metadata)
+
+add_executable(add_evicted_segments add_evicted_segments.cc)
+target_link_libraries(add_evicted_segments PRIVATE walrus_options walrus_metadata)
+walrus_compile_as(add_evicted_segments cold)

@@ -5,6 +5,7 @@
 # Other measurements: `budget` compares the cost of a request with tests/budget/budget.txt. `cluster` prints a table of three
 # nodes. `kafka` and `groups` print walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
 # cost) and `flame` (processor time of a node) write plots into build/plots/. So does `partitions` (restarts with many of them).
+# `state` prints what large metadata costs, and `year` checks that nodes level off under churn.
 
 answers() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
@@ -69,6 +70,7 @@ bench_script() {
   case $name in
     curves) programs+=(metadata_benchmark) ;;
     kafka) programs+=(kafka-load) ;;
+    state) programs+=(add_evicted_segments) ;;
   esac
   build release "${programs[@]}"
   for each in "${programs[@]}"; do paths+=("$(program release "$each")"); done
@@ -77,7 +79,7 @@ bench_script() {
 
 dev_bench() {
   case ${1:-} in
-    compare | curves | flame | groups | kafka | partitions)
+    compare | curves | flame | groups | kafka | partitions | state | year)
       bench_script "$@"
       return
       ;;

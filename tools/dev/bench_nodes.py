@@ -55,9 +55,11 @@ class WalrusNode(Walrus):
 
 
 @contextlib.contextmanager
-def walrus_nodes(parent: str, programs: Programs, count: int) -> Iterator[list[WalrusNode]]:
+def walrus_nodes(parent: str, programs: Programs, count: int, flags: Sequence[str] = ()) -> Iterator[list[WalrusNode]]:
     ports = free_ports(4 * count)
     nodes = [WalrusNode(parent, programs, index + 1, ports[index::count]) for index in range(count)]
+    for node in nodes:
+        node.flags += flags
     for node in nodes[1:]:
         node.flags += ["--join", f"127.0.0.1:{nodes[0].raft_port}"]
     with running(nodes):
