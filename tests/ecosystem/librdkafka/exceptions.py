@@ -13,6 +13,8 @@ class Listed(NamedTuple):
 LISTED = [
     Listed("0019_list_groups", "do_test_list_groups_hang:*", "dials a fixed port that is not the cluster's"),
     Listed("0028_long_topicnames", "", "the suite marks it as a known issue of librdkafka"),
+    *(Listed(f"0045_subscribe_update_{test}", "", "expects an eager rebalance, and so fails against Apache Kafka, too", variant="consumer")
+      for test in ("non_exist_and_partchange", "topic_remove")),
     Listed("0047_partial_buf_tmout", "", "the suite marks it as a known issue of librdkafka"),
     Listed("0126_oauthbearer_oidc", "", "dials OAuth servers"),
     Listed("0139_offset_validation_mock", "", "uses only the mock cluster"),
