@@ -35,7 +35,7 @@ using Version = std::uint64_t;
 /// exactly.
 inline constexpr SegmentId kFirstCleanedId{1'000'000'000'000'000};
 
-class Upload;  // partition_commands.proto
+class Upload;  // backup_commands.proto
 
 enum class SegmentState { kOpen, kSealing, kSealed };
 
