@@ -12,7 +12,6 @@ namespace {
 
 constexpr std::size_t kMaxTopicHistories = 200;
 constexpr std::size_t kMaxGroupHistories = 400;
-constexpr std::size_t kMaxReportedGroups = 10'000;
 constexpr std::size_t kRecentPoints = 24;
 constexpr auto kSampleTime = std::chrono::milliseconds(300);
 constexpr std::int64_t kSettleMs = 1'000;

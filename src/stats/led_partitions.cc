@@ -1,7 +1,6 @@
 #include "stats/led_partitions.h"
 
 #include <algorithm>
-#include <tuple>
 
 #include "metadata/scan.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -43,12 +42,6 @@ std::string_view kind_name(GroupFigures::Kind kind) {
 
 std::string group_key(std::string_view topic, std::string_view name, GroupFigures::Kind kind) {
   return std::string(topic).append(" ").append(kind_name(kind)).append(" ").append(name);  // a topic has no blanks
-}
-
-bool lags_more(const GroupFigures& one, const GroupFigures& other) {
-  const auto lag = [](const GroupFigures& group) { return std::tuple(group.lag_seconds(), group.lag_records()); };
-  if (lag(one) != lag(other)) return lag(one) > lag(other);
-  return std::tie(one.topic(), one.name()) < std::tie(other.topic(), other.name());
 }
 
 bool is_in_use(std::string_view name, const metadata::GroupInfo& group, const metadata::PartitionInfo& partition) {
@@ -101,6 +94,7 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
 
 void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                                     const metadata::ConsumerGroup& group) {
+  GroupRows rows;
   const metadata::TopicInfo* topic = nullptr;
   GroupFigures* row = nullptr;  // of that topic
   group.positions.each([&](const metadata::ConsumerPosition& position) {
@@ -108,11 +102,12 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
     if (!partition || partition->last().leader != self_ || !position.has_offset()) return;
     sums.with_groups.insert(partition->id);
     if (std::exchange(topic, partition->topic.get()) != partition->topic.get()) {
-      row = &row_of(sums.groups, topic->name, name, GroupFigures::KAFKA);
+      row = &row_of(rows, topic->name, name, GroupFigures::KAFKA);
     }
     add_lag(*row, *partition, position.offset,
             metadata::lag_of({.offset = position.offset}, partition->start(), end_of(*partition)), group.members > 0);
   });
+  for (auto& [key, each] : rows) sums.groups.add(std::move(each));
 }
 
 std::size_t LedPartitions::add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket) {
@@ -121,7 +116,7 @@ std::size_t LedPartitions::add_bucket(Sums& sums, const metadata::View& view, co
     if (std::ranges::all_of(*of_partition, is_untouched_cursor)) continue;
     entries += of_partition->size();
     const metadata::PartitionPtr partition = view.find_partition(id);
-    if (partition && add_text_groups(sums.groups, view, *of_partition, *partition)) sums.with_groups.insert(id);
+    if (partition && add_text_groups(sums.text_groups, view, *of_partition, *partition)) sums.with_groups.insert(id);
   }
   for (const auto& [name, partition] : bucket.partitions) {
     if (partition->last().leader != self_) continue;
@@ -153,20 +148,25 @@ io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata
   const std::size_t entries = co_await metadata::scan_in_steps(
       loop, metadata::View::kBuckets, [&](std::size_t i) { return add_bucket(sums, *view, view->bucket(i)); });
   sums.figures.entries = entries;
+  GroupRows& rows = sums.text_groups;
+  std::erase_if(dead_letters_, [&](const auto& entry) { return !rows.contains(entry.first); });
+  for (const auto& [key, count] : dead_letters_) {
+    rows[key].set_dead(count.all);
+    rows[key].set_dropped(count.dropped);
+  }
+  co_await metadata::scan_in_steps(loop, rows.size(), [&](std::size_t) {
+    sums.groups.add(std::move(rows.extract(rows.begin()).mapped()));
+    return 1;
+  });
   co_return finish(std::move(sums));
 }
 
 LedPartitions::Figures LedPartitions::finish(Sums sums) {
   Figures& figures = sums.figures;
-  GroupRows& groups = sums.groups;
-  std::erase_if(dead_letters_, [&](const auto& entry) { return !groups.contains(entry.first); });
-  for (const auto& [key, count] : dead_letters_) {
-    groups[key].set_dead(count.all);
-    groups[key].set_dropped(count.dropped);
-  }
-  for (auto& [key, row] : groups) figures.groups.push_back(std::move(row));
+  figures.groups = sums.groups.take();
+  figures.groups_with_partitions = sums.groups.with_partitions();
+  figures.queues = sums.groups.queues();
   for (auto& [id, row] : sums.topics) figures.topics.push_back(std::move(row));
-  std::ranges::sort(figures.groups, lags_more);
   std::ranges::sort(figures.topics, std::greater(), &TopicFigures::bytes);
   const auto without_groups =
       std::ranges::partition(figures.unknown, [&](const auto& one) { return sums.with_groups.contains(one->id); });

@@ -18,6 +18,7 @@
 #include "metadata/state/view.h"
 #include "stats.pb.h"
 #include "stats/record_ages.h"
+#include "stats/worst_groups.h"
 
 namespace walrus::stats {
 
@@ -25,8 +26,6 @@ namespace walrus::stats {
 std::string_view kind_name(GroupFigures::Kind kind);
 /// Tells the groups of all topics apart.
 std::string group_key(std::string_view topic, std::string_view name, GroupFigures::Kind kind);
-/// The order of groups with the worst lag first.
-bool lags_more(const GroupFigures& one, const GroupFigures& other);
 /// GET's cursor exists in every partition, but is a group only once it has been used.
 bool is_in_use(std::string_view name, const metadata::GroupInfo& group, const metadata::PartitionInfo& partition);
 
@@ -35,8 +34,10 @@ class LedPartitions {
   struct Figures {
     std::uint64_t partitions = 0;
     std::vector<TopicFigures> topics = {};  ///< those with records, the largest first
-    /// The worst lag first. Work queues are there even if this node leads none of their partitions.
+    /// See WorstGroups. Work queues are there even if this node leads none of their partitions.
     std::vector<GroupFigures> groups = {};
+    std::size_t groups_with_partitions = 0;  ///< also those that `groups` leaves out
+    std::size_t queues = 0;                  ///< likewise
     /// Whose end is not known yet: nobody has used them since the start. Those with groups come first.
     std::vector<metadata::PartitionPtr> unknown = {};
     std::size_t unknown_with_groups = 0;
@@ -60,7 +61,8 @@ class LedPartitions {
   using GroupRows = std::map<std::string, GroupFigures>;
   struct Sums {
     Figures figures;
-    GroupRows groups;
+    GroupRows text_groups;  // each is complete only at the end
+    WorstGroups groups;
     std::unordered_set<PartitionId> with_groups;
     std::unordered_map<PartitionId, TopicFigures> topics;
   };

@@ -17,7 +17,6 @@ namespace walrus::stats {
 namespace {
 
 constexpr std::size_t kMaxGroupSeries = 1'000;
-constexpr std::size_t kMaxQueueSeries = 200;
 
 /// One invalid byte would make Prometheus reject the whole page, and Kafka's clients may name a group with any bytes.
 std::string label(std::string_view name, std::string_view value) {
@@ -250,19 +249,15 @@ void add_group_series(Exposition& out, const Collector& collector) {
     if (group.partitions() > 0) groups.push_back(&group);
     if (group.kind() == GroupFigures::QUEUE) queues.push_back(&group);
   }
-  std::ranges::sort(queues, [](const GroupFigures* one, const GroupFigures* other) {
-    const auto dead = [](const GroupFigures* queue) { return std::pair(queue->dead_waiting(), queue->dead()); };
-    return dead(one) != dead(other) ? dead(one) > dead(other) : lags_more(*one, *other);
-  });
-  const auto omit_beyond = [](std::vector<const GroupFigures*>& rows, std::size_t max) {
-    const std::size_t all = rows.size();
-    rows.resize(std::min(all, max));
-    return all - rows.size();
-  };
+  groups.resize(std::min(groups.size(), kMaxGroupSeries));
+  const auto listed_end = queues.begin() + static_cast<std::ptrdiff_t>(std::min(queues.size(), kMaxQueueSeries));
+  std::partial_sort(queues.begin(), listed_end, queues.end(),
+                    [](const auto* one, const auto* other) { return fails_more(*one, *other); });
+  queues.erase(listed_end, queues.end());
   out.family("stats_omitted", "gauge", "topics, groups and work queues that have no series of their own");
   out.sample(label("kind", "topic"), collector.traffic().unlisted_topics());
-  out.sample(label("kind", "group"), omit_beyond(groups, kMaxGroupSeries));
-  out.sample(label("kind", "queue"), omit_beyond(queues, kMaxQueueSeries));
+  out.sample(label("kind", "group"), collector.led().groups_with_partitions - groups.size());
+  out.sample(label("kind", "queue"), collector.led().queues - queues.size());
 
   const auto names = [](const GroupFigures* group) {
     return label("topic", group->topic()) + "," + label("group", group->name());
