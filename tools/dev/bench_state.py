@@ -5,12 +5,14 @@ Called by `./dev bench state`. Prints two tables in Markdown. It takes about a q
 """
 import argparse
 import contextlib
+import os
 import pathlib
 import socket
 import subprocess
 import sys
 import tempfile
 import time
+import unittest.mock
 import urllib.request
 from collections.abc import Callable, Iterator, Sequence
 
@@ -37,13 +39,14 @@ def restart(node: WalrusNode, while_stopped: Callable[[], object] = lambda: None
     return time.monotonic() - began
 
 
-def settled_memory(node: WalrusNode) -> int:
-    """The least in the time in which the allocator gives back what the start has freed."""
-    samples = []
-    for _ in range(30):
-        time.sleep(0.5)
-        samples.append(proc_sum([node], "status", "VmRSS") * 1024)
-    return min(samples)
+def memory_after_start(node: WalrusNode) -> int:
+    """Without the pages that the start has freed, which the allocator would keep for a while."""
+    with unittest.mock.patch.dict(os.environ, MALLOC_CONF="dirty_decay_ms:0,muzzy_decay_ms:0"):
+        restart(node)
+    time.sleep(2)
+    memory = proc_sum([node], "status", "VmRSS") * 1024
+    restart(node)
+    return memory
 
 
 def fill(node: WalrusNode, programs: Programs, scale: float) -> None:
@@ -53,22 +56,22 @@ def fill(node: WalrusNode, programs: Programs, scale: float) -> None:
 
     ids, groups, share_groups, segments = (int(scale * count) for count in (1_000_000, 100_000, 20_000, 1_000_000))
     add_segments = [programs["add_evicted_segments"], f"{node.folder}/data/node_1/raft", "tiered", str(segments // PARTITIONS)]
+    # The smallest first: what the allocator keeps of a large table would hide them.
     steps: list[tuple[str, int, Callable[[], object]]] = [
-        ("a transactional id of 40 bytes", ids, lambda: sent(node, ids, lambda n: kafka.init_producer(f"flink-sink-{n:029}"))),
+        ("a share group with a work queue and a config", share_groups, add_share_groups),
         ("a consumer group with one offset", groups, lambda: sent(node, groups, lambda n: kafka.commit_offsets(f"app-{n}", "wide", 1))),
         ("each further offset", groups * (PARTITIONS - 1),
          lambda: sent(node, groups, lambda n: kafka.commit_offsets(f"app-{n}", "wide", PARTITIONS))),
-        ("a share group with a work queue and a config", share_groups, add_share_groups),
+        ("a transactional id of 40 bytes", ids, lambda: sent(node, ids, lambda n: kafka.init_producer(f"flink-sink-{n:029}"))),
         ("an evicted segment", segments, lambda: restart(node, lambda: subprocess.run(add_segments, check=True)))]
     print("| entry | added | bytes of the budget, each | bytes of memory, each | seconds to add them | start afterwards, s |")
     print("|---" * 6 + "|")
-    restart(node)
-    before = node.metrics()["metadata"]["used_bytes"], settled_memory(node)
+    before = node.metrics()["metadata"]["used_bytes"], memory_after_start(node)
     for name, count, add in steps:
         began = time.monotonic()
         add()
         adding, start = time.monotonic() - began, restart(node)
-        after = node.metrics()["metadata"]["used_bytes"], settled_memory(node)
+        after = node.metrics()["metadata"]["used_bytes"], memory_after_start(node)
         budget, memory = ((new - old) / count for new, old in zip(after, before))
         print(f"| {name} | {count:,} | {budget:.0f} | {memory:.0f} | {adding:.0f} | {start:.1f} |", flush=True)
         before = after
