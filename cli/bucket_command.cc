@@ -8,6 +8,7 @@
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
+#include "object_store/parallel_bucket.h"
 
 namespace walrus::cli {
 namespace {
@@ -57,11 +58,12 @@ io::Flow<Result<ExitStatus>> print_check(object_store::Bucket& bucket, backup::C
 ExitStatus run_bucket(BucketCommandOptions options) {
   const auto location = object_store::canonical_location(options.bucket.location);
   options.bucket.location = location.value_or("");
-  const auto backend = location ? object_store::open_backend(options.bucket) : fail(location.error());
+  const auto backend =
+      location ? object_store::open_backend(options.bucket, object_store::Retries::kPatient) : fail(location.error());
   if (!backend) return report(ExitStatus::kUsage, backend.error().detail);
-  object_store::BlockingBucket bucket(**backend);
-  const auto status = object_store::BlockingBucket::run(
-      options.check ? print_check(bucket, {options.newest_only, options.quick}) : print_checkpoints(bucket));
+  object_store::ParallelBucket bucket(**backend);
+  const auto status =
+      bucket.run(options.check ? print_check(bucket, {options.newest_only, options.quick}) : print_checkpoints(bucket));
   return status ? *status : report(ExitStatus::kUnreachable, "the bucket cannot be read: " + status.error().detail);
 }
 

@@ -7,7 +7,11 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <optional>
 #include <string>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -52,6 +56,11 @@ class Bucket {
 
   virtual ~Bucket() = default;
   virtual void submit(Request request, Done done) = 0;
+  /// Runs `work` on another thread, if there is one, and then `done` on this one.
+  virtual void submit_work(io::Task work, io::Task done) {
+    work();
+    done();
+  }
 
   // Steps of a flow.
   io::Flow<Result<Response>> call(Request request);
@@ -61,6 +70,16 @@ class Bucket {
   io::Flow<Status> remove(std::vector<std::string> keys);
   /// All pages, sorted. kTooLarge beyond a million keys.
   io::Flow<Result<std::vector<std::string>>> list(std::string prefix);
+  /// For work that grows with the metadata, such as encoding a checkpoint. It may outlive the flow, so it has to own
+  /// what it uses.
+  template <class Work>
+  io::Flow<std::invoke_result_t<Work>> compute(Work work) {
+    const auto result = std::make_shared<std::optional<std::invoke_result_t<Work>>>();
+    co_await io::completion<void>([&](auto done) {
+      submit_work([result, work = std::move(work)]() mutable { result->emplace(work()); }, std::move(done));
+    });
+    co_return std::move(**result);
+  }
 };
 
 /// For a program without a loop: each request completes within its call.

@@ -4,11 +4,12 @@
 #include <nlohmann/json.hpp>
 
 #include <algorithm>
-#include <cstdlib>
 #include <sstream>
+#include <utility>
 
 #include "base/text_encoding.h"
 #include "base/text_file.h"
+#include "object_store/refusal.h"
 #include "object_store/xml.h"
 
 namespace walrus::object_store {
@@ -18,23 +19,21 @@ constexpr std::chrono::seconds kMinRenewal(1);
 constexpr std::chrono::seconds kUsualRenewal(60);
 constexpr std::chrono::seconds kMaxRenewal(3'600);
 
-std::string bare(std::string_view text) {
-  constexpr std::string_view kAround = " \t\r\n\"'";
-  text.remove_prefix(std::min(text.find_first_not_of(kAround), text.size()));
-  return std::string(text.substr(0, text.find_last_not_of(kAround) + 1));
-}
-
-std::string variable(const char* name) {
-  const char* const value = std::getenv(name);
-  return bare(value != nullptr ? value : "");
-}
-
 Result<Keys> complete_keys(Keys keys, std::string lack) {
   if (keys.id.empty() || keys.secret.empty()) return fail(ErrorCode::kInvalidArgument, std::move(lack));
   return keys;
 }
 
-Result<Keys> keys_in(const Result<std::string>& text) { return text ? parse_keys(*text) : fail(text.error()); }
+Result<Keys> keys_in(const Result<std::string>& text, const std::string& profile = {}) {
+  return text ? parse_keys(*text, profile) : fail(text.error());
+}
+
+/// Amazon's file `config` writes "[profile name]".
+std::string profile_of(std::string_view heading) {
+  constexpr std::string_view kWord = "profile ";
+  const std::string name = without_quotes(heading.substr(1, heading.find(']') - 1));
+  return name.starts_with(kWord) ? without_quotes(name.substr(kWord.size())) : name;
+}
 
 /// `field(name)` gives the text of a field of Amazon's responses.
 Result<Keys> keys_from_fields(auto field) {
@@ -49,38 +48,54 @@ Result<Keys> keys_from_fields(auto field) {
 
 }  // namespace
 
-Result<Keys> parse_keys(std::string_view text) {
-  if (bare(text).starts_with('{')) {
+Result<Keys> parse_keys(std::string_view text, const std::string& profile) {
+  if (without_quotes(text).starts_with('{')) {
     const auto json = nlohmann::json::parse(text, nullptr, false);
     return keys_from_fields([&](const char* name) {
       return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
     });
   }
   std::map<std::string, Fields> profiles;
-  std::string profile = "[default]";
+  std::string section;  // empty before the first heading
   std::istringstream lines{std::string(text)};
   for (std::string line; std::getline(lines, line);) {
-    line = bare(line.starts_with("export ") ? line.substr(line.find(' ')) : line);
-    if (line.starts_with('[')) profile = line;
+    line = without_quotes(line.starts_with("export ") ? line.substr(line.find(' ')) : line);
+    if (line.starts_with('[')) section = profile_of(line);
     const std::size_t equals = line.find('=');
     if (equals == std::string::npos || line.starts_with('#')) continue;
-    profiles[profile][lower_case(bare(line.substr(0, equals)))] = bare(line.substr(equals + 1));
+    profiles[section][lower_case(without_quotes(line.substr(0, equals)))] = without_quotes(line.substr(equals + 1));
   }
-  Fields& fields = profiles.size() == 1 ? profiles.begin()->second : profiles["[default]"];
-  return complete_keys({fields["aws_access_key_id"], fields["aws_secret_access_key"], fields["aws_session_token"]},
-                       "it has no aws_access_key_id and aws_secret_access_key in its default or only profile");
+  const bool takes_only = profiles.size() == 1 && (profile.empty() || profiles.contains(""));
+  const std::string chosen = !profile.empty() ? profile : profiles.contains("default") ? "default" : "";
+  Fields& fields = takes_only ? profiles.begin()->second : profiles[chosen];
+  return complete_keys(
+      {fields["aws_access_key_id"], fields["aws_secret_access_key"], fields["aws_session_token"]},
+      "it has no aws_access_key_id and aws_secret_access_key in " +
+          (profile.empty() ? "its default or only profile" : "the profile " + profile + " (AWS_PROFILE)"));
+}
+
+std::string container_url(const std::string& named, const std::string& relative_uri, const std::string& full_uri) {
+  if (named.empty()) return relative_uri.empty() ? full_uri : "http://169.254.170.2" + relative_uri;
+  const auto url = Url::parse(named);
+  return url && url->path.empty() ? named.substr(0, named.find_last_not_of('/') + 1) + relative_uri : named;
 }
 
 Result<std::unique_ptr<Credentials>> Credentials::open(const std::string& source, const std::string& ca_file) {
   auto self = std::make_unique<Credentials>();
   self->kind_ = lower_case(source.substr(0, source.find(':')));
   self->argument_ = source.substr(std::min(source.size(), self->kind_.size() + 1));
+  if (self->kind_ == "container") {
+    self->argument_ = container_url(self->argument_, environment_value("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI"),
+                                    environment_value("AWS_CONTAINER_CREDENTIALS_FULL_URI"));
+  }
   if (self->kind_ == "web-identity" || self->kind_ == "container" || self->kind_ == "instance") {
     auto url = Url::parse(self->argument_);
     if (!url) {
       return fail(ErrorCode::kInvalidArgument, self->kind_ + ": needs the URL of its server; " + url.error().detail);
     }
-    WALRUS_ASSIGN(self->server_, HttpClient::open(*std::move(url), ca_file));
+    // The other two are on this host's own link, and their keys must not pass a proxy.
+    const auto route = self->kind_ == "web-identity" ? HttpClient::Route::kByEnvironment : HttpClient::Route::kDirect;
+    WALRUS_ASSIGN(self->server_, HttpClient::open(*std::move(url), ca_file, route));
   } else {
     WALRUS_TRY(self->load());
   }
@@ -88,9 +103,17 @@ Result<std::unique_ptr<Credentials>> Credentials::open(const std::string& source
 }
 
 Result<Keys> Credentials::keys() {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   if (std::chrono::steady_clock::now() < renew_) return keys_;
+  if (!std::exchange(renewing_, true)) renewal_ = std::jthread([this] { renew(); });
+  const bool still_valid = server_ && keys_ && (keys_->expires == 0 || keys_->expires > std::time(nullptr) + 1);
+  if (!still_valid) renewed_.wait(lock, [this] { return !renewing_; });
+  return keys_;
+}
+
+void Credentials::renew() {
   const Result<Keys> fresh = load();
+  const std::lock_guard lock(mutex_);
   loaded_ = std::chrono::steady_clock::now();
   renew_ = loaded_ + kMinRenewal;
   if (fresh) {
@@ -100,7 +123,8 @@ Result<Keys> Credentials::keys() {
   } else if (!keys_ || keys_->expires <= std::time(nullptr)) {
     keys_ = fail(ErrorCode::kUnavailable, fmt::format("no credentials from {}: {}", kind_, fresh.error().detail));
   }
-  return keys_;
+  renewing_ = false;
+  renewed_.notify_all();
 }
 
 void Credentials::note_rejected() {
@@ -112,20 +136,20 @@ Result<Keys> Credentials::load() {
   if (kind_ == "web-identity") return load_web_identity();
   if (kind_ == "container") return load_container();
   if (kind_ == "instance") return load_instance();
-  if (kind_ == "file") return keys_in(read_text_file(argument_));
+  if (kind_ == "file") return keys_in(read_text_file(argument_), environment_value("AWS_PROFILE"));
   if (kind_ == "none" && argument_.empty()) return Keys();
   if (kind_ == "env" && argument_.empty()) {
-    return complete_keys(
-        {variable("AWS_ACCESS_KEY_ID"), variable("AWS_SECRET_ACCESS_KEY"), variable("AWS_SESSION_TOKEN")},
-        "AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set");
+    return complete_keys({environment_value("AWS_ACCESS_KEY_ID"), environment_value("AWS_SECRET_ACCESS_KEY"),
+                          environment_value("AWS_SESSION_TOKEN")},
+                         "AWS_ACCESS_KEY_ID or AWS_SECRET_ACCESS_KEY is not set");
   }
   return fail(ErrorCode::kInvalidArgument,
-              "name the source of the keys: env, file:PATH, web-identity:URL, container:URL, instance:URL or none");
+              "name the source of the keys: env, file:PATH, web-identity:URL, container[:URL], instance:URL or none");
 }
 
 Result<Keys> Credentials::load_web_identity() {
-  const std::string role = variable("AWS_ROLE_ARN");
-  const std::string file = variable("AWS_WEB_IDENTITY_TOKEN_FILE");
+  const std::string role = environment_value("AWS_ROLE_ARN");
+  const std::string file = environment_value("AWS_WEB_IDENTITY_TOKEN_FILE");
   if (role.empty() || file.empty()) {
     return fail(ErrorCode::kInvalidArgument, "AWS_ROLE_ARN or AWS_WEB_IDENTITY_TOKEN_FILE is not set");
   }
@@ -134,44 +158,45 @@ Result<Keys> Credentials::load_web_identity() {
                                        {"Version", "2011-06-15"},
                                        {"RoleArn", role},
                                        {"RoleSessionName", "walrus"},
-                                       {"WebIdentityToken", bare(token)}});
+                                       {"WebIdentityToken", without_quotes(token)}});
   const HttpRequest request{
       .method = "POST", .headers = {{"content-type", "application/x-www-form-urlencoded"}}, .body = form};
-  WALRUS_ASSIGN(const std::string text, ask(request));
+  WALRUS_ASSIGN(const std::string text, ask(request, without_quotes(token)));
   WALRUS_ASSIGN(const Xml xml, Xml::parse(text));
   return keys_from_fields([&](const std::string& name) {
-    return bare(xml.first("/AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/" + name));
+    return without_quotes(
+        xml.first("/AssumeRoleWithWebIdentityResponse/AssumeRoleWithWebIdentityResult/Credentials/" + name));
   });
 }
 
 Result<Keys> Credentials::load_container() {
-  std::string token = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN");
-  if (const std::string file = variable("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
+  std::string token = environment_value("AWS_CONTAINER_AUTHORIZATION_TOKEN");
+  if (const std::string file = environment_value("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
     WALRUS_ASSIGN(token, read_text_file(file));
   }
   HttpRequest request{.method = "GET"};
-  if (!token.empty()) request.headers["authorization"] = bare(token);
-  return keys_in(ask(request));
+  if (!token.empty()) request.headers["authorization"] = without_quotes(token);
+  return keys_in(ask(request, without_quotes(token)));
 }
 
 Result<Keys> Credentials::load_instance() {
   HttpRequest request{
       .method = "PUT", .path = "/latest/api/token", .headers = {{"x-aws-ec2-metadata-token-ttl-seconds", "60"}}};
-  WALRUS_ASSIGN(const std::string token, ask(request));
+  WALRUS_ASSIGN(const std::string token, ask(request, ""));
   request = {.method = "GET",
              .path = "/latest/meta-data/iam/security-credentials/",
-             .headers = {{"x-aws-ec2-metadata-token", bare(token)}}};
-  WALRUS_ASSIGN(const std::string role, ask(request));
-  request.path += url_encoded(bare(role));
-  return keys_in(ask(request));
+             .headers = {{"x-aws-ec2-metadata-token", without_quotes(token)}}};
+  WALRUS_ASSIGN(const std::string role, ask(request, without_quotes(token)));
+  request.path += url_encoded(without_quotes(role));
+  return keys_in(ask(request, without_quotes(token)));
 }
 
-Result<std::string> Credentials::ask(HttpRequest request) {
+Result<std::string> Credentials::ask(HttpRequest request, std::string_view secret) {
   request.path.insert(0, server_->url().path);
   WALRUS_ASSIGN(HttpResponse response, server_->send(std::move(request)));
   if (response.status == 200) return std::move(response.body);
   return fail(ErrorCode::kUnavailable,
-              fmt::format("{} responds with status {}", server_->url().authority, response.status));
+              fmt::format("{} responds with {}", server_->url().authority, read_refusal(response, {secret}).text));
 }
 
 }  // namespace walrus::object_store

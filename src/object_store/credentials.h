@@ -1,27 +1,34 @@
 // The keys of a bucket, from the one source that the operator names (docs/operating/backup.md). No other source is
-// tried, and no address is built in. Keys are loaded again at half their life, each minute if they have none, and after
-// the server has rejected them.
+// tried. Keys are loaded again at half their life, each minute if they have none, and after the server has rejected
+// them. While a server is asked for new ones, requests go on with those that are still valid.
 //
 // No error repeats a key, nor the text that should have had one. Blocking; any thread.
 #pragma once
 
 #include <chrono>
+#include <condition_variable>
 #include <memory>
 #include <mutex>
 #include <string>
+#include <thread>
 
 #include "object_store/signer.h"
 
 namespace walrus::object_store {
 
-/// From Amazon's credentials file (the profile `default`, or the only one), a file of variables, or JSON. Safe with any
-/// bytes.
-Result<Keys> parse_keys(std::string_view text);
+/// From Amazon's credentials file (without a `profile`: `default`, or the only one), a file of variables, or JSON.
+/// Safe with any bytes.
+Result<Keys> parse_keys(std::string_view text, const std::string& profile = {});
+
+/// The URL of `container` or `container:URL`, from that URL and from ECS's variables; empty if there is none.
+std::string container_url(const std::string& named, const std::string& relative_uri, const std::string& full_uri);
 
 class Credentials {
  public:
   /// Checks a local source, and contacts nobody.
   static Result<std::unique_ptr<Credentials>> open(const std::string& source, const std::string& ca_file);
+
+  ~Credentials() { interrupt(); }
 
   Result<Keys> keys();
   void note_rejected();
@@ -30,11 +37,12 @@ class Credentials {
   }
 
  private:
+  void renew();
   Result<Keys> load();
   Result<Keys> load_web_identity();
   Result<Keys> load_container();
   Result<Keys> load_instance();
-  Result<std::string> ask(HttpRequest request);
+  Result<std::string> ask(HttpRequest request, std::string_view secret);
 
   std::string kind_;
   std::string argument_;
@@ -43,6 +51,9 @@ class Credentials {
   Result<Keys> keys_ = fail(ErrorCode::kUnavailable);
   std::chrono::steady_clock::time_point loaded_;
   std::chrono::steady_clock::time_point renew_;
+  bool renewing_ = false;
+  std::condition_variable renewed_;
+  std::jthread renewal_;  // last, so that it ends first
 };
 
 }  // namespace walrus::object_store

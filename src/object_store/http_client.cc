@@ -1,264 +1,189 @@
 #include "object_store/http_client.h"
 
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/string_body.hpp>
 #include <fmt/core.h>
-#include <netinet/tcp.h>
-#include <sys/socket.h>
 
 #include <algorithm>
-#include <charconv>
-#include <chrono>
-#include <netdb.h>
-#include <optional>
-#include <poll.h>
-#include <system_error>
-#include <unistd.h>
+#include <array>
+#include <cstdlib>
+#include <utility>
 
-#include "base/text_encoding.h"
-#include "security/tls_session.h"
+#include "base/assert.h"
+#include "base/text_file.h"
+#include "object_store/libcurl.h"
+#include "security/tls_context.h"
 
 namespace walrus::object_store {
 namespace {
 
-using HttpClock = std::chrono::steady_clock;
-using security::Moved;
+constexpr long kConnectSeconds = 5;
+constexpr long kSlowSeconds = 20;
+constexpr long kSlowBytesPerSecond = 16 << 10;
+constexpr long kMaxIdleSeconds = 15;  // servers and firewalls drop idle connections
+constexpr long kTransferBytes = 256 << 10;
 
-constexpr auto kConnectTimeout = std::chrono::seconds(5);
-constexpr auto kSilenceTimeout = std::chrono::seconds(20);
-constexpr auto kTimePerByte = std::chrono::microseconds(61);
-constexpr auto kMaxIdleTime = std::chrono::seconds(4);  // servers close idle connections
-constexpr int kInterruptPollMs = 100;
-constexpr std::size_t kTransferBytes = 64 << 10;
+struct ResponseBody {
+  std::size_t max_bytes;
+  std::string bytes = {};
+  bool too_long = false;
+};
 
-bool is_unreserved(char c) {
-  return std::isalnum(static_cast<unsigned char>(c)) != 0 || std::string_view("-._~").contains(c);
+std::size_t add_to_body(const char* data, std::size_t, std::size_t size, void* to) {
+  ResponseBody& body = *static_cast<ResponseBody*>(to);
+  body.too_long = size > body.max_bytes - body.bytes.size();
+  if (body.too_long) return 0;
+  body.bytes.append(data, size);
+  return size;
 }
 
-std::unexpected<Error> socket_failure(int number) {
-  return fail(ErrorCode::kUnavailable, std::generic_category().message(number));
-}
-
-Moved moved_by(ssize_t result) {
-  if (result > 0) return {.bytes = static_cast<std::size_t>(result)};
-  if (result == 0) return {.end = Moved::End::kFinished};
-  return {.end = errno == EAGAIN || errno == EINTR ? Moved::End::kNotNow : Moved::End::kBroken};
+int is_interrupted(void* client, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
+  return static_cast<const HttpClient*>(client)->interrupted() ? 1 : 0;
 }
 
 }  // namespace
 
-Result<Url> Url::parse(std::string_view text) {
-  const auto wrong =
-      fail(ErrorCode::kInvalidArgument, "it is https://HOST[:PORT] or http://HOST[:PORT], without user or query");
-  Url url{.tls = lower_case(text).starts_with("https://")};
-  if (!url.tls && !lower_case(text).starts_with("http://")) return wrong;
-  text.remove_prefix(text.find("//") + 2);
-  if (!std::ranges::all_of(text, [](char c) { return is_unreserved(c) || std::string_view("/:[]").contains(c); })) {
-    return wrong;
-  }
-  while (text.ends_with('/')) text.remove_suffix(1);
-  url.authority = lower_case(text.substr(0, text.find('/')));
-  url.path = text.substr(url.authority.size());
-  const std::size_t colon = url.authority.ends_with(']') ? std::string::npos : url.authority.rfind(':');
-  const std::string usual_port = url.tls ? "443" : "80";
-  url.host = url.authority.substr(0, colon);
-  url.port = colon != std::string::npos ? url.authority.substr(colon + 1) : usual_port;
-  if (url.port == usual_port) url.authority = url.host;
-  if (url.host.starts_with('[') && url.host.ends_with(']')) url.host = url.host.substr(1, url.host.size() - 2);
-  std::uint16_t port = 0;
-  std::from_chars(url.port.data(), url.port.data() + url.port.size(), port);
-  if (url.host.empty() || port == 0 || std::to_string(port) != url.port) return wrong;
-  return url;
+std::string without_quotes(std::string_view text) {
+  constexpr std::string_view kAround = " \t\r\n\"'";
+  text.remove_prefix(std::min(text.find_first_not_of(kAround), text.size()));
+  return std::string(text.substr(0, text.find_last_not_of(kAround) + 1));
 }
 
-std::string url_encoded(std::string_view text, bool keep_slashes) {
-  std::string encoded;
-  for (const char c : text) {
-    const bool stays = is_unreserved(c) || (keep_slashes && c == '/');
-    encoded += stays ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return encoded;
+std::string environment_value(const char* name) {
+  const char* const value = std::getenv(name);
+  return without_quotes(value != nullptr ? value : "");
 }
 
-std::string query_text(const Fields& query) {
-  std::string text;
-  for (const auto& [name, value] : query) {
-    text += (text.empty() ? "" : "&") + url_encoded(name) + "=" + url_encoded(value);
-  }
-  return text;
-}
-
-class HttpClient::Connection {
+/// One request at a time, and the connection that it leaves.
+class HttpClient::Handle {
  public:
-  explicit Connection(const HttpClient& client) : client_(client) {}
-  Connection(const Connection&) = delete;
-  ~Connection() {
-    if (socket_ >= 0) ::close(socket_);
+  explicit Handle(HttpClient& client) : client_(client), curl_(*libcurl()), easy_(curl_.easy_init()) {
+    WALRUS_ASSERT(easy_ != nullptr, "out of memory");
   }
+  Handle(const Handle&) = delete;
+  ~Handle() { curl_.easy_cleanup(easy_); }
 
-  bool reusable() const {
-    pollfd closed{.fd = socket_, .events = POLLIN};
-    return HttpClock::now() < reusable_until_ && ::poll(&closed, 1, 0) == 0;
-  }
-
-  Result<HttpResponse> exchange(std::string_view head, const HttpRequest& request) {
-    if (socket_ < 0) WALRUS_TRY(connect());
-    reusable_until_ = {};
-    deadline_ = HttpClock::now() + kSilenceTimeout;
-    WALRUS_TRY(write(head));
+  Result<HttpResponse> exchange(const HttpRequest& request) {
+    const Url& url = client_.url_;
+    const std::string target = fmt::format("{}://{}{}{}{}", url.tls ? "https" : "http", url.authority,
+                                           request.path.empty() ? "/" : request.path, request.query.empty() ? "" : "?",
+                                           query_text(request.query));
+    const auto headers = header_list(request.headers);
+    ResponseBody body{.max_bytes = request.max_response_bytes};
+    std::array<char, CURL_ERROR_SIZE> reason{};
+    set_connection_options();
+    set(CURLOPT_URL, target.c_str());
+    set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    set(CURLOPT_HTTPHEADER, headers.get());
+    if (request.method == "PUT" || request.method == "POST") {
+      set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
+      set(CURLOPT_POSTFIELDS, request.body.empty() ? "" : request.body.data());
+    }
+    set(CURLOPT_WRITEFUNCTION, &add_to_body);
+    set(CURLOPT_WRITEDATA, &body);
+    set(CURLOPT_ERRORBUFFER, reason.data());
+    const CURLcode code = curl_.easy_perform(easy_);
+    long status = 0;
+    curl_.easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
+    curl_.easy_reset(easy_);
+    if (body.too_long) return fail(ErrorCode::kUnavailable, "the response is too long");
     // A server that refuses the request may respond and close before it has read the body.
-    const Status sent = write(request.body);
-    auto response = receive(request.max_response_bytes);
-    if (!sent) reusable_until_ = {};
-    return sent || (response && response->status >= 300) ? std::move(response) : fail(sent.error());
+    if (code == CURLE_OK || (code == CURLE_SEND_ERROR && status >= 300)) {
+      return HttpResponse{.status = static_cast<unsigned>(status), .body = std::move(body.bytes)};
+    }
+    return fail(ErrorCode::kUnavailable, explain(code, reason.data()));
   }
 
  private:
-  Status connect() {
-    const addrinfo wanted{.ai_socktype = SOCK_STREAM};
-    addrinfo* found = nullptr;
-    if (const int error = ::getaddrinfo(client_.url_.host.c_str(), client_.url_.port.c_str(), &wanted, &found);
-        error != 0) {
-      return fail(ErrorCode::kUnavailable, ::gai_strerror(error));
+  void set(CURLoption option, auto value) { curl_.easy_setopt(easy_, option, value); }
+
+  std::unique_ptr<curl_slist, void (*)(curl_slist*)> header_list(Fields headers) const {
+    // An empty one keeps libcurl from sending its own.
+    headers.insert({{"accept", ""}, {"content-type", ""}, {"expect", ""}});
+    curl_slist* list = nullptr;
+    for (const auto& [name, value] : headers) {
+      list = curl_.slist_append(list, fmt::format("{}:{}{}", name, value.empty() ? "" : " ", value).c_str());
     }
-    Status connected = connect_to(*found);
-    for (const addrinfo* at = found->ai_next; at != nullptr && !connected; at = at->ai_next) {
-      connected = connect_to(*at);
+    return {list, curl_.slist_free_all};
+  }
+
+  void set_connection_options() {
+    set(CURLOPT_NOSIGNAL, 1L);
+    set(CURLOPT_PATH_AS_IS, 1L);  // it is signed
+    set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
+    set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+    set(CURLOPT_USERAGENT, "walrus/" WALRUS_VERSION);
+    set(CURLOPT_CONNECTTIMEOUT, kConnectSeconds);
+    set(CURLOPT_LOW_SPEED_TIME, kSlowSeconds);
+    set(CURLOPT_LOW_SPEED_LIMIT, kSlowBytesPerSecond);
+    set(CURLOPT_MAXAGE_CONN, kMaxIdleSeconds);
+    set(CURLOPT_BUFFERSIZE, kTransferBytes);
+    set(CURLOPT_NOPROGRESS, 0L);
+    set(CURLOPT_XFERINFOFUNCTION, &is_interrupted);
+    set(CURLOPT_XFERINFODATA, &client_);
+    if (client_.route_ == Route::kDirect) {
+      set(CURLOPT_PROXY, "");
+    } else if (const std::string proxy = environment_value("HTTP_PROXY");
+               !client_.url_.tls && !proxy.empty() && std::getenv("http_proxy") == nullptr) {
+      set(CURLOPT_PROXY, proxy.c_str());  // Amazon's SDKs read this spelling, and libcurl does not
     }
-    ::freeaddrinfo(found);
-    if (!connected || !client_.tls_) return connected;
-    tls_.emplace(*client_.tls_, socket_, client_.url_.host);
-    for (;;) {
-      const Moved step = tls_->shake_hands();
-      if (step.end == Moved::End::kMore) return {};
-      WALRUS_TRY(continue_after(step, POLLIN));
+    if (!client_.authorities_.empty()) {
+      curl_blob authorities{client_.authorities_.data(), client_.authorities_.size(), CURL_BLOB_NOCOPY};
+      set(CURLOPT_CAINFO_BLOB, &authorities);
+      set(CURLOPT_CAPATH, nullptr);
+    } else if (const std::string folder = environment_value("SSL_CERT_DIR"); !folder.empty()) {
+      set(CURLOPT_CAPATH, folder.c_str());
     }
   }
 
-  Status connect_to(const addrinfo& address) {
-    if (socket_ >= 0) ::close(socket_);
-    socket_ = ::socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-    if (socket_ < 0) return socket_failure(errno);
-    const int on = 1;
-    ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    if (::connect(socket_, address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS) {
-      return socket_failure(errno);
+  std::string explain(CURLcode code, std::string_view reason) const {
+    // The URL of a proxy may have a password.
+    std::string text = reason.empty() || reason.contains('@') ? curl_.easy_strerror(code) : std::string(reason);
+    if (code == CURLE_SSL_CACERT_BADFILE || (code == CURLE_PEER_FAILED_VERIFICATION && !reason.contains("name"))) {
+      text += "; name the server's CA with --bucket-ca, or install the public ones (Debian: ca-certificates)";
     }
-    deadline_ = HttpClock::now() + kConnectTimeout;
-    WALRUS_TRY(await(POLLOUT));
-    int error = 0;
-    socklen_t size = sizeof error;
-    ::getsockopt(socket_, SOL_SOCKET, SO_ERROR, &error, &size);
-    return error == 0 ? Status() : socket_failure(error);
+    return text;
   }
 
-  Status await(short events) const {
-    pollfd ready{.fd = socket_, .events = events};
-    while (!client_.interrupted_ && HttpClock::now() < deadline_) {
-      if (::poll(&ready, 1, kInterruptPollMs) > 0) return {};
-    }
-    return socket_failure(ETIMEDOUT);
-  }
-
-  Status continue_after(const Moved& moved, short events) {
-    deadline_ =
-        std::min(deadline_ + static_cast<std::int64_t>(moved.bytes) * kTimePerByte, HttpClock::now() + kSilenceTimeout);
-    if (moved.end == Moved::End::kMore) return {};
-    if (moved.end == Moved::End::kNotNow) {
-      return events == POLLIN && tls_ && tls_->holds_input() ? Status() : await(events);
-    }
-    return fail(ErrorCode::kUnavailable, tls_ && !tls_->why().empty() ? tls_->why() : "the connection broke");
-  }
-
-  Status write(std::string_view bytes) {
-    while (!bytes.empty()) {
-      const Moved moved =
-          tls_ ? tls_->write({&bytes, 1}) : moved_by(::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL));
-      bytes.remove_prefix(moved.bytes);
-      WALRUS_TRY(continue_after(moved, POLLOUT));
-    }
-    return {};
-  }
-
-  Result<HttpResponse> receive(std::size_t max_bytes) {
-    namespace http = boost::beast::http;
-    http::response_parser<http::string_body> parser;
-    parser.body_limit(max_bytes);
-    parser.header_limit(kTransferBytes);
-    std::string input(kTransferBytes, '\0');
-    for (std::size_t filled = 0; filled < input.size();) {
-      const std::span<char> space = std::span(input).subspan(filled);
-      const Moved moved = tls_ ? tls_->read(space) : moved_by(::recv(socket_, space.data(), space.size(), 0));
-      std::string_view rest(input.data(), filled + moved.bytes);
-      boost::system::error_code error;
-      while (!rest.empty() && !error && !parser.is_done()) {
-        rest.remove_prefix(parser.put(boost::asio::buffer(rest), error));
-      }
-      if (moved.end == Moved::End::kFinished && !error && !parser.is_done() && parser.is_header_done()) {
-        parser.put_eof(error);
-      }
-      if (error && error != http::error::need_more) {
-        return fail(ErrorCode::kUnavailable, "bad response: " + error.message());
-      }
-      if (parser.is_done()) {
-        if (parser.keep_alive() && rest.empty() && parser.get().result_int() >= 200) {
-          reusable_until_ = HttpClock::now() + kMaxIdleTime;
-        }
-        return HttpResponse{.status = parser.get().result_int(), .body = std::move(parser.get().body())};
-      }
-      std::memmove(input.data(), rest.data(), rest.size());
-      filled = rest.size();
-      WALRUS_TRY(continue_after(moved, POLLIN));
-    }
-    return fail(ErrorCode::kUnavailable, "bad response: a header is too long");
-  }
-
-  const HttpClient& client_;
-  int socket_ = -1;
-  std::optional<security::TlsSession> tls_;
-  HttpClock::time_point deadline_;
-  HttpClock::time_point reusable_until_;
+  HttpClient& client_;
+  const Libcurl& curl_;
+  CURL* const easy_;
 };
 
-HttpClient::HttpClient(Url url) : url_(std::move(url)) {}
+HttpClient::HttpClient(Url url, Route route) : url_(std::move(url)), route_(route) {}
 HttpClient::~HttpClient() = default;
 
-Result<std::unique_ptr<HttpClient>> HttpClient::open(Url url, const std::string& ca_file) {
-  std::unique_ptr<HttpClient> client(new HttpClient(std::move(url)));
-  if (client->url_.tls) {
-    WALRUS_ASSIGN(client->tls_, security::TlsContext::for_client({.ca = ca_file}));
+Result<std::unique_ptr<HttpClient>> HttpClient::open(Url url, const std::string& ca_file, Route route) {
+  WALRUS_TRY(libcurl());
+  std::unique_ptr<HttpClient> client(new HttpClient(std::move(url), route));
+  if (!client->url_.tls) return client;
+  for (const std::string& file : {ca_file, environment_value("AWS_CA_BUNDLE")}) {
+    if (file.empty()) continue;
+    WALRUS_TRY(security::TlsContext::for_client({.ca = file}));  // says now what is wrong with the file
+    WALRUS_ASSIGN(client->authorities_, read_text_file(file));
+    return client;
+  }
+  if (const std::string file = environment_value("SSL_CERT_FILE"); !file.empty()) {
+    client->authorities_ = read_text_file(file).value_or("");  // OpenSSL, too, passes over one that is missing
   }
   return client;
 }
 
-std::unique_ptr<HttpClient::Connection> HttpClient::take_idle() {
-  const std::lock_guard lock(mutex_);
-  while (!idle_.empty()) {
-    std::unique_ptr<Connection> connection = std::move(idle_.back());
-    idle_.pop_back();
-    if (connection->reusable()) return connection;
-  }
-  return std::make_unique<Connection>(*this);
-}
-
 Result<HttpResponse> HttpClient::send(HttpRequest request) {
+  if (interrupted_) return fail(ErrorCode::kUnavailable, "the program is stopping");
   request.headers["host"] = url_.authority;
-  if (request.method == "PUT" || request.method == "POST") {
-    request.headers["content-length"] = std::to_string(request.body.size());
-  }
-  std::string head = fmt::format("{} {}{}{} HTTP/1.1\r\n", request.method, request.path.empty() ? "/" : request.path,
-                                 request.query.empty() ? "" : "?", query_text(request.query));
   for (const auto& [name, value] : request.headers) {
     if (value.find_first_of("\r\n") != std::string::npos) {
       return fail(ErrorCode::kInvalidArgument, name + " has a line break");
     }
-    head += fmt::format("{}: {}\r\n", name, value);
   }
-  std::unique_ptr<Connection> connection = take_idle();
-  auto response = connection->exchange(head + "\r\n", request);
+  std::unique_lock lock(mutex_);
+  if (idle_.empty()) idle_.push_back(std::make_unique<Handle>(*this));
+  std::unique_ptr<Handle> handle = std::move(idle_.back());
+  idle_.pop_back();
+  lock.unlock();
+  auto response = handle->exchange(request);
+  lock.lock();
+  idle_.push_back(std::move(handle));
   if (!response) return fail(ErrorCode::kUnavailable, url_.authority + ": " + response.error().detail);
-  const std::lock_guard lock(mutex_);
-  idle_.push_back(std::move(connection));
   return response;
 }
 

@@ -1,11 +1,10 @@
-// A blocking HTTP/1.1 client of one server, which keeps its connections. It follows no redirect and uses no proxy, so
-// it contacts nobody but that server.
+// A blocking HTTP/1.1 client of one server, over libcurl. It keeps its connections, and follows no redirect.
 //
-// Failure: kUnavailable, also after 20 s of silence or when a transfer is slower than 16 KiB/s. Any thread.
+// Failure: kUnavailable, also when a transfer has been slower than 16 KiB/s for 20 s. Any thread.
 #pragma once
 
 #include <atomic>
-#include <map>
+#include <cstdint>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -13,22 +12,9 @@
 #include <vector>
 
 #include "base/result.h"
-#include "security/tls_context.h"
+#include "object_store/url.h"
 
 namespace walrus::object_store {
-
-struct Url {
-  bool tls = false;
-  std::string authority;  ///< as in the Host header
-  std::string host;
-  std::string port;
-  std::string path;  ///< without a slash at its end
-
-  /// kInvalidArgument. The error does not repeat the text, which may have a password in it.
-  static Result<Url> parse(std::string_view text);
-};
-
-using Fields = std::map<std::string, std::string>;
 
 struct HttpRequest {
   std::string method;
@@ -44,31 +30,38 @@ struct HttpResponse {
   std::string body;
 };
 
-std::string url_encoded(std::string_view text, bool keep_slashes = false);
-/// Encoded, and sorted by name.
-std::string query_text(const Fields& query);
+/// The value of an environment variable, without quotes and blanks around it; empty if it is not set.
+std::string environment_value(const char* name);
+std::string without_quotes(std::string_view text);
 
 class HttpClient {
  public:
-  /// `ca_file`: who signs the server's certificate; empty: the system's CAs. Connects to nobody yet.
-  static Result<std::unique_ptr<HttpClient>> open(Url url, const std::string& ca_file);
+  enum class Route : std::uint8_t {
+    kByEnvironment,  ///< through the proxy of https_proxy or http_proxy, unless no_proxy names the server
+    kDirect,
+  };
+
+  /// `ca_file`: who signs the server's certificate; empty: the system's CAs. Connects to nobody yet. kUnsupported
+  /// without libcurl.
+  static Result<std::unique_ptr<HttpClient>> open(Url url, const std::string& ca_file, Route route);
   ~HttpClient();
 
   const Url& url() const { return url_; }
   Result<HttpResponse> send(HttpRequest request);
+  /// Calls in flight fail within a second, and later ones at once.
   void interrupt() { interrupted_ = true; }
   bool interrupted() const { return interrupted_; }
 
  private:
-  class Connection;
-  explicit HttpClient(Url url);
-  std::unique_ptr<Connection> take_idle();
+  class Handle;
+  HttpClient(Url url, Route route);
 
   const Url url_;
-  std::shared_ptr<const security::TlsContext> tls_;
+  const Route route_;
+  std::string authorities_;  // PEM; empty: the system's
   std::atomic<bool> interrupted_ = false;
   std::mutex mutex_;
-  std::vector<std::unique_ptr<Connection>> idle_;
+  std::vector<std::unique_ptr<Handle>> idle_;  // at most one for each thread that has called
 };
 
 }  // namespace walrus::object_store

@@ -14,7 +14,8 @@ constexpr std::size_t kMaxLocationBytes = 512;
 
 template <class T>
 Result<T> of_flag(const std::string& flag, Result<T> result) {
-  return result ? std::move(result) : fail(ErrorCode::kInvalidArgument, flag + ": " + result.error().detail);
+  if (result || result.error().code == ErrorCode::kUnsupported) return result;
+  return fail(ErrorCode::kInvalidArgument, flag + ": " + result.error().detail);
 }
 
 Result<Fields> encryption_headers(const std::string& text) {
@@ -46,7 +47,7 @@ Result<std::string> canonical_location(std::string text) {
   return is_s3 ? std::string(kS3Scheme) + text : text;
 }
 
-Result<std::unique_ptr<Backend>> open_backend(const Settings& settings) {
+Result<std::unique_ptr<Backend>> open_backend(const Settings& settings, Retries retries) {
   if (!settings.location.starts_with(kS3Scheme)) {
     if ((settings.endpoint + settings.credentials + settings.region + settings.ca_file + settings.encryption).empty()) {
       return std::make_unique<DirectoryBackend>(settings.location);
@@ -67,8 +68,10 @@ Result<std::unique_ptr<Backend>> open_backend(const Settings& settings) {
   WALRUS_ASSIGN(const Url url, of_flag("--bucket-endpoint", Url::parse(endpoint)));
   S3Backend::Parts parts{.path = names_bucket ? url.path : url.path + "/" + name,
                          .prefix = rest.substr(name.size() + 1),
-                         .region = settings.region.empty() ? "us-east-1" : settings.region};
-  WALRUS_ASSIGN(parts.server, of_flag("--bucket-ca", HttpClient::open(url, settings.ca_file)));
+                         .region = settings.region.empty() ? "us-east-1" : settings.region,
+                         .patient = retries == Retries::kPatient};
+  WALRUS_ASSIGN(parts.server,
+                of_flag("--bucket-ca", HttpClient::open(url, settings.ca_file, HttpClient::Route::kByEnvironment)));
   WALRUS_ASSIGN(parts.credentials,
                 of_flag("--bucket-credentials", Credentials::open(settings.credentials, settings.ca_file)));
   WALRUS_ASSIGN(parts.put_headers, encryption_headers(settings.encryption));

@@ -3,6 +3,7 @@
 // Failure: kInvalidArgument names the flag that is wrong.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -22,6 +23,10 @@ struct Settings {
 /// "s3://name[/prefix]" or an absolute path, without a slash at its end.
 Result<std::string> canonical_location(std::string text);
 
-Result<std::unique_ptr<Backend>> open_backend(const Settings& settings);
+enum class Retries : std::uint8_t {
+  kFew,      ///< the caller tries again by itself
+  kPatient,  ///< a failure would end hours of work
+};
+Result<std::unique_ptr<Backend>> open_backend(const Settings& settings, Retries retries = Retries::kFew);
 
 }  // namespace walrus::object_store

@@ -3,10 +3,11 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <chrono>
 #include <random>
 #include <thread>
 
-#include "base/text_encoding.h"
+#include "object_store/refusal.h"
 #include "object_store/xml.h"
 #include "security/base64.h"
 #include "security/digest.h"
@@ -16,7 +17,8 @@ namespace {
 
 constexpr unsigned kS3Attempts = 4;
 constexpr unsigned kFirstS3PauseMs = 50;
-constexpr std::size_t kMaxErrorCodeBytes = 64;
+constexpr unsigned kMaxS3PauseMs = 5'000;
+constexpr auto kS3Patience = std::chrono::minutes(2);
 
 }  // namespace
 
@@ -41,15 +43,17 @@ void S3Backend::interrupt() {
 
 Result<Response> S3Backend::execute(const Request& request) {
   const HttpRequest http = translate(request);
-  for (unsigned attempts = 1;; ++attempts) {
+  const auto patience_ends = std::chrono::steady_clock::now() + kS3Patience;
+  unsigned pause_ms = kFirstS3PauseMs;
+  for (unsigned attempts = 1;; ++attempts, pause_ms = std::min(2 * pause_ms, kMaxS3PauseMs)) {
     Result<Response> response = attempt(request, http);
     if (response) return response;
     const Error& error = response.error();
     if (error.code == ErrorCode::kNotFound && request.kind == Request::Kind::kRemove) return Response();
-    if (error.code != ErrorCode::kUnavailable || attempts == kS3Attempts || parts_.server->interrupted()) {
+    const bool waits = parts_.patient && reached_ && std::chrono::steady_clock::now() < patience_ends;
+    if (error.code != ErrorCode::kUnavailable || (attempts >= kS3Attempts && !waits) || parts_.server->interrupted()) {
       return fail(error.code, fmt::format("{} {}: {}", http.method, request.key, error.detail));
     }
-    const unsigned pause_ms = kFirstS3PauseMs << (attempts - 1);
     std::this_thread::sleep_for(std::chrono::milliseconds(pause_ms + std::random_device()() % pause_ms));
   }
 }
@@ -93,26 +97,26 @@ Result<Response> S3Backend::attempt(const Request& request, HttpRequest http) {
   WALRUS_ASSIGN(const Keys keys, parts_.credentials->keys());
   if (!keys.id.empty()) sign(http, keys, parts_.region, std::time(nullptr));
   WALRUS_ASSIGN(HttpResponse response, parts_.server->send(std::move(http)));
-  if (response.status / 100 != 2) return fail(error_of(response));
+  if (response.status / 100 != 2) return fail(error_of(response, keys));
   if (request.kind == Request::Kind::kList) {
     WALRUS_ASSIGN(Response page, parse_listing(response.body, parts_.prefix));
     if (!page.next.empty() && page.next == request.after) {
       return fail(ErrorCode::kUnavailable, "the listing does not advance");
     }
+    reached_ = true;
     return page;
   }
-  if (request.kind != Request::Kind::kGet && !response.body.empty()) return fail(error_of(response));
+  if (request.kind != Request::Kind::kGet && !response.body.empty()) return fail(error_of(response, keys));
   if (request.size != 0 && response.body.size() != request.size) {
     return fail(ErrorCode::kCorrupt, fmt::format("{} bytes came, not {}", response.body.size(), request.size));
   }
   return Response{.body = SharedBytes(std::move(response.body))};
 }
 
-/// Only the code is passed on: the rest of the response may repeat a key or a token.
-Error S3Backend::error_of(const HttpResponse& response) const {
-  const std::string code = Xml::parse(response.body).value_or(Xml()).first("/Error/Code").substr(0, kMaxErrorCodeBytes);
+Error S3Backend::error_of(const HttpResponse& response, const Keys& keys) {
+  const auto [code, text] = read_refusal(response, {keys.secret, keys.token});
   const unsigned status = response.status;
-  const std::string text = fmt::format("status {} {}", status, is_utf8(code) ? printable(code) : "");
+  if (!code.empty()) reached_ = true;
   if (status == 404 && code == "NoSuchKey") return {ErrorCode::kNotFound, text};
   if (status == 416) return {ErrorCode::kCorrupt, text};
   if (status / 100 == 3 || code == "AuthorizationHeaderMalformed") {

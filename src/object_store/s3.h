@@ -1,7 +1,9 @@
 // A bucket on a server with S3's protocol. It uses only what all such servers have: PUT with Content-MD5, GET with a
 // range, DELETE of one object, and ListObjectsV2. A request is tried four times, with growing random pauses.
+// A patient backend goes on for two minutes, once the server has shown that it speaks S3.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <string>
 
@@ -22,6 +24,7 @@ class S3Backend : public Backend {
     std::string prefix;  ///< empty, or with a slash at its end
     std::string region;
     Fields put_headers;
+    bool patient = false;
   };
 
   explicit S3Backend(Parts parts) : parts_(std::move(parts)) {}
@@ -31,9 +34,10 @@ class S3Backend : public Backend {
  private:
   HttpRequest translate(const Request& request) const;
   Result<Response> attempt(const Request& request, HttpRequest http);
-  Error error_of(const HttpResponse& response) const;
+  Error error_of(const HttpResponse& response, const Keys& keys);
 
   const Parts parts_;
+  std::atomic<bool> reached_ = false;
 };
 
 }  // namespace walrus::object_store

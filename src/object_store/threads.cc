@@ -4,6 +4,7 @@
 
 #include <pthread.h>
 #include <unistd.h>
+#include <utility>
 
 #include "io/shard_directory.h"
 
@@ -32,8 +33,21 @@ Bucket& BucketThreads::bucket_for(io::Loop& loop) {
   return buckets_.emplace_back(*this, loop);
 }
 
-void BucketThreads::add(Job job) {
-  const bool writes = job.request.kind != Request::Kind::kGet;
+void BucketThreads::OnLoop::submit(Request request, Done done) {
+  const bool writes = request.kind != Request::Kind::kGet;
+  threads_.add(writes, [this, request = std::move(request), done = std::move(done)]() mutable {
+    io::on_loop(loop_, std::move(done))(threads_.backend_->execute(request));
+  });
+}
+
+void BucketThreads::OnLoop::submit_work(io::Task work, io::Task done) {
+  threads_.add(true, [this, work = std::move(work), done = std::move(done)]() mutable {
+    std::exchange(work, nullptr)();
+    loop_.post(std::move(done));
+  });
+}
+
+void BucketThreads::add(bool writes, io::Task job) {
   Lane& lane = lanes_[writes ? 1 : 0];
   const std::lock_guard lock(mutex_);
   lane.jobs.push_back(std::move(job));
@@ -52,10 +66,10 @@ void BucketThreads::work(Lane& lane, bool writes) {
     lane.wake.wait(lock, [&] { return stopping_ || !lane.jobs.empty(); });
     --lane.idle;
     if (stopping_) return;
-    Job job = std::move(lane.jobs.front());
+    io::Task job = std::move(lane.jobs.front());
     lane.jobs.pop_front();
     lock.unlock();
-    io::on_loop(*job.loop, std::move(job.done))(backend_->execute(job.request));
+    job();
   }
 }
 

@@ -26,13 +26,8 @@ class BucketThreads {
   Bucket& bucket_for(io::Loop& loop);
 
  private:
-  struct Job {
-    Request request;
-    Bucket::Done done;
-    io::Loop* loop;
-  };
   struct Lane {
-    std::deque<Job> jobs;
+    std::deque<io::Task> jobs;
     std::condition_variable wake;
     std::vector<std::thread> threads;
     std::size_t idle = 0;
@@ -40,14 +35,15 @@ class BucketThreads {
   class OnLoop : public Bucket {
    public:
     OnLoop(BucketThreads& threads, io::Loop& loop) : threads_(threads), loop_(loop) {}
-    void submit(Request request, Done done) override { threads_.add({std::move(request), std::move(done), &loop_}); }
+    void submit(Request request, Done done) override;
+    void submit_work(io::Task work, io::Task done) override;
 
    private:
     BucketThreads& threads_;
     io::Loop& loop_;
   };
 
-  void add(Job job);
+  void add(bool writes, io::Task job);
   void work(Lane& lane, bool writes);
 
   const std::unique_ptr<Backend> backend_;

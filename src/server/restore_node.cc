@@ -24,7 +24,7 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
                                        .peer_address = net::join_address(config.advertised_host(), config.raft_port),
                                        .random = source.random() | 1,
                                        .now_ms = source.wall_ms()};
-  WALRUS_ASSIGN(const auto backend, object_store::open_backend(config.bucket));
+  WALRUS_ASSIGN(const auto backend, object_store::open_backend(config.bucket, object_store::Retries::kPatient));
   object_store::BlockingBucket bucket(*backend);
   WALRUS_ASSIGN(const backup::Restored restored,
                 object_store::BlockingBucket::run(backup::restore_cluster(bucket, options)));

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "cli/import.h"
 #include "object_store/open.h"
+#include "object_store/refusal.h"
 #include "object_store/s3.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
@@ -14,6 +15,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const std::string_view bytes(reinterpret_cast<const char*>(data), size);
   if (const auto page = object_store::parse_listing(bytes, "p/")) WALRUS_ASSERT(page->keys.size() < size);
   if (const auto keys = object_store::parse_keys(bytes)) WALRUS_ASSERT(!keys->id.empty() && !keys->secret.empty());
+  if (const auto keys = object_store::parse_keys(bytes, "backup")) WALRUS_ASSERT(!keys->id.empty());
+  WALRUS_ASSERT(!object_store::read_refusal({403, std::string(bytes)}, {"hunter2"}).text.contains("hunter2"));
   if (const auto url = object_store::Url::parse(bytes)) WALRUS_ASSERT(!url->authority.contains('@'));
   if (const auto location = object_store::canonical_location(std::string(bytes)))
     WALRUS_ASSERT(!location->ends_with('/'));

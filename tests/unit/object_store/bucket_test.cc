@@ -7,6 +7,7 @@
 
 #include "object_store/directory.h"
 #include "object_store/open.h"
+#include "object_store/refusal.h"
 #include "object_store/s3.h"
 #include "tests/harness/temp_dir.h"
 
@@ -63,6 +64,35 @@ TEST(BucketKeys, AreReadInTheFormsThatPeopleHave) {
     EXPECT_EQ(keys.id + " " + keys.secret, "id a=b");
   }
   EXPECT_FALSE(parse_keys("hunter2").error().message().contains("hunter2"));
+}
+
+TEST(BucketKeys, ComeFromTheNamedProfileOrNone) {
+  const std::string keys = "\naws_access_key_id=id\naws_secret_access_key=s\n";
+  EXPECT_TRUE(parse_keys("[default]\nregion=x\n[ profile backup ]" + keys, "backup"));
+  EXPECT_TRUE(parse_keys(keys, "backup")) << "a file of variables has no profiles";
+  EXPECT_THAT(parse_keys("[default]" + keys, "backup").error().detail, HasSubstr("backup (AWS_PROFILE)"));
+}
+
+TEST(BucketKeys, OfAContainerComeFromWhereEcsSays) {
+  EXPECT_EQ(container_url("", "/v2/task", "http://other"), "http://169.254.170.2/v2/task");
+  EXPECT_EQ(container_url("", "", "http://other/keys"), "http://other/keys");
+  EXPECT_EQ(container_url("http://named/", "/v2/task", ""), "http://named/v2/task");
+  EXPECT_EQ(container_url("http://named/keys", "/v2/task", ""), "http://named/keys");
+  EXPECT_EQ(container_url("", "", ""), "");
+}
+
+TEST(Refusal, HasTheMessageAndTheRequestButNoSecret) {
+  const auto text_of = [](const std::string& message) {
+    return read_refusal(
+               {403, "<Error><Code>No</Code><Message>" + message + "</Message><RequestId>7</RequestId></Error>"},
+               {"hunter2", ""})
+        .text;
+  };
+  EXPECT_EQ(text_of("hunter2 is\nhunter2."), "status 403 No: *** is\\x0a*** (request 7)");
+  EXPECT_EQ(text_of("\xff"), "status 403 No (request 7)");
+  EXPECT_THAT(text_of(std::string(297, 'x') + "hunter2"), testing::EndsWith("x*** (request 7)"));
+  EXPECT_THAT(text_of(std::string(299, 'x') + "ü"), testing::EndsWith("x (request 7)"));
+  EXPECT_EQ(read_refusal({502, "<html>"}, {}).text, "status 502");
 }
 
 TEST(BucketSettings, HaveNoDefaultServerAndNeverRepeatASecret) {
