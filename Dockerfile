@@ -12,6 +12,9 @@ RUN ./dev package
 RUN mkdir /opt/walrus && tar -xzf build/dist/walrus-*.tar.gz -C /opt/walrus --strip-components=1 --exclude=share
 
 FROM debian:13-slim
+# For S3 buckets.
+# hadolint ignore=DL3008
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libcurl4t64 && rm -rf /var/lib/apt/lists/*
 COPY --from=build /opt/walrus /opt/walrus
 RUN install -d -o 10001 -g 10001 /var/lib/walrus
 ENV PATH=/opt/walrus/bin:$PATH

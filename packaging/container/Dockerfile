@@ -4,6 +4,9 @@ COPY walrus-*-linux-*.tar.gz /walrus.tar.gz
 RUN mkdir /opt/walrus && tar -xzf /walrus.tar.gz -C /opt/walrus --strip-components=1 --exclude=share
 
 FROM debian:13-slim
+# For S3 buckets.
+# hadolint ignore=DL3008
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libcurl4t64 && rm -rf /var/lib/apt/lists/*
 COPY --from=archive /opt/walrus /opt/walrus
 RUN install -d -o 10001 -g 10001 /var/lib/walrus
 ENV PATH=/opt/walrus/bin:$PATH
