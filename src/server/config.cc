@@ -75,7 +75,7 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
   std::string config_file;
   CLI::Option* config = app.add_option("--config", config_file, "a TOML file with settings")->type_name("FILE");
   app.add_flag("--check-config", line.check_only,
-               "print each setting with its source, check the files that they name, and exit");
+               "print each setting with its source, check the files and the bucket that they name, and exit");
   app.add_flag("--force-new-cluster", line.force_new_cluster,
                "when the disks of a majority are lost: permanently remove all other nodes, report data loss, and exit");
   const auto restore_from = [&line](const std::string& text) { line.restore_from = text; };

@@ -19,6 +19,7 @@
 #include "server/restore_node.h"
 #include "server/server.h"
 #include "server/setting_names.h"
+#include "server/try_bucket.h"
 
 namespace {
 
@@ -76,7 +77,11 @@ int main(int argc, char** argv) {
   if (config.check_only) {
     const auto security = server::NodeSecurity::open(config);
     const Status usable = security ? (*security)->certificates().check() : fail(security.error());
-    return print(usable ? Result<std::string>(describe_origins(config)) : fail(usable.error()), ExitCode::kUsage);
+    const int printed =
+        print(usable ? Result<std::string>(describe_origins(config)) : fail(usable.error()), ExitCode::kUsage);
+    if (printed != 0) return printed;
+    const Status reached = server::try_bucket(config);
+    return reached ? 0 : refuse(ExitCode::kEnvironment, reached.error().detail);
   }
   if (config.force_new_cluster) return print(server::force_new_cluster(config), ExitCode::kEnvironment);
   if (const Status logging = log::configure(config.log_level, config.log_file); !logging) {
