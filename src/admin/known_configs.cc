@@ -62,7 +62,7 @@ std::vector<KnownConfig> configs_with_effect() {
       {"min.insync.replicas", kInt, "1",
        {"With fewer replicas than this, writes are refused. At most a majority.", "min.insync.replicas"}, 1, kMaxInt},
       {"remote.storage.enable", kBoolean, "false",
-       {"If set to false, no further segments of the topic are evicted from the nodes."}},
+       {"Whether segments may be evicted to the bucket. With false, evicted ones come back to the nodes."}},
       {"retention.bytes", kLong, "-1",
        {"The size of a partition above which its oldest segments are deleted; -1: no limit.", "log.retention.bytes"},
        kMinLong},

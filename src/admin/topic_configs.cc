@@ -11,6 +11,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/backup/backup.h"
 #include "metadata/state/nodes/placement.h"
 #include "metadata/state/partitions/topic_settings.h"
 
@@ -122,6 +123,7 @@ std::vector<TopicConfig> all_configs(const metadata::View& view, const TopicConf
                                      const TopicDefaults& defaults) {
   TopicConfigs unset = configs_implied_by({}, defaults);
   unset["min.insync.replicas"] = std::to_string(metadata::fewest_replicas(view.nodes(), replicas) / 2 + 1);
+  if (metadata::has_bucket(view)) unset["remote.storage.enable"] = "true";
   if (const auto both = set.find("message.timestamp.difference.max.ms"); both != set.end()) {
     unset["message.timestamp.after.max.ms"] = unset["message.timestamp.before.max.ms"] = both->second;
   }

@@ -62,6 +62,15 @@ void Shard::open_background_work() {
   const auto free_bytes = [volume = options.engine.volume] { return volume->available(); };
   failover_.emplace(loop, transport, metadata, broker_->replicas(), self, owns,
                     options.leader.may_have_lost || !options.leader.fsync.always());
+  decltype(controller::Repair::Shard::read_bucket) read_bucket;
+  if (node_.backup_) {
+    read_bucket = [this](const auto& partition, const auto& segment, Offset from, storage::BatchesDone done) {
+      if (node_.excess_bytes() > 0) {
+        return done(fail(ErrorCode::kDiskFull, "it stays in the bucket while the disk is above --evict-above-percent"));
+      }
+      broker_->sealed_reader().read_sealed(partition, segment, from, limits::kRepairChunkBytes, std::move(done));
+    };
+  }
   repair_.emplace(
       controller::Repair::Shard{.loop = loop,
                                 .transport = transport,
@@ -69,7 +78,8 @@ void Shard::open_background_work() {
                                 .store = *store_,
                                 .replicas = broker_->replicas(),
                                 .owns = owns,
-                                .on_leftover = [this](PartitionId partition) { file_deletion_->check(partition); }},
+                                .on_leftover = [this](PartitionId partition) { file_deletion_->check(partition); },
+                                .read_bucket = read_bucket},
       controller::RepairOptions{.self = self,
                                 .grace = options.leader.restart_grace,
                                 .bytes_per_second = limits::kRepairBytesPerSecond,

@@ -75,10 +75,7 @@ io::Flow<Status> SegmentCopier::fill() {
   }
 }
 
-io::Flow<Status> SegmentCopier::fetch(Offset from) {
-  if (source_ >= options_.sources.size()) {
-    co_return fail(ErrorCode::kUnavailable, "no node that holds the segment could send it");
-  }
+io::Flow<Result<storage::Batches>> SegmentCopier::ask_source(Offset from) {
   peer::Fetch request;
   request.set_topic_id(options_.segment.key.partition.value());
   request.set_segment_id(options_.segment.key.segment.value());
@@ -89,13 +86,30 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
     context_.transport.call(options_.sources[source_], io::make_message(peer::FETCH, request), limits::kCallTimeout,
                             std::move(done));
   });
-  Result<storage::Batches> batches = reply ? split_batches(reply->body) : fail(reply.error());
+  co_return reply ? split_batches(reply->body) : fail(reply.error());
+}
+
+io::Flow<Status> SegmentCopier::fetch(Offset from) {
+  const bool has_source = source_ < options_.sources.size();
+  if (!has_source && !options_.read_bucket) {
+    co_return fail(ErrorCode::kUnavailable, "no node that holds the segment could send it");
+  }
+  Result<storage::Batches> batches;
+  if (has_source) {
+    batches = co_await ask_source(from);
+  } else {
+    batches = co_await io::completion<Result<storage::Batches>>(
+        [&](auto done) { options_.read_bucket(from, std::move(done)); });
+  }
   if (batches && batches->empty()) batches = fail(ErrorCode::kUnavailable, "it sent no batches");
   const Status appended = batches ? append(*batches) : fail(batches.error());
   if (appended) {
-    bytes_ += reply->body.size();
-    co_await io::delay(context_.loop, context_.limit.charge(reply->body.size(), context_.loop.now()));
+    std::size_t bytes = 0;
+    for (const SharedBytes& batch : *batches) bytes += batch.size();
+    bytes_ += bytes;
+    co_await io::delay(context_.loop, context_.limit.charge(bytes, context_.loop.now()));
   } else if (!batches || appended.error().code == ErrorCode::kCorrupt) {
+    if (!has_source) co_return appended;
     next_source(appended.error());
   } else if (appended.error().code == ErrorCode::kOverloaded) {
     co_await io::delay(context_.loop, kOverloadedPause);

@@ -1,5 +1,5 @@
-// Copies a sealed segment from its holders to this node. This node may have no records of it, or a replica that lacks
-// the last ones.
+// Copies a sealed segment from its holders, or from the bucket, to this node. This node may have no records of it, or a
+// replica that lacks the last ones.
 //
 // Happy path: records past the end are cut. The missing ones are fetched from the first source in chunks, at the pace
 // of the rate limit, appended and made durable. Then the whole replica is read back from disk and its hash compared
@@ -15,6 +15,7 @@
 // Loop thread only.
 #pragma once
 
+#include <functional>
 #include <utility>
 #include <vector>
 
@@ -32,6 +33,8 @@ struct CopyOptions {
   std::vector<NodeId> sources;  ///< holders, the best first
   std::uint64_t version = 0;    ///< of the metadata that names them
   bool of_compaction = false;   ///< it is about to replace larger segments
+  /// Reads about limits::kRepairChunkBytes of a segment that has no holder. Empty: it has, or the bucket lacks it.
+  std::function<void(Offset from, storage::BatchesDone)> read_bucket = {};
 };
 
 class SegmentCopier {
@@ -60,6 +63,7 @@ class SegmentCopier {
   io::Flow<Status> fill();
   /// Asks the current source for one chunk. Fails only if the copy cannot go on.
   io::Flow<Status> fetch(Offset from);
+  io::Flow<Result<storage::Batches>> ask_source(Offset from);
   Status append(const storage::Batches& batches);
   void next_source(const Error& error);
   Status delete_own(Status status);

@@ -53,7 +53,7 @@ Result<metadata::StoredCheckpoint> decode_checkpoint(std::string_view bytes) {
 
 io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(object_store::Bucket& bucket, CheckpointName name) {
   WALRUS_CO_ASSIGN(const SharedBytes bytes, co_await bucket.get(name.key()));
-  auto checkpoint = decode_checkpoint(bytes.view());
+  auto checkpoint = co_await bucket.compute([bytes] { return decode_checkpoint(bytes.view()); });
   if (!checkpoint) co_return fail(checkpoint.error().code, name.key() + ": " + checkpoint.error().detail);
   if (checkpoint->state().version() == name.version && checkpoint->state().backup().timeline() == name.timeline) {
     co_return checkpoint;

@@ -4,32 +4,14 @@
 
 #include <algorithm>
 #include <ranges>
-#include <tuple>
 
 #include "backup/format/restore.h"
-#include "backup/format/upload_index.h"
-#include "storage/segment/content_hash.h"
+#include "backup/format/upload_check.h"
 
 namespace walrus::backup {
 namespace {
 
 constexpr std::size_t kMaxListed = 100;
-
-bool is_damage(const Error& error) {
-  return error.code == ErrorCode::kNotFound || error.code == ErrorCode::kCorrupt ||
-         error.code == ErrorCode::kUnsupported;
-}
-
-Status check_block(const SharedBytes& bytes, const Block& before, const Block& block) {
-  WALRUS_ASSIGN(const auto batches, batches_in(bytes, before.end, block.end, SIZE_MAX));
-  std::uint64_t hash = before.hash;
-  for (const SharedBytes& batch : batches) {
-    WALRUS_ASSIGN(const storage::BatchHeader header, storage::check_batch(batch.view()));
-    hash = storage::extend_hash(hash, header);
-  }
-  return hash == block.hash ? Status()
-                            : fail(ErrorCode::kCorrupt, fmt::format("other records from offset {} on", before.end));
-}
 
 class BucketCheck {
  public:
@@ -49,6 +31,7 @@ class BucketCheck {
     }
     if (report_.checkpoints == 0) report_.faults.emplace_back("the bucket has no checkpoint");
     for (const auto& [key, needed] : objects_) ++(needed ? report_.objects : report_.unneeded);
+    report_.bytes_read = uploads_.bytes_read();
     co_return report_;
   }
 
@@ -79,17 +62,7 @@ class BucketCheck {
                                   : fail(checkpoint.error());
     std::vector<std::string> faults;
     if (!state) faults.push_back(state.error().message());
-    for (const auto& partition : (state ? *state : metadata::Snapshot::default_instance()).topics()) {
-      for (const auto& segment : partition.segments()) {
-        if (!segment.has_upload() || !checked_.emplace(DataName::index_of(segment.upload()).key(), 0).second) continue;
-        const Status sound = co_await check(segment);
-        if (!sound && !is_damage(sound.error())) co_return sound;
-        if (!sound) {
-          faults.push_back(
-              fmt::format("topic {} segment {}: {}", partition.name(), segment.id(), sound.error().message()));
-        }
-      }
-    }
+    if (state) WALRUS_CO_TRY(co_await uploads_.check(*state, faults));
     if (!faults.empty()) {
       const auto still_there = co_await bucket_.get(name.key(), 0, 1);
       if (!still_there && still_there.error().code == ErrorCode::kNotFound) {
@@ -105,27 +78,11 @@ class BucketCheck {
     co_return Status();
   }
 
-  io::Flow<Status> check(const metadata::Snapshot::Segment& segment) {
-    WALRUS_CO_ASSIGN(const UploadIndex index, co_await download_index(bucket_, segment.upload()));
-    for (const std::string& key : index.keys(segment.upload())) {
-      if (!objects_.contains(key)) co_return fail(ErrorCode::kNotFound, key);
-      objects_[key] = true;
-    }
-    for (std::size_t i = 0; i < index.size() && !options_.quick; ++i) {
-      const Extent extent = index[i].extent(segment.upload());
-      if (!checked_.emplace(extent.key, extent.position).second) continue;
-      WALRUS_CO_ASSIGN(const SharedBytes bytes, co_await download(bucket_, extent));
-      WALRUS_CO_TRY(check_block(bytes, i > 0 ? index[i - 1] : Block{.end = Offset(segment.base())}, index[i]));
-      report_.bytes_read += bytes.size();
-    }
-    co_return Status();
-  }
-
   object_store::Bucket& bucket_;
   const CheckOptions options_;
   CheckReport report_;
-  std::map<std::string, bool> objects_;                      // of uploads; true once a checkpoint needs it
-  std::set<std::pair<std::string, std::uint64_t>> checked_;  // by key and position
+  UploadCheck::Objects objects_;
+  UploadCheck uploads_{bucket_, objects_, !options_.quick};
 };
 
 }  // namespace

@@ -52,18 +52,26 @@ std::optional<ClaimName> ClaimName::parse(std::string_view key) {
 }
 
 DataName DataName::index_of(const metadata::Upload& upload) {
+  if (upload.has_shared()) return {upload.timeline(), kShared, 0, upload.version(), upload.nonce()};
   return {upload.timeline(), upload.partition(), upload.segment(), upload.version(), upload.nonce()};
 }
 
-std::string DataName::folder() const { return fmt::format("{}{}/{}/", data_of(timeline), partition, segment); }
+std::string DataName::folder_of(const metadata::Upload& upload) {
+  return DataName{upload.timeline(), upload.partition(), upload.segment()}.folder();
+}
+
+std::string DataName::folder() const {
+  return shared() ? data_of(timeline) + "shared/" : fmt::format("{}{}/{}/", data_of(timeline), partition, segment);
+}
 
 std::string DataName::key() const { return fmt::format("{}{}-{:016x}.{}", folder(), version, nonce, number); }
 
 std::optional<DataName> DataName::parse(std::string_view key) {
   std::string_view rest = key;
+  const bool name_is_shared = key.contains("/data/shared/");
   const DataName name{.timeline = take_number(rest, "", 16),
-                      .partition = take_number(rest, "/data/"),
-                      .segment = take_number(rest, "/"),
+                      .partition = take_number(rest, name_is_shared ? "/data/shared" : "/data/"),
+                      .segment = name_is_shared ? 0 : take_number(rest, "/"),
                       .version = take_number(rest, "/"),
                       .nonce = take_number(rest, "-", 16),
                       .number = take_number(rest, ".")};

@@ -47,8 +47,10 @@ struct ClaimName {
 };
 inline constexpr std::string_view kClaimText = "walrus claim 1\n";
 
-/// An object of an upload.
+/// An object of an upload, or one that several share.
 struct DataName {
+  static constexpr std::uint64_t kShared = 0;  ///< in place of the partition
+
   Timeline timeline = 0;
   std::uint64_t partition = 0;
   std::uint64_t segment = 0;
@@ -57,11 +59,19 @@ struct DataName {
   std::uint64_t number = 0;  ///< 0: the index
 
   static DataName index_of(const metadata::Upload& upload);
+  /// Of the objects that the upload has for itself.
+  static std::string folder_of(const metadata::Upload& upload);
+  bool shared() const { return partition == kShared; }
   std::string folder() const;
   std::string key() const;
   /// Also of the file that an interrupted write leaves in a directory.
   static std::optional<DataName> parse(std::string_view key);
 };
+
+/// How many objects the upload has in its own folder.
+inline std::uint32_t own_objects(const metadata::Upload& upload) {
+  return upload.objects() - (upload.has_shared() ? 1 : 0);
+}
 
 /// "2026-12-20T10:00:00.000Z"
 std::string time_text(std::int64_t ms);

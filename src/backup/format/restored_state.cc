@@ -86,6 +86,13 @@ Status cut_segments(Snapshot::Topic& partition, const KeptRange& range) {
 Status cut_partition(Snapshot::Topic& partition, const KeptRange& range, std::int64_t now_ms) {
   if (range.start() > range.end()) return fail(ErrorCode::kCorrupt, "a partition ends before its start");
   metadata::end_all_epochs(partition, Offset(range.end()), now_ms);
+  if (range.has_earlier()) {
+    code_probe<"a partition is restored as an earlier checkpoint had it">();
+    if (range.earlier().segments().empty()) return fail(ErrorCode::kCorrupt, "a partition has no segment");
+    *partition.mutable_segments() = range.earlier().segments();
+    partition.clear_cleaning();
+    if (range.earlier().has_cleaning()) *partition.mutable_cleaning() = range.earlier().cleaning();
+  }
   WALRUS_TRY(cut_segments(partition, range));
   if (partition.has_cleaning()) {
     partition.mutable_cleaning()->clear_plan();
@@ -138,6 +145,10 @@ Result<Snapshot> restored_state(const metadata::StoredCheckpoint& checkpoint, st
     }
     WALRUS_TRY(cut_partition(partition, *ranges[partition.id()], now_ms));
     partitions[partition.id()] = &partition;
+  }
+  for (Snapshot::PartitionAborts& aborts : *snapshot.mutable_aborts()) {
+    const KeptRange& range = *ranges.at(aborts.partition());
+    if (range.has_earlier()) *aborts.mutable_entries() = range.earlier_aborts().entries();
   }
   for (Snapshot::ConsumerGroup& group : *snapshot.mutable_consumer_groups()) fit_consumer_group(group, partitions);
   for (Snapshot::TransactionalId& id : *snapshot.mutable_transactional_ids()) {

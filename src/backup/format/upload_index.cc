@@ -18,18 +18,27 @@ constexpr std::size_t kIndexEntryBytes = 60;
 }  // namespace
 
 Extent Extent::index_of(const metadata::Upload& upload) {
-  return {.key = DataName::index_of(upload).key(), .size = upload.index_bytes(), .crc = upload.index_crc()};
+  return {.key = DataName::index_of(upload).key(),
+          .position = upload.shared().index_position(),
+          .size = upload.index_bytes(),
+          .crc = upload.index_crc()};
 }
 
 Extent Block::extent(const metadata::Upload& upload) const {
+  if (number == 0) return {DataName::index_of(upload).key(), position, size, crc};
   return {DataName{upload.timeline(), upload.partition(), upload.segment(), version, nonce, number}.key(), position,
           size, crc};
 }
 
 io::Flow<Result<SharedBytes>> download(object_store::Bucket& bucket, Extent extent) {
   WALRUS_CO_ASSIGN(SharedBytes bytes, co_await bucket.get(extent.key, extent.position, extent.size));
-  if (bytes.size() == extent.size && crc32c(bytes.view()) == extent.crc) co_return bytes;
-  co_return fail(ErrorCode::kCorrupt, fmt::format("{}: wrong checksum from byte {} on", extent.key, extent.position));
+  WALRUS_CO_TRY(check_extent(extent, bytes.view()));
+  co_return bytes;
+}
+
+Status check_extent(const Extent& extent, std::string_view bytes) {
+  if (bytes.size() == extent.size && crc32c(bytes) == extent.crc) return {};
+  return fail(ErrorCode::kCorrupt, fmt::format("{}: wrong checksum from byte {} on", extent.key, extent.position));
 }
 
 std::string UploadIndex::encode(const std::vector<Block>& blocks) {
@@ -74,11 +83,14 @@ std::set<std::string> UploadIndex::keys(const metadata::Upload& upload) const {
 }
 
 io::Flow<Result<UploadIndex>> download_index(object_store::Bucket& bucket, metadata::Upload upload) {
-  const Extent extent = Extent::index_of(upload);
-  WALRUS_CO_ASSIGN(SharedBytes bytes, co_await download(bucket, extent));
+  WALRUS_CO_ASSIGN(SharedBytes bytes, co_await download(bucket, Extent::index_of(upload)));
+  co_return read_index(upload, std::move(bytes));
+}
+
+Result<UploadIndex> read_index(const metadata::Upload& upload, SharedBytes bytes) {
   UploadIndex index(std::move(bytes));
-  if (index.size() > 0 && index[index.size() - 1].end >= Offset(upload.end())) co_return index;
-  co_return fail(ErrorCode::kCorrupt, extent.key + " is not the index of this segment");
+  if (index.size() > 0 && index[index.size() - 1].end >= Offset(upload.end())) return index;
+  return fail(ErrorCode::kCorrupt, DataName::index_of(upload).key() + " is not the index of this segment");
 }
 
 Result<storage::Batches> batches_in(const SharedBytes& block, Offset from, Offset limit, std::size_t max_bytes) {

@@ -15,6 +15,8 @@
 namespace walrus::backup {
 
 inline constexpr std::size_t kBlockBytes = std::size_t{1} << 20;
+/// Begins a shared object. For each of its uploads the last block and the index follow.
+inline constexpr std::string_view kSharedMagic = "WALRUSS1";
 
 /// Bytes of an object whose checksum is known.
 struct Extent {
@@ -26,8 +28,17 @@ struct Extent {
   static Extent index_of(const metadata::Upload& upload);
 };
 
+/// The error says that an object is missing or wrong, and not that the bucket cannot be read.
+inline bool is_damage(const Error& error) {
+  return error.code == ErrorCode::kNotFound || error.code == ErrorCode::kCorrupt ||
+         error.code == ErrorCode::kUnsupported;
+}
+
 /// kCorrupt for other bytes.
 io::Flow<Result<SharedBytes>> download(object_store::Bucket& bucket, Extent extent);
+
+/// The same for bytes that were read from there.
+Status check_extent(const Extent& extent, std::string_view bytes);
 
 struct Block {
   Offset end;
@@ -35,7 +46,7 @@ struct Block {
   std::uint64_t hash = 0;     ///< of the segment up to `end`
   std::uint64_t version = 0;  ///< these three name its object, which an earlier upload may have written
   std::uint64_t nonce = 0;
-  std::uint32_t number = 0;
+  std::uint32_t number = 0;  ///< 0: it is in the shared object that has the index
   std::uint32_t position = 0;
   std::uint32_t size = 0;
   std::uint32_t crc = 0;
@@ -63,6 +74,8 @@ class UploadIndex {
 
 /// kCorrupt unless it is an index that reaches the upload's end.
 io::Flow<Result<UploadIndex>> download_index(object_store::Bucket& bucket, metadata::Upload upload);
+/// The same for the bytes of Extent::index_of().
+Result<UploadIndex> read_index(const metadata::Upload& upload, SharedBytes bytes);
 
 /// The block's batches with records in [from, limit), up to about `max_bytes`. kCorrupt unless they are consecutive and
 /// the first one covers `from`.

@@ -1,6 +1,7 @@
 #include "backup/service/checkpoint_plan.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 
 #include "metadata/state/transactions/transactions.h"
@@ -73,10 +74,43 @@ CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, con
     if (!range.behind()) continue;
     ++progress.behind;
     progress.hopeful += hopeful ? 1 : 0;
-    progress.torn = progress.torn || frozen.has_cleaning() || has_transactions(now, partition->id);
+    if (frozen.has_cleaning() || has_transactions(now, partition->id)) progress.torn.insert(partition->id);
     progress.example = partition->id;
   }
   return progress;
+}
+
+std::expected<void, PartitionId> fall_back(metadata::StoredCheckpoint& checkpoint, const std::set<PartitionId>& torn,
+                                           const metadata::StoredCheckpoint& last_complete) {
+  using Range = metadata::StoredCheckpoint::Range;
+  const metadata::Snapshot& state = checkpoint.state();
+  if (!torn.empty() && state.level() < metadata::kSharedObjectsLevel) return std::unexpected(*torn.begin());
+  for (const metadata::Snapshot::PartitionAborts& each : state.aborts()) {
+    const bool is_tied = std::max(each.settled(), state.budget_since()) >= last_complete.state().version();
+    if (is_tied && torn.contains(PartitionId(each.partition()))) return std::unexpected(PartitionId(each.partition()));
+  }
+  std::map<std::uint64_t, Range*> ranges;  // those of a checkpoint are in the order of its partitions
+  for (int i = 0; i < checkpoint.ranges_size(); ++i) {
+    Range& range = *checkpoint.mutable_ranges(i);
+    if (!torn.contains(PartitionId(range.partition()))) continue;
+    ranges[range.partition()] = &range;
+    range.set_end(range.start());
+    *range.mutable_earlier()->add_segments() = *state.topics(i).segments().rbegin();
+  }
+  for (int i = 0; i < last_complete.ranges_size(); ++i) {
+    const Range& then = last_complete.ranges(i);
+    if (!ranges.contains(then.partition())) continue;
+    Range& range = *ranges[then.partition()];
+    range.set_start(std::max(range.start(), then.start()));
+    range.set_end(std::max(range.start(), then.end()));
+    const metadata::Snapshot::Topic& partition = last_complete.state().topics(i);
+    *range.mutable_earlier()->mutable_segments() = partition.segments();
+    if (partition.has_cleaning()) *range.mutable_earlier()->mutable_cleaning() = partition.cleaning();
+  }
+  for (const metadata::Snapshot::PartitionAborts& each : last_complete.state().aborts()) {
+    if (ranges.contains(each.partition())) *ranges[each.partition()]->mutable_earlier_aborts() = each;
+  }
+  return {};
 }
 
 }  // namespace walrus::backup

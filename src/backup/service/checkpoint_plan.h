@@ -1,7 +1,8 @@
 // Decides how much of the checkpoint in flight the bucket has. Pure.
 #pragma once
 
-#include <string>
+#include <expected>
+#include <set>
 
 #include "metadata/state/backup/backup.h"
 
@@ -10,12 +11,18 @@ namespace walrus::backup {
 struct CheckpointProgress {
   std::size_t behind = 0;   ///< partitions that the bucket does not have up to their cut
   std::size_t hopeful = 0;  ///< of those, how many can still get there
-  /// One of those has transactions or is compacted. An earlier end would tear a transaction, or lose old keys.
-  bool torn = false;
+  /// Those of them that have transactions or are compacted. An earlier end would tear a transaction, or lose old keys.
+  std::set<PartitionId> torn = {};
   PartitionId example = {};
 };
 
 /// Sets the ranges and uploads of `checkpoint` from `now`. Its state is that of Backup::frozen.
 CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, const metadata::View& now);
+
+/// Gives the `torn` partitions what the last complete checkpoint had of them; nothing if it is empty, or lacks them.
+/// Fails with a partition in which a transaction has been committed or finished since: the others would show a part of
+/// it.
+std::expected<void, PartitionId> fall_back(metadata::StoredCheckpoint& checkpoint, const std::set<PartitionId>& torn,
+                                           const metadata::StoredCheckpoint& last_complete);
 
 }  // namespace walrus::backup

@@ -3,12 +3,12 @@
 #include <fmt/core.h>
 
 #include <memory>
+#include <set>
 #include <string>
 
 #include "backup/format/catalog.h"
 #include "backup/service/checkpoint_plan.h"
 #include "backup/service/claim.h"
-#include "metadata/scan.h"
 #include "metadata/state/cluster_state.h"
 
 namespace walrus::backup {
@@ -21,47 +21,75 @@ constexpr int kPollPauseFactor = 10;
 /// Until so many claims, a copy from before the upgrade may still turn up. Later only the sweep looks for one.
 constexpr std::uint64_t kClaimsWithListing = 1'000;
 
-/// In steps, so that the admin port goes on responding.
-io::Flow<> read_state(io::Loop& loop, std::shared_ptr<const metadata::ClusterState> frozen, metadata::Snapshot& to) {
-  raft::SnapshotSteps next_step = metadata::ClusterState::snapshot_of(frozen);
-  std::string bytes;
-  while (!next_step(bytes)) co_await io::delay(loop, metadata::kScanPause);
-  to.ParseFromString(bytes);
+/// Only one thread at a time uses it: the flow, or the work that the flow waits for.
+using CheckpointPtr = std::shared_ptr<metadata::StoredCheckpoint>;
+
+std::string name_of(const Context& context, PartitionId id) {
+  const metadata::PartitionPtr partition = context.metadata.view()->find_partition(id);
+  return partition ? partition->name : fmt::format("the deleted partition {}", id);
 }
 
-io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
+/// Until the bucket has all that the checkpoint needs, or waiting longer would not help.
+io::Flow<Result<CheckpointProgress>> await_uploads(const Context& context, metadata::Version version,
+                                                   CheckpointPtr checkpoint) {
   const io::TimePoint began = context.loop.now();
   const io::Duration timeout = std::max<io::Duration>(context.options.interval, kMinUploadTimeout);
-  metadata::StoredCheckpoint checkpoint;
-  checkpoint.set_began_ms(began_ms);
-  CheckpointProgress progress;
   for (;;) {
     const io::TimePoint now = context.loop.now();
     const metadata::ViewPtr view = context.metadata.view();
     if (view->backup().state.in_flight() != version || !view->backup().frozen) co_return fail(ErrorCode::kConflict);
-    if (!checkpoint.has_state()) {
-      co_await read_state(context.loop, view->backup().frozen, *checkpoint.mutable_state());
+    if (!checkpoint->has_state()) {
+      co_await context.bucket.compute([checkpoint, frozen = view->backup().frozen] {
+        return checkpoint->mutable_state()->ParseFromString(frozen->snapshot());
+      });
       continue;
     }
-    progress = update_checkpoint(checkpoint, *view);
-    if (progress.behind == 0 || now - began >= (progress.hopeful > 0 ? timeout : kCutTimeout)) break;
+    CheckpointProgress progress =
+        co_await context.bucket.compute([checkpoint, view] { return update_checkpoint(*checkpoint, *view); });
+    if (progress.behind == 0 || now - began >= (progress.hopeful > 0 ? timeout : kCutTimeout)) co_return progress;
     co_await io::delay(context.loop, kProgressPoll + kPollPauseFactor * (context.loop.now() - now));
   }
-  metadata::BackupState& state = *checkpoint.mutable_state()->mutable_backup();
+}
+
+/// No sweep deletes the last complete checkpoint, nor what it needs, before a later complete one has expired this one.
+io::Flow<Status> mend_torn(const Context& context, CheckpointPtr checkpoint, std::set<PartitionId> torn) {
+  WALRUS_CO_ASSIGN(auto names, co_await list_checkpoints(context.bucket, checkpoint->state().backup().timeline()));
+  std::erase_if(names, [&](const CheckpointName& name) {
+    return !name.complete || name.version >= checkpoint->state().version();
+  });
+  metadata::StoredCheckpoint last_complete;
+  if (!names.empty()) {
+    WALRUS_CO_ASSIGN(last_complete, co_await read_checkpoint(context.bucket, names.back()));
+  }
+  const auto mended = co_await context.bucket.compute(
+      [checkpoint, torn, earlier = std::move(last_complete)] { return fall_back(*checkpoint, torn, earlier); });
+  if (mended) co_return Status();
+  co_return fail(
+      ErrorCode::kUnavailable,
+      fmt::format("none is written while {} is not uploaded, since transactions may tie other partitions to it",
+                  name_of(context, mended.error())));
+}
+
+io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version version, std::int64_t began_ms) {
+  auto checkpoint = std::make_shared<metadata::StoredCheckpoint>();
+  checkpoint->set_began_ms(began_ms);
+  WALRUS_CO_ASSIGN(const CheckpointProgress progress, co_await await_uploads(context, version, checkpoint));
+  if (!progress.torn.empty()) WALRUS_CO_TRY(co_await mend_torn(context, checkpoint, progress.torn));
+  metadata::BackupState& state = *checkpoint->mutable_state()->mutable_backup();
   state.clear_staged();
   // So the checkpoints of a timeline are of one history.
-  if (!progress.torn) {
-    WALRUS_CO_TRY(co_await claim_timeline(context, state.timeline(), context.metadata.view()->version()));
-  }
+  WALRUS_CO_TRY(co_await claim_timeline(context, state.timeline(), context.metadata.view()->version()));
   const CheckpointName name{.timeline = state.timeline(),
                             .version = version,
                             .time_ms = context.loop.wall_ms(),
                             .passed_ms = state.passed_ms(),
                             .complete = progress.behind == 0};
-  if (!progress.torn) WALRUS_CO_TRY(co_await context.bucket.put(name.key(), encode_checkpoint(checkpoint)));
+  std::string bytes =
+      co_await context.bucket.compute([last = std::move(checkpoint)] { return encode_checkpoint(*last); });
+  WALRUS_CO_TRY(co_await context.bucket.put(name.key(), std::move(bytes)));
   if (name.complete) co_return Status();
-  co_return fail(ErrorCode::kUnavailable, fmt::format("{} partitions are not uploaded yet, such as the one with id {}",
-                                                      progress.behind, progress.example));
+  co_return fail(ErrorCode::kTimedOut, fmt::format("it is partial: {} partitions are not uploaded yet, such as {}",
+                                                   progress.behind, name_of(context, progress.example)));
 }
 
 }  // namespace

@@ -1,7 +1,8 @@
 // Takes one checkpoint: begins it in Raft, waits until the uploads have reached the cuts, and writes it.
 //
-// Failure: if partitions stay behind, it writes a partial checkpoint unless that would be torn, and fails in both
-// cases. kConflict: another node has taken over, or a node has lost the bucket. kFenced: see claim.h. Loop thread only.
+// Failure: if partitions stay behind, it writes a partial checkpoint and gives kTimedOut. Where that would tear a
+// transaction it writes none, and gives kUnavailable. kConflict: another node has taken over, or a node has lost the
+// bucket. kFenced: see claim.h. Loop thread only.
 #pragma once
 
 #include "backup/service/context.h"

@@ -3,12 +3,49 @@
 // Failure: call again. Loop thread only.
 #pragma once
 
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "backup/format/layout.h"
 #include "backup/service/context.h"
 
 namespace walrus::backup {
 
-/// Makes the cluster forget the upload, as `view` has it, of a segment that a node holds.
-io::Flow<Status> upload_again(const Context& context, const metadata::View& view, const metadata::SegmentInfo& segment);
+/// The uploads of a view whose objects no listing has shown yet.
+class UnseenUploads {
+ public:
+  /// With `only`: those of that timeline. It walks all segments. Any thread.
+  UnseenUploads(metadata::ViewPtr view, std::optional<Timeline> only);
+
+  const std::set<Timeline>& timelines() const { return timelines_; }
+  /// A segment is being uploaded again, and no checkpoint has waited for that yet.
+  bool lacks_forgotten() const { return lacks_forgotten_; }
+  /// The listing of a folder. Counts its objects; true if a look at the indexes could still show that some are missing.
+  bool tick_off(const std::string& folder, const std::vector<std::string>& keys, bool trusts_count);
+  /// Takes that look.
+  io::Flow<Status> tick_off_by_index(object_store::Bucket& bucket, std::string folder, std::vector<std::string> keys);
+  /// About those that are left; see expect_all_uploads().
+  io::Flow<Status> judge(const Context& context) const;
+
+ private:
+  struct Wanted {
+    PartitionId partition;
+    const metadata::SegmentInfo* segment;
+  };
+
+  metadata::ViewPtr view_;
+  std::multimap<std::string, Wanted> unseen_;  // by folder, and by the key of a shared object
+  std::set<Timeline> timelines_;
+  bool lacks_forgotten_ = false;
+};
+
+/// Lists the data of a timeline, and awaits `visit(folder, keys)` for each folder. Leaves out foreign keys.
+using VisitFolder = std::function<io::Flow<Status>(std::string folder, std::vector<std::string> keys)>;
+io::Flow<Status> list_folders(object_store::Bucket& bucket, Timeline timeline, VisitFolder visit);
 
 /// Lists the objects of all uploads. kRefused, with the topic, if some are missing whose records no node has. kConflict
 /// if others are missing: those are uploaded again. kTimedOut after `deadline`.

@@ -7,6 +7,7 @@
 #include "backup/service/checkpoint_request.h"
 #include "backup/service/checkpointer.h"
 #include "backup/service/claim.h"
+#include "backup/service/recall.h"
 #include "backup/service/sweep.h"
 #include "backup/service/timeline.h"
 #include "base/log.h"
@@ -18,10 +19,11 @@ namespace walrus::backup {
 namespace {
 
 constexpr auto kNodePoll = std::chrono::milliseconds(200);
-constexpr io::Duration kMaxRetryPause = std::chrono::seconds(10);
+constexpr io::Duration kRetryPause = std::chrono::seconds(10);
 constexpr io::Duration kMaxSweepPause = std::chrono::hours(3);
 constexpr int kSweepsPerWindow = 24;
 constexpr std::size_t kMaxReportedErrorBytes = 1'024;
+constexpr io::Duration kRecallPause = std::chrono::seconds(2);
 constexpr auto kCopyClaimPause = std::chrono::seconds(1);
 const std::string kCheckpointWork = "checkpoint";
 const std::string kTimelineWork = "timeline";
@@ -70,6 +72,7 @@ NodeBackup::NodeBackup(Context context) : context_(std::move(context)) {
   timeline_.start(keep_timeline());
   checkpointing_.start(keep_checkpointing());
   sweeping_.start(keep_sweeping());
+  recalling_.start(keep_recalling());
 }
 
 ReportOutcome NodeBackup::reporter_for(std::uint32_t shard) {
@@ -116,8 +119,13 @@ io::Flow<Status> NodeBackup::probe(Timeline timeline) {
   if (marker) co_return Status();
   ++context_.counters.failures;
   if (marker.error().code != ErrorCode::kNotFound) co_return fail(marker.error());
-  co_return fail(ErrorCode::kNotFound, fmt::format("{} lacks {}: is it mounted, and the same for all nodes?",
-                                                   context_.options.location, marker_key(timeline)));
+  const std::string& location = context_.options.location;
+  const bool is_directory = location.starts_with('/');
+  co_return fail(ErrorCode::kNotFound,
+                 fmt::format("{0} lacks {1}: is it {2}, and the same for all nodes? If it is new or was emptied, begin "
+                             "a new timeline: give all nodes a new prefix, such as --bucket {0}/2{3}",
+                             location, marker_key(timeline), is_directory ? "mounted" : "on the right server",
+                             is_directory ? ", and create that directory" : ""));
 }
 
 io::Flow<> NodeBackup::keep_reporting() {
@@ -135,7 +143,7 @@ io::Flow<> NodeBackup::keep_reporting() {
       const Status reached = co_await probe(probed);
       note("access", reached);
       report.set_timeline(reached ? probed : 0);
-      next_probe = context_.loop.now() + std::min(context_.options.interval, kMaxRetryPause);
+      next_probe = context_.loop.now() + std::min(context_.options.interval, kRetryPause);
     }
     report.set_error(errors_.empty() ? "" : errors_.begin()->second);
     if (errors_.size() > 1) report.mutable_error()->append("; " + errors_.rbegin()->second);
@@ -166,7 +174,7 @@ io::Flow<> NodeBackup::keep_timeline() {
     }
     note(kTimelineWork, state.timeline(), outcome);
     if (!outcome && outcome.error().code != ErrorCode::kFenced) {
-      co_await io::delay(context_.loop, std::min(context_.options.interval, kMaxRetryPause));
+      co_await io::delay(context_.loop, std::min(context_.options.interval, kRetryPause));
     }
   }
 }
@@ -197,6 +205,8 @@ io::Flow<> NodeBackup::keep_checkpointing() {
   metadata::Version last = 0;
   io::TimePoint counted_until = context_.loop.now();  // the cluster's passed time has no moment after it
   std::pair<Timeline, metadata::Version> attempted;   // the timeline and the request of the last attempt
+  Ancestries others;
+  io::Duration retry_pause = kRetryPause;
   for (io::TimePoint due;;) {
     co_await io::delay(context_.loop, kNodePoll);
     const metadata::ViewPtr view = context_.metadata.view();
@@ -206,18 +216,20 @@ io::Flow<> NodeBackup::keep_checkpointing() {
     if (!coordinates(*view)) errors_.erase(kCheckpointWork);
     const std::pair wanted(state.timeline(), state.last_requested());
     if (!may_write(*view) || (now < due && wanted == attempted)) continue;
-    attempted = wanted;
+    if (std::exchange(attempted, wanted) != wanted) retry_pause = kRetryPause;
     Status outcome = co_await take_checkpoint(context_, last, now - std::exchange(counted_until, now));
     if (outcome) last = context_.metadata.view()->backup().state.last_begun();
-    if (outcome) outcome = co_await report_others(context_);
+    if (outcome) outcome = co_await report_others(context_, others);
     note(kCheckpointWork, state.timeline(), outcome);
-    due = outcome ? now + interval : context_.loop.now() + std::min(interval, kMaxRetryPause);
+    due = outcome ? now + interval : context_.loop.now() + std::min(interval, retry_pause);
+    const bool is_partial = !outcome && outcome.error().code == ErrorCode::kTimedOut;  // those do not expire
+    retry_pause = is_partial ? std::min(2 * retry_pause, interval) : kRetryPause;
   }
 }
 
 io::Flow<> NodeBackup::keep_sweeping() {
   const io::Duration interval = context_.options.interval;
-  for (;;) {
+  for (DeletedSince deleted;;) {
     co_await io::delay(context_.loop, interval);
     if (!may_write(*context_.metadata.view())) {
       errors_.erase("sweep");
@@ -226,9 +238,19 @@ io::Flow<> NodeBackup::keep_sweeping() {
     const Timeline timeline = context_.metadata.view()->backup().state.timeline();
     Status swept = co_await watch_.await_rivals(timeline);
     if (swept && !may_write(*context_.metadata.view())) continue;
-    if (swept) swept = co_await sweep(context_);
+    if (swept) swept = co_await sweep(context_, deleted);
     note("sweep", timeline, swept);
     if (swept) co_await io::delay(context_.loop, std::min(context_.options.keep / kSweepsPerWindow, kMaxSweepPause));
+  }
+}
+
+io::Flow<> NodeBackup::keep_recalling() {
+  for (io::Duration pause = kRecallPause;;) {
+    co_await io::delay(context_.loop, pause);
+    const metadata::ViewPtr view = context_.metadata.view();
+    const Result<bool> found = may_write(*view) ? co_await recall_segments(context_) : false;
+    note("recall", found ? Status() : fail(found.error()));
+    pause = view->scan_interval() + (!found ? kRetryPause : *found ? io::Duration(kNodePoll) : kRecallPause);
   }
 }
 

@@ -1,6 +1,7 @@
 // All that a node does with the bucket, besides its shards. Each node tells the cluster whether it reaches the bucket,
-// and what fails. The lowest node that is up also begins timelines, confirms claims, takes the checkpoints and sweeps;
-// it does no harm if two believe for a while that they are that node. It leaves a timeline that has another writer.
+// and what fails. The lowest node that is up also begins timelines, confirms claims, takes the checkpoints, sweeps and
+// recalls; it does no harm if two believe for a while that they are that node. It leaves a timeline that has another
+// writer.
 //
 // It works from its construction on. Loop thread only.
 #pragma once
@@ -42,6 +43,7 @@ class NodeBackup {
   io::Flow<> keep_timeline();
   io::Flow<> keep_checkpointing();
   io::Flow<> keep_sweeping();
+  io::Flow<> keep_recalling();
   io::Flow<Status> probe(Timeline timeline);
   io::Flow<Status> next_timeline(metadata::ViewPtr view);
 
@@ -55,6 +57,7 @@ class NodeBackup {
   io::RunningFlow timeline_;
   io::RunningFlow checkpointing_;
   io::RunningFlow sweeping_;
+  io::RunningFlow recalling_;
   io::RunningFlow restoring_;
   std::array<io::RunningFlow, 16> checkpoint_requests_;
 };

@@ -11,20 +11,48 @@ namespace {
 
 constexpr std::size_t kObjectBytes = 4 * kBlockBytes;
 constexpr std::size_t kUploadReadBytes = kBlockBytes / 2;
+/// A request costs about as much as storing this for the usual window.
+constexpr std::uint64_t kBytesOfARequest = kBlockBytes;
 constexpr int kPutAttempts = 3;
 constexpr auto kPutPause = std::chrono::milliseconds(500);
 
 }  // namespace
 
 SegmentUpload::SegmentUpload(const Context& context, io::RateLimit& limit, PartitionId partition,
-                             metadata::SegmentInfo segment, Offset end, Read read)
-    : context_(context), limit_(limit), segment_(std::move(segment)), end_(end), read_(std::move(read)) {
+                             metadata::SegmentInfo segment, Offset end, Read read, SharedBytes index)
+    : context_(context),
+      limit_(limit),
+      segment_(std::move(segment)),
+      end_(end),
+      read_(std::move(read)),
+      index_(std::move(index)) {
   const metadata::ViewPtr view = context.metadata.view();
   upload_.set_timeline(view->backup().state.timeline());
   upload_.set_partition(partition.value());
   upload_.set_segment(segment_.id.value());
   upload_.set_version(view->version());
   upload_.set_nonce(metadata::unique_random(context.loop));
+}
+
+io::Flow<Result<std::optional<Tail>>> SegmentUpload::read_tail() {
+  WALRUS_CO_TRY(co_await resume(SmallObjects::kKeep));
+  while (next() < end_) {
+    WALRUS_CO_ASSIGN(const auto batches, co_await read(next(), kUploadReadBytes));
+    for (std::size_t i = 0; i < batches.size() && next() < end_; ++i) {
+      if (object_.size() + batches[i].size() >= kBlockBytes) co_return std::nullopt;
+      WALRUS_CO_TRY(add(batches[i].view()));
+    }
+  }
+  if (object_.empty()) co_return std::nullopt;
+  blocks_.back().number = 0;
+  add_up_blocks();
+  // Until now, a tail that grows at this pace has been written so often that it sums to half its square by the pace.
+  const std::uint64_t before = segment_.upload ? segment_.upload->bytes() : 0;
+  const std::uint64_t pace = upload_.bytes() - std::min(upload_.bytes(), before);
+  if (object_.size() * object_.size() > 2 * pace * kBytesOfARequest) co_return std::nullopt;
+  co_await io::delay(context_.loop, limit_.charge(object_.size(), context_.loop.now()));
+  upload_.mutable_shared()->set_passed_ms(context_.metadata.view()->backup().state.passed_ms());
+  co_return Tail{upload_, std::move(blocks_), std::move(object_)};
 }
 
 io::Flow<Status> SegmentUpload::run() {
@@ -38,12 +66,12 @@ io::Flow<Status> SegmentUpload::run() {
 }
 
 io::Flow<Status> SegmentUpload::write_records() {
-  WALRUS_CO_TRY(co_await resume());
+  WALRUS_CO_TRY(co_await resume(SmallObjects::kMerge));
   const bool resumed = !blocks_.empty();
   WALRUS_CO_TRY(co_await copy());
-  // A restore cuts a segment without reading it, so that one has the hash of a longer content.
+  // A restore cuts a segment without reading it, so that one has the hash of a longer content, or none.
   const auto differs = [this] {
-    return segment_.sealed() && !segment_.remote() && blocks_.back().hash != segment_.hash;
+    return segment_.sealed() && !segment_.remote() && segment_.hash != 0 && blocks_.back().hash != segment_.hash;
   };
   if (differs() && resumed) {
     blocks_.clear();
@@ -59,18 +87,26 @@ io::Flow<Result<storage::Batches>> SegmentUpload::read(Offset from, std::size_t 
 }
 
 /// Takes over those blocks of the recorded upload that are worth keeping.
-io::Flow<Status> SegmentUpload::resume() {
-  if (segment_.remote() || segment_.uploaded_end() <= segment_.base || segment_.uploaded_end() >= end_) {
-    co_return Status();
+io::Flow<Status> SegmentUpload::resume(SmallObjects small) {
+  blocks_.clear();
+  object_.clear();
+  if (segment_.remote() || segment_.uploaded_end() <= segment_.base) co_return Status();
+  const metadata::Upload& recorded = *segment_.upload;
+  // A restored or recalled segment may have its objects in another folder.
+  const bool is_own = DataName::folder_of(recorded) == DataName::folder_of(upload_);
+  const bool continues = segment_.uploaded_end() < end_ || (segment_.uploaded_end() == end_ && recorded.has_shared());
+  if (!is_own || !continues || own_objects(recorded) == 0) co_return Status();
+  if (!check_extent(Extent::index_of(recorded), index_.view())) {
+    const auto bytes = co_await download(context_.bucket, Extent::index_of(recorded));
+    if (!bytes) co_return is_damage(bytes.error()) ? Status() : fail(bytes.error());
+    index_ = *bytes;
   }
-  const auto index = co_await download_index(context_.bucket, *segment_.upload);
-  if (!index) {
-    const bool damaged = index.error().code == ErrorCode::kNotFound || index.error().code == ErrorCode::kCorrupt;
-    co_return damaged ? Status() : fail(index.error());
-  }
-  for (std::size_t i = 0; i < index->size(); ++i) blocks_.push_back((*index)[i]);
+  const UploadIndex index(index_);
+  for (std::size_t i = 0; i < index.size() && index[i].number != 0; ++i) blocks_.push_back(index[i]);
+  if (next() >= end_) blocks_.clear();  // a restore has cut the segment
   // A slow partition would get a tiny object at each checkpoint. They are merged so that their sizes double.
-  while (!blocks_.empty() && blocks_.back().position == 0 && blocks_.back().size < kBlockBytes) {
+  while (small == SmallObjects::kMerge && !blocks_.empty() && blocks_.back().position == 0 &&
+         blocks_.back().size < kBlockBytes) {
     const Offset base = blocks_.size() > 1 ? blocks_[blocks_.size() - 2].end : segment_.base;
     if (next() - base > 2 * (end_ - next())) break;
     blocks_.pop_back();
@@ -140,18 +176,25 @@ io::Flow<Status> SegmentUpload::put(std::uint32_t number, std::string bytes) {
   co_return Status();
 }
 
-io::Flow<Status> SegmentUpload::record() {
-  std::string index = UploadIndex::encode(blocks_);
+void SegmentUpload::add_up_blocks() {
   upload_.set_end(end_.value());
   upload_.set_hash(segment_.sealed() ? segment_.hash : blocks_.back().hash);
-  upload_.set_index_bytes(static_cast<std::uint32_t>(index.size()));
-  upload_.set_index_crc(crc32c(index));
-  upload_.set_objects(1 + static_cast<std::uint32_t>(std::ranges::count(blocks_, 0U, &Block::position)));
+  upload_.set_objects(1);
+  upload_.clear_bytes();
+  upload_.clear_latest_ms();
   for (const Block& block : blocks_) {
+    if (block.number != 0 && block.position == 0) upload_.set_objects(upload_.objects() + 1);
     upload_.set_bytes(upload_.bytes() + block.size);
     upload_.set_latest_ms(std::max(upload_.latest_ms(), block.latest_ms));
   }
-  WALRUS_CO_TRY(co_await put(0, std::move(index)));
+}
+
+io::Flow<Status> SegmentUpload::record() {
+  add_up_blocks();
+  index_ = SharedBytes(UploadIndex::encode(blocks_));
+  upload_.set_index_bytes(static_cast<std::uint32_t>(index_.size()));
+  upload_.set_index_crc(crc32c(index_.view()));
+  WALRUS_CO_TRY(co_await put(0, std::string(index_.view())));
   metadata::ChangeBackup change;
   *change.mutable_upload() = upload_;
   WALRUS_CO_TRY(co_await context_.propose(std::move(change)));

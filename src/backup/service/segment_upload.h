@@ -1,16 +1,19 @@
 // Copies a segment to the bucket up to an offset, and records that in the metadata. Open and sealed segments are
-// treated alike: it continues the recorded upload, and writes a new index.
+// treated alike: it continues the recorded upload, and writes a new index. A small tail can go into a shared object
+// instead; the next upload then has it again, so that none depends on an earlier shared object.
 //
 // Failure: kConflict when the segment or its upload has changed meanwhile. What was written in vain is deleted here, or
 // by the sweep. Loop thread only.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "backup/format/upload_index.h"
 #include "backup/service/context.h"
+#include "backup/service/shared_object.h"
 #include "io/rate_limit.h"
 
 namespace walrus::backup {
@@ -20,19 +23,25 @@ class SegmentUpload {
   /// At least one batch with the record at this offset, or an error.
   using Read = std::function<void(Offset from, std::size_t max_bytes, storage::BatchesDone)>;
 
-  /// `segment` is of the current view.
+  /// `segment` is of the current view. `index`: that of its recorded upload, if the caller has it; it saves a request.
   SegmentUpload(const Context& context, io::RateLimit& limit, PartitionId partition, metadata::SegmentInfo segment,
-                Offset end, Read read);
+                Offset end, Read read, SharedBytes index);
 
+  /// Nothing if the tail is worth objects of its own. Writes nothing, and run() may follow.
+  io::Flow<Result<std::optional<Tail>>> read_tail();
   io::Flow<Status> run();
+  /// Of the upload that run() has recorded.
+  const SharedBytes& index() const { return index_; }
 
  private:
   io::Flow<Result<storage::Batches>> read(Offset from, std::size_t max_bytes);
-  io::Flow<Status> resume();
+  enum class SmallObjects : std::uint8_t { kKeep, kMerge };
+  io::Flow<Status> resume(SmallObjects small);
   io::Flow<Status> write_records();
   io::Flow<Status> copy();
   Status add(std::string_view batch);
   io::Flow<Status> put(std::uint32_t number, std::string bytes);
+  void add_up_blocks();
   io::Flow<Status> record();
   Offset next() const { return blocks_.empty() ? segment_.base : blocks_.back().end; }
 
@@ -41,6 +50,7 @@ class SegmentUpload {
   const metadata::SegmentInfo segment_;
   const Offset end_;
   const Read read_;
+  SharedBytes index_;
   metadata::Upload upload_;
   std::vector<Block> blocks_;
   std::string object_;  // not written yet

@@ -1,9 +1,9 @@
 #include "backup/service/sweep.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
+#include <functional>
 #include <map>
+#include <memory>
 #include <set>
 
 #include "backup/format/catalog.h"
@@ -15,20 +15,71 @@
 namespace walrus::backup {
 namespace {
 
+constexpr std::size_t kDeadKeysAtOnce = 1'000;
+
+/// What the oldest kept checkpoint and the present view need. Any thread.
+struct Needs {
+  Needs(const metadata::Snapshot& oldest, const metadata::ViewPtr& view)
+      : version(oldest.version()), unseen(view, view->backup().state.timeline()) {
+    for (const auto& pin : view->backup().state.pins()) {
+      pinned.insert(pin.partition());
+      if (pin.shared_from() != 0) pinned_shared_from = std::min(pinned_shared_from, pin.shared_from());
+    }
+    for (const metadata::Upload* upload : uploads_in(oldest)) {
+      timelines.insert(upload->timeline());
+      if (upload->has_shared()) shared.insert(DataName::index_of(*upload).key());
+      if (own_objects(*upload) > 0) uploads[DataName::folder_of(*upload)].push_back(*upload);
+    }
+    for (const auto& partition : oldest.topics()) {
+      for (const auto& segment : partition.segments())
+        recorded[{partition.id(), segment.id()}] = segment.upload().recorded();
+    }
+    for (const metadata::PartitionPtr& partition : all_partitions(*view)) {
+      in_use.insert(partition->id.value());
+      for (const metadata::SegmentInfo& segment : partition->segments) {
+        if (segment.upload) in_use.insert(segment.upload->partition());
+      }
+    }
+  }
+
+  bool may_be_needed_later(const DataName& name) const {
+    if (name.version >= version) return true;
+    if (name.shared()) return name.version >= pinned_shared_from || shared.contains(name.key());
+    const auto listed = recorded.find({name.partition, name.segment});
+    return pinned.contains(name.partition) || (listed != recorded.end() && listed->second <= name.version);
+  }
+
+  // Of the checkpoint.
+  metadata::Version version;
+  std::set<Timeline> timelines;
+  std::set<std::string> shared;
+  std::map<std::string, std::vector<metadata::Upload>> uploads;                   // by folder
+  std::map<std::pair<std::uint64_t, std::uint64_t>, metadata::Version> recorded;  // for each segment
+  // Of the view.
+  std::set<std::uint64_t> pinned;
+  metadata::Version pinned_shared_from = UINT64_MAX;
+  std::set<std::uint64_t> in_use;  // partitions, and those from which they were restored
+  UnseenUploads unseen;
+};
+
 class Sweep {
  public:
-  explicit Sweep(const Context& context)
-      : context_(context), view_(context.metadata.view()), timeline_(view_->backup().state.timeline()) {}
+  Sweep(const Context& context, DeletedSince& deleted)
+      : context_(context),
+        deleted_(deleted),
+        view_(context.metadata.view()),
+        timeline_(view_->backup().state.timeline()) {}
 
   io::Flow<Status> run() {
     WALRUS_CO_TRY(co_await look_for_holds());
     WALRUS_CO_ASSIGN(const bool has_checkpoint, co_await expire());
     if (!has_checkpoint) co_return Status();
     WALRUS_CO_TRY(co_await look_for_holds());  // of a restore from a checkpoint that has just expired
-    note_needs();
-    WALRUS_CO_TRY(co_await sweep_data());
-    if (!held_ && oldest_is_complete_) WALRUS_CO_TRY(co_await release_holds());
-    co_return co_await replace_missing();
+    needs_ = co_await context_.bucket.compute(
+        [oldest = std::move(oldest_), view = view_] { return std::make_unique<Needs>(oldest.state(), view); });
+    const Status swept = co_await sweep_data();
+    co_await context_.bucket.compute([needs = std::move(needs_)]() mutable { return !std::exchange(needs, {}); });
+    co_return swept;
   }
 
  private:
@@ -52,8 +103,10 @@ class Sweep {
       const bool is_old = name->passed_ms + keep_ms <= view_->backup().state.passed_ms();
       if (!oldest || (name->complete && is_old && !held_)) oldest = name;
     }
-    WALRUS_CO_TRY(co_await expect_own_checkpoints(context_, timeline_, std::move(names)));
+    WALRUS_CO_TRY(co_await expect_own_checkpoints(context_, timeline_, names));
     if (!oldest) co_return false;
+    has_later_complete_ = std::ranges::any_of(
+        names, [&](const CheckpointName& name) { return name.complete && name.version > oldest->version; });
     WALRUS_CO_ASSIGN(oldest_, co_await read_checkpoint(context_.bucket, *oldest));
     oldest_is_complete_ = oldest->complete;
     metadata::ChangeBackup change;
@@ -82,90 +135,54 @@ class Sweep {
     co_return fail(ErrorCode::kConflict);
   }
 
-  void note_needs() {
-    for (const auto& pin : view_->backup().state.pins()) pinned_.insert(pin.partition());
-    for (const metadata::Upload* upload : uploads_in(oldest_.state())) {
-      needed_[DataName::index_of(*upload).folder()].push_back(upload);
-    }
-    for (const auto& partition : oldest_.state().topics()) {
-      for (const auto& segment : partition.segments()) {
-        recorded_[{partition.id(), segment.id()}] = segment.upload().recorded();
-      }
-    }
-    for (const metadata::PartitionPtr& partition : all_partitions(*view_)) {
-      for (const metadata::SegmentInfo& segment : partition->segments) {
-        if (!segment.upload || segment.upload->objects() == 0 || segment.upload->timeline() != timeline_) continue;
-        unconfirmed_.emplace(DataName::index_of(*segment.upload).folder(), &segment);
-      }
-    }
-  }
-
   io::Flow<Status> sweep_data() {
-    object_store::Response page;
-    std::string folder;
-    std::vector<std::string> keys;
-    do {
-      WALRUS_CO_ASSIGN(
-          page, co_await context_.bucket.call(
-                    {.kind = object_store::Request::Kind::kList, .key = data_of(timeline_), .after = page.next}));
-      for (const std::string& key : page.keys) {
-        const auto name = DataName::parse(key);
-        if (!name || name->timeline != timeline_) continue;
-        if (name->folder() != folder) {
-          co_await sweep_folder(std::exchange(folder, name->folder()), std::exchange(keys, {}));
-        }
-        keys.push_back(key);
-      }
-      WALRUS_CO_TRY(co_await remove(std::exchange(dead_, {})));
-    } while (!page.next.empty());
-    co_await sweep_folder(folder, keys);
-    co_return co_await remove(std::move(dead_));
+    WALRUS_CO_TRY(co_await list_folders(context_.bucket, timeline_, std::bind_front(&Sweep::sweep_folder, this)));
+    WALRUS_CO_TRY(co_await remove(std::move(dead_)));
+    deleted_ = std::move(still_deleted_);
+    if (!held_ && oldest_is_complete_) WALRUS_CO_TRY(co_await release_holds());
+    const Status judged = co_await needs_->unseen.judge(context_);
+    co_return judged || judged.error().code == ErrorCode::kConflict ? Status() : judged;
   }
 
-  /// A folder with just as many objects as its upload costs no request.
-  io::Flow<> sweep_folder(std::string folder, std::vector<std::string> keys) {
-    const std::size_t count = keys.size();
-    for (auto [at, end] = unconfirmed_.equal_range(folder); at != end;) {
-      at = count >= at->second->upload->objects() ? unconfirmed_.erase(at) : std::next(at);
-    }
-    std::erase_if(keys, [this](const std::string& key) { return held_ || may_be_needed_later(*DataName::parse(key)); });
-    for (const metadata::Upload* upload : needed_[folder]) {
-      if (keys.empty() || count <= upload->objects()) co_return;
-      const auto index = co_await download_index(context_.bucket, *upload);
-      if (!index) co_return;  // no proof
-      std::erase_if(keys, [needed = index->keys(*upload)](const std::string& key) { return needed.contains(key); });
-    }
+  io::Flow<Status> sweep_folder(std::string folder, std::vector<std::string> keys) {
+    needs_->unseen.tick_off(folder, keys, true);
+    if (held_) co_return Status();
+    if (!is_long_deleted(*DataName::parse(keys.front()))) co_await keep_needed(folder, keys);
     dead_.insert(dead_.end(), keys.begin(), keys.end());
+    co_return dead_.size() < kDeadKeysAtOnce ? Status() : co_await remove(std::exchange(dead_, {}));
   }
 
-  bool may_be_needed_later(const DataName& name) const {
-    if (name.version >= oldest_.state().version() || pinned_.contains(name.partition)) return true;
-    const auto listed = recorded_.find({name.partition, name.segment});
-    return listed != recorded_.end() && listed->second <= name.version;
+  /// Leaves only dead keys in the list. A folder with just as many objects as its upload costs no request.
+  io::Flow<> keep_needed(const std::string& folder, std::vector<std::string>& keys) {
+    const std::size_t count = keys.size();
+    std::erase_if(keys, [this](const std::string& key) { return needs_->may_be_needed_later(*DataName::parse(key)); });
+    for (const metadata::Upload& upload : needs_->uploads[folder]) {
+      if (keys.empty() || count <= own_objects(upload)) co_return keys.clear();
+      const auto index = co_await download_index(context_.bucket, upload);
+      if (!index) co_return keys.clear();  // no proof
+      std::erase_if(keys, [needed = index->keys(upload)](const std::string& key) { return needed.contains(key); });
+    }
+  }
+
+  /// The partition was there at the version of this object, and its id is never given again.
+  bool is_long_deleted(const DataName& name) {
+    if (!metadata::claim_is_stuck(view_->backup().state) || has_later_complete_ || name.shared() ||
+        name.version > view_->version() || needs_->in_use.contains(name.partition) ||
+        needs_->pinned.contains(name.partition)) {
+      return false;
+    }
+    const io::TimePoint since = deleted_.try_emplace(name.partition, context_.loop.now()).first->second;
+    still_deleted_[name.partition] = since;
+    return began_ - since >= context_.options.keep;
   }
 
   io::Flow<Status> release_holds() {
-    if (!pinned_.empty()) co_return Status();
-    const auto& ancestors = view_->backup().state.ancestors();
-    std::set<Timeline> unneeded(ancestors.begin(), ancestors.end());
-    for (const metadata::Upload* upload : uploads_in(oldest_.state())) unneeded.erase(upload->timeline());
-    for (const Timeline each : unneeded) {
-      WALRUS_CO_TRY(co_await context_.bucket.remove({hold_key(each, timeline_)}));
+    if (!needs_->pinned.empty()) co_return Status();
+    for (const Timeline each : view_->backup().state.ancestors()) {
+      if (!needs_->timelines.contains(each))
+        WALRUS_CO_TRY(co_await context_.bucket.remove({hold_key(each, timeline_)}));
     }
     co_return Status();
-  }
-
-  io::Flow<Status> replace_missing() {
-    Status outcome;
-    for (const auto& [folder, segment] : unconfirmed_) {
-      if (segment->remote()) {
-        outcome =
-            fail(ErrorCode::kNotFound, fmt::format("objects are missing in {}, and no node has their records", folder));
-        continue;
-      }
-      (void)co_await upload_again(context_, *view_, *segment);  // or the next sweep does
-    }
-    co_return outcome;
   }
 
   io::Flow<Status> remove(std::vector<std::string> keys) {
@@ -176,22 +193,23 @@ class Sweep {
   }
 
   const Context& context_;
+  DeletedSince& deleted_;
+  DeletedSince still_deleted_;
+  const io::TimePoint began_ = context_.loop.now();
   metadata::ViewPtr view_;
   const Timeline timeline_;
   metadata::StoredCheckpoint oldest_;
   bool oldest_is_complete_ = false;
+  bool has_later_complete_ = false;
   bool held_ = false;
-  std::set<std::uint64_t> pinned_;
-  std::map<std::string, std::vector<const metadata::Upload*>> needed_;             // by oldest_, by folder
-  std::map<std::pair<std::uint64_t, std::uint64_t>, metadata::Version> recorded_;  // for each segment of oldest_
-  std::multimap<std::string, const metadata::SegmentInfo*> unconfirmed_;           // of view_, by folder
+  std::unique_ptr<Needs> needs_;
   std::vector<std::string> dead_;
 };
 
 }  // namespace
 
-io::Flow<Status> sweep(const Context& context) {
-  Sweep one(context);
+io::Flow<Status> sweep(const Context& context, DeletedSince& deleted) {
+  Sweep one(context, deleted);
   co_return co_await one.run();
 }
 

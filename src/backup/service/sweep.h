@@ -4,15 +4,25 @@
 // after a claim (claim.h), so its proof holds for whoever continues the timeline; while none can be written, after a
 // listing of the claims.
 //
+// A full bucket takes no checkpoint that could prove a deleted topic dead. So while claims are stuck and only the last
+// complete checkpoint is left, the objects of partitions that have been deleted for the whole window go, although it
+// lists them.
+//
 // It also notices missing objects: their segments are uploaded again if a node has them.
 //
 // Failure: the next sweep begins anew. kFenced: see claim.h. Loop thread only.
 #pragma once
 
+#include <cstdint>
+#include <map>
+
 #include "backup/service/context.h"
 
 namespace walrus::backup {
 
-io::Flow<Status> sweep(const Context& context);
+/// Since when sweeps of a full bucket have known each partition to be deleted.
+using DeletedSince = std::map<std::uint64_t, io::TimePoint>;
+
+io::Flow<Status> sweep(const Context& context, DeletedSince& deleted);
 
 }  // namespace walrus::backup

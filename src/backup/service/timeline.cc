@@ -6,7 +6,6 @@
 #include <vector>
 
 #include "backup/format/catalog.h"
-#include "backup/format/upload_index.h"
 #include "base/log.h"
 #include "base/text_encoding.h"
 #include "metadata/state/backup/backup_claims.h"
@@ -17,15 +16,34 @@ namespace {
 constexpr std::size_t kMaxReportedHolds = 4;
 constexpr std::size_t kMaxHoldNameBytes = 64;
 
-/// Of the segments that no node holds.
-std::vector<const metadata::Upload*> only_copies(const metadata::View& view) {
-  std::vector<const metadata::Upload*> uploads;
+/// Those with the segments that no node holds.
+std::set<Timeline> timelines_of_only_copies(const metadata::View& view) {
+  std::set<Timeline> timelines;
   for (const metadata::PartitionPtr& partition : all_partitions(view)) {
     for (const metadata::SegmentInfo& segment : partition->segments) {
-      if (segment.remote() && segment.upload) uploads.push_back(segment.upload.get());
+      if (segment.remote() && segment.upload) timelines.insert(segment.upload->timeline());
     }
   }
-  return uploads;
+  return timelines;
+}
+
+/// Each marker is read once.
+io::Flow<Result<std::vector<Timeline>>> find_successors(const Context& context, Timeline own, Ancestries& known) {
+  WALRUS_CO_ASSIGN(const auto markers, co_await context.bucket.list(kMarkers));
+  Ancestries listed;
+  std::vector<Timeline> successors;
+  for (const std::string& key : markers) {
+    const Timeline other = parse_timeline(key.substr(kMarkers.size())).value_or(own);
+    if (other == own) continue;
+    if (!known.contains(other)) {
+      WALRUS_CO_ASSIGN(const SharedBytes text, co_await context.bucket.get(key));
+      known[other] = parse_marker(text.view()).ancestors;
+    }
+    listed[other] = known[other];
+    if (std::ranges::count(known[other], own) > 0 && successors.size() < kMaxReportedHolds) successors.push_back(other);
+  }
+  known = std::move(listed);
+  co_return successors;
 }
 
 metadata::ChangeBackup timeline_change(const Context& context, Timeline timeline, Timeline previous) {
@@ -40,15 +58,7 @@ metadata::ChangeBackup timeline_change(const Context& context, Timeline timeline
 
 io::Flow<Status> begin_timeline(const Context& context, Timeline timeline) {
   const metadata::ViewPtr view = context.metadata.view();
-  std::set<Timeline> needed;
-  for (const metadata::Upload* upload : only_copies(*view)) {
-    needed.insert(upload->timeline());
-    const auto index = co_await download_index(context.bucket, *upload);
-    if (!index) {
-      co_return fail(index.error().code,
-                     "copy the former bucket here, since no node has some of its records: " + index.error().message());
-    }
-  }
+  const std::set<Timeline> needed = co_await context.bucket.compute([view] { return timelines_of_only_copies(*view); });
   const metadata::BackupState& state = view->backup().state;
   const Origin origin{state.last_begun(), context.loop.wall_ms()};
   WALRUS_CO_TRY(co_await create_timeline(context.bucket, timeline, state, origin, needed));
@@ -57,7 +67,6 @@ io::Flow<Status> begin_timeline(const Context& context, Timeline timeline) {
   co_return Status();
 }
 
-/// It does not wait for objects that are missing: they will not come back, and the other records need a backup.
 io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metadata::Fork fork) {
   // On a node that lags, the holds would be for a timeline that never begins.
   WALRUS_CO_TRY(co_await context.barrier());
@@ -66,8 +75,8 @@ io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metada
   if (state.timeline() != fork.left() || (fork.copied() && !metadata::runs_on_copies(*view))) {
     co_return fail(ErrorCode::kConflict);
   }
-  std::set<Timeline> needed{fork.left()};
-  for (const metadata::Upload* upload : only_copies(*view)) needed.insert(upload->timeline());
+  std::set<Timeline> needed = co_await context.bucket.compute([view] { return timelines_of_only_copies(*view); });
+  needed.insert(fork.left());
   // The Raft indexes of a writer that has been seen say nothing about ours, and it may have run since our last
   // checkpoint.
   const Origin origin =
@@ -79,7 +88,7 @@ io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metada
   co_return Status();
 }
 
-io::Flow<Status> report_others(const Context& context) {
+io::Flow<Status> report_others(const Context& context, Ancestries& known) {
   const metadata::ViewPtr view = context.metadata.view();
   if (view->level() < metadata::kClaimLevel) co_return Status();
   const metadata::BackupState& state = view->backup().state;
@@ -95,7 +104,12 @@ io::Flow<Status> report_others(const Context& context) {
     const auto marker = co_await context.bucket.get(marker_key(state.fork().left()));
     others.set_left_is_gone(!marker && marker.error().code == ErrorCode::kNotFound);
   }
-  if (others.left_is_gone() || !std::ranges::equal(others.holds(), state.holds())) {
+  if (view->level() >= metadata::kSharedObjectsLevel) {
+    WALRUS_CO_ASSIGN(const auto successors, co_await find_successors(context, state.timeline(), known));
+    others.mutable_successors()->Add(successors.begin(), successors.end());
+  }
+  if (others.left_is_gone() || !std::ranges::equal(others.holds(), state.holds()) ||
+      !std::ranges::equal(others.successors(), state.successors())) {
     WALRUS_CO_TRY(co_await context.propose(change));
   }
   co_return Status();

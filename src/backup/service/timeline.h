@@ -4,21 +4,26 @@
 // again. Loop thread only.
 #pragma once
 
+#include <map>
 #include <string>
+#include <vector>
 
 #include "backup/format/layout.h"
 #include "backup/service/context.h"
 
 namespace walrus::backup {
 
-/// In a bucket that the cluster has not used so far. Segments that no node holds must be there already, in the timeline
-/// that they have.
+/// In a bucket that the cluster has not used so far. It does not wait for the segments that no node holds: their
+/// objects may never come, and the other records need a backup.
 io::Flow<Status> begin_timeline(const Context& context, Timeline timeline);
 
 /// Leaves `fork.left()` to its other writer, with a hold on what this cluster still needs of it.
 io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metadata::Fork fork);
 
-/// Tells the cluster of the holds on its timeline, and when the timeline that it has left is gone.
-io::Flow<Status> report_others(const Context& context);
+/// The ancestors of the timelines whose markers have been read.
+using Ancestries = std::map<Timeline, std::vector<Timeline>>;
+/// Tells the cluster of the holds on its timeline, of those that descend from it, and when the one that it has left is
+/// gone.
+io::Flow<Status> report_others(const Context& context, Ancestries& known);
 
 }  // namespace walrus::backup

@@ -8,6 +8,7 @@
 #include "backup/format/catalog.h"
 #include "backup/format/choice.h"
 #include "backup/format/restored_state.h"
+#include "backup/format/upload_index.h"
 #include "base/limits.h"
 
 namespace walrus::backup {
@@ -130,6 +131,11 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
     co_return fail(ErrorCode::kNotFound, fmt::format("the checkpoint of {} has no topic {}", time, request.topic));
   }
   if (topic.in_place()) WALRUS_CO_TRY(keep_trimmed(*topic.mutable_content(), *view));
+  if (const auto uploads = uploads_in(topic.content()); !uploads.empty()) {
+    // The sweep of a full bucket may have deleted it.
+    const auto index = co_await download_index(context.bucket, *uploads.front());
+    if (!index) co_return fail(index.error().code, "the topic's records cannot be read: " + index.error().message());
+  }
   WALRUS_CO_TRY(co_await propose_in_pieces(context, topic.SerializeAsString()));
   co_return name.complete ? time : time + " partial";
 }

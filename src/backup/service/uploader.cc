@@ -18,6 +18,17 @@ constexpr auto kPauseAfterFailure = std::chrono::seconds(2);
 /// Of a partition's evicted segments, one scan looks at so many, and finds so many to copy.
 constexpr std::size_t kEvictedPerScan = 10'000;
 constexpr std::size_t kCopiesPerScan = 1'000;
+/// A copy may fail for one partition alone, whose objects are missing. The others should not wait for long.
+constexpr auto kPauseAfterFailedCopy = std::chrono::milliseconds(250);
+constexpr std::size_t kKeptIndexBytes = std::size_t{16} << 20;
+constexpr std::size_t kKeptIndexOverhead = 128;
+/// A shared object may have deleted records of others. So a tail leaves it after this share of the window.
+constexpr int kSharedLifeDivisor = 4;
+
+/// The bucket has all of it, in objects that the sweep can delete with it.
+bool is_settled(const metadata::SegmentInfo& segment, Timeline timeline) {
+  return segment.fully_uploaded() && segment.upload->timeline() == timeline && !segment.upload->has_shared();
+}
 
 NodeId uploader_of(const metadata::View& view, const metadata::PartitionInfo& partition,
                    const metadata::SegmentInfo& segment) {
@@ -61,6 +72,8 @@ io::Flow<> Uploader::keep_scanning() {
     for (io::RunningFlow& worker : workers_) {
       if (!worker.in_flight() && !queue_.empty()) worker.start(work(queue_));
     }
+    const bool is_gathered = !std::exchange(shared_grows_, false) && !shared_.empty();
+    if (is_gathered && !sharing_.in_flight()) sharing_.start(write_shared());
     if (!copier_.in_flight() && !inherited_.empty()) copier_.start(work(inherited_));
   }
 }
@@ -104,7 +117,7 @@ void Uploader::find_copies(const metadata::View& view, const metadata::Partition
   if (evicted.front().id < copied.first || evicted.front().id > copied.end) copied.end = evicted.front().id;
   copied.first = evicted.front().id;  // it is lower after a trim was undone
   const auto is_copied = [&](const metadata::SegmentInfo& segment) {
-    return segment.end == segment.base || segment.upload->timeline() == copied_timeline_;
+    return segment.end == segment.base || is_settled(segment, copied_timeline_);
   };
   auto segment = partition.segments.from_number(copied.end);
   for (std::size_t seen = 0; segment < evicted.end() && is_copied(*segment); ++segment) {
@@ -117,6 +130,7 @@ void Uploader::find_copies(const metadata::View& view, const metadata::Partition
   if (!may_write(view) || state.copies_size() >= metadata::kMaxUnconfirmedCopies) return;
   for (std::size_t copies = 0; segment < evicted.end() && copies < kCopiesPerScan; ++segment) {
     if (consider(view, partition, *segment, found)) ++copies;
+    if (failures_.contains({partition.id, segment->id})) return;  // the later ones would fail, too
   }
 }
 
@@ -129,14 +143,16 @@ bool Uploader::may_write(const metadata::View& view) const {
 std::optional<Offset> Uploader::due_end(const metadata::View& view, const metadata::PartitionInfo& partition,
                                         const metadata::SegmentInfo& segment) const {
   const metadata::BackupState& state = view.backup().state;
-  if (segment.fully_uploaded() && segment.upload->timeline() == state.timeline()) return std::nullopt;
+  if (is_settled(segment, state.timeline())) return std::nullopt;
   if (segment.remote() && waits_for_claim(state, partition.id, segment.id)) return std::nullopt;
   Offset end = segment.end;
   if (!segment.sealed()) {
     const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported it
-    if (after == cuts_.begin() || std::prev(after)->first.first != partition.id) return std::nullopt;
-    end = std::prev(after)->second;
-    if (end == segment.uploaded_end()) return std::nullopt;
+    const bool has_cut = after != cuts_.begin() && std::prev(after)->first.first == partition.id;
+    end = has_cut ? std::prev(after)->second : segment.uploaded_end();
+    const std::chrono::milliseconds shared_for(
+        segment.upload && segment.upload->has_shared() ? state.passed_ms() - segment.upload->shared().passed_ms() : 0);
+    if (end == segment.uploaded_end() && shared_for <= context_.options.keep / kSharedLifeDivisor) return std::nullopt;
   }
   const bool is_own = end > segment.base && uploader_of(view, partition, segment) == context_.options.self;
   return is_own && may_write(view) ? std::optional(end) : std::nullopt;
@@ -147,36 +163,92 @@ io::Flow<> Uploader::work(std::deque<storage::SegmentKey>& queue) {
     const storage::SegmentKey key = queue.front();
     queue.pop_front();
     if (!running_.insert(key).second) continue;  // it has begun during the last scan
-    const Status uploaded = co_await upload(key);
-    running_.erase(key);
-    scanned_ = metadata::View::empty();  // a scan meanwhile has passed over this segment
-    if (uploaded || uploaded.error().code == ErrorCode::kConflict) {
-      failures_.erase(key);
-      continue;
-    }
-    ++context_.counters.failures;
-    Failure& failure = failures_[key];
-    failure.retry_at = context_.loop.now() + failure.delay.next();
-    failure.error = uploaded.error();
-    co_await io::delay(context_.loop, kPauseAfterFailure);
+    const std::optional<Status> uploaded = co_await upload(key);
+    if (shared_.full()) co_await write_shared();
+    if (!uploaded || finish(key, *uploaded)) continue;
+    co_await io::delay(context_.loop, &queue == &inherited_ ? io::Duration(kPauseAfterFailedCopy) : kPauseAfterFailure);
   }
 }
 
-io::Flow<Status> Uploader::upload(storage::SegmentKey key) {
-  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(key.partition);
+bool Uploader::finish(storage::SegmentKey key, const Status& outcome) {
+  running_.erase(key);
+  scanned_ = metadata::View::empty();  // a scan meanwhile has passed over this segment
+  if (outcome || outcome.error().code == ErrorCode::kConflict) {
+    failures_.erase(key);
+    return true;
+  }
+  ++context_.counters.failures;
+  Failure& failure = failures_[key];
+  failure.retry_at = context_.loop.now() + failure.delay.next();
+  failure.error = outcome.error();
+  return false;
+}
+
+io::Flow<> Uploader::write_shared() {
+  SharedObject object = std::exchange(shared_, {});
+  const Status written = co_await object.write(context_);
+  for (const metadata::Upload& upload : object.uploads()) {
+    finish({PartitionId(upload.partition()), SegmentId(upload.segment())}, written);
+  }
+}
+
+io::Flow<std::optional<Status>> Uploader::upload(storage::SegmentKey key) {
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::PartitionPtr partition = view->find_partition(key.partition);
   const metadata::SegmentInfo* const segment = partition ? partition->segments.find(key.segment) : nullptr;
-  const auto end = segment != nullptr ? due_end(*context_.metadata.view(), *partition, *segment) : std::nullopt;
+  const auto end = segment != nullptr ? due_end(*view, *partition, *segment) : std::nullopt;
   if (!end) co_return Status();
   code_probe<"an upload continues after its segment was transferred">(segment->transferred() && segment->upload);
   code_probe<"a segment that only the bucket has is copied to a new timeline">(segment->remote());
-  SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key));
-  Status uploaded = co_await upload.run();
-  if (!uploaded) {
-    Error& error = uploaded.error();
-    error.detail = fmt::format("partition {} segment {}: {}", key.partition, key.segment,
-                               error.detail.empty() ? error.message() : error.detail);
+  const auto kept = indexes_.find(key);
+  SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key),
+                       kept != indexes_.end() ? kept->second : SharedBytes());
+  // A checkpoint has the level at which it began, and older programs go by that.
+  const bool may_share = view->level() >= metadata::kSharedObjectsLevel &&
+                         view->backup().state.in_flight() > view->budget_since() && !segment->sealed() &&
+                         *end != segment->uploaded_end();
+  if (may_share) {
+    auto tail = co_await upload.read_tail();
+    if (!tail) co_return fail(co_await explain(partition, *segment, tail.error()));
+    if (std::optional<Tail>& small = *tail) {
+      const bool has_own_objects = own_objects(small->upload) > 0;
+      std::string index = shared_.add(*std::move(small));
+      if (has_own_objects) keep_index(key, SharedBytes(std::move(index)));
+      shared_grows_ = true;
+      co_return std::nullopt;
+    }
   }
+  code_probe<"a tail leaves its shared object">(segment->upload && segment->upload->has_shared());
+  const Status uploaded = co_await upload.run();
+  if (!uploaded) co_return fail(co_await explain(partition, *segment, uploaded.error()));
+  if (!segment->sealed()) keep_index(key, upload.index());
   co_return uploaded;
+}
+
+/// An index that is missing here is downloaded, so the table may forget all at its bound.
+void Uploader::keep_index(storage::SegmentKey key, SharedBytes index) {
+  if (index_bytes_ > kKeptIndexBytes) {
+    indexes_.clear();
+    index_bytes_ = 0;
+  }
+  const auto [kept, is_new] = indexes_.try_emplace(key);
+  index_bytes_ += index.size() - kept->second.size() + (is_new ? kKeptIndexOverhead : 0);
+  kept->second = std::move(index);
+}
+
+io::Flow<Error> Uploader::explain(metadata::PartitionPtr partition, const metadata::SegmentInfo& segment, Error error) {
+  if (error.code == ErrorCode::kConflict) co_return error;
+  std::string why = error.detail.empty() ? error.message() : error.detail;
+  if (segment.remote()) {
+    const auto index = co_await download_index(context_.bucket, *segment.upload);
+    if (!index && is_damage(index.error())) {
+      why =
+          "neither a node nor the bucket has its records: copy the former bucket here, or give them up as "
+          "`walrus-cli bucket checkpoint` tells";
+    }
+  }
+  error.detail = fmt::format("topic {} segment {}: {}", partition->name, segment.id, why);
+  co_return error;
 }
 
 void Uploader::read(storage::SegmentKey key, Offset from, std::size_t max_bytes, storage::BatchesDone done) {

@@ -1,6 +1,6 @@
 // Finds what this shard has to upload, and runs a few uploads at a time. A sealed segment is uploaded by its first
-// holder that reaches the bucket, an open one by its leader up to the cut of the checkpoint in flight. Segments of
-// another timeline are copied last.
+// holder that reaches the bucket, an open one by its leader up to the cut of the checkpoint in flight. Small tails
+// share an object. Segments of another timeline are copied last.
 //
 // Failure: the outcome is reported, and the segment is tried again after a pause. Loop thread only.
 #pragma once
@@ -8,10 +8,12 @@
 #include <array>
 #include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
 #include "backup/service/context.h"
+#include "backup/service/shared_object.h"
 #include "base/retry_delay.h"
 #include "io/rate_limit.h"
 #include "leader/leader_client.h"
@@ -60,7 +62,13 @@ class Uploader {
   std::optional<Offset> due_end(const metadata::View& view, const metadata::PartitionInfo& partition,
                                 const metadata::SegmentInfo& segment) const;
   io::Flow<> work(std::deque<storage::SegmentKey>& queue);
-  io::Flow<Status> upload(storage::SegmentKey key);
+  /// Nothing if the segment's tail waits in shared_ now.
+  io::Flow<std::optional<Status>> upload(storage::SegmentKey key);
+  io::Flow<> write_shared();
+  /// False if it has failed.
+  bool finish(storage::SegmentKey key, const Status& outcome);
+  io::Flow<Error> explain(metadata::PartitionPtr partition, const metadata::SegmentInfo& segment, Error error);
+  void keep_index(storage::SegmentKey key, SharedBytes index);
   void read(storage::SegmentKey key, Offset from, std::size_t max_bytes, storage::BatchesDone done);
 
   const Context& context_;
@@ -76,7 +84,12 @@ class Uploader {
   bool reported_failure_ = false;
   std::uint64_t copied_timeline_ = 0;
   std::map<PartitionId, Copied> copied_;
+  SharedObject shared_;
+  bool shared_grows_ = false;                           // since the last scan
+  std::map<storage::SegmentKey, SharedBytes> indexes_;  // of the last uploads of open segments
+  std::size_t index_bytes_ = 0;
   io::RunningFlow scans_;
+  io::RunningFlow sharing_;
   std::array<io::RunningFlow, 8> workers_;
   io::RunningFlow copier_;
 };

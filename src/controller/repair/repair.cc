@@ -3,10 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "metadata/scan.h"
+#include "metadata/state/backup/backup.h"
 #include "metadata/state/nodes/placement.h"
 
 namespace walrus::controller {
@@ -114,8 +116,10 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   if (running_.contains(key)) return true;
   const auto failed = not_before_.find(key);
   if (failed != not_before_.end() && shard_.loop.now() < failed->second) return true;
-  if (!plan.sources.empty()) checked_.erase(key);
-  if (plan.sources.empty()) {
+  const bool from_bucket = comes_from_bucket(view, segment);
+  if (from_bucket) plan.missing = 1;  // the others copy from that one
+  if (!plan.sources.empty() || from_bucket) checked_.erase(key);
+  if (plan.sources.empty() && !from_bucket) {
     const bool candidate = std::ranges::find(plan.candidates, options_.self) != plan.candidates.end();
     if (!candidate || !checked_.insert(key).second) return false;
   } else if (!is_next(plan, key)) {
@@ -127,6 +131,10 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   }
   copy(view, *partition, segment, std::move(plan.sources));
   return true;
+}
+
+bool Repair::comes_from_bucket(const metadata::View& view, const metadata::SegmentInfo& segment) const {
+  return shard_.read_bucket && segment.remote() && metadata::reaches_bucket(view, options_.self);
 }
 
 bool Repair::is_next(const RepairPlan& plan, storage::SegmentKey key) {
@@ -160,6 +168,13 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
   std::ranges::rotate(
       sources,
       sources.begin() + (sources.empty() ? 0 : static_cast<std::ptrdiff_t>(options_.self.value() % sources.size())));
+  decltype(replication::CopyOptions::read_bucket) read_bucket;
+  if (comes_from_bucket(view, segment)) {
+    code_probe<"a segment is copied from the bucket to a node">();
+    read_bucket = [this, kept = view.find_partition(partition.id), segment](Offset from, storage::BatchesDone done) {
+      shard_.read_bucket(*kept, segment, from, std::move(done));
+    };
+  }
   auto copier = std::make_shared<replication::SegmentCopier>(
       replication::SegmentCopier::Context{.loop = shard_.loop,
                                           .transport = shard_.transport,
@@ -170,7 +185,8 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
                                .next_epoch = partition.after(segment).opened(),
                                .sources = std::move(sources),
                                .version = view.version(),
-                               .of_compaction = &segment == partition.cleaning->staged()},
+                               .of_compaction = &segment == partition.cleaning->staged(),
+                               .read_bucket = std::move(read_bucket)},
       [this, key](const Status& status) { on_copied(key, status); });
   running_[key] = copier;
   copier->start();

@@ -10,7 +10,8 @@
 //
 // Failure: a copy that failed is retried after limits::kRepairRetryDelay. If the first candidate does not succeed (its
 // disk is full), the next one begins limits::kRepairTurn later; the controller drops a surplus holder. A segment
-// without a holder that is up waits; this node only checks, once, whether it has a whole replica itself.
+// without a holder that is up waits; this node only checks, once, whether it has a whole replica itself. One without
+// any holder is copied from the bucket, unless it is evicted.
 //
 // Loop thread of the shard.
 #pragma once
@@ -51,6 +52,9 @@ class Repair {
     std::function<bool(std::string_view partition)> owns;  ///< which partitions are this shard's
     std::function<void(PartitionId)> on_leftover =
         {};  ///< this disk may have an unfinished or unlisted replica of the partition
+    /// Of a segment that only the bucket has. Empty: this node has no bucket.
+    std::function<void(const metadata::PartitionInfo&, const metadata::SegmentInfo&, Offset from, storage::BatchesDone)>
+        read_bucket = {};
   };
   /// Everything passed in outlives the object.
   Repair(Shard shard, RepairOptions options, RepairCounters& counters);
@@ -69,6 +73,7 @@ class Repair {
  private:
   void tick();
   bool visit(const metadata::View& view, const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment);
+  bool comes_from_bucket(const metadata::View& view, const metadata::SegmentInfo& segment) const;
   bool is_next(const RepairPlan& plan, storage::SegmentKey key);
   io::Flow<> rebalance(metadata::ViewPtr view);
   void move_replica_here(const metadata::View& view, const HeldBytes& held);

@@ -143,7 +143,44 @@ class EvictionWorkload : public Workload {
     }
     return {};
   }
+  /// Now and then a topic's segments come back to the nodes, and later leave again.
+  void tick() override {
+    io::Random& random = run_.cluster.world().random();
+    const std::vector<NodeId> up = run_.cluster.up();
+    const std::vector<std::string>& topics = run_.records->topics();
+    if (up.empty() || !random.chance(0.15)) return;
+    const char* const value = random.chance(0.5) ? "true" : "false";
+    submit(run_.cluster, up[random.below(up.size())],
+           fmt::format("ALTER {} remote.storage.enable={}", topics[random.below(topics.size())], value));
+  }
   std::string check() override {
+    const std::string wrong = expect_evicted();
+    return wrong.empty() && run_.cluster.world().random().chance(0.3) ? expect_recalled() : wrong;
+  }
+
+ private:
+  std::string expect_everywhere(const std::string& value, const std::function<std::string()>& find) {
+    for (const std::string& topic : run_.records->topics()) {
+      const std::string request = fmt::format("ALTER {} remote.storage.enable={}", topic, value);
+      const auto refusal = [&] {
+        const std::string reply = ask(run_.cluster, run_.cluster.up().front(), request);
+        return reply == "OK" ? "" : fmt::format("L2: {} gets {}", request, reply);
+      };
+      if (std::string wrong = run_.until_none(refusal, 30s); !wrong.empty()) return wrong;
+    }
+    return run_.until_none(find, 60s);
+  }
+  std::string expect_recalled() {
+    return expect_everywhere("false", [this]() -> std::string {
+      for (const std::string& topic : run_.records->topics()) {
+        for (const metadata::SegmentInfo& segment : run_.cluster.newest_view()->find_partition(topic)->segments) {
+          if (segment.remote()) return fmt::format("L2: {} segment {} stays in the bucket alone", topic, segment.id);
+        }
+      }
+      return {};
+    });
+  }
+  std::string expect_evicted() {
     const auto kept = [this]() -> std::string {
       for (const std::string& topic : run_.records->topics()) {
         const metadata::PartitionPtr partition = run_.cluster.newest_view()->find_partition(topic);
@@ -152,10 +189,9 @@ class EvictionWorkload : public Workload {
       }
       return {};
     };
-    return run_.until_none(kept, 60s);
+    return expect_everywhere("true", kept);
   }
 
- private:
   SimRun& run_;
 };
 

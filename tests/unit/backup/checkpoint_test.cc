@@ -1,18 +1,13 @@
-// The life of a checkpoint: how far it reaches, what a restore makes of it, and what a sweep keeps for it.
+// The life of a checkpoint: how far it reaches, and what a restore makes of it.
 #include <fmt/core.h>
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include <algorithm>
-#include <chrono>
 #include <cstdint>
 #include <initializer_list>
-#include <optional>
 #include <string>
 #include <utility>
 
 #include "backup/format/restored_state.h"
-#include "backup/service/sweep.h"
 #include "metadata/state/feature_level.h"
 #include "tests/unit/backup/backed_up_cluster.h"
 
@@ -28,7 +23,7 @@ class CheckpointPlan : public BackedUpCluster {
     EXPECT_EQ(range.behind(), progress.behind == 1);
     const char* const rest = progress.hopeful > 0 ? " waits" : " gives up";
     return fmt::format("{}..{}{}{}", range.start(), range.end(), range.behind() ? rest : "",
-                       progress.torn ? " torn" : "");
+                       progress.torn.empty() ? "" : " torn");
   }
   void begin_transaction() {
     apply([](metadata::Command& command) {
@@ -177,115 +172,56 @@ TEST_F(RestoredState, IsNotMadeOfDamagedBytesOrThoseOfANewerVersion) {
   EXPECT_EQ(decode_checkpoint(encode_checkpoint(checkpoint_)).error().code, ErrorCode::kUnsupported);
 }
 
-/// The first checkpoint needs one upload of a sealed segment.
-class BucketSweep : public BackedUpCluster {
+/// A complete checkpoint has the partition up to 10, with an open transaction. It is behind in the next one.
+class TornCheckpoint : public CheckpointPlan {
  protected:
-  BucketSweep() {
-    roll(10);
-    uploaded_ = upload(0, 10);
-    first_ = write_checkpoint(0);
+  TornCheckpoint() {
+    begin_transaction();
+    begin_checkpoint();
+    report_cut(10);
+    upload(0, 10);
+    EXPECT_EQ(reach(), "0..10");
+    complete_ = checkpoint_;
+    roll(20);
+    upload(0, 20);
   }
-
-  std::string write_checkpoint(std::uint64_t after_ms, bool complete = true) {
-    begin_checkpoint(after_ms);
-    const metadata::Snapshot& state = checkpoint_.state();
-    const std::string key = CheckpointName{kTimeline, state.version(), 0, state.backup().passed_ms(), complete}.key();
-    objects_.objects[key] = SharedBytes(encode_checkpoint(checkpoint_));
-    return key;
-  }
-  /// The next sweep keeps none of the earlier checkpoints.
-  void let_the_window_pass() {
-    write_checkpoint(1);
-    write_checkpoint(kKeepMs);
-  }
-  Status run() {
-    std::optional<Status> result;
-    const Context context = context_for(objects_.on(world_, loop_));
-    io::RunningFlow running;
-    running.start(
-        [](const Context& in, std::optional<Status>& to) -> io::Flow<> { to = co_await sweep(in); }(context, result));
-    world_.run_until([&] { return result.has_value(); }, std::chrono::minutes(1));
-    return result.value();
-  }
-  bool has(const std::string& key) { return objects_.objects.contains(key); }
-  std::ptrdiff_t objects_of(const metadata::Upload& upload) {
-    return std::ranges::count_if(objects_.objects, [&](const auto& object) {
-      return DataName::parse(object.first).value_or(DataName()).nonce == upload.nonce();
+  void end_transaction(bool commit) {
+    apply([&](metadata::Command& command) {
+      auto& change = *command.mutable_change_transactions()->add_changes();
+      *change.mutable_producer() =
+          metadata::producer_message("x", cluster_.view()->transactions().ids.find("x")->producer);
+      change.mutable_end()->set_commit(commit);
     });
   }
+  bool falls_back() {
+    begin_checkpoint();
+    return fall_back(checkpoint_, update().torn, complete_).has_value();
+  }
+  std::uint64_t restored_end() { return restored_state(checkpoint_, 0).value().topics(0).restored_end(); }
 
-  metadata::Upload uploaded_;
-  std::string first_;
+  metadata::StoredCheckpoint complete_;
 };
 
-TEST_F(BucketSweep, KeepsADeletedTopicWhileAnyTimeInTheWindowHasIt) {
-  const std::string notes = data_of(kTimeline) + "notes.txt";
-  objects_.objects[notes] = {};
-  delete_topic();
-  const std::string second = write_checkpoint(1);
-  write_checkpoint(kKeepMs - 1);
-  ASSERT_TRUE(run());
-  EXPECT_TRUE(has(first_));
-  EXPECT_EQ(objects_of(uploaded_), 2);
-  write_checkpoint(1);
-  ASSERT_TRUE(run());
-  EXPECT_FALSE(has(first_));
-  EXPECT_EQ(objects_of(uploaded_), 0);
-  EXPECT_TRUE(has(second) && has(notes));
-  EXPECT_EQ(counters_.deleted_objects, 3U);
+TEST_F(TornCheckpoint, HasThePartitionAsTheLastCompleteOneHadIt) {
+  end_transaction(false);
+  ASSERT_TRUE(falls_back());
+  EXPECT_EQ(restored_end(), 10U);
+  EXPECT_EQ(restored_state(checkpoint_, 0).value().topics(0).segments(0).upload().nonce(),
+            complete_.state().topics(0).segments(0).upload().nonce());
 }
 
-TEST_F(BucketSweep, APartialCheckpointReplacesNoCompleteOne) {
-  delete_topic();
-  write_checkpoint(1, false);
-  write_checkpoint(kKeepMs);
-  ASSERT_TRUE(run());
-  EXPECT_TRUE(has(first_));
-  EXPECT_EQ(objects_of(uploaded_), 2);
-}
-
-TEST_F(BucketSweep, DeletesAnUnrecordedUploadOnlyWhenItCanNeverBeRecorded) {
-  const metadata::Upload abandoned = write_objects(1, 12);
-  let_the_window_pass();
-  ASSERT_TRUE(run());
-  EXPECT_EQ(objects_of(abandoned), 2);
-  const metadata::Upload recorded = upload(1, 14);
-  let_the_window_pass();
-  ASSERT_TRUE(run());
-  EXPECT_EQ(objects_of(abandoned), 0);
-  EXPECT_EQ(objects_of(recorded), 2);
-  EXPECT_EQ(objects_of(uploaded_), 2);
-}
-
-TEST_F(BucketSweep, DeletesNothingUnderAHold) {
-  delete_topic();
-  let_the_window_pass();
-  objects_.objects[hold_key(kTimeline, 0xcd)] = {};
-  ASSERT_TRUE(run());
-  EXPECT_EQ(counters_.deleted_objects, 0U);
-  objects_.objects.erase(hold_key(kTimeline, 0xcd));
-  ASSERT_TRUE(run());
-  EXPECT_EQ(objects_of(uploaded_), 0);
-}
-
-TEST_F(BucketSweep, DeletesNothingWhenAnotherClusterWritesToTheTimeline) {
-  delete_topic();
-  let_the_window_pass();
-  for (const std::string& foreign : {CheckpointName{kTimeline, 1'000'000}.key(), ClaimName{kTimeline, 99, 1}.key()}) {
-    objects_.objects[foreign] = {};
-    const Status swept = run();
-    ASSERT_FALSE(swept) << foreign;
-    EXPECT_EQ(swept.error().code, ErrorCode::kFenced);
-    EXPECT_EQ(counters_.deleted_objects, 0U);
-    objects_.objects.erase(foreign);
-  }
-}
-
-TEST_F(BucketSweep, HasASegmentUploadedAgainWhoseObjectIsMissing) {
-  objects_.objects.erase(DataName::index_of(uploaded_).key());
-  ASSERT_TRUE(run());
+TEST_F(TornCheckpoint, HasNothingOfWhatWasTrimmedSince) {
   begin_checkpoint();
-  EXPECT_THAT(uploads_in(checkpoint_.state()), testing::IsEmpty());
+  const CheckpointProgress progress = update();
+  checkpoint_.mutable_ranges(0)->set_start(20);
+  ASSERT_TRUE(fall_back(checkpoint_, progress.torn, complete_));
+  EXPECT_EQ(restored_end(), 20U);
+  EXPECT_EQ(restored_state(checkpoint_, 0).value().topics(0).segments_size(), 1);
+}
+
+TEST_F(TornCheckpoint, IsNotWrittenAfterACommit) {
+  end_transaction(true);
+  EXPECT_FALSE(falls_back());
 }
 
 }  // namespace

@@ -26,6 +26,8 @@ TEST(BucketLayout, KeysKeepTheirText) {
   EXPECT_EQ((CheckpointName{0xab, 7, 1'000, 20, false}.key()),
             "00000000000000ab/checkpoints/00000000000000000007-1000-20-partial");
   EXPECT_EQ((DataName{0xab, 3, 4, 50, 0xff, 2}.key()), "00000000000000ab/data/3/4/50-00000000000000ff.2");
+  EXPECT_EQ((DataName{0xab, DataName::kShared, 0, 50, 0xff}.key()),
+            "00000000000000ab/data/shared/50-00000000000000ff.0");
   EXPECT_EQ(hold_key(0xab, 0xcd), "00000000000000ab/holds/00000000000000cd");
   EXPECT_EQ(time_text(1'700'000'000'007), "2023-11-14T22:13:20.007Z");
 }

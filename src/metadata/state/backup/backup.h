@@ -14,6 +14,9 @@ namespace walrus::metadata {
 class ClusterState;
 
 inline constexpr std::uint32_t kBackupLevel = 5;
+/// From this level on small uploads share objects, evicted segments can be recalled, and a partial checkpoint can have
+/// a partition as an earlier one had it.
+inline constexpr std::uint32_t kSharedObjectsLevel = 8;
 
 struct Backup {
   BackupState state;

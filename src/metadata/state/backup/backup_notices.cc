@@ -24,7 +24,7 @@ std::vector<std::string> bucket_notices(const View& view) {
   if (claim_is_stuck(state) && bucket_is_usable(view)) {
     notices.emplace_back(
         "The bucket can be read but takes no writes, so nothing new is backed up. If it is full, give it more room, or "
-        "lower --bucket-keep-s on all nodes to delete old checkpoints.");
+        "delete topics and lower --bucket-keep-s on all nodes.");
   }
   for (const std::string& hold : state.holds()) {
     notices.push_back(

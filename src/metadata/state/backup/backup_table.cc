@@ -76,6 +76,7 @@ Status begin_timeline(Draft& draft, const ChangeBackup::BeginTimeline& command) 
   backup.state.clear_claim();
   backup.state.clear_copies();
   backup.state.clear_holds();
+  backup.state.clear_successors();
   backup.state.clear_last_complete();
   backup.state.clear_fork();
   if (command.has_fork()) *backup.state.mutable_fork() = command.fork();
@@ -106,6 +107,10 @@ Status record_upload(Draft& draft, Version index, const Upload& upload, bool con
       (old.upload && old.upload->recorded() > upload.version())) {
     return fail(ErrorCode::kConflict, "another upload was recorded since this one began");
   }
+  // So a checkpoint that does not list an older shared object proves that no later one does.
+  if (upload.has_shared() && upload.version() < draft.backup().state.last_begun()) {
+    return fail(ErrorCode::kConflict, "another checkpoint has begun since the upload");
+  }
   auto recorded = std::make_shared<Upload>(upload);
   recorded->set_recorded(index);
   auto partition = std::make_shared<PartitionInfo>(*before);
@@ -133,6 +138,25 @@ Status evict_segments(Draft& draft, Version index, const ChangeBackup::Evict& co
     partition->segments.evict(*position);
   }
   partition->last_eviction = index;
+  draft.put_partition(std::move(partition));
+  return {};
+}
+
+Status recall_segment(Draft& draft, Version index, const ChangeBackup::Recall& command) {
+  const PartitionPtr before = draft.find_partition(PartitionId(command.partition()));
+  const auto position = before ? before->segments.position_of(SegmentId(command.segment())) : std::nullopt;
+  if (!position || !before->segments[*position].evicted) return fail(ErrorCode::kConflict, "it is not evicted");
+  auto partition = std::make_shared<PartitionInfo>(*before);
+  partition->segments.recall(*position);
+  SegmentInfo& segment = partition->segments.change(*position);
+  segment.discarded = index;  // the files of a copy from before the eviction may be deleted
+  if (segment.upload && segment.hash != command.hash()) {
+    auto upload = std::make_shared<Upload>(*segment.upload);
+    upload->set_hash(command.hash());
+    upload->set_recorded(index);  // an upload in flight has the other hash
+    segment.hash = command.hash();
+    segment.upload = std::move(upload);
+  }
   draft.put_partition(std::move(partition));
   return {};
 }
@@ -239,6 +263,7 @@ Status report_others(Draft& draft, const ChangeBackup::ReportOthers& command) {
   if (draft.backup().state.timeline() != command.timeline()) return fail(ErrorCode::kConflict, "another timeline");
   BackupState& state = draft.backup_for_writing().state;
   *state.mutable_holds() = command.holds();
+  *state.mutable_successors() = command.successors();
   if (command.left_is_gone()) state.clear_fork();
   return {};
 }
@@ -253,6 +278,12 @@ Status change_backup(Draft& draft, Version index, const ChangeBackup& command) {
       return begin_timeline(draft, command.begin_timeline());
     case ChangeBackup::kUpload:
       return record_upload(draft, index, command.upload(), draft.level() < kClaimLevel);
+    case ChangeBackup::kSharedUploads:
+      // Its uploader finds one that is refused at its next scan.
+      for (const Upload& upload : command.shared_uploads().uploads()) (void)record_upload(draft, index, upload, false);
+      return {};
+    case ChangeBackup::kRecall:
+      return recall_segment(draft, index, command.recall());
     case ChangeBackup::kEvict:
       return evict_segments(draft, index, command.evict());
     case ChangeBackup::kBeginCheckpoint:

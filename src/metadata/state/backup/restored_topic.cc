@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <map>
-#include <set>
 
 #include "base/limits.h"
 #include "metadata/state/backup/backup.h"
@@ -23,18 +22,21 @@ using NewIds = std::map<std::uint64_t, std::uint64_t>;
 
 /// Checkpoints up to now may not mention these objects, so they cannot prove that nobody needs them.
 void pin_uploads(Draft& draft, Version index, Snapshot& content) {
-  std::set<std::uint64_t> folders;
+  std::map<std::uint64_t, Version> folders;  // with the oldest shared object that each needs
   for (Snapshot::Topic& partition : *content.mutable_topics()) {
     for (Snapshot::Segment& segment : *partition.mutable_segments()) {
       if (!segment.has_upload()) continue;
       segment.mutable_upload()->set_recorded(index);
-      folders.insert(segment.upload().partition());
+      const Upload& upload = segment.upload();
+      Version& shared_from = folders[upload.partition()];
+      if (upload.has_shared() && (shared_from == 0 || upload.version() < shared_from)) shared_from = upload.version();
     }
   }
-  for (const std::uint64_t folder : folders) {
+  for (const auto& [folder, shared_from] : folders) {
     BackupState::Pin& pin = *draft.backup_for_writing().state.add_pins();
     pin.set_partition(folder);
     pin.set_until(index);
+    pin.set_shared_from(shared_from);
   }
 }
 

@@ -109,6 +109,12 @@ void SegmentList::evict(std::size_t position) {
   extend_evicted_run();
 }
 
+void SegmentList::recall(std::size_t position) {
+  change(position).evicted = false;
+  if (position < cleaned().size()) return;
+  for (; evicted_ > position - cleaned().size(); --evicted_) evicted_bytes_ -= uncleaned(evicted_ - 1).bytes;
+}
+
 void SegmentList::drop_front(std::size_t count) {
   WALRUS_ASSERT(count <= size());
   if (count == size()) {

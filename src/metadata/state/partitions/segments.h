@@ -67,7 +67,7 @@ struct SegmentInfo {
   Epoch first_epoch = {};              ///< transferred: see opened()
   Offset transferred_end = {};         ///< transferred: where all replicas ended when `leader` got it
   std::shared_ptr<const Upload> upload = {};  ///< null: the bucket has nothing of it
-  bool evicted = false;                       ///< the nodes delete their files, and it never has a holder again
+  bool evicted = false;                       ///< the nodes delete their files; it has no holder
 
   /// It has got another leader and epoch while it was open (docs/internals/adr/0032).
   bool transferred() const { return first_epoch != Epoch(); }
@@ -170,6 +170,8 @@ class SegmentList {
   SegmentInfo& change_back() { return change(size() - 1); }
   /// REQUIRES: the segment is sealed.
   void evict(std::size_t position);
+  /// Undoes evict(). The later a segment is, the cheaper.
+  void recall(std::size_t position);
   void drop_front(std::size_t count);
   /// Puts a cleaned segment in place of those at the positions from `first` up to `end`. REQUIRES: all before `first`
   /// are cleaned, and the last of the list stays.

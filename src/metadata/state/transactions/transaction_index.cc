@@ -27,6 +27,10 @@ auto listed_position(std::vector<ListedTransaction>& listed, const TransactionHe
   return std::ranges::lower_bound(listed, transaction.key(), {}, &ListedTransaction::key);
 }
 
+void note_settled(Draft& draft, PartitionId partition) {
+  if (draft.level() >= kBudgetLevel) partition_transactions_for_writing(draft, partition).settled = draft.version();
+}
+
 void write_transaction(const Draft& draft, const Transaction& from, Snapshot::Transaction& to) {
   to.set_serial(from.serial);
   to.set_producer_id(from.producer.id.value());
@@ -161,6 +165,7 @@ void list_outcome(Draft& draft, const Transaction& decided) {
     ListedTransaction& listed = *listed_position(partition_transactions_for_writing(draft, partition).listed, decided);
     listed.outcome = decided.outcome;
     listed.marker_epoch = decided.marker_epoch;
+    if (decided.outcome == Outcome::kCommit) note_settled(draft, partition);
   }
 }
 
@@ -168,6 +173,7 @@ void list_outcome(Draft& draft, const Transaction& decided) {
 void unlist(Draft& draft, PartitionId partition, ListedTransaction transaction) {
   auto& listed = partition_transactions_for_writing(draft, partition).listed;
   listed.erase(listed_position(listed, transaction));
+  note_settled(draft, partition);
   --draft.transactions_for_writing().entries;
   TransactionalId& id = id_for_writing(draft, *transaction.transactional_id);
   const auto found = std::ranges::find(id.unfinished, transaction.serial, &Transaction::serial);
@@ -209,6 +215,7 @@ void write_aborts(const Draft& draft, std::size_t bucket, Snapshot& to) {
     Snapshot::PartitionAborts& written = *to.add_aborts();
     written.set_partition(from.partition.value());
     written.set_version(from.aborts_version);
+    written.set_settled(from.settled);
     for (const AbortEntry& entry : *from.aborts) entry.write(*written.add_entries());
   }
 }
@@ -221,6 +228,7 @@ Status restore_transactions(Draft& draft, const Snapshot& from) {
   for (const Snapshot::PartitionAborts& read : from.aborts()) {
     PartitionTransactions& to = partition_transactions_for_writing(draft, PartitionId(read.partition()));
     to.aborts_version = read.version();
+    to.settled = read.settled();
     for (const AbortEntryMessage& entry : read.entries()) {
       draft.for_writing(to.aborts).push_back(AbortEntry::read(entry));
     }

@@ -113,6 +113,8 @@ struct PartitionTransactions {
   std::vector<ListedTransaction> listed = {};                                           ///< by key()
   std::shared_ptr<const AbortEntries> aborts = std::make_shared<const AbortEntries>();  ///< of finished transactions
   Version aborts_version = 0;                                                           ///< when the last one was added
+  /// When a transaction with it was last committed, or finished here. Recorded from kBudgetLevel on.
+  Version settled = 0;
 
   std::span<const ListedTransaction> of(ProducerId producer) const;
   /// Null when it is not listed.

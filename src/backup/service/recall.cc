@@ -1,0 +1,73 @@
+#include "backup/service/recall.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <ranges>
+#include <utility>
+#include <vector>
+
+#include "backup/format/upload_index.h"
+#include "base/code_probe.h"
+#include "metadata/scan.h"
+
+namespace walrus::backup {
+namespace {
+
+/// Of a partition, that wait for their first holder.
+constexpr std::size_t kRecalledAtOnce = 32;
+
+/// The newest first.
+std::vector<SegmentId> due_segments(const metadata::PartitionInfo& partition) {
+  std::vector<SegmentId> due;
+  std::size_t waiting = 0;
+  for (const metadata::SegmentInfo& segment : partition.segments.local() | std::views::reverse) {
+    if (segment.evicted && due.size() < kRecalledAtOnce) due.push_back(segment.id);
+    if (!segment.evicted && segment.remote()) ++waiting;
+  }
+  const auto run = partition.segments.evicted();
+  for (auto at = run.end(); at != run.begin() && due.size() < kRecalledAtOnce;) due.push_back((--at)->id);
+  due.resize(std::min(due.size(), kRecalledAtOnce - std::min(kRecalledAtOnce, waiting)));
+  return due;
+}
+
+io::Flow<Status> recall(const Context& context, PartitionId partition, const metadata::SegmentInfo& segment) {
+  metadata::ChangeBackup change;
+  change.mutable_recall()->set_partition(partition.value());
+  change.mutable_recall()->set_segment(segment.id.value());
+  if (segment.end > segment.base) {
+    WALRUS_CO_ASSIGN(const UploadIndex index, co_await download_index(context.bucket, *segment.upload));
+    const Block last = index[index.find(Offset(segment.end.value() - 1))];
+    if (last.end == segment.end) change.mutable_recall()->set_hash(last.hash);
+  }
+  code_probe<"an evicted segment is recalled">();
+  WALRUS_CO_TRY(co_await context.propose(change));
+  co_return Status();
+}
+
+}  // namespace
+
+io::Flow<Result<bool>> recall_segments(const Context& context) {
+  const metadata::ViewPtr view = context.metadata.view();
+  if (view->level() < metadata::kSharedObjectsLevel) co_return false;
+  std::vector<const metadata::PartitionInfo*> partitions;
+  co_await metadata::scan_partitions(context.loop, view, [&](const metadata::PartitionInfo& partition) {
+    if (!partition.topic->effective.remote_storage && !due_segments(partition).empty())
+      partitions.push_back(&partition);
+  });
+  Result<bool> outcome = !partitions.empty();
+  for (const metadata::PartitionInfo* partition : partitions) {
+    for (const SegmentId id : due_segments(*partition)) {
+      const Status recalled = co_await recall(context, partition->id, *partition->segments.find(id));
+      if (recalled) continue;
+      const Error& error = recalled.error();
+      if (error.code == ErrorCode::kConflict) break;
+      outcome = fail(error.code, fmt::format("topic {} segment {}: {}", partition->name, id, error.message()));
+      if (!is_damage(error)) co_return outcome;
+      break;
+    }
+  }
+  co_return outcome;
+}
+
+}  // namespace walrus::backup
