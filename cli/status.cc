@@ -191,6 +191,9 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
       status["backup"] = backup;
       const OrderedJson error = backup.value("error", OrderedJson());
       if (error.is_string()) problems.push_back("the backup is held up: " + error.get<std::string>());
+      for (const OrderedJson& problem : backup.value("problems", OrderedJson::array())) {
+        if (problem.is_string()) problems.push_back(problem);
+      }
     }
     if (const OrderedJson metadata = cluster->value("metadata", OrderedJson()); metadata.is_object()) {
       status["metadata"] = metadata;

@@ -33,6 +33,13 @@ groups:
         annotations:
           summary: "{{ $value }} segments of {{ $labels.job }} are lost."
           description: "No node has their records any more. Trim the topics past them."
+      - alert: WalrusBackupLate
+        expr: max by (job) (walrus_backup_late) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: "The backup of {{ $labels.job }} has no recent recovery point."
+          description: "walrus-cli status says what holds it up. The first backup of much data takes a while."
       - alert: WalrusDiskNearlyFull
         expr: walrus_disk_free_bytes / walrus_disk_size_bytes < 0.1
         for: 1m
@@ -66,6 +73,20 @@ groups:
         annotations:
           summary: "The metadata of {{ $labels.job }} takes {{ $value | humanizePercentage }} of its budget."
           description: "walrus-cli status shows which table takes it. Delete what is unused, or raise --metadata-bytes."
+      - alert: WalrusBackupFailing
+        expr: max by (job) (walrus_backup_failing) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "The bucket of {{ $labels.job }} gives errors, or lacks records."
+          description: "walrus-cli status has the server's message."
+      - alert: WalrusBackupHasAnotherCluster
+        expr: max by (job) (walrus_backup_successors + walrus_backup_held) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Another cluster was restored or copied from {{ $labels.job }}."
+          description: "One of the two may run by mistake, and a hold keeps old objects from being deleted. See walrus-cli status."
       - alert: WalrusNodeDown
         expr: up{job=~".*walrus.*"} == 0
         for: 2m

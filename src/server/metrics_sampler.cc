@@ -37,7 +37,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) con
   const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
   const controller::RepairCounters& repair = context_.node.repair_counters();
   const cleaner::SharedState& cleaners = context_.node.cleaners();
-  std::optional<stats::BackupFigures> backup = stats::backup_figures(*view, health);
+  std::optional<stats::BackupFigures> backup =
+      stats::backup_figures(*view, health, loop_.wall_ms(), context_.config.backup_interval);
   if (backup) {
     const backup::BucketCounters& bucket = context_.node.bucket_counters();
     backup->uploaded_bytes = bucket.uploaded_bytes;

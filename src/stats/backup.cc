@@ -6,22 +6,54 @@
 #include "metadata/state/backup/backup_notices.h"
 
 namespace walrus::stats {
+namespace {
 
-std::optional<BackupFigures> backup_figures(const metadata::View& view, const metadata::PartitionHealth& health) {
+/// The next checkpoint begins an interval later, and may take another one. The rest is for a failover.
+constexpr auto kLateMargin = std::chrono::minutes(2);
+
+std::vector<std::string> problems_of(const BackupFigures& figures, const metadata::BackupState& state,
+                                     std::int64_t now_ms) {
+  std::vector<std::string> problems;
+  if (figures.late && figures.recovery_point_ms == 0) {
+    problems.emplace_back("The backup has no complete checkpoint yet.");
+  } else if (figures.late) {
+    problems.push_back(fmt::format("The backup is late: its recovery point is {} minutes old.",
+                                   (now_ms - figures.recovery_point_ms) / 60'000));
+  }
+  for (const std::uint64_t timeline : state.successors()) {
+    problems.push_back(fmt::format(
+        "Another cluster was restored or copied from this one, and continues its backup in timeline {0:016x}. If it "
+        "has "
+        "replaced this one, stop this one. If it is gone, delete timelines/{0:016x} and {0:016x}/ from the bucket.",
+        timeline));
+  }
+  return problems;
+}
+
+}  // namespace
+
+std::optional<BackupFigures> backup_figures(const metadata::View& view, const metadata::PartitionHealth& health,
+                                            std::int64_t now_ms, std::chrono::milliseconds interval) {
   const bool configured = metadata::has_bucket(view);
   if (!configured && health.remote_bytes == 0) return std::nullopt;
   const metadata::BackupState& state = view.backup().state;
-  return BackupFigures{.location = state.location(),
-                       .timeline = state.timeline(),
-                       .drill = state.drill(),
-                       .recovery_point_ms = state.recovery_point_ms(),
-                       .backlog_bytes = health.backlog_bytes,
-                       .remote_bytes = health.remote_bytes,
-                       .error = configured ? metadata::bucket_error(view)
-                                           : "some records are only in the bucket, and no node has --bucket",
-                       .fork_ms = state.fork().time_ms(),
-                       .held = !state.holds().empty(),
-                       .notices = metadata::bucket_notices(view)};
+  const std::chrono::milliseconds age(now_ms - state.recovery_point_ms());
+  BackupFigures figures{
+      .location = state.location(),
+      .timeline = state.timeline(),
+      .drill = state.drill(),
+      .recovery_point_ms = state.recovery_point_ms(),
+      .backlog_bytes = health.backlog_bytes,
+      .remote_bytes = health.remote_bytes,
+      .error =
+          configured ? metadata::bucket_error(view) : "some records are only in the bucket, and no node has --bucket",
+      .fork_ms = state.fork().time_ms(),
+      .held = !state.holds().empty(),
+      .late = configured && !state.drill() && (state.recovery_point_ms() == 0 || age > 2 * interval + kLateMargin),
+      .successors = static_cast<std::uint64_t>(state.successors_size()),
+      .notices = metadata::bucket_notices(view)};
+  figures.problems = problems_of(figures, state, now_ms);
+  return figures;
 }
 
 nlohmann::ordered_json backup_json(const BackupFigures& figures) {
@@ -33,7 +65,8 @@ nlohmann::ordered_json backup_json(const BackupFigures& figures) {
           {"backlog_bytes", figures.backlog_bytes},
           {"remote_bytes", figures.remote_bytes},
           {"error", figures.error.empty() ? Value() : Value(figures.error)},
-          {"notices", figures.notices}};
+          {"notices", figures.notices},
+          {"problems", figures.problems}};
 }
 
 }  // namespace walrus::stats

@@ -3,6 +3,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,7 +23,10 @@ struct BackupFigures {
   std::string error;
   std::int64_t fork_ms = 0;  ///< when it left a timeline that is still in the bucket; 0: it has not
   bool held = false;
+  bool late = false;  ///< the recovery point is missing, or older than a checkpoint can take
+  std::uint64_t successors = 0;
   std::vector<std::string> notices;
+  std::vector<std::string> problems;  ///< besides `error`; with any, not all is well
   // Of this node.
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t downloaded_bytes = 0;
@@ -31,8 +35,9 @@ struct BackupFigures {
   std::uint64_t cache_bytes = 0;
 };
 
-/// Those of the cluster; nothing if it neither has a bucket nor needs one.
-std::optional<BackupFigures> backup_figures(const metadata::View& view, const metadata::PartitionHealth& health);
+/// Those of the cluster; nothing if it neither has a bucket nor needs one. `interval`: of checkpoints.
+std::optional<BackupFigures> backup_figures(const metadata::View& view, const metadata::PartitionHealth& health,
+                                            std::int64_t now_ms, std::chrono::milliseconds interval);
 
 nlohmann::ordered_json backup_json(const BackupFigures& figures);
 

@@ -83,6 +83,9 @@ std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics
     findings.push_back({.text = "The backup is held up: " + own.backup->error + ".",
                         .advice = "Writes go on, and it continues by itself once the cause is gone."});
   }
+  for (const std::string& problem : own.backup ? own.backup->problems : std::vector<std::string>()) {
+    findings.push_back({.text = problem, .advice = "`walrus-cli bucket list` shows what the bucket has."});
+  }
   if (own.lost_segments > 0) {
     findings.push_back({.critical = true,
                         .text = counted(own.lost_segments, "segment is", "segments are") + " lost.",

@@ -85,6 +85,8 @@ class Exposition {
 void add_backup_series(Exposition& out, const BackupFigures& backup) {
   out.gauge("backup_recovery_point_timestamp_seconds", "when the last complete checkpoint began; 0: none",
             backup.recovery_point_ms / 1'000);
+  out.gauge("backup_late", "1 while the recovery point is missing or late", backup.late ? 1 : 0);
+  out.gauge("backup_successors", "other clusters that continue this one's backup", backup.successors);
   out.gauge("backup_backlog_bytes", "bytes of sealed segments that the bucket lacks", backup.backlog_bytes);
   out.gauge("backup_failing", "1 while some node reports an error of the bucket", backup.error.empty() ? 0 : 1);
   out.gauge("backup_fork_timestamp_seconds", "when the cluster left its timeline to another writer; 0: it has not",

@@ -45,11 +45,11 @@ class WithPrometheus(NodeCase):
         until(lambda: get(self.port, "/-/ready")[0] == 200 or process.poll() is not None, "Prometheus is ready")
         self.assertIsNone(process.poll(), (self.folder / "prometheus.log").read_text())
 
-    def watched_cluster(self):
+    def watched_cluster(self, *flags):
         nodes = [self.node(number) for number in (1, 2, 3)]
         self.start_prometheus(nodes)
         for node in nodes:
-            self.launch(node, first=nodes[0])
+            self.launch(node, *flags, first=nodes[0])
         for node in nodes:
             node.wait_until_ready()
         return nodes
@@ -126,8 +126,16 @@ class WithPrometheus(NodeCase):
         ballast.unlink()
         self.await_silence("DiskNearlyFull", nodes=1)
 
-    def test_a_group_stalls_and_the_board_has_data(self):
-        nodes = self.watched_cluster()
+    def test_a_backup_never_begins_and_a_group_stalls_and_the_board_has_data(self):
+        bucket = self.folder / "bucket"
+        nodes = self.watched_cluster("--bucket", bucket, "--backup-interval-s", "1")
+        self.await_alert("BackupLate", severity="critical")
+        self.await_alert("BackupFailing")
+        bucket.mkdir()
+        self.await_silence("BackupLate", "BackupFailing", nodes=3)
+        (bucket / "timelines" / "00000000000000ab").write_text(f"walrus timeline 1\n{nodes[0].metrics()['backup']['timeline']}\n")
+        self.await_alert("BackupHasAnotherCluster")
+
         client = Client(nodes)
         for request in "REGISTER logs", "PUT logs 0", "SEEK logs stalled 0", "SEEK logs done 1", "QUEUE logs mail tries=1":
             client.ask(request)

@@ -20,6 +20,7 @@ HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable"
            "walrus_request_duration_seconds_count": (0, 1000), 'walrus_request_errors_total{fault="server"}': (0, 5),
            'walrus_request_errors_total{fault="client"}': (0, 500), "walrus_failed_logins_total": (0, 30),
            "walrus_metadata_budget_bytes": 1000, IDS: 400, 'walrus_metadata_bytes{table="offsets"}': 390,
+           "walrus_backup_late": 0, "walrus_backup_failing": 0, "walrus_backup_successors": 0, "walrus_backup_held": 0,
            "walrus_certificate_expires_timestamp_seconds": 40 * 86400}
 # The alerts that fire, and how the first of two nodes differs from a healthy one; with BOTH, so does the second.
 BOTH = True
@@ -34,6 +35,10 @@ CASES = [("", {}, BOTH),
          ("DiskFillsUp", {"walrus_disk_free_bytes": (6000, -30)}, not BOTH),
          ("MetadataNearlyFull", {IDS: 410}, BOTH),
          ("MetadataNearlyFull MetadataFull", {IDS: 605}, BOTH),
+         ("BackupLate", {"walrus_backup_late": 1}, BOTH),
+         ("BackupFailing", {"walrus_backup_failing": 1}, BOTH),
+         ("BackupHasAnotherCluster", {"walrus_backup_successors": 1}, BOTH),
+         ("BackupHasAnotherCluster", {"walrus_backup_held": 1}, BOTH),
          ("NodeUnreachable", {'walrus_peer_up{peer="3"}': 0}, BOTH),
          ("NodeDegraded", {"walrus_in_trouble": 1}, not BOTH),
          ("UnderReplicated", {"walrus_partitions_short_of_copies": 2}, BOTH),
