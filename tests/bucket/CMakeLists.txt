@@ -1,8 +1,8 @@
-# Real nodes with a directory, with an S3 server of the tests' own, and with SeaweedFS where it is installed (README.md).
-foreach(name copy_test directory_test export_test fork_test s3_test seaweed_test)
+# Real nodes with a directory, with an S3 server of the tests' own, and with real ones where they are installed (README.md).
+foreach(name accidents_test copy_test directory_test export_test fork_test real_servers_test s3_test)
   walrus_command_test(bucket.${name} COMMAND /usr/bin/python3 -B -m unittest --verbose ${name}
     NEEDS walrusd walrus-cli released_store_program
     PROPERTIES WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR} TIMEOUT 600 COST 10 LABELS process
-    SKIP_REGULAR_EXPRESSION "needs (SeaweedFS|birth times)" ENVIRONMENT
+    SKIP_REGULAR_EXPRESSION "needs (the S3 server|birth times)" ENVIRONMENT
     "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/harness;WALRUSD=$<TARGET_FILE:walrusd>;WALRUS_CLI=$<TARGET_FILE:walrus-cli>;STORE_PROGRAM=$<TARGET_FILE:released_store_program>")
 endforeach()

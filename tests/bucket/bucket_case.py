@@ -13,7 +13,7 @@ from node_case import WALRUSD, NodeCase
 from nodes import Client, until
 from servers import KEY_ID, SECRET
 
-for variable in [name for name in os.environ if name.startswith("AWS_")]:
+for variable in [name for name in os.environ if name.startswith("AWS_") or name.lower().endswith("_proxy")]:
     del os.environ[variable]
 OFTEN = ["--backup-interval-s", "1"]
 SHORT = [*OFTEN, "--bucket-keep-s", "1"]
@@ -79,6 +79,26 @@ class BucketCase(NodeCase):
         for node in nodes:
             node.process.wait()
             shutil.rmtree(self.folder / f"node_{node.number}")
+
+    def fill_quota_and_delete_the_topic(self, flags, limit):
+        """`limit(bytes)` sets the quota."""
+        node = self.start("--bucket", "s3://backup/quota", *SHORT, *flags)
+        self.cli(node, "topic", "create", "large", "segment_entries=10")
+        put(node, "large", range(50), 60_000)
+        self.cli(node, "topic", "create", "orders")
+        before = self.await_checkpoint(node)
+        limit(2_000_000)
+        put(node, "orders", range(3))
+        slowly(lambda: "quota" in (self.backup(node)["error"] or "").lower(), "the server's message")
+        slowly(lambda: "takes no writes" in self.try_cli(node, "status").stdout, "the advice")
+        self.cli(node, "topic", "delete", "large", "--yes")
+        self.await_checkpoint(node)
+        self.assertNotEqual(self.try_cli(node, "topic", "restore", "large", "--at", before).returncode, 0)
+        self.cli(node, "bucket", "checkpoint")
+        self.cli(node, "status", "--wait", "60")
+        self.lose(node)
+        self.again(node, "--restore-from", "s3://backup/quota", "--drill", *flags)
+        self.assertEqual(Client([node]).values("orders"), [0, 1, 2])
 
     def refusal(self, *flags):
         done = subprocess.run([WALRUSD, "--data-dir", self.folder, "--client-port", "0", "--raft-port", "0", *flags],

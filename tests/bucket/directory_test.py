@@ -91,7 +91,7 @@ class DirectoryTest(DirectoryCase):
         self.assertEqual(Client([nodes[2]]).values("t"), list(range(30)))
 
     def test_the_golden_buckets_restore_and_a_drill_changes_nothing(self):
-        for golden in [GOLDEN / "level_5"]:
+        for golden in [GOLDEN / "level_5", GOLDEN / "level_8"]:
             shutil.copytree(golden, copy := self.folder / golden.name)
             before = content(copy)
             node = self.start("--restore-from", copy, "--drill", *OFTEN)
@@ -186,7 +186,7 @@ class DirectoryTest(DirectoryCase):
         self.again(node, "--bucket", other, *OFTEN)
         self.await_error(node, "copy the former bucket")
         self.assertEqual(self.try_cli(node, "status").returncode, 1)
-        self.bucket.rename(other)
+        shutil.copytree(self.bucket, other, dirs_exist_ok=True)
         self.await_checkpoint(node)
 
         timeline = self.backup(node)["timeline"]

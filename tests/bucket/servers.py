@@ -1,11 +1,14 @@
-"""S3 servers on loopback: a small one in memory, a proxy with faults, and SeaweedFS."""
+"""S3 servers on loopback: a small one in memory, a proxy with faults, SeaweedFS, MinIO and Garage."""
 
 import base64
+import collections
 import contextlib
 import hashlib
 import http.client
 import http.server
 import json
+import math
+import os
 import random
 import subprocess
 import threading
@@ -14,11 +17,11 @@ import urllib.parse
 
 from nodes import hold_port, until
 
-KEY_ID, SECRET = "made-up-id", "made-up-secret"
+KEY_ID, SECRET = "GK" + "1d" * 12, "5ec2e7" * 10 + "0000"  # made up, in the form that Garage takes
 
 
-def error(status, code):
-    return status, f"<Error><Code>{code}</Code><Message>{SECRET}</Message></Error>".encode()
+def error(status, code, message=SECRET):
+    return status, f"<Error><Code>{code}</Code><Message>{message}</Message><RequestId>R1</RequestId></Error>".encode()
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -28,6 +31,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.body = self.rfile.read(int(self.headers.get("content-length", 0)))
         time.sleep(self.server.delay)
         status, body = self.server.respond(self)
+        if self.server.interim:
+            self.wfile.write(b"HTTP/1.1 100 Continue\r\n\r\n")
         self.send_response(status)
         self.send_header("Content-Length", str(len(body)))
         if body or not self.cut:
@@ -43,7 +48,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 class Server(http.server.ThreadingHTTPServer):
     """`respond(request)` gives status and body."""
-    request_queue_size, delay = 256, 0
+    request_queue_size, delay, interim = 256, 0, False
 
     def __init__(self, respond, tls=None):
         super().__init__(("127.0.0.1", 0), Handler)
@@ -63,12 +68,14 @@ class Server(http.server.ThreadingHTTPServer):
 class MemoryS3:
     """Like older servers it rejects the newer checksum headers. It does not check signatures."""
 
-    def __init__(self, checks_sums=True, drops_records=False):
+    def __init__(self, checks_sums=True, drops_records=False, page_keys=7):
         self.objects, self.checks_sums, self.drops_records = {}, checks_sums, drops_records
+        self.page_keys, self.quota, self.requests = page_keys, math.inf, collections.Counter()
 
     def __call__(self, request):
         path, _, query = request.path.partition("?")
-        key = urllib.parse.unquote(path).removeprefix("/backup/")
+        key = urllib.parse.unquote(path).partition("/backup/")[2]
+        self.requests["LIST" if query else request.command] += 1
         if any("checksum" in name for name in request.headers):
             return error(501, "NotImplemented")
         if query:
@@ -76,6 +83,8 @@ class MemoryS3:
         if request.command == "PUT":
             if self.checks_sums and base64.b64decode(request.headers["content-md5"]) != hashlib.md5(request.body).digest():
                 return error(400, "BadDigest")
+            if sum(map(len, list(self.objects.values()))) > self.quota:
+                return error(403, "AccessDenied", "The quota is reached.")
             self.objects[key] = b"" if self.drops_records and len(request.body) > 500_000 else request.body
             return 200, b""
         if request.command == "DELETE":
@@ -91,8 +100,9 @@ class MemoryS3:
     def page(self, query):
         keys = [key for key in sorted(self.objects)
                 if key.startswith(query.get("prefix", "")) and key > query.get("continuation-token", "")]
-        more = f"true</IsTruncated><NextContinuationToken>{keys[6]}</NextContinuationToken>" if len(keys) > 7 else "false</IsTruncated>"
-        listed = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys[:7])
+        keys, rest = keys[:self.page_keys], keys[self.page_keys:]
+        more = f"true</IsTruncated><NextContinuationToken>{keys[-1]}</NextContinuationToken>" if rest else "false</IsTruncated>"
+        listed = "".join(f"<Contents><Key>{key}</Key></Contents>" for key in keys)
         return f"<ListBucketResult><IsTruncated>{more}{listed}</ListBucketResult>"
 
 
@@ -112,18 +122,21 @@ class Faults:
         return error(200, "InternalError") if fault == "error" else self.respond(request)
 
 
+def forwarder(port):
+    def forward(request):
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port, timeout=60)) as connection:
+            connection.request(request.command, request.path, request.body or None, dict(request.headers))
+            response = connection.getresponse()
+            return response.status, response.read()
+    return forward
+
+
 @contextlib.contextmanager
 def seaweed(folder):
     """Gives a function that passes a request on to it. The first PUT creates the bucket."""
     folder.mkdir()
     identity = {"name": "test", "credentials": [{"accessKey": KEY_ID, "secretKey": SECRET}], "actions": ["Admin"]}
     (folder / "s3.json").write_text(json.dumps({"identities": [identity]}))
-
-    def forward(request):
-        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", ports["s3.port"], timeout=60)) as connection:
-            connection.request(request.command, request.path, request.body or None, dict(request.headers))
-            response = connection.getresponse()
-            return response.status, response.read()
 
     with contextlib.ExitStack() as stack:
         ports = {f"{part}.port{kind}": stack.enter_context(hold_port()).getsockname()[1]
@@ -137,4 +150,54 @@ def seaweed(folder):
         stack.callback(process.kill)
         until(lambda: "Start Seaweed S3" in (folder / "log").read_text() or process.poll() is not None, "SeaweedFS starts")
         assert process.poll() is None, (folder / "log").read_text()
-        yield forward
+        yield forwarder(ports["s3.port"])
+
+
+@contextlib.contextmanager
+def running(folder, command, **variables):
+    with open(folder / "log", "w") as log, subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], cwd=folder, stdout=log, stderr=log,
+                                                            env=os.environ | variables | {"HOME": str(folder)}) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+def succeeds(*command):
+    return subprocess.run(command, capture_output=True, timeout=60).returncode == 0 or time.sleep(0.2)
+
+
+@contextlib.contextmanager
+def minio(folder):
+    """Gives a function that passes a request on to it. It has the bucket `backup`."""
+    folder.mkdir()
+    with hold_port() as held:
+        port = held.getsockname()[1]
+        with running(folder, ["minio", "server", "--quiet", "--address", f"127.0.0.1:{port}", "data"], MINIO_ROOT_USER=KEY_ID,
+                     MINIO_ROOT_PASSWORD=SECRET, MINIO_UPDATE="off", MINIO_BROWSER="off"):
+            until(lambda: succeeds("curl", "-f", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{KEY_ID}:{SECRET}",
+                                   "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"http://127.0.0.1:{port}/backup"), "MinIO makes the bucket")
+            yield forwarder(port)
+
+
+@contextlib.contextmanager
+def garage(folder):
+    """The same, and a function that sets the bucket's quota."""
+    def administer(*words):
+        return subprocess.run(["garage", "-c", folder / "garage.toml", *words], check=True, capture_output=True, text=True).stdout
+
+    folder.mkdir()
+    with hold_port() as rpc, hold_port() as s3:
+        address, port = f"127.0.0.1:{rpc.getsockname()[1]}", s3.getsockname()[1]
+        (folder / "garage.toml").write_text(
+            f'metadata_dir = "{folder}/meta"\ndata_dir = "{folder}/data"\ndb_engine = "sqlite"\nreplication_factor = 1\n'
+            f'rpc_bind_addr = "{address}"\nrpc_public_addr = "{address}"\nrpc_secret = "{SECRET}"\n'
+            f'[s3_api]\ns3_region = "us-east-1"\napi_bind_addr = "127.0.0.1:{port}"\n')
+        with running(folder, ["garage", "-c", "garage.toml", "server"]):
+            until(lambda: succeeds("garage", "-c", folder / "garage.toml", "status"), "Garage starts")
+            administer("layout", "assign", "-z", "one", "-c", "1G", administer("node", "id", "-q").partition("@")[0])
+            administer("layout", "apply", "--version", "1")
+            administer("bucket", "create", "backup")
+            administer("key", "import", "--yes", "-n", "test", KEY_ID, SECRET)
+            administer("bucket", "allow", "--read", "--write", "backup", "--key", "test")
+            yield forwarder(port), lambda size: administer("bucket", "set-quotas", "backup", "--max-size", f"{size}B")
