@@ -63,13 +63,13 @@ class Transactions(NodeCase):
         node = self.start()
         client, name = Client([node]), 'a "quoted" \\ id'
         client.ask("REGISTER t")
-        producer = self.begin(self.producer([node], name), 1)
+        # It cannot commit in the end: librdkafka asks for its coordinator again on a timer, and the refusal is fatal.
+        self.addCleanup(self.begin(self.producer([node], name), 1).purge)
         self.cli(node, "user", "add", "root", "--admin", stdin="secret\n")
         self.assertEqual(self.state([node])["held_back_by"], name)
         self.cli(node, "acl", "add", "ANONYMOUS", "describe", "transactional-ids", "a", "--deny")
         until(lambda: "held_back_by" not in self.state([node]), "the id is hidden")
         self.assertEqual(self.state([node])["last_stable_offset"], 0)
-        producer.commit_transaction(60)
 
     def test_a_search_by_time_finds_a_marker(self):
         node = self.start()
