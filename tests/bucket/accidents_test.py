@@ -118,7 +118,8 @@ class Accidents(DirectoryCase):
         client = Client(nodes)
         client.ask("REGISTER orders")
         client.ask("REGISTER table partitions=3 replicas=1 cleanup.policy=compact max.compaction.lag.ms=200")
-        producer = confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{nodes[0].kafka_port}", "transactional.id": "x", "log_level": 0})
+        producer = confluent_kafka.Producer({"bootstrap.servers": f"127.0.0.1:{nodes[0].kafka_port}", "transactional.id": "x",
+                                             "log_level": 0})
         producer.init_transactions(60)
         producer.list_topics("table", 60)
 

@@ -155,7 +155,8 @@ def seaweed(folder):
 
 @contextlib.contextmanager
 def running(folder, command, **variables):
-    with open(folder / "log", "w") as log, subprocess.Popen(["setpriv", "--pdeathsig", "KILL", *command], cwd=folder, stdout=log, stderr=log,
+    command = ["setpriv", "--pdeathsig", "KILL", *command]
+    with open(folder / "log", "w") as log, subprocess.Popen(command, cwd=folder, stdout=log, stderr=log,
                                                             env=os.environ | variables | {"HOME": str(folder)}) as process:
         try:
             yield
@@ -176,7 +177,8 @@ def minio(folder):
         with running(folder, ["minio", "server", "--quiet", "--address", f"127.0.0.1:{port}", "data"], MINIO_ROOT_USER=KEY_ID,
                      MINIO_ROOT_PASSWORD=SECRET, MINIO_UPDATE="off", MINIO_BROWSER="off"):
             until(lambda: succeeds("curl", "-f", "-X", "PUT", "--aws-sigv4", "aws:amz:us-east-1:s3", "--user", f"{KEY_ID}:{SECRET}",
-                                   "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"http://127.0.0.1:{port}/backup"), "MinIO makes the bucket")
+                                   "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", f"http://127.0.0.1:{port}/backup"),
+                  "MinIO makes the bucket")
             yield forwarder(port)
 
 
