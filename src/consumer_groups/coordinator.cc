@@ -8,6 +8,7 @@
 #include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/refusal_log.h"
+#include "consumer_groups/subscriptions.h"
 #include "io/message.h"
 
 namespace walrus::consumer_groups {
@@ -25,17 +26,6 @@ bool expels_member(GroupError error) {
   using enum GroupError;
   return error == kUnknownMemberId || error == kFencedMemberEpoch || error == kFencedInstanceId ||
          error == kUnreleasedInstanceId || error == kGroupIdNotFound;
-}
-
-/// The metadata keeps since when a share group has each topic, to tell which partitions were added later.
-void add_new_topics(const metadata::View& view, const AssignedGroup& group, ChangeWriter::Change& change) {
-  constexpr int kMaxNewTopics = 1'000;  // the others follow with the next change
-  const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(view, change.group());
-  if (!known || group.type != GroupType::kShare || view.level() < metadata::kQueueUsersLevel) return;
-  for (const auto& [name, topic] : group.topics) {
-    if (change.subscribed_topics_size() == kMaxNewTopics) return;
-    if (topic.partitions > 0 && !known->subscribes_to(topic.id)) change.add_subscribed_topics(topic.id.value());
-  }
 }
 
 struct HeldResponse {
@@ -217,7 +207,7 @@ void Coordinator::record(Group& group) {
   change.set_members(static_cast<std::uint32_t>(group.members.size()));
   change.set_group_type(std::to_underlying(group.members.type()));
   change.set_protocol_type(group.members.protocol_type());
-  if (const AssignedGroup* assigned = group.members.assigned()) add_new_topics(*metadata_.view(), *assigned, change);
+  add_subscriptions(*metadata_.view(), group.members, change);
   auto done = [this, name = group.name, epoch = group.epoch, revision](GroupError error) {
     const auto found = groups_.find(name);
     if (found == groups_.end() || found->second->epoch != epoch) return;

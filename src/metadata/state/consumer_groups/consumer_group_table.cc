@@ -82,15 +82,31 @@ void forget_subscription(PartitionId topic, ConsumerGroup& group) {
   group.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
 }
 
+/// A new generation lists all its topics, unless it continues a share group. True if the group has lost one.
+bool end_subscriptions(const CommitOffsets::Change& change, GroupType type, ConsumerGroup& group) {
+  if (!change.has_generation() || !group.subscribed) return false;
+  if (type == GroupType::kShare && group.type == GroupType::kShare) return false;
+  SubscribedTopics kept;
+  for (const std::uint64_t id : change.subscribed_topics()) {
+    const auto found = group.subscribed->find(PartitionId(id));
+    if (found != group.subscribed->end() && type != GroupType::kShare) kept.insert(*found);
+  }
+  if (kept.size() == group.subscribed->size()) return false;
+  group.subscribed = kept.empty() ? nullptr : std::make_shared<const SubscribedTopics>(std::move(kept));
+  return true;
+}
+
 /// A full table keeps no member from joining: the group's queues then tell since when it has a topic.
 void add_subscriptions(const Draft& draft, Version index, const CommitOffsets::Change& change, ConsumerGroup& group) {
   if (change.subscribed_topics().empty()) return;
   SubscribedTopics topics = group.subscribed ? *group.subscribed : SubscribedTopics();
   std::size_t weight = draft.consumer_weight;
   for (const std::uint64_t id : change.subscribed_topics()) {
+    if (topics.contains(PartitionId(id))) continue;
     if (draft.level() < kBudgetLevel && weight >= kFormerMaxPositions) break;
     if (!check_budget(draft, (weight + 1 - draft.consumer_weight) * cost_of_group_in_topic(change.group()))) break;
-    if (!draft.find_topic(PartitionId(id)) || !topics.emplace(PartitionId(id), index).second) continue;
+    if (!draft.find_topic(PartitionId(id))) continue;
+    topics.emplace(PartitionId(id), index);
     ++weight;
     add_topic_of(draft, PartitionId(id), group);
   }
@@ -162,9 +178,11 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
   } else {
     set_positions(positions, *after);
   }
+  const bool unsubscribes = draft.level() >= kSubscriptionsLevel && end_subscriptions(change, type, *after);
   add_subscriptions(draft, index, change, *after);
   for (const std::uint64_t topic : change.forgotten_topics()) forget_subscription(PartitionId(topic), *after);
-  if (!change.forgotten_topics().empty() || std::ranges::any_of(positions, &ConsumerPositions::Change::forget)) {
+  if (unsubscribes || !change.forgotten_topics().empty() ||
+      std::ranges::any_of(positions, &ConsumerPositions::Change::forget)) {
     find_topics(draft, *after);
   }
   after->revision = std::max(before->revision, change.revision());

@@ -6,6 +6,7 @@
 // view (view.h).
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -107,7 +108,9 @@ constexpr const char* name_of(GroupType type) {
   return type == GroupType::kShare ? "share" : type == GroupType::kConsumer ? "consumer" : "classic";
 }
 
-/// By the id of a topic, the Raft index from which a share group has it.
+/// From this level on all types of groups record their subscriptions.
+inline constexpr std::uint32_t kSubscriptionsLevel = 8;
+/// By the id of a topic, the Raft index from which the group has it.
 using SubscribedTopics = std::map<PartitionId, Version>;
 
 const std::shared_ptr<const std::vector<PartitionId>>& no_topics();
@@ -125,12 +128,17 @@ struct ConsumerGroup {
   /// In the order of arrival. An offset that takes effect removes those of its partition that arrived before it.
   std::vector<PendingPositions> pending = {};
   GroupType type = GroupType::kClassic;
-  /// Of a share group; null: none. A topic stays without members, until it or the group's offsets in it are deleted.
+  /// Those of the present members; null: none. A share group keeps a topic without members, until the topic or the
+  /// group's offsets in it are deleted.
   std::shared_ptr<const SubscribedTopics> subscribed = {};
   /// The ids of the topics in which it has offsets, pending offsets or a subscription; sorted. Never null.
   std::shared_ptr<const std::vector<PartitionId>> topics = no_topics();
 
   bool subscribes_to(PartitionId topic) const { return subscribed && subscribed->contains(topic); }
+  /// A partition without an offset counts as unread. Not so for consumers that choose their partitions themselves.
+  bool reads_all_partitions_of(PartitionId topic) const {
+    return type != GroupType::kShare && !protocol_type.empty() && std::ranges::binary_search(*topics, topic);
+  }
   bool has_stored_members() const { return stored && stored->bytes == stored->total_bytes; }
   std::size_t stored_bytes() const { return stored ? stored->total_bytes : 0; }
   /// A group counts as a position, too, and so does each of its subscribed topics.
