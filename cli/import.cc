@@ -61,7 +61,7 @@ class Importer {
       if (const auto line = lines.next()) {
         if (line->find_first_not_of(" \t\r") == std::string_view::npos) continue;
         const auto record = parse_exported_line(*line);
-        if (!record) return client::invalid_request(record.error().detail);
+        if (!record) return client::invalid_request(lines.has_cr_line_ends() ? kCrLineEnds : record.error().detail);
         if (auto sent = send(*record); !sent) return sent;
       } else if (!lines.wants_input()) {
         break;
@@ -127,12 +127,24 @@ class Importer {
   client::Producer producer_;
 };
 
+const char* why_no_record(std::string_view line, const nlohmann::json& json) {
+  if (json.is_object()) return "it has neither value nor value_base64";
+  const auto first = line.find_first_not_of(" \t\r");
+  line = first == line.npos ? "" : line.substr(first, line.find_last_not_of(" \t\r") + 1 - first);
+  if (line.starts_with('[')) return "it begins an array, which jq -c '.[]' turns into lines";
+  if (line.starts_with('#') || line.starts_with('/')) return "JSON has no comments";
+  if (line.ends_with(',') || line.ends_with(",}")) return "it has a trailing comma";
+  if (line.starts_with('{') && !line.ends_with('}'))
+    return "its object does not end on it; jq -c puts each on one line";
+  return json.is_discarded() ? "it is not valid JSON" : "it is a single value";
+}
+
 }  // namespace
 
 Result<ImportedRecord> parse_exported_line(std::string_view line) {
   auto json = nlohmann::json::parse(line, nullptr, false);
   if (!json.contains("value") && !json.contains("value_base64")) {
-    return wrong_line("the line is not a JSON object with a value");
+    return wrong_line(fmt::format("the line is not a JSON object with a value: {}", why_no_record(line, json)));
   }
   WALRUS_ASSIGN(const auto topic, bytes_field(json, "topic"));
   ImportedRecord record{.topic = topic.value_or("")};

@@ -11,7 +11,7 @@ constexpr std::size_t kReadBytes = 256 * 1024;
 }  // namespace
 
 LineReader::LineReader(int descriptor, std::size_t max_line_bytes, bool binary)
-    : descriptor_(descriptor), max_line_bytes_(max_line_bytes), text_(binary) {}
+    : descriptor_(descriptor), max_line_bytes_(max_line_bytes), binary_(binary), text_(binary) {}
 
 std::optional<std::string_view> LineReader::next() {
   if (too_long_) return std::nullopt;
@@ -19,7 +19,11 @@ std::optional<std::string_view> LineReader::next() {
   const bool whole = newline != std::string::npos;
   const std::size_t end = whole ? newline : buffer_.size();
   const bool last = !whole && at_end_ && end > taken_;
-  if (end - taken_ > max_line_bytes_) {
+  const bool is_too_long = end - taken_ > max_line_bytes_;
+  if (line_number_ == 0 && !binary_ && !whole && (last || is_too_long)) {
+    has_cr_line_ends_ = buffer_.find('\r') < buffer_.size() - 1;
+  }
+  if (is_too_long) {
     too_long_ = true;
     ++line_number_;
     return std::nullopt;

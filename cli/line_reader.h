@@ -28,6 +28,8 @@ class LineReader {
   bool wants_input() const { return !at_end_ && !too_long_ && text().error().empty(); }
   /// The line after the last returned one is longer than allowed. No line follows.
   bool too_long() const { return too_long_; }
+  /// The last or too long line is the first, and text with a CR inside: probably a whole file with such line ends.
+  bool has_cr_line_ends() const { return has_cr_line_ends_; }
   int descriptor() const { return descriptor_; }
   /// The decoder of the input. After its error() only lines that were read already follow.
   const TextDecoder& text() const { return text_; }
@@ -35,6 +37,7 @@ class LineReader {
  private:
   int descriptor_;
   std::size_t max_line_bytes_;
+  bool binary_;
   TextDecoder text_;
   std::string buffer_;
   std::size_t taken_ = 0;    // bytes of buffer_ that were returned
@@ -42,6 +45,9 @@ class LineReader {
   std::uint64_t line_number_ = 0;
   bool at_end_ = false;
   bool too_long_ = false;
+  bool has_cr_line_ends_ = false;
 };
+
+inline constexpr const char* kCrLineEnds = "the lines of stdin end with CR alone; convert them with tr '\\r' '\\n'";
 
 }  // namespace walrus::cli

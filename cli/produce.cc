@@ -171,14 +171,17 @@ class LineProducer {
     while (!stop_.requested()) {
       await_replies(kMaxBufferedBytes);
       const auto line = stop_.requested() ? std::nullopt : input_.next();
-      if (!line) break;
+      if (!line || input_.has_cr_line_ends()) break;
       if (line->empty() && !options_.nulls) {
         ++empty_lines_;
       } else {
         send(*line);
       }
     }
-    if (input_.too_long()) {
+    if (input_.has_cr_line_ends()) {
+      tally_.fail_reading({.kind = client::ErrorKind::kInvalidRequest,
+                           .text = fmt::format("{}, or give --binary to store them as one record", kCrLineEnds)});
+    } else if (input_.too_long()) {
       tally_.failed(input_.line_number(),
                     too_long(fmt::format("line {}", with_commas(input_.line_number())), max_line_bytes_));
     } else if (!input_.text().error().empty()) {

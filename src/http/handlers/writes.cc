@@ -122,6 +122,16 @@ Status add_body(Exchange& exchange, TopicWrite& write) {
   return write.add(record);
 }
 
+/// The format has no registered media type, and several in use.
+bool is_json_lines(std::string_view content_type) {
+  const std::string type = lower_case(content_type);
+  const auto is = [&](std::string_view name) {
+    return type.starts_with(fmt::format("application/{}", name)) ||
+           type.starts_with(fmt::format("application/x-{}", name));
+  };
+  return is("ndjson") || is("jsonl") || is("json-lines");
+}
+
 io::Flow<Status> add_lines(Exchange& exchange, TopicWrite& write) {
   if (exchange.parameters.has("key") || exchange.parameters.has("header")) {
     co_return fail(ErrorCode::kInvalidArgument, "in application/x-ndjson each line has its own key and headers");
@@ -199,7 +209,7 @@ Handled write_records(Exchange& exchange) {
   if (!conditions.empty()) WALRUS_CO_TRY(co_await chosen_partition(exchange));
   WALRUS_CO_ASSIGN(Partitions partitions, co_await chosen_partitions(exchange));
   TopicWrite write(exchange, std::move(partitions));
-  if (lower_case(exchange.request.header("content-type")).starts_with("application/x-ndjson")) {
+  if (is_json_lines(exchange.request.header("content-type"))) {
     WALRUS_CO_TRY(co_await add_lines(exchange, write));
   } else {
     WALRUS_CO_TRY(add_body(exchange, write));

@@ -46,6 +46,16 @@ TEST(LineReader, ALastLineWithoutNewlineCounts) { EXPECT_THAT(split("a\nb"), Ele
 
 TEST(LineReader, EmptyLinesAreLines) { EXPECT_THAT(split("\n\na\n\n"), ElementsAre("", "", "a", "")); }
 
+TEST(LineReader, TellsWhenAllLinesEndWithCr) {
+  for (const auto& [text, expected] :
+       {std::pair("a\rb\r", true), {"a\rb", true}, {"a\r", false}, {"a\r\nb\r\n", false}, {"a\nb\rc", false}}) {
+    const File file = file_of(text);
+    LineReader reader(::fileno(file.get()), 100);
+    lines_of(reader);
+    EXPECT_EQ(reader.has_cr_line_ends(), expected) << text;
+  }
+}
+
 TEST(LineReader, NoBytesAreNoLine) { EXPECT_THAT(split(""), IsEmpty()); }
 
 TEST(LineReader, ZeroBytesAreBytes) {
