@@ -38,14 +38,30 @@ ExitStatus show(const std::string& json, const GroupCommandOptions& options) {
   return print_text(options.json ? json + "\n" : group_table(json));
 }
 
+/// A seek creates a group that does not exist, which may be a misspelt one.
+bool is_known(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
+  for (std::uint32_t partition = 0; partition < partitions; ++partition) {
+    const auto reply = ask(connection, "CURSORS " + client::partition_name(options.topic, partition));
+    if (!reply) return true;  // the seek reports what is wrong
+    for (const OrderedJson& group : OrderedJson::parse(*reply, nullptr, false)) {
+      if (group.is_object() && group.value("group", std::string()) == options.group) return true;
+    }
+  }
+  return false;
+}
+
 /// Moves the group in every partition; a time means another offset in each.
 ExitStatus seek(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
+  const bool creates = !is_known(connection, options, partitions);
   std::vector<TableRow> rows{{"PARTITION", "OFFSET"}};
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const std::string name = client::partition_name(options.topic, partition);
     const auto reply =
         ask(connection, fmt::format("SEEK {} {} {}", name, protocol::name_word(options.group), options.position));
     if (!reply) return report(reply.error(), RequestKind::kOther, name);
+    if (creates && partition == 0) {
+      print_stderr("no group {} read {}, so it was created\n", options.group, options.topic);
+    }
     if (partitions == 1) return print_text(*reply + "\n");
     rows.push_back({fmt::format("{}", partition), *reply});
   }
@@ -62,6 +78,11 @@ ExitStatus forget(client::Connection& connection, const GroupCommandOptions& opt
 }
 
 std::string kind_of(const OrderedJson& group) { return group.value("type", group.value("kind", std::string("text"))); }
+/// Tables have the word of metrics and the console. JSON keeps the older one.
+std::string shown_kind(const std::string& kind) { return kind == "text" ? "cursor" : kind; }
+
+constexpr const char* kNoOffsetNote =
+    "\n* includes all records of partitions in which the group has not committed yet\n";
 
 /// One row for each group and topic, with the lag in all partitions.
 ExitStatus list_all(client::Connection& connection, bool as_json) {
@@ -85,17 +106,23 @@ ExitStatus list_all(client::Connection& connection, bool as_json) {
         if (sum.is_null()) sum = {{"group", name}, {"topic", topic}, {"kind", kind_of(group)}};
         if (group.contains("members")) sum["members"] = group["members"];
         sum["lag"] = sum.value("lag", std::uint64_t{0}) + group.value("lag", std::uint64_t{0});
+        if (group.value("has_offset", true)) continue;
+        sum["partitions_without_offset"] = sum.value("partitions_without_offset", 0U) + 1;
       }
     }
   }
   std::vector<TableRow> rows{{"GROUP", "TOPIC", "KIND", "MEMBERS", "LAG"}};
   OrderedJson all = OrderedJson::array();
+  std::string note;
   for (const auto& [key, sum] : sums) {
     const auto& [name, topic, kind] = key;
-    rows.push_back({name, topic, kind, sum.contains("members") ? sum["members"].dump() : "-", sum["lag"].dump()});
+    const bool lacks_offsets = sum.contains("partitions_without_offset");
+    if (lacks_offsets) note = kNoOffsetNote;
+    rows.push_back({name, topic, shown_kind(kind), sum.contains("members") ? sum["members"].dump() : "-",
+                    sum["lag"].dump() + (lacks_offsets ? "*" : "")});
     all.push_back(sum);
   }
-  const ExitStatus printed = print_text(as_json ? all.dump() + "\n" : table_text(rows));
+  const ExitStatus printed = print_text(as_json ? all.dump() + "\n" : table_text(rows) + note);
   return status == ExitStatus::kOk ? printed : status;
 }
 
@@ -117,12 +144,13 @@ std::string group_table(const std::string& json, const std::string& only) {
     TableRow row{name};
     if (partitioned) row.push_back(group.value("partition", OrderedJson(0)).dump());
     if (any_of_kafka) {
-      row.push_back(kind_of(group));
+      row.push_back(shown_kind(kind_of(group)));
       row.push_back(group.contains("members") ? group["members"].dump() : "-");
     }
-    for (const char* field : {"offset", "committed", "end", "lag"}) {
-      row.push_back(fmt::format("{}", group.value(field, std::uint64_t{0})));
-    }
+    const auto number = [&](const char* field) { return std::to_string(group.value(field, std::uint64_t{0})); };
+    for (const char* field : {"offset", "committed"})
+      row.push_back(group.value("has_offset", true) ? number(field) : "-");
+    row.insert(row.end(), {number("end"), number("lag")});
     rows.push_back(std::move(row));
   }
   return table_text(rows);

@@ -157,6 +157,11 @@ bool Authorizer::may_see_topic(Caller& caller, std::string_view name) const {
   return !lacks_login(caller) && access_->allows_all(caller.client(), Operation::kDescribe, Resource::kTopic);
 }
 
+bool Authorizer::may_see_group(Caller& caller, std::string_view name) const {
+  return may(caller, Operation::kDescribe, Resource::kCluster, metadata::kClusterName) ||
+         may(caller, Operation::kDescribe, Resource::kGroup, name);
+}
+
 Status Authorizer::check_topic(Caller& caller, Operation operation, std::string_view name) const {
   if (may_use_topic(caller, operation, name)) return {};
   return refuse(caller, describe(operation, Resource::kTopic, metadata::topic_of_partition_name(name).value_or(name)));

@@ -52,6 +52,8 @@ class Authorizer {
 
   /// metadata::kAny: every topic.
   bool may_see_topic(Caller& caller, std::string_view name) const;
+  /// As in Kafka's ListGroups, `describe cluster` shows all groups.
+  bool may_see_group(Caller& caller, std::string_view name) const;
   bool knows_topic(std::string_view name) const { return metadata_.view()->find_partition(name) != nullptr; }
   /// The client may do nothing before it has logged in, or logged in again.
   bool needs_authentication(const Caller& caller) const;

@@ -44,6 +44,10 @@ bool Call::may_describe(metadata::Resource resource, std::string_view name) cons
   return authorizer == nullptr || authorizer->may(*caller, metadata::Operation::kDescribe, resource, name);
 }
 
+bool Call::may_see_group(std::string_view name) const {
+  return authorizer == nullptr || name == metadata::kSharedGroup || authorizer->may_see_group(*caller, name);
+}
+
 void Call::audit(std::string_view what, const Status& outcome) const {
   if (caller && !validate_only) write_audit_line(*caller, what, outcome ? "OK" : outcome.error().message());
 }

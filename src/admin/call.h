@@ -34,6 +34,8 @@ struct Call {
   Status authorize(access::Action action, std::string_view topic = {}) const;
   /// For what a response shows; not audited.
   bool may_describe(metadata::Resource resource, std::string_view name) const;
+  /// Likewise. The cursor of GET goes with its topic.
+  bool may_see_group(std::string_view name) const;
   void audit(const Status& outcome) const { audit(change, outcome); }
   void audit(std::string_view what, const Status& outcome) const;
 };

@@ -15,6 +15,7 @@ std::string group_list_json(const GroupList& list) {
     if (group.of_kafka) rows.back().update({{"kind", "kafka"}, {"members", group.members}});
     if (!group.type.empty()) rows.back()["type"] = group.type;
     if (group.type == "share") rows.back()["members"] = group.members;
+    if (!group.has_offset) rows.back()["has_offset"] = false;
   }
   return rows.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace);
 }
@@ -29,7 +30,8 @@ Result<GroupList> parse_group_list(std::string_view json) try {
                     .end = offset("end"),
                     .of_kafka = row.contains("kind"),
                     .type = row.value("type", ""),
-                    .members = row.value("members", 0U)});
+                    .members = row.value("members", 0U),
+                    .has_offset = row.value("has_offset", true)});
   }
   return list;
 } catch (const nlohmann::json::exception&) {

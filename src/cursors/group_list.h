@@ -20,6 +20,7 @@ struct GroupRow {
   bool of_kafka = false;      ///< a consumer group
   std::string type = {};      ///< "queue", "share" or "consumer"; empty for a cursor and a classic consumer group
   std::uint32_t members = 0;  ///< of a consumer group or share group
+  bool has_offset = true;     ///< false: a consumer group has committed none, and `offset` is the partition's start
 };
 using GroupList = std::vector<GroupRow>;
 

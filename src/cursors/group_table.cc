@@ -96,7 +96,7 @@ void GroupTable::execute(const GroupCall& call, GroupDone done) {
   const bool names_records = call.verb == Verb::kAck || call.verb == Verb::kNack || call.verb == Verb::kExtend;
   if (names_records && call.queue.spans.empty()) return done(fail(ErrorCode::kCorrupt, "the call names no record"));
   const metadata::ViewPtr view = metadata_.view();
-  if (!groups_.contains(call.group) && is_kafka_group(*view, context_->partition, call.group)) {
+  if (!groups_.contains(call.group) && is_for_kafka_group(*view, context_->partition, call)) {
     const metadata::PartitionPtr partition = view->find_partition(context_->partition);
     const bool of_text_clients = partition && view->groups(*partition)->contains(call.group);
     if (!of_text_clients) {

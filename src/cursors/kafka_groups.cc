@@ -16,14 +16,17 @@ void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset 
   for (const std::string& name : metadata::groups_in_topic(view, found->topic->id)) {
     const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
     const metadata::ConsumerPosition* position = group->positions.find(partition);
-    if (position == nullptr || !position->has_offset()) continue;
+    const bool has_offset = position != nullptr && position->has_offset();
+    if (!has_offset && !group->reads_all_partitions_of(found->topic->id)) continue;
+    const Offset offset = has_offset ? position->offset : found->start();
     rows.push_back({.name = name,
-                    .offset = position->offset,
-                    .committed = position->offset,
+                    .offset = offset,
+                    .committed = offset,
                     .end = end,
                     .of_kafka = true,
                     .type = group->type != metadata::GroupType::kClassic ? name_of(group->type) : "",
-                    .members = group->members});
+                    .members = group->members,
+                    .has_offset = has_offset});
   }
 }
 
@@ -36,9 +39,13 @@ void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& p
   if (is_share) row.members = group->members;
 }
 
-bool is_kafka_group(const metadata::View& view, PartitionId partition, std::string_view name) {
-  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
-  return group != nullptr && group->positions.find(partition) != nullptr;
+bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call) {
+  const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, call.group);
+  if (group == nullptr) return false;
+  if (group->positions.find(partition) != nullptr) return true;
+  const metadata::PartitionPtr found = view.find_partition(partition);
+  const bool moves = call.verb == GroupCall::Verb::kSeek || call.verb == GroupCall::Verb::kForget;
+  return moves && found && group->reads_all_partitions_of(found->topic->id);
 }
 
 void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, PartitionId partition,

@@ -14,14 +14,14 @@
 
 namespace walrus::cursors {
 
-/// A row for each consumer group with a position in the partition, which has records up to `end`.
+/// A row for each consumer group that reads the partition, which has records up to `end`.
 void add_kafka_groups(const metadata::View& view, PartitionId partition, Offset end, GroupList& rows);
 
 /// If the row's group is a work queue, adds its type, and the number of members of its share group.
 void add_queue_type(const metadata::View& view, const metadata::PartitionInfo& partition, GroupRow& row);
 
-/// There is a consumer group of this name with a position in the partition.
-bool is_kafka_group(const metadata::View& view, PartitionId partition, std::string_view name);
+/// The call names a consumer group with a position in the partition, or moves one that add_kafka_groups() lists.
+bool is_for_kafka_group(const metadata::View& view, PartitionId partition, const GroupCall& call);
 
 /// Executes SEEK and FORGET; all other calls are refused.
 void change_kafka_group(metadata::MetadataClient& metadata, io::Loop& loop, PartitionId partition,

@@ -12,13 +12,19 @@ namespace {
 /// Positions whose lag in seconds is found out. Kafka's groups without members get half of them at most.
 constexpr std::size_t kMaxAgedPositions = 100'000;
 
-GroupFigures& row_of(std::map<std::string, GroupFigures>& rows, const std::string& topic, const std::string& name,
-                     GroupFigures::Kind kind) {
-  GroupFigures& row = rows[group_key(topic, name, kind)];
+GroupFigures new_row(const std::string& topic, const std::string& name, GroupFigures::Kind kind) {
+  GroupFigures row;
   row.set_topic(topic);
   row.set_name(name);
   row.set_kind(kind);
   return row;
+}
+
+GroupFigures& row_of(std::map<std::string, GroupFigures>& rows, const std::string& topic, const std::string& name,
+                     GroupFigures::Kind kind) {
+  const auto [row, is_new] = rows.try_emplace(group_key(topic, name, kind));
+  if (is_new) row->second = new_row(topic, name, kind);
+  return row->second;
 }
 
 /// Most partitions have no other group, and this tells without a lookup of the partition.
@@ -40,8 +46,26 @@ std::string_view kind_name(GroupFigures::Kind kind) {
   return kind == GroupFigures::KAFKA ? "kafka" : kind == GroupFigures::QUEUE ? "queue" : "cursor";
 }
 
+metadata::ConsumerGroupPtr kafka_group_of(const metadata::View& view, const GroupFigures& group) {
+  metadata::ConsumerGroupPtr found = metadata::find_consumer_group(view, group.name());
+  const bool is_share = found && found->type == metadata::GroupType::kShare;
+  return group.kind() == (is_share ? GroupFigures::QUEUE : GroupFigures::KAFKA) ? found : nullptr;
+}
+
 std::string group_key(std::string_view topic, std::string_view name, GroupFigures::Kind kind) {
   return std::string(topic).append(" ").append(kind_name(kind)).append(" ").append(name);  // a topic has no blanks
+}
+
+void add_share(GroupFigures& sum, const GroupFigures& share) {
+  sum.set_partitions(sum.partitions() + share.partitions());
+  sum.set_partitions_without_offset(sum.partitions_without_offset() + share.partitions_without_offset());
+  sum.set_lag_records(sum.lag_records() + share.lag_records());
+  sum.set_lag_seconds(std::max(sum.lag_seconds(), share.lag_seconds()));
+  sum.set_leased(sum.leased() + share.leased());
+  sum.set_failed(sum.failed() + share.failed());
+  sum.set_dead(sum.dead() + share.dead());
+  sum.set_dropped(sum.dropped() + share.dropped());
+  sum.set_dead_waiting(sum.dead_waiting() + share.dead_waiting());
 }
 
 bool is_in_use(std::string_view name, const metadata::GroupInfo& group, const metadata::PartitionInfo& partition) {
@@ -62,12 +86,18 @@ void LedPartitions::add_lag(GroupFigures& row, const metadata::PartitionInfo& pa
                             std::uint64_t lag, bool has_readers) {
   row.set_partitions(row.partitions() + 1);
   row.set_lag_records(row.lag_records() + lag);
-  if (lag == 0 || aged_ >= (has_readers ? kMaxAgedPositions : kMaxAgedPositions / 2)) return;
+  if (lag > 0) add_age(row, partition, position, has_readers);
+}
+
+bool LedPartitions::add_age(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position,
+                            bool has_readers) {
+  if (aged_ >= (has_readers ? kMaxAgedPositions : kMaxAgedPositions / 2)) return false;
   ++aged_;
   lagging_[group_key(row.topic(), row.name(), row.kind())].push_back(partition.id);
   const Offset first = std::max({position, partition.start(), partition.readable_start()});
   row.set_lag_seconds(
       std::max(row.lag_seconds(), ages_.seconds(partition, group_key({}, row.name(), row.kind()), first)));
+  return true;
 }
 
 bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
@@ -92,22 +122,66 @@ bool LedPartitions::add_text_groups(GroupRows& rows, const metadata::View& view,
   return any;
 }
 
+const LedPartitions::LedOfTopic& LedPartitions::led_of(Sums& sums, const metadata::View& view,
+                                                       const metadata::TopicInfo& topic) const {
+  const auto [entry, is_new] = sums.led.try_emplace(topic.id);
+  LedOfTopic& led = entry->second;
+  for (std::uint32_t index = 0; is_new && index < topic.partitions; ++index) {
+    metadata::PartitionPtr partition = view.find_partition(topic, index);
+    if (partition->last().leader != self_) continue;
+    sums.with_groups.insert(partition->id);
+    const std::uint64_t records = end_of(*partition) - partition->start();
+    ++led.partitions;
+    led.records += records;
+    if (records > 0) led.with_records.push_back(std::move(partition));
+  }
+  return led;
+}
+
+/// By subtraction, since many groups may each lack most offsets of a large topic.
+void LedPartitions::add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group,
+                                                  GroupInTopic& to) {
+  to.row.set_partitions_without_offset(led.partitions - to.row.partitions());
+  to.row.set_partitions(led.partitions);
+  to.row.set_lag_records(to.row.lag_records() + led.records - std::min(led.records, to.records));
+  for (const metadata::PartitionPtr& partition : led.with_records) {
+    const metadata::ConsumerPosition* const position = group.positions.find(partition->id);
+    if (position != nullptr && position->has_offset()) continue;
+    if (!add_age(to.row, *partition, partition->start(), group.members > 0)) break;
+  }
+}
+
 void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                                     const metadata::ConsumerGroup& group) {
-  GroupRows rows;
-  const metadata::TopicInfo* topic = nullptr;
-  GroupFigures* row = nullptr;  // of that topic
+  const bool is_share = group.type == metadata::GroupType::kShare;
+  const GroupFigures::Kind kind = is_share ? GroupFigures::QUEUE : GroupFigures::KAFKA;
+  if (group.topics->empty() && group.members > 0 && group.coordinator == self_)
+    sums.groups.add(new_row({}, name, kind));
+  std::map<PartitionId, GroupInTopic> topics;
+  for (const PartitionId id : *group.topics) {
+    const metadata::TopicPtr topic = view.find_topic(id);
+    if (topic && is_share && group.members > 0) row_of(sums.text_groups, topic->name, name, kind);
+    if (topic) topics[id].row = new_row(topic->name, name, GroupFigures::KAFKA);
+  }
   group.positions.each([&](const metadata::ConsumerPosition& position) {
     const metadata::PartitionPtr partition = view.find_partition(position.partition);
-    if (!partition || partition->last().leader != self_ || !position.has_offset()) return;
+    if (!partition || !position.has_offset()) return;
+    GroupInTopic& in_topic = topics[partition->topic->id];
+    ++in_topic.offsets;
+    if (partition->last().leader != self_) return;
     sums.with_groups.insert(partition->id);
-    if (std::exchange(topic, partition->topic.get()) != partition->topic.get()) {
-      row = &row_of(rows, topic->name, name, GroupFigures::KAFKA);
-    }
-    add_lag(*row, *partition, position.offset,
-            metadata::lag_of({.offset = position.offset}, partition->start(), end_of(*partition)), group.members > 0);
+    const Offset end = end_of(*partition);
+    in_topic.records += end - partition->start();
+    add_lag(in_topic.row, *partition, position.offset,
+            metadata::lag_of({.offset = position.offset}, partition->start(), end), group.members > 0);
   });
-  for (auto& [key, each] : rows) sums.groups.add(std::move(each));
+  for (auto& [id, in_topic] : topics) {
+    const metadata::TopicPtr topic = view.find_topic(id);
+    if (in_topic.offsets < topic->partitions && group.reads_all_partitions_of(id)) {
+      add_partitions_without_offset(led_of(sums, view, *topic), group, in_topic);
+    }
+    if (in_topic.row.partitions() > 0) sums.groups.add(std::move(in_topic.row));
+  }
 }
 
 std::size_t LedPartitions::add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket) {
@@ -131,7 +205,7 @@ std::size_t LedPartitions::add_bucket(Sums& sums, const metadata::View& view, co
     topic.set_records(topic.records() + (end_of(*partition) - partition->start()));
   }
   for (const auto& [name, group] : bucket.consumer_groups) {
-    entries += 1 + group->positions.size();
+    entries += 1 + group->positions.size() + group->topics->size();
     add_kafka_group(sums, view, name, *group);
   }
   return entries;

@@ -15,6 +15,7 @@
 #include "base/counters.h"
 #include "broker/shard_sample.h"
 #include "io/flow.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/view.h"
 #include "stats.pb.h"
 #include "stats/record_ages.h"
@@ -24,8 +25,12 @@ namespace walrus::stats {
 
 /// "cursor", "queue" or "kafka"
 std::string_view kind_name(GroupFigures::Kind kind);
+/// Null for a cursor, and for a work queue that is no share group.
+metadata::ConsumerGroupPtr kafka_group_of(const metadata::View& view, const GroupFigures& group);
 /// Tells the groups of all topics apart.
 std::string group_key(std::string_view topic, std::string_view name, GroupFigures::Kind kind);
+/// Adds the figures that a group has in other partitions.
+void add_share(GroupFigures& sum, const GroupFigures& share);
 /// GET's cursor exists in every partition, but is a group only once it has been used.
 bool is_in_use(std::string_view name, const metadata::GroupInfo& group, const metadata::PartitionInfo& partition);
 
@@ -34,7 +39,8 @@ class LedPartitions {
   struct Figures {
     std::uint64_t partitions = 0;
     std::vector<TopicFigures> topics = {};  ///< those with records, the largest first
-    /// See WorstGroups. Work queues are there even if this node leads none of their partitions.
+    /// See WorstGroups. Work queues are there even if this node leads none of their partitions. A group whose members
+    /// read no topic is there with an empty one, on its coordinator.
     std::vector<GroupFigures> groups = {};
     std::size_t groups_with_partitions = 0;  ///< also those that `groups` leaves out
     std::size_t queues = 0;                  ///< likewise
@@ -59,24 +65,41 @@ class LedPartitions {
 
  private:
   using GroupRows = std::map<std::string, GroupFigures>;
+  /// The partitions of a topic that this node leads.
+  struct LedOfTopic {
+    std::uint32_t partitions = 0;
+    std::uint64_t records = 0;
+    std::vector<metadata::PartitionPtr> with_records = {};
+  };
+  /// A consumer group in one topic.
+  struct GroupInTopic {
+    GroupFigures row = {};
+    std::uint32_t offsets = 0;  // in all partitions
+    std::uint64_t records = 0;  // of the partitions of `row`
+  };
   struct Sums {
     Figures figures;
     GroupRows text_groups;  // each is complete only at the end
     WorstGroups groups;
     std::unordered_set<PartitionId> with_groups;
     std::unordered_map<PartitionId, TopicFigures> topics;
+    std::unordered_map<PartitionId, LedOfTopic> led;  // of topics in which a group lacks offsets
   };
 
   /// Returns how many entries it has read.
   std::size_t add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket);
   void add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                        const metadata::ConsumerGroup& group);
+  void add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group, GroupInTopic& to);
+  const LedOfTopic& led_of(Sums& sums, const metadata::View& view, const metadata::TopicInfo& topic) const;
   Figures finish(Sums sums);
   /// Null when it is not known.
   const broker::OpenSegment* open_segment(const metadata::PartitionInfo& partition) const;
   Offset end_of(const metadata::PartitionInfo& partition) const;
   void add_lag(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, std::uint64_t lag,
                bool has_readers);
+  /// False when no more positions get an age.
+  bool add_age(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, bool has_readers);
   /// False when the partition has none.
   bool add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
                        const metadata::PartitionInfo& partition);

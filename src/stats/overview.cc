@@ -45,7 +45,7 @@ Json busiest_topics(const metadata::View& view, const ClusterFigures& figures, c
   for (const auto& [rate, name] : busy) {
     if (rows.size() == kOverviewRows) break;
     const metadata::TopicPtr topic = view.find_topic(name);
-    if (topic && viewer.sees(name)) rows.push_back(topic_row(view, *topic, figures));
+    if (topic && viewer.sees(name)) rows.push_back(topic_row(view, *topic, figures, viewer));
   }
   return rows;
 }
@@ -81,9 +81,9 @@ std::string_view health_of(const metadata::View& view, const metadata::TopicInfo
   return health;
 }
 
-Json topic_row(const metadata::View& view, const metadata::TopicInfo& topic, const ClusterFigures& figures) {
-  const auto found = figures.topics.find(topic.name);
-  const ClusterFigures::Topic sums = found != figures.topics.end() ? found->second : ClusterFigures::Topic();
+Json topic_row(const metadata::View& view, const metadata::TopicInfo& topic, const ClusterFigures& figures,
+               const Viewer& viewer) {
+  const ClusterFigures::Topic sums = viewer.figures_of(topic.name, figures);
   Json recent = Json::array();
   for (const float rate : sums.recent) recent.push_back(rounded(rate));
   return {{"name", topic.name},
@@ -112,9 +112,8 @@ Json group_row(const metadata::View& view, const GroupFigures& group) {
     row["dropped"] = group.dropped();
     row["dead_waiting"] = group.dead_waiting();
   }
-  const metadata::ConsumerGroupPtr kafka = metadata::find_consumer_group(view, group.name());
-  if (kafka &&
-      group.kind() == (kafka->type == metadata::GroupType::kShare ? GroupFigures::QUEUE : GroupFigures::KAFKA)) {
+  if (group.kind() == GroupFigures::KAFKA) row["partitions_without_offset"] = group.partitions_without_offset();
+  if (const metadata::ConsumerGroupPtr kafka = kafka_group_of(view, group)) {
     row["type"] = name_of(kafka->type);
     row["members"] = kafka->members;
   }

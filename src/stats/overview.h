@@ -8,9 +8,9 @@
 #include <string>
 #include <string_view>
 
-#include "access/authorizer.h"
 #include "api/shared_forms.h"
 #include "stats/service.h"
+#include "stats/viewer.h"
 
 namespace walrus::stats {
 
@@ -19,25 +19,12 @@ using api::Json;
 /// With three decimals at most; null for NaN.
 Json rounded(double value);
 
-/// Lists and charts show only what the client may describe.
-struct Viewer {
-  const access::Authorizer& authorizer;
-  access::Caller& caller;
-
-  bool sees(std::string_view topic) const { return authorizer.may_see_topic(caller, topic); }
-  /// As for CURSORS, the topic's ACL is enough for a group of the text protocol.
-  bool sees(const GroupFigures& group) const {
-    return sees(group.topic()) &&
-           (group.kind() != GroupFigures::KAFKA ||
-            authorizer.may(caller, metadata::Operation::kDescribe, metadata::Resource::kGroup, group.name()));
-  }
-};
-
 /// Of a row with TrafficColumn or NodeColumn.
 Json rates_json(std::span<const float> rates);
 /// "healthy", "under_replicated", "unavailable" or "lost": the worst of its partitions.
 std::string_view health_of(const metadata::View& view, const metadata::TopicInfo& topic);
-Json topic_row(const metadata::View& view, const metadata::TopicInfo& topic, const ClusterFigures& figures);
+Json topic_row(const metadata::View& view, const metadata::TopicInfo& topic, const ClusterFigures& figures,
+               const Viewer& viewer);
 Json group_row(const metadata::View& view, const GroupFigures& group);
 Json node_rows(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures);
 /// How many nodes the sums are made of, and how many there are.

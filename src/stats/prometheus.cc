@@ -4,7 +4,9 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
+#include <map>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -222,13 +224,17 @@ void add_request_series(Exposition& out, const Counters& totals) {
   out.counter("segments_sealed_total", "segments that have ended while this node led them", totals.segments_sealed);
 }
 
-void add_topic_series(Exposition& out, const Collector& collector) {
+void add_topic_series(Exposition& out, const Collector& collector, const Viewer& viewer) {
   const TopicTraffic& traffic = collector.traffic();
   const auto by_topic = [&](auto Traffic::* figure) {
+    auto unnamed = traffic.unlisted().*figure;
     for (const auto& [name, topic] : traffic.topics()) {
-      if (topic.total) out.by_direction(label("topic", name), *topic.total.*figure);
+      if (!topic.total) continue;
+      const auto& values = *topic.total.*figure;
+      viewer.sees(name) ? out.by_direction(label("topic", name), values)
+                        : void(std::ranges::transform(unnamed, values, unnamed.begin(), std::plus()));
     }
-    out.by_direction(label("topic", ""), traffic.unlisted().*figure);
+    out.by_direction(label("topic", ""), unnamed);
   };
   out.family("topic_records_total", "counter", "records that this node's clients have written (in) and read (out)");
   by_topic(&Traffic::records);
@@ -237,14 +243,31 @@ void add_topic_series(Exposition& out, const Collector& collector) {
   out.family("topic_size_bytes", "gauge", "size of one replica of the partitions that this node leads");
   std::uint64_t rest = 0;
   for (std::size_t rank = 0; const TopicFigures& topic : collector.led().topics) {
-    rank++ < collector.max_listed_topics() ? out.sample(label("topic", topic.name()), topic.bytes())
-                                           : void(rest += topic.bytes());
+    rank++ < collector.max_listed_topics() && viewer.sees(topic.name())
+        ? out.sample(label("topic", topic.name()), topic.bytes())
+        : void(rest += topic.bytes());
   }
   out.sample(label("topic", ""), rest);
   out.gauge("partitions_led", "partitions that this node leads", collector.led().partitions);
 }
 
-void add_group_series(Exposition& out, const Collector& collector) {
+/// Each group gets one row for all the topics that `viewer` may not see. It is kept in `sums`.
+void hide_topics(const Viewer& viewer, std::vector<const GroupFigures*>& groups,
+                 std::map<std::string, GroupFigures>& sums) {
+  std::vector<const GroupFigures*> shown;
+  for (const GroupFigures* group : groups) {
+    if (!group->topic().empty() && viewer.sees(group->topic())) {
+      shown.push_back(group);
+      continue;
+    }
+    const auto [sum, is_new] = sums.try_emplace(group_key({}, group->name(), group->kind()), *group);
+    sum->second.clear_topic();
+    is_new ? shown.push_back(&sum->second) : add_share(sum->second, *group);
+  }
+  groups = std::move(shown);
+}
+
+void add_group_series(Exposition& out, const Collector& collector, const metadata::View& view, const Viewer& viewer) {
   std::vector<const GroupFigures*> groups;
   std::vector<const GroupFigures*> queues;
   for (const GroupFigures& group : collector.led().groups) {
@@ -260,17 +283,29 @@ void add_group_series(Exposition& out, const Collector& collector) {
   out.sample(label("kind", "topic"), collector.traffic().unlisted_topics());
   out.sample(label("kind", "group"), collector.led().groups_with_partitions - groups.size());
   out.sample(label("kind", "queue"), collector.led().queues - queues.size());
+  std::map<std::string, GroupFigures> group_sums;
+  std::map<std::string, GroupFigures> queue_sums;
+  hide_topics(viewer, groups, group_sums);
+  hide_topics(viewer, queues, queue_sums);
 
   const auto names = [](const GroupFigures* group) {
     return label("topic", group->topic()) + "," + label("group", group->name());
   };
   const auto with_kind = [&](const GroupFigures* group) {
-    return names(group) + "," + label("kind", kind_name(group->kind()));
+    const metadata::ConsumerGroupPtr kafka = kafka_group_of(view, *group);
+    const bool has_type = kafka && kafka->type != metadata::GroupType::kClassic;
+    return names(group) + "," + label("kind", kind_name(group->kind())) +
+           (has_type ? "," + label("type", name_of(kafka->type)) : "");
   };
   out.family("group_lag_records", "gauge", "unread records in the partitions that this node leads");
   for (const GroupFigures* group : groups) out.sample(with_kind(group), group->lag_records());
   out.family("group_lag_seconds", "gauge", "age of the oldest of these records");
   for (const GroupFigures* group : groups) out.sample(with_kind(group), group->lag_seconds());
+  out.family("group_partitions_without_offset", "gauge",
+             "partitions that count as unread since it has never committed");
+  for (const GroupFigures* group : groups) {
+    if (group->partitions_without_offset() > 0) out.sample(with_kind(group), group->partitions_without_offset());
+  }
   out.family("queue_leased", "gauge", "records that workers have now");
   for (const GroupFigures* queue : queues) out.sample(names(queue), queue->leased());
   out.family("queue_failed", "gauge", "records that have failed and wait for another attempt");
@@ -285,7 +320,7 @@ void add_group_series(Exposition& out, const Collector& collector) {
 
 }  // namespace
 
-std::string prometheus_text(const Collector& collector) {
+std::string prometheus_text(const Collector& collector, const metadata::View& view, const Viewer& viewer) {
   Exposition out;
   add_node_series(out, collector.node());
   const admin::OpenTransactions open = collector.transactions();
@@ -294,8 +329,8 @@ std::string prometheus_text(const Collector& collector) {
             static_cast<double>(open.oldest_age_ms) / 1e3);
   add_process_series(out, collector.node());
   add_request_series(out, collector.totals());
-  add_topic_series(out, collector);
-  add_group_series(out, collector);
+  add_topic_series(out, collector, viewer);
+  add_group_series(out, collector, view, viewer);
   return out.take();
 }
 

@@ -5,9 +5,11 @@
 #include <string>
 
 #include "stats/collector.h"
+#include "stats/viewer.h"
 
 namespace walrus::stats {
 
-std::string prometheus_text(const Collector& collector);
+/// Topics that `viewer` may not see are added up under the empty name, so that sums and alerts stay right.
+std::string prometheus_text(const Collector& collector, const metadata::View& view, const Viewer& viewer);
 
 }  // namespace walrus::stats

@@ -40,16 +40,18 @@ double RecordAges::seconds(const metadata::PartitionInfo& partition, const std::
 
 double RecordAges::seconds(PartitionId partition, const std::string& group) {
   Known& known = known_[{partition, group}];
-  if (known.read == known.wanted) {
-    const bool has_age = known.timestamp_ms >= 0 && known.timestamp_ms < loop_.wall_ms();
-    known.seconds = has_age ? static_cast<double>(loop_.wall_ms() - known.timestamp_ms) / 1e3 : 0;
-  }
+  if (known.read == known.wanted) known.seconds = age_of(known.timestamp_ms);
   return known.seconds;
 }
 
-void RecordAges::learn(Known& known, broker::PartitionReader::Part part) const {
+double RecordAges::age_of(std::int64_t timestamp_ms) const {
+  const bool has_age = timestamp_ms >= 0 && timestamp_ms < loop_.wall_ms();
+  return has_age ? static_cast<double>(loop_.wall_ms() - timestamp_ms) / 1e3 : 0;
+}
+
+bool RecordAges::learn(Known& known, broker::PartitionReader::Part part) const {
   // Beyond the bytes of this round: it is the first in the next.
-  if (part.batches.empty() && known.searched < part.last_stable) return;
+  if (part.batches.empty() && known.searched < part.last_stable) return false;
   known.read_in = round_;
   storage::empty_aborted(std::move(part.aborted), part.batches);
   for (const SharedBytes& batch : part.batches) {
@@ -57,12 +59,30 @@ void RecordAges::learn(Known& known, broker::PartitionReader::Part part) const {
     if (!header || (!header->control() && header->records > 0)) {
       known.read = known.wanted;
       known.timestamp_ms = timestamp_at(batch, known.searched);
-      return;
+      return false;
     }
     known.searched = header->end_offset();
     known.has_gaps = true;
   }
-  if (known.searched >= part.last_stable) known.seconds = 0;
+  if (known.searched >= part.end) known.seconds = 0;
+  return known.searched >= part.last_stable && known.searched < part.end;
+}
+
+io::Flow<RecordAges::Parts> RecordAges::read_next(const std::vector<Known*>& groups, Isolation isolation) {
+  std::vector<broker::PartitionReader::PartitionRead> reads;
+  reads.reserve(groups.size());
+  for (const Known* known : groups) {
+    reads.push_back({.partition = known->partition,
+                     .from = known->searched,
+                     .max_bytes = known->has_gaps ? kMaxAgeReadBytes / kMaxAgeReads : 1});
+  }
+  const auto waiting = std::make_shared<bool>();
+  io::Timer limit;
+  co_return co_await io::completion<Parts>([&](auto done) {
+    limit = loop_.after(kAgeReadTime, [done] { done(Parts()); });
+    reader_.read(std::move(reads), {.min_bytes = 0, .max_bytes = kMaxAgeReadBytes, .isolation = isolation}, waiting,
+                 done);
+  });
 }
 
 io::Flow<bool> RecordAges::look_up() {
@@ -75,31 +95,23 @@ io::Flow<bool> RecordAges::look_up() {
   if (missing.empty()) co_return false;
   std::ranges::sort(missing, {}, &Known::read_in);
   missing.resize(std::min(missing.size(), kMaxAgeReads));
-  std::vector<broker::PartitionReader::PartitionRead> reads;
-  reads.reserve(missing.size());
-  for (const Known* known : missing) {
-    reads.push_back({.partition = known->partition,
-                     .from = known->searched,
-                     .max_bytes = known->has_gaps ? kMaxAgeReadBytes / kMaxAgeReads : 1});
-  }
-
-  using Parts = std::vector<Result<broker::PartitionReader::Part>>;
-  const auto waiting = std::make_shared<bool>();
-  io::Timer limit;
-  Parts parts = co_await io::completion<Parts>([&](auto done) {
-    limit = loop_.after(kAgeReadTime, [done] { done(Parts()); });
-    reader_.read(std::move(reads),
-                 {.min_bytes = 0, .max_bytes = kMaxAgeReadBytes, .isolation = Isolation::kReadCommitted}, waiting,
-                 done);
-  });
+  Parts parts = co_await read_next(missing, Isolation::kReadCommitted);
+  std::vector<Known*> held_back;
   for (std::size_t i = 0; i < missing.size(); ++i) {
-    if (i < parts.size() && parts[i]) {
-      learn(*missing[i], *std::move(parts[i]));
-    } else {
+    if (i >= parts.size() || !parts[i]) {
       missing[i]->read_in = round_;
+    } else if (learn(*missing[i], *std::move(parts[i]))) {
+      held_back.push_back(missing[i]);
     }
   }
-  co_return !parts.empty();
+  if (held_back.empty()) co_return !parts.empty();
+  // These timestamps are not kept, since the transaction may abort.
+  parts = co_await read_next(held_back, Isolation::kReadUncommitted);
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    if (!parts[i] || parts[i]->batches.empty()) continue;
+    held_back[i]->seconds = age_of(timestamp_at(parts[i]->batches.front(), held_back[i]->searched));
+  }
+  co_return true;
 }
 
 }  // namespace walrus::stats

@@ -1,4 +1,5 @@
-// The age of the first unread committed record of each group that lags, which is its lag in seconds.
+// The age of the first unread record of each group that lags, which is its lag in seconds. Markers and aborted records
+// do not count. The records of an open transaction do, and so do those that wait behind it.
 //
 // That takes a read of the record. Its timestamp is kept until the group moves, so a stalled group costs nothing. With
 // more moving groups than one round may read, they take turns, and keep their last age meanwhile. Loop thread only.
@@ -9,6 +10,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "broker/partition_reader.h"
 #include "io/flow.h"
@@ -41,7 +43,13 @@ class RecordAges {
     std::uint64_t read_in = 0;
   };
 
-  void learn(Known& known, broker::PartitionReader::Part part) const;
+  using Parts = std::vector<Result<broker::PartitionReader::Part>>;
+
+  /// None if they take too long.
+  io::Flow<Parts> read_next(const std::vector<Known*>& groups, Isolation isolation);
+  /// True if the group waits for an open transaction.
+  bool learn(Known& known, broker::PartitionReader::Part part) const;
+  double age_of(std::int64_t timestamp_ms) const;
 
   io::Loop& loop_;
   broker::PartitionReader& reader_;

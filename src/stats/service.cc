@@ -30,17 +30,6 @@ void add_to(ClusterFigures::Topic& sum, const TopicFigures& share) {
   add_to(sum.recent, share.recent());
 }
 
-void add_to(GroupFigures& sum, const GroupFigures& share) {
-  sum.set_partitions(sum.partitions() + share.partitions());
-  sum.set_lag_records(sum.lag_records() + share.lag_records());
-  sum.set_lag_seconds(std::max(sum.lag_seconds(), share.lag_seconds()));
-  sum.set_leased(sum.leased() + share.leased());
-  sum.set_failed(sum.failed() + share.failed());
-  sum.set_dead(sum.dead() + share.dead());
-  sum.set_dropped(sum.dropped() + share.dropped());
-  sum.set_dead_waiting(sum.dead_waiting() + share.dead_waiting());
-}
-
 io::Message message_of(const Query& query) {
   return {.type = peer::STATS, .body = SharedBytes(query.SerializeAsString())};
 }
@@ -65,20 +54,19 @@ ClusterFigures add_up(std::map<NodeId, Answer> answers) {
     for (const TopicFigures& topic : report.topics()) add_to(figures.topics[topic.name()], topic);
     for (const GroupFigures& group : report.groups()) {
       const auto [sum, is_new] = groups.try_emplace(group_key(group.topic(), group.name(), group.kind()), group);
-      if (!is_new) add_to(sum->second, group);
+      if (!is_new) add_share(sum->second, group);
     }
     report.clear_topics();
     report.clear_groups();
     figures.reports.emplace(node, report);  // a copy, since cleared lists keep their memory
   }
-  for (auto& [key, group] : groups) {
-    ClusterFigures::Topic& topic = figures.topics[group.topic()];
-    ++topic.groups;
-    topic.lag_records = std::max(topic.lag_records, group.lag_records());
-    topic.lag_seconds = std::max(topic.lag_seconds, group.lag_seconds());
-    figures.groups.push_back(std::move(group));
-  }
+  for (auto& [key, group] : groups) figures.groups.push_back(std::move(group));
   std::ranges::sort(figures.groups, lags_more);
+  for (std::size_t rank = 0; rank < figures.groups.size(); ++rank) {
+    ClusterFigures::Topic& topic = figures.topics[figures.groups[rank].topic()];
+    topic.add_group(figures.groups[rank]);
+    topic.group_ranks.push_back(rank);
+  }
   return figures;
 }
 

@@ -4,6 +4,7 @@
 // Failure: a node that does not answer in time is missing from the result. Loop thread only.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <functional>
 #include <list>
@@ -31,8 +32,15 @@ struct ClusterFigures {
     std::vector<float> rates = std::vector<float>(kTrafficColumns);
     std::vector<float> recent = {};
     std::uint64_t groups = 0;
-    std::uint64_t lag_records = 0;  ///< of the worst group
-    double lag_seconds = 0;         ///< likewise
+    std::uint64_t lag_records = 0;              ///< of the worst group
+    double lag_seconds = 0;                     ///< likewise
+    std::vector<std::size_t> group_ranks = {};  ///< indexes into ClusterFigures::groups
+
+    void add_group(const GroupFigures& group) {
+      ++groups;
+      lag_records = std::max(lag_records, group.lag_records());
+      lag_seconds = std::max(lag_seconds, group.lag_seconds());
+    }
   };
   std::map<NodeId, Report> reports = {};  ///< of the nodes that have answered, without their topics and groups
   std::int64_t asked_ms = 0;

@@ -116,7 +116,6 @@ Result<ReadReply> group_read_reply(protocol::ReadBounds bounds, const cursors::G
 void reply_for_group(broker::Broker& broker, std::string_view partition, GroupVerb verb,
                      const protocol::ReadBounds& bounds, const cursors::GroupResponse& response, const ReplyTo& to) {
   if (verb == GroupVerb::kCommit) return to(std::to_string(response.first.value()));
-  if (verb == GroupVerb::kList) return to(cursors::group_list_json(response.groups));
   if (verb != GroupVerb::kRead && verb != GroupVerb::kLease) return to.send({});
   const Result<ReadReply> reply = verb == GroupVerb::kRead
                                       ? group_read_reply(bounds, response)
@@ -169,6 +168,20 @@ void report_state(broker::Broker& broker, std::string_view partition, ReplyTo to
         std::string& id = state->open.held_back_by;
         if (!id.empty() && !call.may_describe(metadata::Resource::kTransactionalId, id)) id.clear();
         to(broker.state_texts().json(state->partition, state->open));
+      });
+}
+
+void list_groups(broker::Broker& broker, std::string_view partition, ReplyTo to) {
+  admin::Call call = to.sink->admin_call(broker.metadata());
+  call_owner(
+      broker, partition,
+      [](broker::Broker& owner, std::string_view name, auto done) {
+        owner.group(name, {.call = {.verb = GroupVerb::kList}, .requester = nullptr, .done = std::move(done)});
+      },
+      [call = std::move(call), to = std::move(to)](Result<cursors::GroupResponse> response) {
+        if (!response) return to.refuse(response.error());
+        std::erase_if(response->groups, [&](const cursors::GroupRow& row) { return !call.may_see_group(row.name); });
+        to(cursors::group_list_json(response->groups));
       });
 }
 
@@ -227,7 +240,7 @@ void execute_with_callback(broker::Broker& broker, const protocol::Request& requ
     case Verb::kForget:
       return move_group(broker, GroupVerb::kForget, request, to);
     case Verb::kCursors:
-      return group(broker, GroupVerb::kList, request, to);
+      return list_groups(broker, request.topic, to);
     case Verb::kQueue:
       return group(broker, GroupVerb::kQueue, request, to);
     case Verb::kLease:

@@ -24,8 +24,8 @@ constexpr AdminArea admin_area(protocol::Verb verb) {
 /// Whether the request has to be executed by the shard of its partition. The others stay on that of their connection,
 /// which knows the client.
 constexpr bool needs_owner(protocol::Verb verb) {
-  return verb != protocol::Verb::kProducer && verb != protocol::Verb::kState && !moves_group(verb) &&
-         admin_area(verb) == AdminArea::kNone;
+  return verb != protocol::Verb::kProducer && verb != protocol::Verb::kState && verb != protocol::Verb::kCursors &&
+         !moves_group(verb) && admin_area(verb) == AdminArea::kNone;
 }
 
 /// Any verb but HELLO, AUTH, METRICS and STATS. On the loop of `broker`, whose flush() has to follow.

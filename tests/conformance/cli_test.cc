@@ -148,6 +148,7 @@ TEST_F(Cli, ATimeIsUnderstoodInEveryForm) {
   const auto now = std::chrono::floor<std::chrono::seconds>(std::chrono::system_clock::now());
   const auto later = now + std::chrono::hours(1);
   const std::string seconds = std::to_string(later.time_since_epoch().count());
+  EXPECT_EQ(cli({"group", "seek", "t", "g", "latest"}).errors, "no group g read t, so it was created\n");
   for (const std::string& place :
        {"@" + seconds, "@" + seconds + "000", fmt::format("@{:%FT%TZ}", later), fmt::format("{:%FT%T}+00:00", later)}) {
     expect_output({"group", "seek", "t", "g", "earliest"}, "0\n");

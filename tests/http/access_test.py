@@ -79,6 +79,37 @@ class Access(ApiCase):
         self.root("POST /acls", {**READ_T, "operation": "all", "deny": True})
         self.assertEqual([row["name"] for row in self.ann("GET /topics")["topics"]], ["u"])
 
+    def test_one_rule_decides_who_sees_a_name(self):
+        node = self.root.node
+        self.root.write("t", "abc")
+        for group, offset in ("ours", 2), ("theirs", 0):
+            self.root(f"POST /topics/t/groups/{group}/seek", to=offset)
+        self.root("POST /acls", READ_T)
+        self.root("POST /acls", {**READ_T, "resource": "group", "name": "ours"})
+        until(lambda: self.root("GET /topics/t")["groups"] == 2, "both groups are sampled")
+        (self.folder / "ann").write_text("ann's secret")
+        login = ["--user", "ann", "--password-file", self.folder / "ann"]
+
+        def seen():
+            by_cli = [row["group"] for row in json.loads(self.cli(node, "group", "list", "--json", login=login))]
+            for path in "/groups", "/topics/t/segments":
+                self.assertCountEqual([row["name"] for row in self.ann(f"GET {path}")["groups"]], by_cli)
+            return by_cli, self.ann("GET /topics/t")["lag_records"], self.ann.send("GET /topics/t/groups/theirs").status
+
+        self.assertEqual(seen(), (["ours"], 1, 404))
+        self.root("POST /acls", {"user": "ann", "operation": "describe", "resource": "cluster"})
+        self.assertEqual(seen(), (["ours", "theirs"], 3, 200))
+
+        for topic in "hidden-1", "hidden-2":
+            self.root(f"PUT /topics/{topic}")
+            self.root.write(topic, "xy")
+            self.root(f"POST /topics/{topic}/groups/theirs/seek", to=0)
+        page = until(lambda: 'lag_records{topic="",group="theirs",kind="cursor"} 4\n' in
+                     (text := self.curl("-u", "ann:ann's secret", self.ann.url.replace("/v1", "/metrics")).read()) and text, "the sum")
+        self.assertNotIn("hidden", page)
+        self.assertIn('walrus_topic_records_total{topic="",direction="in"} 4\n', page)
+        self.assertIn('walrus_topic_records_total{topic="t",direction="in"} 3\n', page)
+
     def test_a_users_rate_holds_with_a_new_connection_for_each_request(self):
         self.root("PUT /users/ann", {"bytes_per_second": 100_000, "administrator": True})
         began = time.monotonic()

@@ -1,7 +1,8 @@
 """Cursors, work queues and Kafka's consumer groups."""
 
 from api_case import ApiCase, values
-from kafka import KafkaConsumer
+from kafka import KafkaConsumer, OffsetAndMetadata, TopicPartition
+from kafka.protocol.group import JoinGroupRequest
 from nodes import until
 
 GROUP = "/topics/t/groups/g"
@@ -70,6 +71,47 @@ class Groups(ApiCase):
         consumer.close()
         until(lambda: api.send(f"POST {GROUP}/seek", to=0).status == 200, "the member has left")
         self.assertEqual(api(f"GET {GROUP}", kind="kafka")["lag_records"], 4)
+
+    def test_partitions_without_a_commit_count_as_lag_everywhere(self):
+        api = self.api
+        api("PATCH /topics/t", partitions=2)
+        api.write("t", "xyz", partition=1)
+        consumer = KafkaConsumer("t", bootstrap_servers=f"127.0.0.1:{api.node.kafka_port}", api_version=(2, 5), group_id="g",
+                                 enable_auto_commit=False)
+        self.addCleanup(consumer.close)
+        until(lambda: consumer.poll(100) or consumer.assignment(), "the consumer has joined")
+
+        def expect(lag, without_offset, state):
+            wanted = {"lag_records": lag, "partitions_without_offset": without_offset, "state": state}
+            until(lambda: wanted.items() <= (row := self.listed("kafka")).items() and row["lag_seconds"] > 0, f"{wanted} is listed")
+            self.assertLessEqual(wanted.items(), api(f"GET {GROUP}").items())
+            self.assertIn(f" {lag}*\n", self.cli(api.node, "group", "list"))
+            series = self.curl(api.url.replace("/v1", "/metrics")).read()
+            self.assertIn(f'walrus_group_lag_records{{topic="t",group="g",kind="kafka"}} {lag}\n', series)
+            self.assertIn(f'walrus_group_partitions_without_offset{{topic="t",group="g",kind="kafka"}} {without_offset}\n', series)
+
+        expect(7, 2, "Stable")
+        consumer.commit({TopicPartition("t", 0): OffsetAndMetadata(4, "")})
+        expect(3, 1, "Stable")
+        self.refused(api.send(f"POST {GROUP}/seek", to="latest", dry_run="true"), 409, "stop its consumers")
+        consumer.close()
+        expect(3, 1, "Empty")
+        self.assertEqual(api(f"POST {GROUP}/seek", to="latest")["skipped"], 3)
+        self.assertEqual([api(f"GET {GROUP}")[field] for field in ("kind", "lag_records", "partitions_without_offset")], ["kafka", 0, 0])
+
+    def test_a_group_whose_members_read_no_topic_is_listed(self):
+        kafka = self.kafka(self.api.node)
+        join = JoinGroupRequest[2]("workers", 60_000, 60_000, "", "connect", [("default", b"")])
+        until(lambda: kafka.call(join).error_code == 0, "a join")
+        (row,) = until(lambda: self.api("GET /groups")["groups"], "the group is listed")
+        self.assertEqual((row["name"], row["topic"], row["members"]), ("workers", "", 1))
+
+    def test_a_seek_says_that_it_creates_a_group(self):
+        for dry_run in ("true", "false"):
+            self.assertTrue(self.api(f"POST {GROUP}/seek", to=1, dry_run=dry_run)["creates"])
+        self.assertNotIn("creates", self.api(f"POST {GROUP}/seek", to=2))
+        said = [self.try_cli(self.api.node, "group", "seek", "t", "biling", "0").stderr for _ in range(2)]
+        self.assertEqual(said, ["no group biling read t, so it was created\n", ""])
 
     def test_a_group_spans_partitions_but_consumes_one_at_a_time(self):
         api = self.api

@@ -75,7 +75,7 @@ class Records(ApiCase):
         self.assertCountEqual([record["value"] for record in found], [f"{n}.{turn}" for n in range(30) for turn in range(2)])
         self.assertEqual(len({(record["key"], record["partition"]) for record in found}), 30)
         self.assertEqual(self.read(-5)["records"], found[-5:])
-        self.refused(self.api.send(f"GET {RECORDS}?from=3"), 400, "partition=")
+        self.refused(self.api.send(f"GET {RECORDS}?from=3"), 400, "choose a partition")
         self.refused(self.api.send(f"POST {RECORDS}", "x", expect=0), 400, "partition=")
 
     def test_a_fence_rejects_lower_tokens(self):
@@ -131,6 +131,18 @@ class Records(ApiCase):
         (record,) = self.read(preview=3)["records"]
         self.assertEqual((record["value"], record["value_bytes"], record["truncated"]), ("xxx", 16 * MIB, True))
         self.assertEqual(len(self.api(f"GET {RECORDS}/0")), 16 * MIB)
+
+    def test_json_lines_have_several_media_types_and_line_ends(self):
+        for name in "jsonl", "x-jsonlines", "NDJSON; charset=utf-8":
+            api = self.api.with_headers({"Content-Type": f"application/{name}"})
+            self.assertEqual(api(f"POST {RECORDS}", '{"value": "a"}\r\n{"value": "b"}')["written"], 2)
+        with_cr = '{"value": "a"}\r{"value": "b"}\r'
+        self.assertEqual(api(f"POST {RECORDS}", with_cr)["written"], 2)
+        for words in ("produce", "t"), ("import", "--topic", "t"):
+            self.assertIn("end with CR alone", self.try_cli(self.api.node, *words, stdin=with_cr).stderr)
+        for text, cause in ('[{"value": "a"}]', "array"), ("# a", "comments"), ('{"value": "a"},', "trailing comma"):
+            self.assertIn(cause, self.try_cli(self.api.node, "import", "--topic", "t", stdin=text).stderr)
+        self.assertEqual(len(self.read()["records"]), 8)
 
     def test_bad_input_names_its_cause_and_writes_nothing(self):
         for line, cause in (("{", "line 2: the JSON"), ('{"value": 1}', "value is a string"), ('{"vaule": ""}', "vaule"),

@@ -11,7 +11,7 @@ class Topics(ApiCase):
         api = self.serve()
         self.assertEqual(api.send("PUT /topics/t", {"partitions": 2, "retention_ms": 3_600_000}).status, 201)
         self.assertEqual(api.send("PUT /topics/t", "partitions=2").status, 200)
-        self.refused(api.send("PUT /topics/t", partitions=3), 409, "PATCH")
+        self.refused(api.send("PUT /topics/t", partitions=3), 409, "with other options")
         self.assertEqual(api("PATCH /topics/t", partitions=3)["partitions"], 3)
         self.assertEqual(api("GET /topics/t")["options"]["retention_ms"], 3_600_000)
         self.assertEqual(api("PATCH /topics/t", {"configs": {"retention.ms": "7200000"}})["options"]["retention_ms"], 7_200_000)

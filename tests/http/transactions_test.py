@@ -79,7 +79,9 @@ class Transactions(ApiCase):
         self.assertEqual(self.command("tail", "t", "--from", "5"), "d\n")
         self.assertEqual(self.command("consume", "t", "--group", "g"), "d\n")
 
+        until(lambda: age() == 0, "the group has read all")
         self.writer.begin("open")
+        until(age, "a group that waits for a transaction is behind")
         api.node.process.terminate()
         api.node.process.wait()
         exported = map(json.loads, self.command("export", self.folder).splitlines())

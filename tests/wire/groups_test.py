@@ -227,5 +227,5 @@ class Groups(VersionsCase):
             self.cli(node, "group", "seek", "jobs", name, "2")
         self.assertEqual([" ".join(line.split()) for line in self.cli(node, "group", "list").splitlines()],
                          ["GROUP TOPIC KIND MEMBERS LAG", "audit jobs consumer 0 1", "mail jobs share 1 1", "old jobs kafka 0 1",
-                          "reader jobs text - 1", "workers jobs queue - 1"])
+                          "reader jobs cursor - 1", "workers jobs queue - 1"])
         self.assertEqual(worker.fetch(), [(2, 2, 1)])

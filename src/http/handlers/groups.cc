@@ -29,6 +29,8 @@ struct Standing {
   bool is_kafka = false;
   Offset offset;
   Offset end;
+  bool has_offset = true;
+  std::uint32_t members = 0;
 };
 
 struct Standings {
@@ -55,7 +57,12 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
       }
       for (const cursors::GroupRow& row : listings[i]->groups) {
         if (row.name != exchange.name || row.of_kafka != kafka.value_or(row.of_kafka)) continue;
-        found.known.push_back({.partition = some[i], .is_kafka = row.of_kafka, .offset = row.offset, .end = row.end});
+        found.known.push_back({.partition = some[i],
+                               .is_kafka = row.of_kafka,
+                               .offset = row.offset,
+                               .end = row.end,
+                               .has_offset = row.has_offset,
+                               .members = row.members});
       }
     }
   }
@@ -66,6 +73,22 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
 }
 
 std::unexpected<Error> no_such_group() { return fail(ErrorCode::kNotFound, "the topic has no group of this name"); }
+
+/// With the state of a group of Kafka clients, which its stored members tell.
+Json group_json(const metadata::View& view, const stats::GroupFigures& group) {
+  Json row = stats::group_row(view, group);
+  const metadata::ConsumerGroupPtr kafka = stats::kafka_group_of(view, group);
+  if (kafka && (kafka->members == 0 || kafka->has_stored_members())) {
+    row["state"] = consumer_groups::Membership(*kafka, {}).state_name();
+  }
+  return row;
+}
+
+/// Its queues are made by the first fetches of its members.
+bool is_new_share_group(const Exchange& exchange, const metadata::TopicInfo& topic) {
+  const auto group = metadata::find_consumer_group(*exchange.context.metadata.view(), exchange.name);
+  return group && group->type == metadata::GroupType::kShare && group->members > 0 && group->subscribes_to(topic.id);
+}
 
 Json members_json(const metadata::View& view, const std::string& name, std::string_view topic) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
@@ -113,6 +136,9 @@ Json standings_json(const metadata::View& view, const std::vector<Standing>& sta
                                   {"offset", one.offset.value()},
                                   {"end", one.end.value()},
                                   {"lag_records", lag}});
+    if (one.has_offset) continue;
+    json["partitions"].back()["has_offset"] = false;
+    group.set_partitions_without_offset(group.partitions_without_offset() + 1);
   }
   return json;
 }
@@ -152,7 +178,7 @@ Handled list_groups(Exchange& exchange) {
   }
   const metadata::ViewPtr view = exchange.context.metadata.view();
   Json rows = Json::array();
-  for (const stats::GroupFigures* group : page.in(found)) rows.push_back(stats::group_row(*view, *group));
+  for (const stats::GroupFigures* group : page.in(found)) rows.push_back(group_json(*view, *group));
   co_return json_response(
       {{"groups", std::move(rows)}, {"total", found.size()}, {"coverage", stats::coverage_json(*view, *figures)}});
 }
@@ -162,22 +188,25 @@ Handled get_group(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const Partitions partitions, co_await chosen_partitions(exchange));
   const Standings standings = co_await find_standings(
       exchange, partitions, exchange.parameters.has("kind") ? std::optional(kind == "kafka") : std::nullopt);
-  if (standings.known.empty()) co_return standings.error ? fail(*standings.error) : no_such_group();
+  if (standings.known.empty() && !is_new_share_group(exchange, *partitions.front()->topic)) {
+    co_return standings.error ? fail(*standings.error) : no_such_group();
+  }
   const stats::ClusterFiguresPtr figures = co_await cluster_figures(exchange);
   const metadata::ViewPtr view = exchange.context.metadata.view();
   stats::GroupFigures group;
   group.set_topic(exchange.topic);
   group.set_name(exchange.name);
+  if (standings.known.empty()) group.set_kind(stats::GroupFigures::QUEUE);
   const Json details = standings_json(*view, standings.known, group);
   if (!exchange.viewer().sees(group)) co_return no_such_group();
   for (const stats::GroupFigures& sampled : figures->groups) {
     if (sampled.topic() != group.topic() || sampled.name() != group.name() || sampled.kind() != group.kind()) continue;
-    const std::uint64_t lag = group.lag_records();
-    group = sampled;
-    group.set_lag_records(lag);
-    if (lag == 0) group.set_lag_seconds(0);
+    const stats::GroupFigures current = std::exchange(group, sampled);
+    group.set_lag_records(current.lag_records());
+    group.set_partitions_without_offset(current.partitions_without_offset());
+    if (current.lag_records() == 0) group.set_lag_seconds(0);
   }
-  Json json = stats::group_row(*view, group);
+  Json json = group_json(*view, group);
   json.update(details);
   json["unanswered_partitions"] = standings.unanswered;
   if (group.kind() == stats::GroupFigures::KAFKA || json.contains("members")) {
@@ -210,8 +239,14 @@ Handled seek_group(Exchange& exchange) {
   WALRUS_CO_ASSIGN(Partitions partitions, co_await chosen_partitions(exchange));
   const Standings standings = co_await find_standings(exchange, partitions);
   if (standings.error) co_return fail(*standings.error);
-  // In a partition where a Kafka group has no offset, a seek would create a cursor of its name.
-  if (!standings.known.empty() && standings.known.front().is_kafka) partitions = partitions_of(standings.known);
+  if (!standings.known.empty() && standings.known.front().is_kafka) {
+    // In a partition that it does not read, a seek would create a cursor of its name.
+    partitions = partitions_of(standings.known);
+    if (const std::uint32_t members = standings.known.front().members; dry_run && members > 0) {
+      co_return fail(ErrorCode::kRefused,
+                     fmt::format("group {} has {} members: stop its consumers first", exchange.name, members));
+    }
+  }
   WALRUS_CO_ASSIGN(const std::vector<Offset> targets, co_await resolve_parameter(exchange, partitions, "to"));
   std::vector<Result<cursors::GroupResponse>> results(partitions.size());
   if (!dry_run) results = co_await call_groups(exchange, partitions, {.verb = GroupVerb::kSeek}, targets);
@@ -227,7 +262,9 @@ Handled seek_group(Exchange& exchange) {
     outcomes.add(partitions[i]->index, results[i], {{"from", from.value()}, {"to", to.value()}});
   }
   if (!dry_run) exchange.call().audit(outcomes.status());
-  co_return outcomes.response({{"again", again}, {"skipped", skipped}});
+  Json json{{"again", again}, {"skipped", skipped}};
+  if (standings.known.empty()) json["creates"] = true;
+  co_return outcomes.response(std::move(json));
 }
 
 }  // namespace walrus::http

@@ -49,7 +49,8 @@ Handled get_readiness(Exchange& exchange) {
 Handled get_metrics(Exchange& exchange) {
   stats::Collector& collector = exchange.context.stats.collector();
   co_await io::completion<void>([&](auto done) { collector.refresh(kMetricsAge, done); });
-  co_return Response{.content_type = "text/plain; version=0.0.4", .body = stats::prometheus_text(collector)};
+  co_return Response{.content_type = "text/plain; version=0.0.4",
+                     .body = stats::prometheus_text(collector, *exchange.context.metadata.view(), exchange.viewer())};
 }
 
 Handled get_file(Exchange& exchange) {

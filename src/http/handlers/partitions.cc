@@ -29,16 +29,16 @@ io::Flow<std::vector<Json>> known_ends(Exchange& exchange, const metadata::View&
 }
 
 Json positions_json(const Exchange& exchange, const metadata::View& view, const metadata::PartitionInfo& partition) {
+  const admin::Call call = exchange.call();
   Json rows = Json::array();
   for (const auto& [name, group] : *view.groups(partition)) {
-    if (!stats::is_in_use(name, group, partition)) continue;
+    if (!stats::is_in_use(name, group, partition) || !call.may_see_group(name)) continue;
     rows.push_back({{"name", name}, {"kind", group.queue ? "queue" : "cursor"}, {"offset", group.offset.value()}});
   }
   cursors::GroupList of_kafka;
   cursors::add_kafka_groups(view, partition.id, Offset(), of_kafka);
-  const admin::Call call = exchange.call();
   for (const cursors::GroupRow& group : of_kafka) {
-    if (!call.may_describe(metadata::Resource::kGroup, group.name)) continue;
+    if (!group.has_offset || !call.may_see_group(group.name)) continue;
     rows.push_back({{"name", group.name}, {"kind", "kafka"}, {"offset", group.offset.value()}});
   }
   return rows;

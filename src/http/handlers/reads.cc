@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "base/limits.h"
+#include "base/text_encoding.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "http/record_json.h"
@@ -32,6 +33,27 @@ bool holds_text(std::string_view bytes, std::string_view text) {
   return ::memmem(bytes.data(), bytes.size(), text.data(), text.size()) != nullptr;
 }
 
+/// The text, and its forms in JSON that escapes all but ASCII, as Python's does by default.
+std::vector<std::string> spellings_of(const std::string& text) {
+  if (text.empty()) return {};
+  const auto is_ascii = [](char byte) { return static_cast<unsigned char>(byte) < 0x80; };
+  if (std::ranges::all_of(text, is_ascii) || !is_utf8(text)) return {text};
+  std::string lower;
+  std::string upper;
+  for (auto at = text.begin(); at != text.end();) {
+    const auto run = std::find_if_not(at, text.end(), is_ascii);
+    const auto end = std::find_if(run, text.end(), is_ascii);
+    const std::string quoted = Json(std::string(run, end)).dump(-1, ' ', true);
+    const std::string escapes = quoted.substr(1, quoted.size() - 2);
+    std::string in_capitals = upper_case(escapes);
+    std::ranges::replace(in_capitals, 'U', 'u');
+    lower.append(at, run).append(escapes);
+    upper.append(at, run).append(in_capitals);
+    at = end;
+  }
+  return {text, lower, upper};
+}
+
 struct ReadOptions {
   std::size_t max = 0;
   std::size_t bytes = 0;
@@ -39,12 +61,12 @@ struct ReadOptions {
   std::chrono::milliseconds wait = {};
   std::optional<std::string> key = {};
   std::vector<std::string> headers = {};  // "name" or "name=value"
-  std::string text = {};
+  std::vector<std::string> texts = {};    // one of them must occur
 
   static Result<ReadOptions> of(const Parameters& parameters) {
     ReadOptions options{.key = parameters.text("key"),
                         .headers = parameters.all("header"),
-                        .text = parameters.text("contains").value_or("")};
+                        .texts = spellings_of(parameters.text("contains").value_or(""))};
     WALRUS_ASSIGN(options.max, parameters.number("max", 1, limits::kMaxHttpRecords, kPageRecords));
     WALRUS_ASSIGN(options.bytes, parameters.number("bytes", 1, limits::kMaxReadBytes, limits::kReadBytes));
     WALRUS_ASSIGN(options.preview,
@@ -56,10 +78,11 @@ struct ReadOptions {
 
   bool accepts(const storage::RecordView& record) const {
     if (key && record.key != *key) return false;
-    if (!text.empty() && !holds_text(record.value, text) && !holds_text(record.key.value_or(""), text) &&
-        !holds_text(record.raw_headers, text)) {
-      return false;
-    }
+    const auto occurs = [&](std::string_view text) {
+      return holds_text(record.value, text) || holds_text(record.key.value_or(""), text) ||
+             holds_text(record.raw_headers, text);
+    };
+    if (!texts.empty() && std::ranges::none_of(texts, occurs)) return false;
     return std::ranges::all_of(headers, [&](std::string_view wanted) {
       const auto equals = wanted.find('=');
       return std::ranges::any_of(storage::headers_of(record), [&](const storage::RecordHeader& header) {

@@ -82,8 +82,9 @@ io::Flow<Result<std::vector<Offset>>> resolve(Exchange& exchange, const Partitio
                                               const TopicPosition& position, const std::vector<Offset>& ends) {
   using Kind = protocol::Position::Kind;
   if (position.in_each && position.in_each->kind == Kind::kOffset && partitions.size() > 1) {
-    co_return fail(ErrorCode::kInvalidArgument,
-                   "an offset belongs to one partition; add partition=, or give a cursor (0:12,1:40)");
+    co_return fail(
+        ErrorCode::kInvalidArgument,
+        "an offset belongs to one partition: choose a partition, or give an offset for each, as in 0:12,1:40");
   }
   if (!position.cursor.empty() && position.cursor.rbegin()->first >= partitions.front()->topic->partitions) {
     co_return fail(

@@ -24,31 +24,44 @@ constexpr std::string_view kOptionNames =
 
 /// The greater comes first; equal ones are ordered by name.
 double rank_of(std::string_view sort, const metadata::View& view, const metadata::TopicInfo& topic,
-               const stats::ClusterFigures& figures) {
+               const stats::ClusterFigures& figures, const stats::Viewer& viewer) {
   if (sort == "partitions") return topic.partitions;
   if (sort == "health") return stats::health_of(view, topic) == "healthy" ? 0 : 1;
   const auto found = figures.topics.find(topic.name);
   if (sort == "name" || found == figures.topics.end()) return 0;
   const stats::ClusterFigures::Topic& sums = found->second;
   if (sort == "rate") return sums.rates[stats::kRecordsIn];
-  if (sort == "lag") return sums.lag_seconds;
+  if (sort == "lag") return viewer.figures_of(topic.name, figures).lag_seconds;
   return static_cast<double>(sort == "bytes" ? sums.bytes : sums.records);
 }
 
 /// All that have an effect, and those that are set.
 Json configs_json(const Exchange& exchange, const metadata::TopicInfo& topic) {
   const admin::TopicDefaults& defaults = exchange.context.topic_defaults;
+  const metadata::ViewPtr view = exchange.context.metadata.view();
+  const auto unset = admin::all_configs(*view, {}, topic.replicas_wanted, defaults);
   Json rows = Json::array();
-  for (const auto& config : admin::all_configs(*exchange.context.metadata.view(), admin::configs_of(topic, defaults),
-                                               topic.replicas_wanted, defaults)) {
+  for (const auto& config :
+       admin::all_configs(*view, admin::configs_of(topic, defaults), topic.replicas_wanted, defaults)) {
     const admin::KnownConfig* known = admin::find_config(config.name);
     const bool acts = known != nullptr && known->effect == admin::KnownConfig::Effect::kActs;
-    if (acts || !config.is_default) {
-      rows.push_back(
-          {{"name", config.name}, {"value", config.value}, {"is_default", config.is_default}, {"has_effect", acts}});
-    }
+    if (!acts && config.is_default) continue;
+    const auto by_default = std::ranges::find(unset, config.name, &admin::TopicConfig::name);
+    rows.push_back({{"name", config.name},
+                    {"value", config.value},
+                    {"is_default", config.is_default},
+                    {"has_effect", acts},
+                    {"default", by_default != unset.end() ? Json(by_default->value) : Json()},
+                    {"description", config.help.documentation}});
   }
   return rows;
+}
+
+Json defaults_json(const admin::TopicDefaults& defaults) {
+  return {{"partitions", defaults.partitions},
+          {"replicas", defaults.replicas},
+          {"retention_ms", defaults.retention_ms},
+          {"retention_bytes", defaults.retention_bytes}};
 }
 
 Json topic_json(const Exchange& exchange, const metadata::TopicInfo& topic, const stats::ClusterFigures& figures) {
@@ -56,7 +69,7 @@ Json topic_json(const Exchange& exchange, const metadata::TopicInfo& topic, cons
   const auto may = [&](metadata::Operation operation) {
     return exchange.authorizer().may(*exchange.caller, operation, metadata::Resource::kTopic, topic.name);
   };
-  Json json = stats::topic_row(*exchange.context.metadata.view(), topic, figures);
+  Json json = stats::topic_row(*exchange.context.metadata.view(), topic, figures, exchange.viewer());
   json["options"] = api::options_json(topic);
   json["configs"] = may(kDescribeConfigs) ? configs_json(exchange, topic) : Json::array();
   json["allowed"] = {{"read", may(kRead)},
@@ -95,7 +108,7 @@ Status check_same(const Exchange& exchange, const metadata::TopicInfo& topic, co
       same = same && (!configs.contains(config.name) || configs.at(config.name) == config.value);
     }
   }
-  return same ? Status() : fail(ErrorCode::kExists, "the topic exists with other options; PATCH changes them");
+  return same ? Status() : fail(ErrorCode::kExists, "a topic of this name exists already, with other options");
 }
 
 }  // namespace
@@ -116,14 +129,19 @@ Handled list_topics(Exchange& exchange) {
           (!sees_all && !exchange.viewer().sees(name))) {
         continue;
       }
-      found.emplace_back(-rank_of(sort, *view, *partition->topic, *figures), name, partition->topic.get());
+      found.emplace_back(-rank_of(sort, *view, *partition->topic, *figures, exchange.viewer()), name,
+                         partition->topic.get());
     }
   }
   std::ranges::sort(found);
   Json rows = Json::array();
-  for (const auto& [rank, name, topic] : page.in(found)) rows.push_back(stats::topic_row(*view, *topic, *figures));
-  co_return json_response(
-      {{"topics", std::move(rows)}, {"total", found.size()}, {"coverage", stats::coverage_json(*view, *figures)}});
+  for (const auto& [rank, name, topic] : page.in(found)) {
+    rows.push_back(stats::topic_row(*view, *topic, *figures, exchange.viewer()));
+  }
+  co_return json_response({{"topics", std::move(rows)},
+                           {"total", found.size()},
+                           {"defaults", defaults_json(exchange.context.topic_defaults)},
+                           {"coverage", stats::coverage_json(*view, *figures)}});
 }
 
 Handled get_topic(Exchange& exchange) { return topic_response(exchange, 200); }

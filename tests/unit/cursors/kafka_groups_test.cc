@@ -81,9 +81,24 @@ TEST_F(KafkaGroups, AreMovedWhileTheyHaveNoMembers) {
 }
 
 TEST_F(KafkaGroups, LoseTheirPositionWithForget) {
-  ASSERT_TRUE(is_kafka_group(*state_.view(), logs_, "billing"));
+  ASSERT_TRUE(is_for_kafka_group(*state_.view(), logs_, {.verb = GroupCall::Verb::kSeek, .group = "billing"}));
   EXPECT_TRUE(execute(GroupCall::Verb::kForget));
-  EXPECT_FALSE(is_kafka_group(*state_.view(), logs_, "billing"));
+  EXPECT_FALSE(is_for_kafka_group(*state_.view(), logs_, {.verb = GroupCall::Verb::kSeek, .group = "billing"}));
+  EXPECT_TRUE(rows().empty());
+}
+
+TEST_F(KafkaGroups, AreListedWithoutAnOffsetWhileMembersSubscribe) {
+  state_.raise_level();
+  ASSERT_TRUE(execute(GroupCall::Verb::kForget));
+  metadata::CommitOffsets::Change joined = change();
+  joined.set_generation(1);
+  joined.set_members(1);
+  joined.set_protocol_type("consumer");
+  joined.add_subscribed_topics(logs_.value());
+  apply(joined);
+  EXPECT_EQ(rows().dump(), R"([{"group":"billing","offset":0,"committed":0,"end":15,"lag":15,)"
+                           R"("kind":"kafka","members":1,"has_offset":false}])");
+  set_members(2, 0);
   EXPECT_TRUE(rows().empty());
 }
 
