@@ -156,6 +156,27 @@ groups:
         annotations:
           summary: "The group {{ $labels.group }} is {{ $value | humanizeDuration }} behind in {{ $labels.topic }}."
           description: "Its consumers have stopped or are too slow. Delete the group if it is not used any more."
+      - alert: WalrusTransactionOpen
+        expr: max by (job) (walrus_oldest_transaction_age_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A transaction in {{ $labels.job }} has been open for {{ $value | humanizeDuration }}."
+          description: "Readers of its partitions wait for it. `walrus-cli transaction list` names its producer."
+      - alert: WalrusCompactionFailing
+        expr: increase(walrus_cleaner_failed_passes_total[15m]) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Compaction keeps failing on {{ $labels.instance }}."
+          description: "Compacted topics grow, and erased values stay. The node's log has the cause."
+      - alert: WalrusCompactionPaused
+        expr: walrus_cleaner_paused == 1
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "Compaction is paused on {{ $labels.instance }}."
+          description: "Compacted topics grow, and erased values stay. Start the node without --pause-cleaner."
       - alert: WalrusSlowWrites
         expr: >-
           histogram_quantile(0.99, sum by (job, instance, le) (rate(walrus_request_duration_seconds_bucket{op="write"}[5m]))) > 0.5

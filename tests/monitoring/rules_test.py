@@ -21,6 +21,7 @@ HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable"
            'walrus_request_errors_total{fault="client"}': (0, 500), "walrus_failed_logins_total": (0, 30),
            "walrus_metadata_budget_bytes": 1000, IDS: 400, 'walrus_metadata_bytes{table="offsets"}': 390,
            "walrus_backup_late": 0, "walrus_backup_failing": 0, "walrus_backup_successors": 0, "walrus_backup_held": 0,
+           "walrus_oldest_transaction_age_seconds": 200, "walrus_cleaner_failed_passes_total": 3, "walrus_cleaner_paused": 0,
            "walrus_certificate_expires_timestamp_seconds": 40 * 86400}
 # The alerts that fire, and how the first of two nodes differs from a healthy one; with BOTH, so does the second.
 BOTH = True
@@ -51,6 +52,9 @@ CASES = [("", {}, BOTH),
          ("GroupBehind", {"walrus_group_lag_seconds" + GROUP: (0, 60)}, not BOTH),
          ("GroupBehind", {"walrus_group_lag_seconds" + GROUP: 400}, not BOTH),
          ("", {"walrus_group_lag_seconds" + GROUP: (90000, -60)}, not BOTH),
+         ("TransactionOpen", {"walrus_oldest_transaction_age_seconds": (0, 60)}, BOTH),
+         ("CompactionFailing", {"walrus_cleaner_failed_passes_total": (0, 1)}, not BOTH),
+         ("CompactionPaused", {"walrus_cleaner_paused": 1}, not BOTH),
          ("SlowWrites", {WRITES.format("0.5"): (0, 900)}, not BOTH),
          ("ServerErrors", {'walrus_request_errors_total{fault="server"}': (0, 20)}, not BOTH),
          ("CertificateExpires", {"walrus_certificate_expires_timestamp_seconds": 20 * 86400}, not BOTH),
