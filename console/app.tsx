@@ -18,6 +18,8 @@ import { go, href, useRoute } from "./ui/route";
 import { Failure, State, UserText } from "./ui/text";
 
 const SECTIONS = { "": "Overview", topics: "Topics", groups: "Groups", nodes: "Nodes", access: "Access" };
+/** The others need the right to describe the cluster. */
+const FOR_ALL = ["topics", "groups"];
 
 /** A page that fails leaves the top bar in place. */
 class Boundary extends Component<{ children: ReactNode }, { error?: Error }> {
@@ -29,10 +31,10 @@ class Boundary extends Component<{ children: ReactNode }, { error?: Error }> {
   }
 }
 
-function Page({ cluster }: { cluster: Resource<Cluster> }) {
+function Page({ cluster, login }: { cluster: Resource<Cluster>; login: Login }) {
   const { path: [section = "", first, second], query } = useRoute();
   switch (section) {
-    case "": return <OverviewPage cluster={cluster} />;
+    case "": return login.may_describe_cluster ? <OverviewPage cluster={cluster} /> : <TopicsPage />;
     case "topics": return first ? <TopicPage name={first} /> : <TopicsPage />;
     case "groups": return second ? <GroupPage topic={first} name={second} kind={query.kind} /> : <GroupsPage />;
     case "nodes": return first ? <NodePage id={first} /> : <NodesPage cluster={cluster.data} />;
@@ -93,7 +95,7 @@ export function App() {
       <header className="top">
         <a className="brand" href="#/"><img src="console/icon.svg" alt="" width={22} height={22} />Walrus</a>
         <nav aria-label="Sections">
-          {Object.entries(SECTIONS).map(([section, label]) => (
+          {Object.entries(SECTIONS).filter(([section]) => login?.may_describe_cluster !== false || FOR_ALL.includes(section)).map(([section, label]) => (
             <a key={section} href={href([section])} aria-current={section === (path[0] ?? "") ? "page" : undefined}>{label}</a>
           ))}
         </nav>
@@ -108,7 +110,7 @@ export function App() {
         </div>
       )}
       <main className={error ? "stale" : undefined}>
-        {login && <Boundary key={JSON.stringify([path, session.user])}><Page cluster={cluster} /></Boundary>}
+        {login && <Boundary key={JSON.stringify([path, session.user])}><Page cluster={cluster} login={login} /></Boundary>}
       </main>
     </SessionContext.Provider>
   );

@@ -15,6 +15,12 @@ export function textOf(bytes: Uint8Array): string | undefined {
   }
 }
 
+/** As Kafka's serializers write an Integer or a Long. */
+export function integerOf(bytes: Uint8Array): bigint | number | undefined {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return bytes.length === 8 ? view.getBigInt64(0) : bytes.length === 4 ? view.getInt32(0) : undefined;
+}
+
 export const hexOf = (bytes: Uint8Array, between = " "): string =>
   Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join(between);
 

@@ -3,6 +3,15 @@ import { Budget, literal, Member, Tree } from "./tree";
 
 const LITERAL = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|true|false|null/y;
 
+const ESCAPE = /\\ud[89ab][\da-f]{2}\\ud[c-f][\da-f]{2}|\\u[\da-f]{4}|\\./gi;
+
+/** The same JSON, with the visible characters in place of their \u escapes. It may be cut off anywhere. */
+export const withoutEscapes = (json: string): string => json.replace(ESCAPE, (escape) => {
+  if (escape.length === 2 || escape[1] !== "u") return escape;
+  const character = String.fromCharCode(...escape.split(/\\u/i).slice(1).map((digits) => parseInt(digits, 16)));
+  return /["\\\p{C}\p{Zl}\p{Zp}]/u.test(character) ? escape : character;
+});
+
 class Parser {
   private at = 0;
   private readonly budget = new Budget();
@@ -31,7 +40,7 @@ class Parser {
     while (this.at < this.text.length && this.text[this.at] !== '"') this.at += this.text[this.at] === "\\" ? 2 : 1;
     const token = this.text.slice(start, ++this.at);
     JSON.parse(token); // checks the escapes and the closing quote
-    return token;
+    return withoutEscapes(token);
   }
 
   private members(close: string, depth: number): Member[] {

@@ -7,8 +7,8 @@ import { Action, Dialog, Field, useFields } from "../ui/action";
 import { counted, whole } from "../ui/format";
 import { go, topicHref } from "../ui/route";
 import { Table } from "../ui/table";
-import { Facts, Failure, State, UserText } from "../ui/text";
-import { kindOf } from "./groups";
+import { Absent, Facts, Failure, State, UserText } from "../ui/text";
+import { GroupState, Kind } from "./groups";
 import { HistoryCharts } from "./history";
 import { Queue } from "./queue";
 import { LagTime, partitionName, POSITIONS, TopicLink } from "./shared";
@@ -46,6 +46,7 @@ function SeekGroup({ group: { topic, name, partitions }, close }: { group: Group
       {error ? <Failure error={error} /> : (
         <p role="status">{seek ? `${counted(seek.again, "record")} will come again, and ${whole(seek.skipped)} will be skipped.` : "Counting…"}</p>
       )}
+      {seek?.creates && <p className="warning">There is no such group. This creates it.</p>}
     </Dialog>
   );
 }
@@ -57,7 +58,7 @@ function Positions({ group }: { group: Group }) {
     <Table label="Partitions" rows={group.partitions} id={(row) => String(row.partition)} open={(row) => go(link(row))} columns={[
       { title: "Partition", cell: (row) => row.partition },
       group.kind === "kafka" && { title: "Member", only: "wide", cell: (row) => <UserText text={owners.get(row.partition) ?? ""} /> },
-      { title: "Next offset", number: true, cell: (row) => <a href={link(row)}>{row.offset}</a> },
+      { title: "Next offset", number: true, cell: (row) => <a href={link(row)}>{row.has_offset === false ? <Absent>no offset yet</Absent> : row.offset}</a> },
       { title: "End", number: true, only: "wide", cell: (row) => row.end },
       { title: "Lag", number: true, cell: (row) => whole(row.lag_records) },
     ]} />
@@ -85,7 +86,8 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
         <>
           <Facts facts={{
             Topic: <TopicLink name={topic} />,
-            Kind: kindOf(group),
+            Kind: <Kind group={group} />,
+            State: group.state && <GroupState group={group} />,
             "Lag in records": whole(group.lag_records),
             "Lag in time": <LagTime value={group.lag_seconds} />,
             Members: group.members,
@@ -95,6 +97,12 @@ export function GroupPage({ topic, name, kind }: { topic: string; name: string; 
           }} />
           {group.unanswered_partitions.length > 0 && (
             <State tone="warning">No answer for {counted(group.unanswered_partitions.length, "partition")}</State>
+          )}
+          {Boolean(group.partitions_without_offset) && (
+            <p>
+              <State tone="warning">No offset in {group.partitions_without_offset} of {counted(group.partitions.length, "partition")}.</State>{" "}
+              All their records count as lag.
+            </p>
           )}
           <HeldBackNote topic={topic} />
           <HistoryCharts title="Lag" of={{ topic, group: name, kind: group.kind }} />

@@ -5,26 +5,47 @@ import { useResource } from "../api/use_resource";
 import { counted, quoted, whole } from "../ui/format";
 import { go, groupHref, href, useRoute } from "../ui/route";
 import { ListFilter, Pager, Table } from "../ui/table";
-import { Command, Failure, UserText } from "../ui/text";
+import { Absent, Command, Failure, State, UserText } from "../ui/text";
 import { CoverageNote, LagRecords, LagTime, TopicLink } from "./shared";
 
-const KINDS = { cursor: "cursor", queue: "work queue", kafka: "Kafka group", classic: "Kafka group", consumer: "KIP-848 group", share: "share group" };
+const KINDS = {
+  cursor: "A position of text or HTTP clients",
+  queue: "A work queue",
+  kafka: "A consumer group with Kafka's classic protocol",
+  consumer: "A consumer group with the protocol of KIP-848",
+  share: "A share group",
+};
 
-export const kindOf = ({ kind, type }: Pick<GroupRow, "kind" | "type">) => KINDS[type ?? kind];
-
-function activityOf({ kind, members, leased = 0, failed = 0 }: GroupRow): string {
-  if (kind !== "queue") return members === undefined ? "" : counted(members, "member");
-  return `${whole(leased)} leased, ${members === undefined ? `${whole(failed)} failed` : counted(members, "member")}`;
+/** The word of walrus-cli and the metrics. */
+export function Kind({ group: { kind, type } }: { group: Pick<GroupRow, "kind" | "type"> }) {
+  const word = type === undefined || type === "classic" ? kind : type;
+  return <span title={KINDS[word]}>{word}</span>;
 }
+
+/** Empty matters only while records wait. */
+export function GroupState({ group: { state, lag_records } }: { group: Pick<GroupRow, "state" | "lag_records"> }) {
+  if (state === undefined) return null;
+  return <State tone={state === "Stable" ? "good" : state === "Empty" && lag_records === 0 ? "muted" : "warning"}>{state}</State>;
+}
+
+function LagOfGroup({ group: { lag_records, partitions_without_offset = 0 } }: { group: GroupRow }) {
+  const title = `No offset yet in ${counted(partitions_without_offset, "partition")}: all their records count`;
+  return <><LagRecords value={lag_records} />{partitions_without_offset > 0 && <span title={title}>*</span>}</>;
+}
+
+const activityOf = ({ kind, leased = 0, failed = 0 }: GroupRow) => (kind === "queue" ? `${whole(leased)} leased, ${whole(failed)} failed` : "");
 
 export function GroupTable({ groups, brief = false, sort, empty }: { groups?: GroupRow[]; brief?: boolean; sort?: string; empty: ReactNode }) {
   return (
-    <Table label="Groups" rows={groups} id={groupHref} open={(group) => go(groupHref(group))} sort={sort} empty={empty} columns={[
-      { title: "Group", sort: "name", cell: (group) => <a href={groupHref(group)}><UserText text={group.name} /></a> },
-      { title: "Topic", sort: "topic", cell: (group) => <TopicLink name={group.topic} /> },
-      !brief && { title: "Kind", width: 120, only: "wide", cell: kindOf },
-      !brief && { title: "Activity", width: 200, only: "widest", cell: activityOf },
-      { title: "Lag in records", width: 112, number: true, only: "wide", cell: (group) => <LagRecords value={group.lag_records} /> },
+    <Table label="Groups" rows={groups} id={groupHref} open={(group) => group.topic && go(groupHref(group))} sort={sort} empty={empty} columns={[
+      { title: "Group", sort: "name",
+        cell: (group) => (group.topic ? <a href={groupHref(group)}><UserText text={group.name} /></a> : <UserText text={group.name} />) },
+      { title: "Topic", sort: "topic", cell: (group) => (group.topic ? <TopicLink name={group.topic} /> : <Absent>none</Absent>) },
+      !brief && { title: "Kind", width: 96, only: "wide", cell: (group) => <Kind group={group} /> },
+      !brief && { title: "State", width: 176, only: "wide", cell: (group) => <GroupState group={group} /> },
+      !brief && { title: "Members", width: 84, number: true, only: "wide", cell: (group) => group.members },
+      !brief && { title: "Activity", width: 168, only: "widest", cell: activityOf },
+      { title: "Lag in records", width: 112, number: true, only: "wide", cell: (group) => <LagOfGroup group={group} /> },
       { title: "Lag in time", sort: "lag", width: 104, number: true, cell: (group) => <LagTime value={group.lag_seconds} /> },
     ]} />
   );
@@ -34,7 +55,7 @@ export function GroupTable({ groups, brief = false, sort, empty }: { groups?: Gr
 export function GroupsPage({ topic }: { topic?: string }) {
   const { q, sort = "lag", skip } = useRoute().query;
   const { data, error } = useResource<GroupList>(api(["groups"], { q, topic, sort, skip }));
-  const none = <>A group appears here once it has read.<Command line={`walrus-cli consume ${quoted(topic ?? "logs")} --group audit`} /></>;
+  const none = <>A group appears here once it has read or has members.<Command line={`walrus-cli consume ${quoted(topic ?? "logs")} --group audit`} /></>;
   return (
     <>
       <div className="bar">

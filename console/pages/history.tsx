@@ -21,7 +21,7 @@ function chartsOf(series: History["series"], first: number): ChartSpec[] {
   const serverTone = series.server_errors?.some(Boolean) ? "bad" : "accent";
   return [
     { title: "Records", as: rate, series: [line("in", "records_in"), line("out", "records_out", "second")] },
-    { title: "Bytes", as: byteRate, base: 1024, series: [line("in", "bytes_in"), line("out", "bytes_out", "second")] },
+    { title: "Bytes", as: byteRate, series: [line("in", "bytes_in"), line("out", "bytes_out", "second")] },
     { title: "Write latency", as: milliseconds, series: [line("p50", "write_p50_ms"), line("p99", "write_p99_ms", "second")] },
     { title: "Errors", as: rate, series: [line("client", "client_errors", "muted"), line("server", "server_errors", serverTone)] },
     { title: "Lag in records", as: count, series: [line("", "lag_records")] },

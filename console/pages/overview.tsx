@@ -29,7 +29,7 @@ function BackupNote({ backup }: { backup: NonNullable<Cluster["backup"]> }) {
 }
 
 export function OverviewPage({ cluster: { data: cluster, error } }: { cluster: Resource<Cluster> }) {
-  if (!cluster) return error ? <><h1>Overview</h1><Failure error={error} /><p><a href="#/topics">Go to your topics</a></p></> : null;
+  if (!cluster) return error ? <><h1>Overview</h1><Failure error={error} /></> : null;
   return (
     <>
       <div className="bar">

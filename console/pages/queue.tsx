@@ -75,7 +75,7 @@ export function Queue({ group, settings }: { group: Group; settings: Settings })
         { title: "Partition", only: "wide", cell: (row) => row.partition },
         { title: "Offset", cell: (row) => <a href={link(row)}>{row.offset}</a> },
         { title: "Tries", cell: (row) => row.attempts },
-        { title: "Due", width: 184, cell: (row) => (row.due_ms > Date.now() ? dateTime(row.due_ms) : "now") },
+        { title: "Due", width: 240, cell: (row) => (row.due_ms > Date.now() ? dateTime(row.due_ms) : "now") },
       ]} />
       {settings.dead && <DeadLetters group={group} topic={settings.dead} />}
     </>

@@ -1,6 +1,7 @@
 // A key or a value: in one line of a table, and in full as a tree, text or hex.
 import { useMemo, useState } from "react";
-import { hexDump, hexOf, textOf } from "../decode/bytes";
+import { hexDump, hexOf, integerOf, textOf } from "../decode/bytes";
+import { withoutEscapes } from "../decode/json";
 import { lineOf } from "../decode/tree";
 import { decode, schemaIdOf, Schemas } from "../decode/value";
 import { bytes as asBytes, plain } from "./format";
@@ -8,6 +9,7 @@ import { Absent, Choice, UserText } from "./text";
 import { TreeView } from "./tree_view";
 
 const LINE_CHARACTERS = 240;
+const LONGEST_ESCAPE = 6;
 const MAX_TEXT_CHARACTERS = 64 * 1024;
 const MAX_HEX_BYTES = 16 * 1024;
 
@@ -16,7 +18,13 @@ export function BytesLine({ bytes, schemas }: { bytes: Uint8Array | null; schema
   const id = schemaIdOf(bytes);
   const tree = id === undefined ? undefined : decode(bytes, schemas).tree;
   const text = tree ? lineOf(tree, LINE_CHARACTERS) : bytes.includes(0) ? undefined : textOf(bytes);
-  if (text !== undefined) return <UserText text={Array.from(text.slice(0, 2 * LINE_CHARACTERS)).slice(0, LINE_CHARACTERS).join("")} />;
+  if (text !== undefined) {
+    const beginning = text.slice(0, LONGEST_ESCAPE * LINE_CHARACTERS);
+    const readable = /^\s*[[{"]/.test(beginning) ? withoutEscapes(beginning) : beginning;
+    return <UserText text={Array.from(readable).slice(0, LINE_CHARACTERS).join("")} />;
+  }
+  const integer = integerOf(bytes);
+  if (integer !== undefined) return <span title={hexOf(bytes)}><code>{String(integer)}</code> <Absent>int{8 * bytes.length}</Absent></span>;
   return <><Absent>{id !== undefined && schemas.has(id) ? `schema ${id}` : "binary"}</Absent> <code>{hexOf(bytes.subarray(0, 64))}</code></>;
 }
 

@@ -1,12 +1,10 @@
 // Lines over time, from zero. The charts of a group share one crosshair; a missing point is a gap.
 import { PointerEvent, useLayoutEffect, useRef, useState } from "react";
-import { clock, Measure, plain } from "./format";
+import { clock, Measure, plain, zone } from "./format";
 
 export interface ChartSpec {
   title: string;
   as: (value: number) => Measure;
-  /** The step between the units, if it is not 1000. */
-  base?: number;
   series: { label: string; tone: string; values: (number | null)[] }[];
 }
 
@@ -28,10 +26,9 @@ function pathOf(values: (number | null)[], x: (index: number) => number, y: (val
   return values.map((value, index) => (value === null ? "" : step(value, index))).join("");
 }
 
-function roundedUp(value: number, base: number): number {
+function roundedUp(value: number): number {
   if (value <= 0) return 1;
-  const unit = base ** Math.max(0, Math.floor(Math.log(value) / Math.log(base)));
-  const power = unit * 10 ** Math.floor(Math.log10(value / unit));
+  const power = 10 ** Math.floor(Math.log10(value));
   return ([1, 1.5, 2, 3, 4, 6, 8].find((factor) => factor * power >= value) ?? 10) * power;
 }
 
@@ -50,7 +47,7 @@ function Chart({ spec, times, at, point }: { spec: ChartSpec; times: Times; at?:
   const [ref, width] = useWidth();
   const last = Math.max(1, spec.series[0].values.length - 1);
   const right = Math.max(1, width - LABELS);
-  const max = roundedUp(Math.max(...spec.series.flatMap(({ values }) => values.map((value) => value ?? 0))), spec.base ?? 1000);
+  const max = roundedUp(Math.max(...spec.series.flatMap(({ values }) => values.map((value) => value ?? 0))));
   const x = (index: number) => (index / last) * right;
   const y = (value: number) => BOTTOM - (value / max) * (BOTTOM - TOP);
   // The newest point may not be complete yet.
@@ -64,7 +61,10 @@ function Chart({ spec, times, at, point }: { spec: ChartSpec; times: Times; at?:
     point(Math.max(0, Math.min(last, Math.round(((event.clientX - event.currentTarget.getBoundingClientRect().left) / right) * last))));
   return (
     <figure className="chart" ref={ref}>
-      <figcaption><b>{spec.title}</b><span className="muted">{at !== undefined && clock(times.startMs + at * times.stepMs)}</span></figcaption>
+      <figcaption>
+        <b>{spec.title}</b>
+        <span className="muted">{at !== undefined && clock(times.startMs + at * times.stepMs)} UTC{zone(times.startMs).replace("Z", "")}</span>
+      </figcaption>
       <svg role="img" aria-label={spec.title} onPointerMove={move} onPointerLeave={() => point(undefined)}>
         <path className="grid" d={`M0 ${TOP + 0.5}H${right}M0 ${y(max / 2) + 0.5}H${right}`} />
         <path className="axis" d={`M0 ${BOTTOM + 0.5}H${right}` + ticks.map(({ left }) => `M${left} ${BOTTOM}v4`).join("")} />

@@ -23,7 +23,8 @@ class Browser:
         options.binary_location = shutil.which("chromium")
         # Through a pipe, Chromium ends with its driver. No name resolves, so that nothing can leave this machine.
         for flag in ("headless=new", "no-sandbox", "disable-gpu", "disable-dev-shm-usage", "remote-debugging-pipe", "no-proxy-server",
-                     "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "window-size=1280,800", f"user-data-dir={folder}/profile"):
+                     "host-resolver-rules=MAP walrus.example.com 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+                     "window-size=1280,800", f"user-data-dir={folder}/profile"):
             options.add_argument("--" + flag)
         options.add_experimental_option("prefs", {"download.default_directory": str(folder)})
         options.set_capability("goog:loggingPrefs", {"browser": "ALL", "performance": "ALL"})

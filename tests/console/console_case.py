@@ -7,13 +7,14 @@ import pathlib
 import shutil
 import socket
 import struct
+import subprocess
 import tempfile
 import unittest
 import urllib.error
 import urllib.request
 
 from node_case import NodeCase
-from nodes import until
+from nodes import hold_port, until
 
 MISSING = [name for name in ("chromium", "chromedriver") if not shutil.which(name)]
 MISSING += [name for name in ("selenium", "avro") if not importlib.util.find_spec(name)]
@@ -62,6 +63,30 @@ class ConsoleCase(NodeCase):
     def tearDown(self):
         self.page.driver.get("about:blank")
         self.assertEqual(self.page.faults(), [])
+
+    def start_proxy(self, node):
+        """Runs nginx with the lines of the manual, and returns its origin."""
+        nginx = shutil.which("nginx") or shutil.which("nginx", path="/usr/sbin")
+        if not nginx:
+            self.skipTest("THE PROXY IS NOT TESTED: nginx missing; ./dev deps test installs it")
+        manual = (pathlib.Path(__file__).resolve().parents[2] / "docs/operating/console.md").read_text(encoding="utf-8")
+        lines = manual.split("```nginx")[1].split("```")[0].replace("127.0.0.1:9190", f"127.0.0.1:{node.admin_port}")
+        port = self.enterContext(hold_port()).getsockname()[1]
+        self.certificate("proxy")
+        folders = "".join(f"{kind}_temp_path {self.folder}; " for kind in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi"))
+        (self.folder / "nginx.conf").write_text(
+            f"daemon off; master_process off; pid nginx.pid; events {{}} http {{ access_log off; {folders} server {{"
+            f"listen 127.0.0.1:{port} ssl; ssl_certificate proxy.crt; ssl_certificate_key proxy.key; {lines} }} }}")
+        proxy = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", nginx, "-e", "stderr", "-p", self.folder, "-c", "nginx.conf"])
+        self.enterContext(proxy)
+        self.addCleanup(proxy.kill)
+
+        def listens():
+            with socket.socket() as probe:
+                return probe.connect_ex(("127.0.0.1", port)) == 0
+
+        until(listens, "nginx listens")
+        return f"https://walrus.example.com:{port}"
 
     def topic(self, node, name, records=(), options=""):
         call(node, "PUT", f"topics/{name}?{options}")

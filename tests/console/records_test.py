@@ -28,6 +28,8 @@ class Records(ConsoleCase):
         page.see("This topic has no records yet")
 
         page.click("Write a record")
+        page.fill(headers="Content-Type: json")
+        page.see("is not NAME=VALUE", "dialog [role=alert]")
         page.fill(value='{"id": 9007199254740993}', key="k", headers="trace=a=b")
         page.submit("Write")
         page.see('"id": 9007199254740993', ".pane")
@@ -47,6 +49,76 @@ class Records(ConsoleCase):
         page.fill(confirm="orders")
         page.submit("Delete")
         page.see("There are no topics yet")
+
+    def test_a_compacted_topic_is_created_and_its_configs_are_edited_with_units(self):
+        node, page = self.start("--default-partitions", "2"), self.page
+
+        def config(name):
+            return next(row["value"] for row in call(node, "GET", "topics/users")["configs"] if row["name"] == name)
+
+        page.open(node, "topics")
+        page.click("Create topic")
+        page.until(lambda: page.run("return document.querySelector('[name=partitions]').placeholder") == "2", "the default shows")
+        page.fill(name="users", retention_ms="1,5 d")
+        page.see("without commas", "dialog [role=alert]")
+        page.fill(retention_ms="1.5 days")
+        page.focus("[name=policy]")
+        page.press(DOWN, DOWN)
+        page.submit("Create")
+        self.assertEqual((config("cleanup.policy"), config("retention.ms")), ("compact,delete", "129600000"))
+
+        page.click("Settings")
+        for name, default, typed, stored in (("retention.bytes", "-1 (no limit)", "10 GB", "10000000000"),
+                                             ("delete.retention.ms", "86400000 (24 h)", "7d", "604800000"),
+                                             ("delete.retention.ms", "86400000 (24 h)", " ", "86400000"),
+                                             ("segment.bytes", "1073741824", "64mib", "67108864"),
+                                             ("cleanup.policy", "delete", "compact", "compact")):
+            page.click("Edit", row=name)
+            page.see(f"the default: {default}", "dialog")
+            page.fill(value=typed)
+            page.submit("Save")
+            self.assertEqual(config(name), stored)
+        page.click("Edit", row="cleanup.policy")
+        page.fill(value="compost")
+        page.click("Save")
+        page.see("cleanup.policy", "dialog [role=alert]")
+        page.click("Cancel")
+
+        page.open(node, "topics")
+        page.click("Create topic")
+        page.fill(name="users", partitions="5")
+        page.click("Create")
+        page.see("exists already", "dialog [role=alert]")
+
+    def test_following_goes_on_when_the_leader_dies(self):
+        nodes, page = self.start_cluster(3), self.page
+        self.topic(nodes[0], "logs", [b"before"])
+        leader = call(nodes[0], "GET", "topics/logs/partitions")["partitions"][0]["leader"]
+        survivor = nodes[leader % 3]
+        page.open(survivor, "topics/logs?follow=true")
+        page.see_column("Records", "Value", ["before"])
+        nodes[leader - 1].process.kill()
+        self.cli(survivor, "produce", "logs", stdin="after\n")
+        page.see_column("Records", "Value", ["after", "before"])
+        survivor.process.kill()
+        page.see("has not answered for", ".banner")
+
+    def test_it_works_below_a_path_of_the_proxy_that_the_manual_shows(self):
+        node, page = self.start("--http-api", "full", "--http-names", "walrus.example.com"), self.page
+        self.topic(node, "logs", [b"first"])
+        origin = self.start_proxy(node)
+        page.origins.add(origin + "/")
+        page.driver.get(f"{origin}/walrus#/topics/logs?follow=true")
+        page.see_column("Records", "Value", ["first"])
+        page.click("Write a record")
+        page.fill(value="second")
+        page.submit("Write")
+        page.open(node, "topics/logs")
+        page.see_column("Records", "Value", ["second", "first"])
+        page.driver.get(f"{origin}/walrus/#/topics/logs?follow=true")
+        page.see_column("Records", "Value", ["second", "first"])
+        write(node, "logs", [b"live"])
+        page.see_column("Records", "Value", ["live", "second", "first"])
 
     def test_records_are_browsed_searched_and_followed(self):
         nodes, page = self.start_cluster(3), self.page

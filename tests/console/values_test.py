@@ -1,5 +1,6 @@
 """What users wrote is shown as it is, whatever it is, and decoded where a registry has its schema."""
 
+import base64
 import decimal
 import io
 import json
@@ -69,10 +70,39 @@ class Values(ConsoleCase):
         self.topic(node, "large")
         call(node, "POST", "topics/large/records", value, "application/octet-stream")
         page.open(node, "topics/large?record=0:0")
-        page.see("This is the beginning of 16 MiB", ".pane")
+        page.see("This is the beginning of 16.8 MB", ".pane")
         page.click("Download")
         file = self.downloads / "large-0-0.bin"
         page.until(lambda: file.exists() and file.read_bytes() == value, "the download is complete")
+
+    def test_numbers_escapes_and_avro_that_is_valid_text_are_readable(self):
+        node, page = self.start(), self.page
+        self.topic(node, "_schemas", [registered(1, "names-value", ADDRESS)])
+        keys = [base64.b64encode(key).decode() for key in (struct.pack(">q", 42), struct.pack(">q", -2**63), struct.pack(">i", 7))]
+        values = [json.dumps({"name": "Zoë Müller 🦭", "path": "c:\\u00fc\u202e"}), prefixed(1, b"\x06Rom").decode(), "Mueller"]
+        self.topic(node, "names", [{"key_base64": key, "value": value} for key, value in zip(keys, values)])
+        page.open(node, "topics/names?from=0")
+        readable = r'{"name": "Zoë Müller 🦭", "path": "c:\\u00fc\u202e"}'
+        page.see_column("Records", "Value", [readable, '{"city":"Rom"}', "Mueller"])
+        page.see_column("Records", "Key", ["42 int64", f"{-2**63} int64", "7 int32"])
+        page.fill(contains="Müller 🦭")
+        page.press("\ue007")
+        page.see_column("Records", "Value", [readable])
+        page.open(node, "topics/names?record=0:0")
+        page.see('"name": "Zoë Müller 🦭"', ".pane")
+
+    def test_a_copied_time_is_the_same_moment_in_another_zone(self):
+        node, page = self.start(), self.page
+        self.cli(node, "import", "--topic", "t", stdin="".join(
+            json.dumps({"value": "x", "timestamp_ms": 1_797_760_800_250 + hour * 3_600_000}) + "\n" for hour in range(12)))
+        page.driver.execute_cdp_cmd("Emulation.setTimezoneOverride", {"timezoneId": "Asia/Kolkata"})
+        self.addCleanup(page.driver.execute_cdp_cmd, "Emulation.setTimezoneOverride", {"timezoneId": ""})
+        page.open(node, "topics/t?from=0")
+        shown = page.until(lambda: page.column("Records", "Time"), "the records show")
+        self.assertEqual(shown[0], "2026-12-20 15:30:00.250+05:30")
+        page.fill(**{"from": shown[2]})
+        page.press("\ue007")
+        page.see_column("Records", "Time", shown[2:])
 
     def test_values_with_a_schema_are_decoded(self):
         node, page = self.start(), self.page

@@ -1,61 +1,120 @@
-// The options of a topic, and the dialogs that set them.
+// The dialogs that set the options and the Kafka configs of a topic.
 import { useState } from "react";
 import { api } from "../../api/client";
-import type { Topic } from "../../api/types";
+import type { Topic, TopicList } from "../../api/types";
+import { useResource } from "../../api/use_resource";
 import { Dialog, Field, useFields } from "../../ui/action";
 import { go, topicHref } from "../../ui/route";
 import { UserText } from "../../ui/text";
+import { meaningOf, parseSetting, withUnit } from "../../ui/units";
 
 const LABELS = {
   partitions: "Partitions",
   replicas: "Replicas",
-  retention_ms: "Retention in ms (0: no limit)",
-  retention_bytes: "Retention in bytes a partition (0: no limit)",
+  retention_ms: "Retention by age, as 7d (0: no limit)",
+  retention_bytes: "Retention by size of a partition, as 10 GB",
   retention_records: "Retention in records a partition (0: no limit)",
   segment_entries: "Records in a segment",
   fsync: "fsync: always, interval:MS or never",
-  max_bytes_per_second: "Most bytes a second (0: no limit)",
+  max_bytes_per_second: "Most bytes a second, as 5 MB",
 };
 type Option = keyof typeof LABELS;
 const OPTIONS = Object.keys(LABELS) as Option[];
 
-/** The fields, and the options that the user has changed in them. */
-function useOptions(shown: Option[], topic?: Topic) {
+const POLICIES = {
+  delete: "delete: keep records until their retention ends",
+  compact: "compact: keep the newest record of each key",
+  "compact,delete": "compact,delete: both",
+};
+
+/** What the typed text means, or why it is refused. */
+function Meaning({ name, text }: { name: string; text: string }) {
+  const { value, error } = parseSetting(name, text);
+  return error ? <span className="problem" role="alert">{error}</span> : <span>{meaningOf(name, value)}</span>;
+}
+
+/** The fields, and the options that the user has changed in them. `unset` is what an empty field stands for. */
+function useOptions(shown: Option[], unset: (name: Option) => string, topic?: Topic) {
   const present = topic && { ...topic.options, partitions: topic.partitions };
-  const [initial] = useState(Object.fromEntries(OPTIONS.map((name) => [name, String(present?.[name] ?? "")])) as Record<Option, string>);
-  const [values, bind] = useFields(initial);
-  const changed = OPTIONS.filter((name) => values[name] !== "" && values[name] !== initial[name]);
+  const textOf = (name: Option) => withUnit(name, String(present?.[name] ?? ""));
+  const [initial] = useState(Object.fromEntries(OPTIONS.map((name) => [name, textOf(name)])) as Record<Option, string>);
+  const [texts, bind] = useFields(initial);
+  const changed = shown.filter((name) => texts[name].trim() !== "" && texts[name] !== initial[name])
+    .map((name) => ({ name, ...parseSetting(name, texts[name]) }));
   return {
-    query: Object.fromEntries(changed.map((name) => [name, values[name]])),
-    words: changed.map((name) => `${name}=${values[name]}`),
+    query: Object.fromEntries(changed.map(({ name, value }) => [name, value])),
+    words: changed.map(({ name, value }) => `${name}=${value}`),
+    isValid: changed.every(({ error }) => !error),
     fields: (
       <div className="fields">
-        {shown.map((name) => <Field key={name} label={LABELS[name]}><input {...bind(name)} placeholder="default" /></Field>)}
+        {shown.map((name) => (
+          <Field key={name} label={LABELS[name]}>
+            <input {...bind(name)} placeholder={initial[name] || unset(name)} />
+            <Meaning name={name} text={texts[name]} />
+          </Field>
+        ))}
       </div>
     ),
   };
 }
 
+/** A request that has configs must give the retention as configs, too. There, -1 is no limit. */
+function withPolicy(query: Record<string, string>, policy: string) {
+  if (policy === "delete") return { query, body: undefined };
+  const { retention_ms: ms, retention_bytes: bytes, ...rest } = query;
+  const asConfig = (value: string | undefined) => (value === "0" ? "-1" : value);
+  return { query: rest, body: { configs: { "cleanup.policy": policy, "retention.ms": asConfig(ms), "retention.bytes": asConfig(bytes) } } };
+}
+
 export function CreateTopic({ close }: { close: () => void }) {
-  const [{ name }, bind] = useFields({ name: "" });
-  const { query, words, fields } = useOptions(OPTIONS.slice(0, 4));
+  const [{ name, policy }, bind] = useFields({ name: "", policy: "delete" });
+  const defaults: Partial<Record<Option, number>> = useResource<TopicList>(api(["topics"], { max: 1 }), 0).data?.defaults ?? {};
+  const unset = (option: Option) => meaningOf(option, String(defaults[option])) || String(defaults[option] ?? "");
+  const { query: options, isValid, fields } = useOptions(OPTIONS.slice(0, policy === "compact" ? 2 : 4), unset);
+  const { query, body } = withPolicy(options, policy);
+  const words = Object.entries({ ...query, ...body?.configs }).filter(([, value]) => value !== undefined).map((pair) => pair.join("="));
   return (
-    <Dialog title="Create a topic" verb="Create" disabled={!name} done={() => go(topicHref(name))} close={close}
-      call={{ method: "PUT", url: api(["topics", name || "NAME"], query) }} cli={["topic", "create", name || "NAME", ...words]}>
+    <Dialog title="Create a topic" verb="Create" disabled={!name || !isValid} done={() => go(topicHref(name))} close={close}
+      call={{ method: "PUT", url: api(["topics", name || "NAME"], query), body }}
+      cli={["topic", "create", name || "NAME", ...words]}>
       <Field label="Name"><input {...bind("name")} className="mono" /></Field>
+      <Field label="Cleanup policy">
+        <select {...bind("policy")}>{Object.entries(POLICIES).map(([value, label]) => <option key={value} value={value}>{label}</option>)}</select>
+      </Field>
       {fields}
     </Dialog>
   );
 }
 
 export function AlterTopic({ topic, close }: { topic: Topic; close: () => void }) {
-  const { query, words, fields } = useOptions(OPTIONS, topic);
+  const unset = (name: Option) => (name === "fsync" || name === "segment_entries" ? "as the node" : "no limit");
+  const { query, words, isValid, fields } = useOptions(OPTIONS, unset, topic);
   return (
-    <Dialog title={<>Change <UserText text={topic.name} /></>} verb="Save" disabled={words.length === 0} close={close}
+    <Dialog title={<>Change <UserText text={topic.name} /></>} verb="Save" disabled={words.length === 0 || !isValid} close={close}
       call={{ method: "PATCH", url: api(["topics", topic.name], query) }} cli={["topic", "alter", topic.name, ...words]}>
       {fields}
       {words.some((word) => word.startsWith("retention")) && <p className="warning">Records beyond the new retention are deleted permanently.</p>}
       {"partitions" in query && <p className="warning">Partitions cannot be taken away again, and keys move to other partitions.</p>}
+    </Dialog>
+  );
+}
+
+export function AlterConfig({ topic, config, close }: { topic: string; config: Topic["configs"][0]; close: () => void }) {
+  const { name } = config;
+  const [{ value: text }, bind] = useFields({ value: config.is_default ? "" : withUnit(name, config.value) });
+  const { value, error } = parseSetting(name, text);
+  const byDefault = config.default ?? "";
+  const meaning = meaningOf(name, byDefault);
+  return (
+    <Dialog title={<UserText text={name} />} verb="Save" disabled={error !== undefined} close={close}
+      call={{ method: "PATCH", url: api(["topics", topic]), body: { configs: { [name]: value || null } } }}
+      cli={value ? ["topic", "alter", topic, `${name}=${value}`] : undefined}>
+      <p>{config.description}</p>
+      <Field label={`Value. Empty is the default: ${byDefault || "none"}${meaning && ` (${meaning})`}`}>
+        <input {...bind("value")} className="mono" placeholder={withUnit(name, byDefault)} />
+        <Meaning name={name} text={text} />
+      </Field>
+      {/^(retention\.|cleanup\.policy)/.test(name) && <p className="warning">Records that the new value does not keep are deleted permanently.</p>}
     </Dialog>
   );
 }

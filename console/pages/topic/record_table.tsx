@@ -11,11 +11,13 @@ import { Amount } from "../../ui/text";
 /** Enough to decode most Avro values for their line. */
 export const PREVIEW_BYTES = 2048;
 
+const PHONE_PIXELS = 600;
+
 export const recordId = (record: LogRecord): string => `${record.partition}:${record.offset}`;
 
 export function useSchemasOf(records: LogRecord[]): Schemas {
-  const beginnings = records.flatMap((record) => [record.key_base64, record.value_base64]).map((base64) => base64?.slice(0, 8));
-  return useSchemas(beginnings.map((base64) => schemaIdOf(bytesOf(null, base64))));
+  const idOf = (text?: string | null, base64?: string) => schemaIdOf(bytesOf(text?.slice(0, 8), base64?.slice(0, 8)));
+  return useSchemas(records.flatMap((record) => [idOf(record.key, record.key_base64), idOf(record.value, record.value_base64)]));
 }
 
 const Line = memo(({ text, base64, schemas }: { text?: string | null; base64?: string; schemas: Schemas }) =>
@@ -37,11 +39,11 @@ export function RecordTable({ records, open, chosen, hasPartitions = false, tick
   return (
     <Table label="Records" rows={records} id={recordId} open={open} chosen={chosen} isOrdered empty={empty} columns={[
       tick !== undefined && { title: "", width: 40, cell: tick },
-      hasPartitions && { title: "Partition", width: 72, number: true, only: "wide", cell: (record) => record.partition },
+      hasPartitions && { title: "Partition", width: 72, number: true, cell: (record) => record.partition },
       { title: "Offset", width: 20 + 9 * digits, number: true, cell: (record) => record.offset },
-      { title: "Time", width: 196, only: chosen ? "widest" : "wide",
+      { title: "Time", width: 240, only: chosen ? "widest" : "wide",
         cell: (record) => <span className="muted">{dateTime(record.timestamp_ms)}</span> },
-      { title: "Key", width: 128, cell: (record) => <Line text={record.key} base64={record.key_base64} schemas={schemas} /> },
+      { title: "Key", width: innerWidth < PHONE_PIXELS ? 80 : 160, cell: (record) => <Line text={record.key} base64={record.key_base64} schemas={schemas} /> },
       { title: "Value", cell: (record) => <Line text={record.value} base64={record.value_base64} schemas={schemas} /> },
       !chosen && { title: "Size", width: 84, number: true, only: "wide", cell: (record) => <Amount value={record.value_bytes} as={bytes} /> },
     ]} />

@@ -104,7 +104,7 @@ function SegmentTable({ topic, list }: { topic: string; list: SegmentList }) {
       { title: "First offset", number: true, cell: (row) => <a href={link(row)}>{row.base_offset}</a> },
       { title: "Records", number: true, only: "wide", cell: (row) => whole(Math.max(0, records(row))) },
       { title: "Size", number: true, only: "wide", cell: (row) => <Amount value={row.bytes} as={bytes} /> },
-      { title: "Latest record", width: 220, number: true, only: "widest", cell: (row) => (row.latest_ms ? dateTime(row.latest_ms) : "") },
+      { title: "Latest record", width: 250, number: true, only: "widest", cell: (row) => (row.latest_ms ? dateTime(row.latest_ms) : "") },
     ]} />
   );
 }

@@ -5,17 +5,10 @@ import { byteRate, bytes, counted, Measure, plain, seconds, whole } from "../../
 import { go } from "../../ui/route";
 import { Table } from "../../ui/table";
 import { Facts, UserText } from "../../ui/text";
-import { AlterTopic } from "./options";
+import { meaningOf } from "../../ui/units";
+import { AlterConfig, AlterTopic } from "./options";
 
 const limit = (value: number | null, as: (value: number) => Measure) => (value === null ? "no limit" : plain(as(value)));
-
-/** A config's size or time in its usual unit. */
-function meaningOf({ name, value }: Topic["configs"][0]): string {
-  const amount = Number(value);
-  if (!/\.(bytes|ms)$/.test(name) || name === "flush.ms" || Number.isNaN(amount)) return "";
-  if (amount < 0 || amount > Number.MAX_SAFE_INTEGER) return "no limit";
-  return plain(name.endsWith(".ms") ? seconds(amount / 1000) : bytes(amount));
-}
 
 function DeleteTopic({ topic, close }: { topic: Topic; close: () => void }) {
   return (
@@ -54,9 +47,13 @@ export function SettingsTab({ topic }: { topic: Topic }) {
       <Table label="Kafka configs" rows={topic.configs} id={(config) => config.name} empty="Needs the right: describe_configs topic" columns={[
         { title: "Name", width: 256, cell: (config) => <UserText text={config.name} /> },
         { title: "Value", cell: (config) => <UserText text={config.value} /> },
-        { title: "Meaning", only: "wide", cell: meaningOf },
+        { title: "Meaning", only: "wide", cell: (config) => meaningOf(config.name, config.value) },
         { title: "Note", only: "wide",
           cell: (config) => <span className="muted">{config.is_default ? "default" : config.has_effect ? "set" : "stored, without effect"}</span> },
+        { title: "", width: 64, cell: (config) => (
+          <Action label="Edit" className="plain" lacks={!allowed.alter_configs && "alter_configs topic"}
+            dialog={(close) => <AlterConfig topic={topic.name} config={config} close={close} />} />
+        ) },
       ]} />
     </>
   );

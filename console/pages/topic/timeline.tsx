@@ -36,9 +36,9 @@ export function Timeline({ topic, partition, shown, jump }: Props) {
         })}
       </div>
       <div className="ends">
-        <span>{dateTime(start_ms).slice(0, 19)}</span>
+        <span>{dateTime(start_ms, false)}</span>
         {isPartial && <span>{data.partitions_counted} of {topic.partitions} partitions</span>}
-        <span>{dateTime(start_ms + records.length * step_ms).slice(0, 19)}</span>
+        <span>{dateTime(start_ms + records.length * step_ms, false)}</span>
       </div>
     </>
   );
