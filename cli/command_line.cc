@@ -402,18 +402,18 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   app.ignore_case();
   add_connection_flags(app, arguments.connection);
   app.set_version_flag("--version", "walrus-cli " WALRUS_VERSION);
-  add_write_commands(app, line, arguments);
-  add_one_off_commands(app, line, arguments);
-  add_stream_commands(app, line, arguments);
-  add_offline_commands(app, line);
-  add_backup_commands(app, line);
   add_topics(app, line, arguments);
-  add_groups(app, line, arguments);
+  add_stream_commands(app, line, arguments);
   add_tail(app, line, arguments);
+  add_groups(app, line, arguments);
+  add_one_off_commands(app, line, arguments);
   add_node(app, line);
   add_transaction(app, line);
   add_users(app, line);
   add_acls(app, line);
+  add_backup_commands(app, line);
+  add_offline_commands(app, line);
+  add_write_commands(app, line, arguments);
   std::string completion;
   app.add_subcommand("completion", "print the completion script for bash or zsh, or the manual page")
       ->add_option("for", completion, "bash, zsh or man")

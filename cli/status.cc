@@ -229,8 +229,9 @@ std::string status_text(const OrderedJson& status) {
   }
   std::string text = table_text(rows);
   if (status.contains("topics")) {
-    text += fmt::format("\n{} topics; {} groups have not come to the newest segment\n", status.at("topics").dump(),
-                        status.at("groups_behind").dump());
+    text += fmt::format("\n{} topics", status.at("topics").dump());
+    const OrderedJson& behind = status.at("groups_behind");
+    text += behind == 0 ? "\n" : fmt::format("; {} cursors or queues are at least a segment behind\n", behind.dump());
   }
   if (status.contains("metadata")) text += metadata_line(status.at("metadata"));
   if (status.contains("backup")) {

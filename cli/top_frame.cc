@@ -133,8 +133,10 @@ TableRow topic_row(const Json& topic) {
 }
 
 TableRow group_row(const Json& group) {
-  return {name_of(field(group, "name")), name_of(field(group, "topic")), text_of(field(group, "kind")),
-          amount(field(group, "lag_records")), age(field(group, "lag_seconds"))};
+  const bool has_type = field(group, "type") == "consumer" || field(group, "type") == "share";
+  return {name_of(field(group, "name")), name_of(field(group, "topic")),
+          text_of(field(group, has_type ? "type" : "kind")), amount(field(group, "lag_records")),
+          age(field(group, "lag_seconds"))};
 }
 
 std::string section(TableRow header, const Json& list, TableRow (*row_of)(const Json&), std::size_t max_rows,
