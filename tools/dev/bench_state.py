@@ -123,7 +123,8 @@ def watch(nodes: list[WalrusNode]) -> dict[str, float]:
     nodes[2].start()
     until(lambda: all(node.metrics()["voters"] == 3 for node in nodes), "all nodes vote")
     for number in range(3):
-        ask(nodes[0].port, f"REGISTER busy{number} replicas=3")
+        if not (reply := ask(nodes[0].port, f"REGISTER busy{number} replicas=3")).startswith("OK"):
+            raise Trouble(f"REGISTER: {reply}")
     started = restart(nodes[2])
     time.sleep(15)
     before = [processor_seconds([node]) for node in nodes]
