@@ -51,4 +51,4 @@ endfunction()
 
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/walrusConfig.cmake.in ${PROJECT_BINARY_DIR}/walrusConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/walrus)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/walrusConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/walrusConfigVersion.cmake COMPATIBILITY SameMajorVersion)

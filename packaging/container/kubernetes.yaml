@@ -63,7 +63,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: walrus}
       containers:
         - name: walrusd
-          image: walrus:0.1.0
+          image: walrus:0.2.0
           env:
             - name: NAMESPACE
               valueFrom:
