@@ -258,6 +258,10 @@ Status check_security(const Config& config) {
 
 std::string Config::node_directory() const { return fmt::format("{}/node_{}", data_dir, node_id); }
 
+std::string Config::peer_address(std::uint16_t port) const {
+  return net::join_address(advertised_host(), raft_advertise_port != 0 ? raft_advertise_port : port);
+}
+
 const std::string& Config::advertised_client_host() const {
   if (!client_advertise_host.empty()) return client_advertise_host;
   return is_every_address(client_host) ? advertised_host() : client_host;

@@ -56,8 +56,9 @@ struct Config {
   NodeId node_id{1};
   std::string data_dir = "./data";
   std::string raft_host = "127.0.0.1";
-  std::uint16_t raft_port = 6000;   ///< 0: chosen by the system
-  std::string raft_advertise_host;  ///< empty: raft_host
+  std::uint16_t raft_port = 6000;         ///< 0: chosen by the system
+  std::string raft_advertise_host;        ///< empty: raft_host
+  std::uint16_t raft_advertise_port = 0;  ///< 0: the port that the node listens on
   std::string client_host = "127.0.0.1";
   std::string client_listen_host;     ///< empty: client_host
   std::string client_advertise_host;  ///< empty: client_host
@@ -134,6 +135,8 @@ struct Config {
   const std::string& advertised_client_host() const;
   /// The advertised host:port of --kafka-port, unless --kafka-advertise gives it as NAME://HOST:PORT.
   std::string advertised_kafka_address() const;
+  /// How other nodes reach this one, when it listens on `port`.
+  std::string peer_address(std::uint16_t port) const;
   const std::string& advertised_host() const { return raft_advertise_host.empty() ? raft_host : raft_advertise_host; }
 };
 

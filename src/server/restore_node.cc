@@ -21,7 +21,7 @@ Status fill_directory(io::Disk& disk, const std::string& directory, const Config
                                        .drill = config.restore->drill,
                                        .node = config.node_id,
                                        .disk_id = Uuid(source.random(), source.random()),
-                                       .peer_address = net::join_address(config.advertised_host(), config.raft_port),
+                                       .peer_address = config.peer_address(config.raft_port),
                                        .random = source.random() | 1,
                                        .now_ms = source.wall_ms()};
   WALRUS_ASSIGN(const auto backend, object_store::open_backend(config.bucket, object_store::Retries::kPatient));

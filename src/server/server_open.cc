@@ -67,7 +67,7 @@ Status Server::bind_ports() {
     WALRUS_ASSIGN(auto acceptor, net::TcpAcceptor::open(loop_.context(), listener.host, listener.port));
     kafka_acceptors_.push_back(std::move(acceptor));
   }
-  peer_address_ = net::join_address(config_.advertised_host(), peer_port_->port());
+  peer_address_ = config_.peer_address(peer_port_->port());
   client_address_ = net::join_address(config_.advertised_client_host(), client_port_->port());
   return {};
 }

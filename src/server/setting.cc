@@ -223,6 +223,8 @@ std::vector<Setting> make_settings() {
       {"raft-port", "", "PORT", "6000", "where other nodes connect", port(&Config::raft_port)},
       {"raft-advertise-host", "", "HOST", "the raft host", "how other nodes reach this one",
        host(&Config::raft_advertise_host, "--raft-port", true)},
+      {"raft-advertise-port", "", "PORT", "the raft port", "how other nodes reach this one through a port mapping",
+       port(&Config::raft_advertise_port)},
       {"join", "", "HOST:PORT", "", "Raft address of a member, used to join while the data directory is empty",
        add_join, true},
       {"initial-peer", "", "HOST:PORT", "", "one more address to try when joining", add_join, true},

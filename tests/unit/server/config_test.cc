@@ -267,6 +267,11 @@ TEST(Config, TakesVariablesWithTheQuotesAndLineEndsOfTheirFile) {
   EXPECT_THAT(error({}, {{"WALRUS_CLIENT_PORT", "tcp://10.96.0.7:8080"}}), HasSubstr("enableServiceLinks"));
 }
 
+TEST(Config, AdvertisesTheRaftPortUnlessAnotherIsGiven) {
+  EXPECT_EQ(config({}).peer_address(6001), "127.0.0.1:6001");
+  EXPECT_EQ(config({"--raft-advertise-port", "7000"}).peer_address(6001), "127.0.0.1:7000");
+}
+
 TEST(Config, TakesAddressesThatWereCopiedWithTheirScheme) {
   EXPECT_EQ(config({"--join", "a:1, b:2", "--join", "c:3"}).join, (std::vector<std::string>{"a:1", "b:2", "c:3"}));
   EXPECT_EQ(config({"--join", "http://host:6000/"}).join, std::vector<std::string>{"host:6000"});
