@@ -2,9 +2,8 @@
 """walrusd beside a real Apache Kafka, with the same client for both, round by round.
 
 Called by `./dev bench kafka`. Prints tables in Markdown. It needs Java, Maven and librdkafka-dev; Kafka's jars come by name
-into the build directory. Each server is one node, except in the row three-nodes, and all keep their data on the same disk.
-The rows about transactions and
-cleaning use franz-go in place of librdkafka, and need Go.
+into the build directory. Each server is one node, except in the rows three-nodes, streams and background, and all
+keep their data on the same disk. The rows from transactions on use franz-go or the Java client; franz-go needs Go.
 """
 import argparse
 import functools
@@ -20,7 +19,10 @@ from collections.abc import Callable
 from typing import Any, NamedTuple
 
 from apache_kafka import LIBRARIES, VERSION, ApacheKafka, fetch_jars
+from bench_background import measure_background
 from bench_kafka_cluster import NODES, compare
+from bench_kafka_streams import CONDITIONS, compare_streams
+from bench_nodes import processor_seconds
 from bench_servers import Programs, Server, Trouble, Walrus, busy, free_ports, machine
 
 ROOT = pathlib.Path(__file__).resolve().parent.parent.parent
@@ -49,7 +51,8 @@ ROWS = [
 # The arguments of franz-load, by the title of the table.
 TRANSACTIONS = {f"transactions of one record, protocol {protocol}, {who}": [f"-producers={count}", f"-v1={protocol == 'v1'}"]
                 for protocol in ("v2", "v1") for count, who in ((64, "64 producers"), (1, "one producer"))}
-NAMES = [*(row.name for row in ROWS), "transactions", "cleaning", *NODES]
+CLUSTER_NAMES = [*NODES, *CONDITIONS, "background"]
+NAMES = [*(row.name for row in ROWS), "transactions", "cleaning", *CLUSTER_NAMES]
 
 Figures = dict[str, dict[str, float]]  # by the title of the table
 
@@ -92,8 +95,9 @@ class Client:
         return f"{folder}/franz-load"
 
     def franz(self, server: Server, *arguments: str) -> dict[str, float]:
+        before = processor_seconds([server])
         result: dict[str, float] = json.loads(self.run(self.franz_load, f"-addr=127.0.0.1:{server.port}", *arguments))
-        return result | {"memory": resident_mib(server)}
+        return result | {"memory": resident_mib(server), "processor": processor_seconds([server]) - before}
 
     def run(self, *command: str) -> str:
         done = subprocess.run(command, capture_output=True, text=True, check=False, timeout=1200)
@@ -127,12 +131,13 @@ def measure_row(client: Client, server: Server, row: Row, records: int) -> dict[
     if row.waits:
         records //= 20
     client.load("produce", server, row, records // 5)  # Java compiles Kafka's code meanwhile
-    result = client.load("produce", server, row, records)
     if row.reads:
+        client.load("produce", server, row, records)
         client.load("consume", server, row, records)
-        result = client.load("consume", server, row, records)
+    before = processor_seconds([server])
+    result = client.load("consume" if row.reads else "produce", server, row, records)
     p99 = {"p99": result["latency_ns"]["p99"] / 1e6} if "latency_ns" in result else {}
-    return {"rate": result["records_per_second"], "memory": resident_mib(server)} | p99
+    return {"rate": result["records_per_second"], "memory": resident_mib(server), "processor": processor_seconds([server]) - before} | p99
 
 
 def measure(client: Client, server: Server, name: str, records: int) -> Figures:
@@ -151,7 +156,7 @@ def median(results: list[dict[str, float]], what: str) -> float:
 
 
 def table(title: str, unit: str, results: dict[str, list[dict[str, float]]]) -> str:
-    lines = [f"### {title}", "", f"| server | {unit}/s (least – most) | p99 | memory | walrusd has |", "|---|---|---|---|---|"]
+    lines = [f"### {title}", "", f"| server | {unit}/s (least – most) | p99 | memory | processor time | walrusd has |", "|---" * 6 + "|"]
     own = median(results["walrusd"], "rate") if "walrusd" in results else 0
     for label, each in results.items():
         rates = [one["rate"] for one in each]
@@ -160,7 +165,7 @@ def table(title: str, unit: str, results: dict[str, list[dict[str, float]]]) -> 
             p99 = f"{median(each, 'p99'):,.2f} ms, before {median(each, 'p99 before'):,.2f} ms"
         times = "–" if label == "walrusd" or not own else f"{own / statistics.median(rates):.2f} times the rate"
         lines.append(f"| {label} | {statistics.median(rates):,.0f} ({min(rates):,.0f} – {max(rates):,.0f}) | {p99} | "
-                     f"{median(each, 'memory'):,.0f} MiB | {times} |")
+                     f"{median(each, 'memory'):,.0f} MiB | {median(each, 'processor'):.1f} s | {times} |")
     return "\n".join(lines) + "\n"
 
 
@@ -195,9 +200,14 @@ def main() -> None:
             servers = {"walrusd": servers["walrusd"],
                        "the other walrusd": lambda: WalrusForKafka(folder, {"walrusd": str(chosen.against.resolve())})}
         for name in chosen.only or NAMES:
-            if name in NODES:
+            if name in CLUSTER_NAMES:
                 try:
-                    compare(name, folder, programs, jars, chosen.against, chosen.rounds, max(chosen.records // 10, 2000))
+                    if name in NODES:
+                        compare(name, folder, programs, jars, chosen.against, chosen.rounds, max(chosen.records // 10, 2000))
+                    elif name in CONDITIONS:
+                        compare_streams(name, folder, programs | {"franz-load": client.franz_load}, jars, chosen.against, chosen.rounds)
+                    else:
+                        measure_background(folder, programs | {"franz-load": client.franz_load}, chosen.rounds)
                 except Trouble as trouble:
                     print(f"  left out: {trouble}", file=sys.stderr)
                 continue

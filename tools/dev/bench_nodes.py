@@ -15,6 +15,7 @@ from apache_kafka import ApacheKafka
 from bench_servers import Programs, Server, Trouble, Walrus, ask, free_ports
 
 Node = TypeVar("Node", bound=Server)
+Relay = Callable[[dict[int, int]], None]  # starts to pass connections on, from each port to its target
 
 
 def until(is_true: Callable[[], object], what: str, seconds: float = 120) -> None:
@@ -50,16 +51,24 @@ class WalrusNode(Walrus):
             link.request("GET", "/readyz?replicas")
             return link.getresponse().status == 200
 
+    def counter(self, name: str) -> float:
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.admin_port, timeout=60)) as link:
+            link.request("GET", "/metrics")
+            return float(link.getresponse().read().decode().split(f"\n{name} ")[1].split()[0])
+
     def metrics(self) -> Any:
         return json.loads(ask(self.port, "METRICS")[3:])
 
 
 @contextlib.contextmanager
-def walrus_nodes(parent: str, programs: Programs, count: int, flags: Sequence[str] = ()) -> Iterator[list[WalrusNode]]:
-    ports = free_ports(4 * count)
-    nodes = [WalrusNode(parent, programs, index + 1, ports[index::count]) for index in range(count)]
-    for node in nodes:
-        node.flags += flags
+def walrus_nodes(parent: str, programs: Programs, count: int, flags: Sequence[str] = (),
+                 relay: Relay | None = None) -> Iterator[list[WalrusNode]]:
+    ports = free_ports(5 * count)
+    nodes = [WalrusNode(parent, programs, index + 1, ports[index:4 * count:count]) for index in range(count)]
+    for node, relayed in zip(nodes, ports[4 * count:]):
+        node.flags += [*flags, *(["--raft-advertise-port", str(relayed)] if relay else [])]
+    if relay:
+        relay({relayed: node.raft_port for node, relayed in zip(nodes, ports[4 * count:])})
     for node in nodes[1:]:
         node.flags += ["--join", f"127.0.0.1:{nodes[0].raft_port}"]
     with running(nodes):
@@ -67,18 +76,24 @@ def walrus_nodes(parent: str, programs: Programs, count: int, flags: Sequence[st
         yield nodes
 
 
-def kafka_nodes(parent: str, jars: pathlib.Path, count: int) -> contextlib.AbstractContextManager[list[ApacheKafka]]:
+def kafka_nodes(parent: str, jars: pathlib.Path, count: int,
+                relay: Relay | None = None) -> contextlib.AbstractContextManager[list[ApacheKafka]]:
     """Each is a broker and a controller, and does not sync."""
-    ports = free_ports(2 * count)
-    voters = ",".join(f"{index + 1}@127.0.0.1:{port}" for index, port in enumerate(ports[count:]))
+    ports = free_ports(4 * count)
+    controllers, internal = ports[count:2 * count], ports[2 * count:3 * count]
+    advertised = ports[3 * count:] if relay else internal
+    if relay:
+        relay(dict(zip(advertised, internal)))
+    voters = ",".join(f"{index + 1}@127.0.0.1:{port}" for index, port in enumerate(controllers))
     nodes = [ApacheKafka(parent, jars, port) for port in ports[:count]]
     cluster_id = str(uuid.uuid4())
     for index, node in enumerate(nodes):
         node.format_arguments = ("--cluster-id", cluster_id)
         with node.settings.open("a", encoding="utf-8") as settings:  # the later line counts
-            settings.write(f"node.id={index + 1}\ncontroller.quorum.voters={voters}\ninter.broker.listener.name=CLIENTS\n"
-                           f"listeners=CLIENTS://127.0.0.1:{node.port},CONTROLLER://127.0.0.1:{ports[count + index]}\n"
-                           f"advertised.listeners=CLIENTS://127.0.0.1:{node.port}\noffsets.topic.replication.factor={count}\n")
+            settings.write(f"node.id={index + 1}\ncontroller.quorum.voters={voters}\noffsets.topic.replication.factor={count}\n"
+                           f"listeners=CLIENTS://127.0.0.1:{node.port},NODES://127.0.0.1:{internal[index]},"
+                           f"CONTROLLER://127.0.0.1:{controllers[index]}\n"
+                           f"advertised.listeners=CLIENTS://127.0.0.1:{node.port},NODES://127.0.0.1:{advertised[index]}\n")
     return running(nodes)
 
 

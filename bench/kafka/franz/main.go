@@ -1,4 +1,5 @@
-// franz-load measures transactions, cleaning or groups on one node for `./dev bench kafka` and `groups`, and prints a line of JSON.
+// franz-load measures streams of keyed records, transactions, cleaning or groups for `./dev bench kafka` and `groups`, and prints a
+// line of JSON.
 // It uses franz-go, since librdkafka lacks protocol v2 of transactions and DescribeLogDirs.
 package main
 
@@ -39,8 +40,9 @@ func must[T any](value T, err error) T {
 }
 
 func connect(topic string, options ...kgo.Opt) *kgo.Client {
-	return must(kgo.NewClient(append(options, kgo.SeedBrokers(*address), kgo.DefaultProduceTopic(topic), kgo.ProducerLinger(0),
-		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(100*time.Millisecond))...))
+	defaults := []kgo.Opt{kgo.SeedBrokers(*address), kgo.DefaultProduceTopic(topic), kgo.ProducerLinger(0),
+		kgo.ProducerBatchCompression(kgo.NoCompression()), kgo.MetadataMinAge(100 * time.Millisecond)}
+	return must(kgo.NewClient(append(defaults, options...)...))
 }
 
 func newTopic(admin *kadm.Client, configs map[string]*string) string {
@@ -70,6 +72,10 @@ func p99Ms(times []time.Duration) float64 {
 
 func main() {
 	flag.Parse()
+	if *routes != "" {
+		relay(os.Stdin)
+		return
+	}
 	if *address == "" {
 		log.Fatal("-addr is required")
 	}
@@ -80,6 +86,12 @@ func main() {
 		measure = share
 	} else if *balanced {
 		measure = balance
+	} else if *toCreate > 0 {
+		measure = create
+	} else if *rate >= 0 {
+		measure = write
+	} else if *toRead >= 0 {
+		measure = read
 	}
 	check(json.NewEncoder(os.Stdout).Encode(measure(kadm.NewClient(connect("")))))
 }

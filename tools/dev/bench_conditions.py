@@ -1,0 +1,44 @@
+"""What makes three nodes on one machine more like three machines: a delay between them, and disks of limited bandwidth."""
+import contextlib
+import os
+import pathlib
+import subprocess
+from collections.abc import Iterator
+
+from bench_servers import Server, Trouble
+
+DISK_CAP = 125_000_000  # bytes a second, the default of Amazon's gp3 volumes
+
+
+def relay(program: str, routes: dict[int, int]) -> subprocess.Popen[bytes]:
+    """From each port to its target, with 1 ms more for a round trip. It is a process, since not every kernel has netem."""
+    return subprocess.Popen([program, "-relay=" + ",".join(f"{port}:{target}" for port, target in routes.items())], stdin=subprocess.PIPE)
+
+
+def disk_of(folder: str) -> str:
+    """MAJOR:MINOR of the whole disk."""
+    device = os.stat(folder).st_dev
+    block = pathlib.Path(f"/sys/dev/block/{os.major(device)}:{os.minor(device)}").resolve()
+    return ((block.parent if (block / "partition").exists() else block) / "dev").read_text(encoding="utf-8").strip()
+
+
+@contextlib.contextmanager
+def capped_disk(node: Server) -> Iterator[None]:
+    """Version 1 of cgroups does not limit what the kernel writes back from the page cache."""
+    root = pathlib.Path("/sys/fs/cgroup")
+    is_version_1 = (root / "blkio").is_dir()
+    parent = root / "blkio" if is_version_1 else root
+    group, pid = parent / f"walrus-bench-{node.pid}", str(node.pid)
+    with contextlib.ExitStack() as stack:
+        try:
+            disk = disk_of(node.folder)
+            limits = ({f"blkio.throttle.{way}_bps_device": f"{disk} {DISK_CAP}" for way in ("read", "write")} if is_version_1
+                      else {"io.max": f"{disk} rbps={DISK_CAP} wbps={DISK_CAP}"})
+            group.mkdir()
+            stack.callback(group.rmdir)
+            for name, text in (limits | {"cgroup.procs": pid}).items():
+                (group / name).write_text(text, encoding="utf-8")
+        except OSError as error:
+            raise Trouble(f"a cap on the disk needs root and a cgroup: {error}") from error
+        stack.callback(node.end_process, hard=True)  # a cgroup with a process cannot be removed
+        yield

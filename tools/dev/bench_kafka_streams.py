@@ -1,0 +1,137 @@
+"""The rows of `./dev bench kafka` with keyed records of 1 KiB: three nodes, acks=all, and each client of franz-go in its own process."""
+import contextlib
+import json
+import os
+import pathlib
+import statistics
+import subprocess
+import sys
+import time
+from collections.abc import Callable, Sequence
+
+from bench_conditions import DISK_CAP, capped_disk, relay
+from bench_nodes import WalrusNode, kafka_nodes, proc_sum, processor_seconds, walrus_nodes
+from bench_servers import Programs, Server, Trouble
+
+# By the name for --only.
+CONDITIONS = {"streams": "on one machine", "streams-delayed": "with 1 ms between the nodes",
+              "streams-capped": f"with each node's disk capped at {DISK_CAP // 10**6} MB/s"}
+SECONDS = 4
+SMALL = "10,000 records/s over 100 partitions, and a reader"
+FULL = "two writers at full speed, 12 partitions, and a reader"
+ALONE = "2,000 records/s, alone"
+BESIDE = "2,000 records/s, beside the next row"
+BACKLOG = "four readers drain a backlog"
+
+Figures = dict[str, float]
+
+
+def machine_seconds() -> tuple[float, float]:
+    """Of all cores: busy, and in all."""
+    ticks = [int(word) for word in pathlib.Path("/proc/stat").read_text(encoding="utf-8").split("\n")[0].split()[1:9]]
+    return (sum(ticks) - ticks[3] - ticks[4]) / os.sysconf("SC_CLK_TCK"), sum(ticks) / os.sysconf("SC_CLK_TCK")
+
+
+class Cluster:
+    def __init__(self, program: str, nodes: Sequence[Server]) -> None:
+        port = nodes[0].kafka_port if isinstance(nodes[0], WalrusNode) else nodes[0].port
+        self.command, self.nodes = [program, f"-addr=127.0.0.1:{port}"], nodes
+
+    def create(self, topic: str, partitions: int) -> str:
+        if subprocess.run([*self.command, f"-topic={topic}", f"-create={partitions}"], stdout=subprocess.DEVNULL, check=False).returncode:
+            raise Trouble(f"the topic {topic} was not created")
+        return f"-topic={topic}"
+
+    def used(self) -> list[float]:
+        disk = [proc_sum(self.nodes, "io", name) / len(self.nodes) for name in ("read_bytes", "write_bytes")]
+        return [time.monotonic(), processor_seconds(self.nodes), *machine_seconds(), *disk]
+
+    def run(self, *clients: Sequence[str], finite: int = 0, during: Callable[[], object] | None = None) -> list[Figures]:
+        """All begin together. They are stopped when the first `finite` of them have ended, or `during`, or else after SECONDS."""
+        with contextlib.ExitStack() as stack:
+            # Readers of a backlog would take the cores from the writer's client, which is usually on another machine.
+            commands = [[*(["chrt", "--idle", "0"] if number < finite else []), *self.command, *each] for number, each in enumerate(clients)]
+            started = [stack.enter_context(subprocess.Popen(each, text=True, bufsize=1, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
+                       for each in commands]
+            pipes = [(each.stdin, each.stdout) for each in started if each.stdin and each.stdout]
+            if any(output.readline() != "ready\n" for _, output in pipes):
+                raise Trouble("a client has not connected")
+            before = self.used()
+            for control, _ in pipes:
+                control.write("\n")
+            lines = [output.readline() for _, output in pipes[:finite]]
+            if during:
+                during()
+            elif not finite:
+                time.sleep(SECONDS)
+            seconds, servers, busy, total, read, written = (new - old for new, old in zip(self.used(), before))
+            for control, _ in pipes:
+                control.close()
+            lines += [output.readline() for _, output in pipes[finite:]]
+        if not all(lines):
+            raise Trouble("a client has failed")
+        os.sync()  # what Kafka has left in the page cache must not slow the next measurement down
+        common = {"cores": servers / seconds, "busy": busy / total, "disk": max(read, written) / seconds}
+        return [each | common | {"rate": each["records"] / each["seconds"]} for each in map(json.loads, lines)]
+
+
+def together(clients: list[Figures]) -> Figures:
+    return max(clients, key=lambda each: each.get("p99", 0)) | {"rate": sum(each["rate"] for each in clients)}
+
+
+def one_round(cluster: Cluster, name: str) -> dict[str, Figures]:
+    wide, full, other = cluster.create(f"{name}-wide", 100), cluster.create(f"{name}-full", 12), cluster.create(f"{name}-other", 12)
+    small, _ = cluster.run([wide, "-write=10000"], [wide, "-read=0"])
+    writers = cluster.run([full, "-write=0"], [full, "-write=0"], [full, "-read=0"])[:2]
+    alone, = cluster.run([other, "-write=2000"])
+    backlog = int(sum(each["records"] for each in writers))
+    *readers, beside = cluster.run(*4 * [[full, f"-read={backlog}"]], [other, "-write=2000"], finite=4)
+    return {SMALL: small, FULL: together(writers), ALONE: alone, BESIDE: beside, BACKLOG: together(readers)}
+
+
+def limit_of(title: str, median: Figures, capped: bool) -> str:
+    if title in (SMALL, ALONE, BESIDE) and median["rate"] > 0.97 * (10_000 if title == SMALL else 2_000):
+        return "the given rate"
+    if capped and median["disk"] > 0.85 * DISK_CAP:
+        return "the disk's cap"
+    if median["busy"] > 0.85:
+        return "processor, mostly the " + ("servers'" if median["cores"] > median["busy"] * (os.cpu_count() or 1) / 2 else "clients'")
+    return "waits for responses"
+
+
+def print_table(name: str, results: dict[str, dict[str, list[Figures]]]) -> None:
+    print(f"### {name}: three nodes {CONDITIONS[name]}; franz-go, keyed records of 1 KiB, batches of up to 16 KB, a linger of 10 ms\n")
+    print("| workload | server | records/s (least – most) | p50, ms | p99, ms | servers' cores | machine busy | limited by |")
+    print("|---" * 8 + "|")
+    for title, servers in results.items():
+        for label, rounds in servers.items():
+            median = {figure: statistics.median(each[figure] for each in rounds) for figure in rounds[0]}
+            rates = [each["rate"] for each in rounds]
+            latency = " | ".join(f"{median[figure]:,.1f}" if figure in median else "–" for figure in ("p50", "p99"))
+            print(f"| {title} | {label} | {median['rate']:,.0f} ({min(rates):,.0f} – {max(rates):,.0f}) | {latency} | "
+                  f"{median['cores']:.2f} | {100 * median['busy']:.0f} % | {limit_of(title, median, name == 'streams-capped')} |")
+    print(flush=True)
+
+
+def compare_streams(name: str, folder: str, programs: Programs, jars: pathlib.Path, against: pathlib.Path | None, rounds: int) -> None:
+    """Both clusters run all the time and take turns. One more round comes first, in which Java compiles Kafka's code."""
+    results: dict[str, dict[str, list[Figures]]] = {}
+    with contextlib.ExitStack() as stack:
+        def delay(routes: dict[int, int]) -> None:
+            stack.enter_context(relay(programs["franz-load"], routes))
+
+        through = delay if name == "streams-delayed" else None
+        clusters: dict[str, Sequence[Server]] = {"walrusd": stack.enter_context(walrus_nodes(folder, programs, 3, relay=through))}
+        if against:
+            clusters["the other walrusd"] = stack.enter_context(walrus_nodes(folder, {"walrusd": str(against.resolve())}, 3, relay=through))
+        else:
+            clusters["Kafka, not synced"] = stack.enter_context(kafka_nodes(folder, jars, 3, through))
+        for node in (node for nodes in clusters.values() for node in nodes if name == "streams-capped"):
+            stack.enter_context(capped_disk(node))
+        for number in range(1 if against else 0, rounds + 1):
+            for label, nodes in clusters.items():
+                print(f"{name}, {f'round {number} of {rounds}' if number else 'warm-up'}: {label}", file=sys.stderr)
+                for title, figures in one_round(Cluster(programs["franz-load"], nodes), f"round{number}").items():
+                    if number > 0:
+                        results.setdefault(title, {}).setdefault(label, []).append(figures)
+    print_table(name, results)
