@@ -18,9 +18,10 @@ struct Column {
   int decimals;
   Margin margin;
 };
-constexpr std::array<Column, 3> kColumns = {{{"instructions", &Costs::instructions, 0, kInstructionMargin},
+constexpr std::array<Column, 4> kColumns = {{{"instructions", &Costs::instructions, 0, kInstructionMargin},
                                              {"allocations", &Costs::allocations, 3, kAllocationMargin},
-                                             {"system calls", &Costs::system_calls, 3, kSystemCallMargin}}};
+                                             {"system calls", &Costs::system_calls, 3, kSystemCallMargin},
+                                             {"messages", &Costs::messages, 3, kAllocationMargin}}};
 
 std::string text_of(const std::optional<double>& value, int decimals) {
   return value ? fmt::format("{:.{}f}", *value, decimals) : "-";
@@ -70,7 +71,7 @@ std::optional<std::vector<Line>> parse_budget(std::string_view text) {
 std::string format_budget(const std::vector<Line>& lines) {
   std::string text =
       "# What a request costs at most (./dev bench budget compares, ./dev bench budget --update writes this file).\n"
-      "# workload, then per request: instructions, allocations, system calls\n";
+      "# workload, then per request or record: instructions, allocations, system calls, messages between shards\n";
   for (const Line& line : lines) {
     text += fmt::format("{:<24}", line.workload);
     for (const Column& column : kColumns) {

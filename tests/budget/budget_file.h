@@ -1,5 +1,5 @@
 // What a request may cost, as kept in budget.txt: a table with a line per workload, "workload instructions allocations
-// system-calls", - for what is not counted, # for comments. Pure.
+// system-calls messages", - for what is not counted, # for comments. Pure.
 #pragma once
 
 #include <optional>
@@ -11,9 +11,10 @@ namespace walrus::budget {
 
 /// Per request; nothing where it was not counted.
 struct Costs {
-  std::optional<double> instructions;
-  std::optional<double> allocations;
-  std::optional<double> system_calls;
+  std::optional<double> instructions = {};
+  std::optional<double> allocations = {};
+  std::optional<double> system_calls = {};
+  std::optional<double> messages = {};  ///< between shards
 };
 
 struct Line {

@@ -25,9 +25,9 @@ TEST(BudgetFile, WhatIsWrittenReadsTheSame) {
 }
 
 TEST(BudgetFile, ATableThatIsNoneIsRefused) {
-  EXPECT_FALSE(parse_budget("put 1 2\n"));
-  EXPECT_FALSE(parse_budget("put 1 2 3 4\n"));
-  EXPECT_FALSE(parse_budget("put one 2 3\n"));
+  EXPECT_FALSE(parse_budget("put 1 2 3\n"));
+  EXPECT_FALSE(parse_budget("put 1 2 3 4 5\n"));
+  EXPECT_FALSE(parse_budget("put one 2 3 4\n"));
   EXPECT_TRUE(parse_budget("# only words\n\n")->empty());
 }
 

@@ -27,6 +27,7 @@ constexpr std::uint64_t kLoneTurns = 1000;
 std::string own_path() { return std::filesystem::read_symlink("/proc/self/exe").string(); }
 
 std::uint64_t turns_of(const Workload& workload) {
+  if (workload.partitions > 1) return kTurns / 4;
   const bool lone_request = workload.connections * workload.depth == 1 && workload.verb != Verb::kFetch;
   return lone_request ? kLoneTurns : kTurns;
 }
@@ -35,7 +36,8 @@ Counted parse_counted(const std::string& output) {
   Counted counted;
   std::istringstream stream(output);
   std::string word;
-  if (!(stream >> word >> counted.requests >> word >> counted.allocations) || counted.requests == 0) {
+  if (!(stream >> word >> counted.requests >> word >> counted.allocations >> word >> counted.messages) ||
+      counted.requests == 0) {
     throw std::runtime_error("not a count: " + output);
   }
   return counted;
@@ -70,11 +72,15 @@ double count_instructions(const Workload& workload, const CountOptions& options)
   return instructions_in(out) / static_cast<double>(parse_counted(run.output).requests);
 }
 
-double count_allocations(const Workload& workload) {
+/// Allocations and messages.
+Costs count_natively(const Workload& workload) {
   const test::Finished run = test::run(serve_command(workload, turns_of(workload), {}));
   if (run.ended != test::Ended{.code = 0, .signal = 0}) throw std::runtime_error("a run failed:\n" + run.errors);
   const Counted counted = parse_counted(run.output);
-  return static_cast<double>(counted.allocations) / static_cast<double>(counted.requests);
+  const auto requests = static_cast<double>(counted.requests);
+  Costs costs{.allocations = static_cast<double>(counted.allocations) / requests};
+  if (workload.shards > 1) costs.messages = static_cast<double>(counted.messages) / requests;
+  return costs;
 }
 
 double count_system_calls(const Workload& workload, const CountOptions& options) {
@@ -94,8 +100,7 @@ double count_system_calls(const Workload& workload, const CountOptions& options)
 bool have_valgrind() { return std::filesystem::exists(kValgrind); }
 
 Costs count(const Workload& workload, const CountOptions& options) {
-  Costs costs;
-  costs.allocations = count_allocations(workload);
+  Costs costs = count_natively(workload);
   if (workload.system_calls) costs.system_calls = count_system_calls(workload, options);
   if (options.instructions) costs.instructions = count_instructions(workload, options);
   return costs;
@@ -103,7 +108,7 @@ Costs count(const Workload& workload, const CountOptions& options) {
 
 int serve_and_print(const Workload& workload, std::uint64_t turns, const std::filesystem::path& directory) {
   const Counted counted = serve(workload, turns, directory);
-  fmt::print("requests {} allocations {}\n", counted.requests, counted.allocations);
+  fmt::print("requests {} allocations {} messages {}\n", counted.requests, counted.allocations, counted.messages);
   return 0;
 }
 

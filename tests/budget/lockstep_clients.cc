@@ -2,7 +2,6 @@
 
 #include <sys/socket.h>
 
-#include <charconv>
 #include <unistd.h>
 #include <utility>
 
@@ -14,25 +13,17 @@ namespace walrus::budget {
 
 namespace {
 constexpr std::size_t kReceiveBytes = 1024 * 1024;
-
-/// "OK <first> <count> …" to a FETCH; 1 for every other answer.
-std::uint64_t records_in(std::string_view text, std::string_view beginning) {
-  if (beginning != kFetchAnswer) return 1;
-  const auto after_first = text.find(' ', beginning.size());
-  WALRUS_ASSERT(after_first != std::string_view::npos, "the answer to a FETCH");
-  std::uint64_t count = 0;
-  std::from_chars(text.data() + after_first + 1, text.data() + text.size(), count);
-  WALRUS_ASSERT(count > 0, "there are records to fetch");
-  return count;
-}
-
 }  // namespace
 
-LockstepClients::LockstepClients(LoneShard& shard, std::size_t connections, std::size_t depth,
+LockstepClients::LockstepClients(LoneNode& node, Protocol protocol, std::size_t connections, std::size_t depth,
                                  std::vector<Exchange> exchanges)
-    : connections_(connections), depth_(depth), exchanges_(std::move(exchanges)), buffer_(kReceiveBytes, '\0') {
+    : connections_(connections),
+      protocol_(protocol),
+      depth_(depth),
+      exchanges_(std::move(exchanges)),
+      buffer_(kReceiveBytes, '\0') {
   for (Connection& connection : connections_) {
-    connection.socket = shard.connect();
+    connection.socket = node.connect(protocol);
     // All of a round fits, so that sending never waits for the server, which is this thread.
     const int size = 4 * 1024 * 1024;
     ::setsockopt(connection.socket, SOL_SOCKET, SO_SNDBUF, &size, sizeof size);
@@ -50,7 +41,7 @@ void LockstepClients::fill(Connection& connection) {
   for (std::size_t i = 0; i < depth_; ++i) {
     const Exchange& exchange = exchanges_[next_exchange_++ % exchanges_.size()];
     connection.request += exchange.request;
-    connection.expected.push_back(exchange.answer);
+    connection.expected.push_back(&exchange);
   }
 }
 
@@ -82,13 +73,12 @@ bool LockstepClients::receive() {
 void LockstepClients::take_answers(Connection& connection) {
   std::string_view rest = connection.received;
   while (rest.size() >= protocol::kFrameHeaderBytes) {
-    const auto length = load_little<std::uint32_t>(rest.data());
+    const auto length =
+        protocol_ == Protocol::kText ? load_little<std::uint32_t>(rest.data()) : load_big<std::uint32_t>(rest.data());
     if (rest.size() - protocol::kFrameHeaderBytes < length) break;
     const std::string_view text = rest.substr(protocol::kFrameHeaderBytes, length);
     WALRUS_ASSERT(connection.answered < depth_, "as many answers as requests");
-    const std::string_view beginning = connection.expected[connection.answered++];
-    WALRUS_ASSERT(text.starts_with(beginning), "an answer that was not expected");
-    done_ += records_in(text, beginning);
+    done_ += connection.expected[connection.answered++]->count(text);
     rest.remove_prefix(protocol::kFrameHeaderBytes + length);
   }
   connection.received.erase(0, connection.received.size() - rest.size());

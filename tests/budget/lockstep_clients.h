@@ -4,44 +4,42 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "tests/budget/lone_shard.h"
+#include "tests/budget/lone_node.h"
 
 namespace walrus::budget {
 
-/// One request, a whole frame, and how the text of its answer begins.
 struct Exchange {
-  std::string request;
-  std::string answer;
+  std::string request = {};  ///< a whole frame
+  /// What the response counts for: 1, or its records. Ends the program when it is not the expected one.
+  std::function<std::uint64_t(std::string_view)> count = {};
 };
-
-/// The beginning of a FETCH's answer: its records are counted.
-inline constexpr std::string_view kFetchAnswer = "OK ";
 
 class LockstepClients {
  public:
   /// Each connection has `depth` requests in flight; the exchanges go round, one after the other.
-  LockstepClients(LoneShard& shard, std::size_t connections, std::size_t depth, std::vector<Exchange> exchanges);
+  LockstepClients(LoneNode& node, Protocol protocol, std::size_t connections, std::size_t depth,
+                  std::vector<Exchange> exchanges);
   ~LockstepClients();
   LockstepClients(const LockstepClients&) = delete;
   LockstepClients& operator=(const LockstepClients&) = delete;
 
   void send();
-  /// Reads what there is; true when everything sent is answered. Ends the program when an answer is not the one that
-  /// was expected.
+  /// Reads what there is; true when everything sent is answered.
   bool receive();
 
-  /// Answered so far: requests, or, where the answer is that of a FETCH, the records in it.
+  /// Answered so far: see Exchange::count.
   std::uint64_t done() const { return done_; }
 
  private:
   struct Connection {
     int socket = -1;
     std::string request;
-    std::vector<std::string_view> expected;  // beginnings of answers, in order
+    std::vector<const Exchange*> expected;  // in order
     std::size_t answered = 0;
     std::string received;
   };
@@ -49,6 +47,7 @@ class LockstepClients {
   void take_answers(Connection& connection);
 
   std::vector<Connection> connections_;
+  const Protocol protocol_;
   const std::size_t depth_;
   const std::vector<Exchange> exchanges_;
   std::size_t next_exchange_ = 0;

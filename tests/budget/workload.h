@@ -9,14 +9,17 @@
 
 namespace walrus::budget {
 
-enum class Verb : std::uint8_t { kPut, kGet, kFetch };
+/// The last two are Kafka's Produce and Fetch. From kFetch on, what is counted is by record.
+enum class Verb : std::uint8_t { kPut, kGet, kFetch, kProduce, kConsume };
 
 struct Workload {
   std::string name;
   std::size_t connections = 1;
   std::size_t depth = 1;
   std::size_t topics = 1;
-  Verb verb = Verb::kPut;    ///< kFetch: what is counted is by record
+  std::uint32_t partitions = 1;  ///< of each topic
+  std::size_t shards = 1;
+  Verb verb = Verb::kPut;
   bool system_calls = true;  ///< are counted; not where the log's own rhythm decides how many a request has
 };
 
@@ -24,8 +27,9 @@ const std::vector<Workload>& workloads();
 const Workload* find_workload(const std::string& name);
 
 struct Counted {
-  std::uint64_t requests = 0;  ///< or records, of kFetch
+  std::uint64_t requests = 0;  ///< or records
   std::uint64_t allocations = 0;
+  std::uint64_t messages = 0;  ///< between shards
 };
 
 /// Runs the workload for so many turns, after as many that are not counted; in a turn each connection has `depth`

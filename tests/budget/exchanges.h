@@ -1,0 +1,14 @@
+// The requests of the workloads, and the checks of their responses.
+#pragma once
+
+#include <vector>
+
+#include "tests/budget/lockstep_clients.h"
+#include "tests/budget/workload.h"
+
+namespace walrus::budget {
+
+/// One for each topic of the workload. A request of Kafka's protocol has a record for each partition.
+std::vector<Exchange> exchanges(const Workload& workload, Verb verb);
+
+}  // namespace walrus::budget

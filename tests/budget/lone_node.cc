@@ -1,0 +1,167 @@
+#include "tests/budget/lone_node.h"
+
+#include <boost/asio/connect.hpp>
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "base/assert.h"
+#include "broker/batch_writer.h"
+#include "consumer_groups/coordinator.h"
+#include "io/asio_loop.h"
+#include "io/posix_disk.h"
+#include "kafka/api.h"
+#include "kafka/connection.h"
+#include "kafka/partition_states.h"
+#include "kafka/slow_lane.h"
+#include "net/client/session_group.h"
+#include "producers/kafka_producer_ids.h"
+#include "storage/shard_store.h"
+#include "tests/budget/memory_disk.h"
+#include "text/connection.h"
+#include "text/router.h"
+
+namespace walrus::budget {
+
+using boost::asio::ip::tcp;
+
+namespace {
+const NodeId kSelf(1);
+/// Small enough for a run to use several files of the log, so that their turn-over is in the count.
+constexpr std::uint64_t kWalFileBytes = 8 * limits::kMiB;
+}  // namespace
+
+/// Counts what other shards post.
+class LoneNode::ShardLoop final : public io::Loop {
+ public:
+  explicit ShardLoop(LoneNode& node) : node_(node) {}
+
+  io::TimePoint now() const override { return real.now(); }
+  io::TimePoint turn_time() const override { return real.turn_time(); }
+  std::int64_t wall_ms() const override { return real.wall_ms(); }
+  void post(io::Task task) override {
+    if (node_.running_ != this) ++node_.messages_;
+    real.post(std::move(task));
+  }
+  io::Timer after(io::Duration delay, io::Task task) override { return real.after(delay, std::move(task)); }
+  std::uint64_t random() override { return real.random(); }
+  bool in_thread() const override { return true; }
+
+  io::AsioLoop real{"shard"};
+
+ private:
+  LoneNode& node_;
+};
+
+struct LoneNode::Shard {
+  Shard(LoneNode& node, std::uint32_t number, const std::filesystem::path& directory)
+      : loop(*node.loops_[number]), metadata(node.cluster_, loop), transport(node.network_, kSelf, loop) {
+    if (!directory.empty()) disk = std::make_unique<io::PosixDisk>();
+    storage::ShardStoreOptions options{.directory = (directory / "node_1").string(), .shard = number, .engine = {}};
+    options.engine.wal_file_bytes = kWalFileBytes;
+    // On a slow machine, the flush of what readers read would be counted as their cost.
+    options.engine.wal_quiet_delay = std::chrono::hours(1);
+    options.engine.wal_write_times = &wal_write_times;
+    WALRUS_ASSERT(disk->make_directories(options.directory).has_value(), "the disk takes a directory");
+    auto opened = storage::open_shard_store(*disk, loop.real, options);
+    WALRUS_ASSERT(opened.has_value(), "the disk takes a shard");
+    store = std::move(*opened);
+    broker.emplace(loop, *store, metadata, transport, node.directory_,
+                   leader::LeaderOptions{.self = kSelf, .shard = number});
+  }
+
+  ShardLoop& loop;
+  std::unique_ptr<io::Disk> disk = std::make_unique<MemoryDisk>();
+  DurationHistogram wal_write_times;
+  testing_fakes::FakeMetadataClient metadata;
+  testing_fakes::FakeTransport transport;
+  std::unique_ptr<storage::ShardStore> store;
+  std::optional<broker::Broker> broker;
+};
+
+struct LoneNode::FrontEnds {
+  Shard& shard;
+  const broker::ShardDirectory& directory;
+  text::Router router{0, directory, text::MetricsSource{}};
+  broker::BatchWriter writer{shard.loop, directory};
+  kafka::SlowLane slow_lane{shard.loop};
+  producers::KafkaProducerIds producer_ids{shard.metadata};
+  consumer_groups::CoordinatorDirectory coordinators = {};
+  kafka::PartitionStates partition_states = {};
+  kafka::Context context{.loop = shard.loop,
+                         .metadata = shard.metadata,
+                         .writer = writer,
+                         .slow_lane = slow_lane,
+                         .reader = shard.broker->partition_reader(),
+                         .producer_ids = producer_ids,
+                         .transactions = shard.broker->transactions(),
+                         .coordinators = coordinators,
+                         .partition_states = partition_states,
+                         .self = kSelf,
+                         .options = {}};
+  kafka::RequestHandler handler = [this](const auto& caller, const auto& header, auto body, auto done, auto wait) {
+    kafka::handle_request(context, caller, header, body, std::move(done), std::move(wait));
+  };
+  std::shared_ptr<net::ConnectionCount> connections = std::make_shared<net::ConnectionCount>();
+  // No sweep: under valgrind, the work of each second would be shared by few requests.
+  net::SessionGroup sessions{shard.loop.real.context(),
+                             net::SessionOptions{.sweep_interval = std::chrono::hours(1), .loop = &shard.loop.real},
+                             connections};
+  tcp::acceptor acceptor{shard.loop.real.context(), tcp::endpoint(boost::asio::ip::address_v4::loopback(), 0)};
+};
+
+LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions,
+                   const std::filesystem::path& directory) {
+  cluster_.add_node(kSelf);
+  if (partitions > 1) cluster_.raise_level();
+  for (std::size_t i = 0; i < topics; ++i) {
+    metadata::Command command;
+    command.mutable_create_topic()->set_name("t" + std::to_string(i));
+    command.mutable_create_topic()->set_replicas(1);
+    const metadata::Applied created = cluster_.apply(command);
+    WALRUS_ASSERT(created.status.has_value());
+    if (partitions == 1) continue;
+    metadata::SetPartitions& more = *command.mutable_set_partitions();
+    more.set_name("t" + std::to_string(i));
+    more.set_topic_id(created.version);
+    more.set_count(partitions);
+    WALRUS_ASSERT(cluster_.apply(command).status.has_value());
+  }
+  directory_.shards.resize(shards);
+  for (std::uint32_t number = 0; number < shards; ++number) {
+    loops_.push_back(std::make_unique<ShardLoop>(*this));
+    Shard& shard = *shards_.emplace_back(std::make_unique<Shard>(*this, number, directory));
+    directory_.shards[number] = {.loop = &shard.loop, .service = &*shard.broker};
+  }
+  front_ends_ = std::make_unique<FrontEnds>(*shards_.front(), directory_);
+  for (const auto& shard : shards_) shard->broker->start();
+}
+
+LoneNode::~LoneNode() = default;
+
+int LoneNode::connect(Protocol protocol) {
+  FrontEnds& front = *front_ends_;
+  tcp::socket client(front.shard.loop.real.context());
+  client.connect(front.acceptor.local_endpoint());
+  client.set_option(tcp::no_delay(true));
+  front.connections->open.fetch_add(1);
+  front.sessions.adopt(front.acceptor.accept(), protocol == Protocol::kText ? text::protocol_for(front.router)
+                                                                            : kafka::protocol_for(front.handler));
+  return client.release();
+}
+
+void LoneNode::serve() {
+  running_ = loops_.front().get();
+  if (loops_.size() == 1) loops_.front()->real.context().run_one();
+  for (std::uint64_t before = messages_ + 1; before != messages_;) {
+    before = messages_;
+    for (const auto& loop : loops_) {
+      running_ = loop.get();
+      loop->real.context().poll();
+    }
+  }
+}
+
+}  // namespace walrus::budget

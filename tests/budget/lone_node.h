@@ -1,0 +1,54 @@
+// A standalone node as walrusd composes it, on the calling thread alone: client sessions over real sockets, both front
+// ends, and for each shard a loop, a broker and a store. Only the metadata is a fake, so that no timer of Raft runs.
+// All connections belong to the first shard. Nothing happens outside of serve().
+#pragma once
+
+#include <boost/asio/ip/tcp.hpp>
+
+#include <cstddef>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <vector>
+
+#include "broker/broker.h"
+#include "tests/fakes/fake_metadata.h"
+#include "tests/fakes/fake_transport.h"
+
+namespace walrus::budget {
+
+enum class Protocol : std::uint8_t { kText, kKafka };
+
+class LoneNode {
+ public:
+  /// Topics are "t0", "t1", …, and exist already. An empty directory means a disk in memory.
+  LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions, const std::filesystem::path& directory);
+  ~LoneNode();
+  LoneNode(const LoneNode&) = delete;
+  LoneNode& operator=(const LoneNode&) = delete;
+
+  /// A client's end of a new connection: a blocking socket, the caller's to close.
+  int connect(Protocol protocol);
+
+  /// Does all there is to do. A single shard first waits until there is something.
+  void serve();
+
+  /// Tasks that a shard has posted to another one.
+  std::uint64_t messages() const { return messages_; }
+
+ private:
+  class ShardLoop;
+  struct Shard;
+  struct FrontEnds;
+
+  testing_fakes::FakeMetadata cluster_;
+  testing_fakes::FakeNetwork network_;
+  std::vector<std::unique_ptr<ShardLoop>> loops_;
+  const ShardLoop* running_ = nullptr;
+  std::uint64_t messages_ = 0;
+  broker::ShardDirectory directory_;
+  std::vector<std::unique_ptr<Shard>> shards_;
+  std::unique_ptr<FrontEnds> front_ends_;
+};
+
+}  // namespace walrus::budget
