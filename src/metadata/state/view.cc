@@ -13,7 +13,9 @@
 namespace walrus::metadata {
 
 std::string partition_name(std::string_view topic, std::uint32_t index) {
-  return index == 0 ? std::string(topic) : fmt::format("{}#{}", topic, index);
+  std::string name(topic);
+  if (index > 0) name.append(1, '#').append(std::to_string(index));
+  return name;
 }
 
 std::optional<PartitionName> split_partition_name(std::string_view name) {
