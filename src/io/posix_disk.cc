@@ -58,6 +58,16 @@ bool has_reliable_syncfs(const std::string& path) {
   return system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC;
 }
 
+/// A large file, on a volume where nobody waits for its space.
+bool is_slow_to_free(const std::string& path) {
+  constexpr off_t kLargeBytes = 4 << 20;
+  constexpr std::uint64_t kPlentyBytes = 1 << 30;
+  struct stat file{};
+  struct statvfs volume{};
+  return lstat(path.c_str(), &file) == 0 && file.st_size >= kLargeBytes && statvfs(path.c_str(), &volume) == 0 &&
+         std::uint64_t{volume.f_bavail} * volume.f_frsize >= kPlentyBytes;
+}
+
 class FlockedFile final : public DirectoryLock {
  public:
   explicit FlockedFile(int fd) : fd_(fd) {}
@@ -141,7 +151,10 @@ std::size_t PosixDisk::max_open_files() const {
 }
 
 Status PosixDisk::remove(const std::string& path) {
-  if (std::remove(path.c_str()) != 0) return fail(system_error(errno, "remove", path));
+  const int fd = is_slow_to_free(path) ? open_retrying(path, O_WRONLY | O_NOFOLLOW) : -1;
+  const int error = std::remove(path.c_str()) == 0 ? 0 : errno;
+  if (fd >= 0) releaser_.release(fd, path.substr(0, path.rfind('/')));
+  if (error != 0) return fail(system_error(error, "remove", path));
   return {};
 }
 

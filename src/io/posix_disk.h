@@ -16,6 +16,7 @@
 #include "io/disk_threads.h"
 #include "io/file.h"
 #include "io/file_queue.h"
+#include "io/space_releaser.h"
 
 namespace walrus::io {
 
@@ -48,6 +49,7 @@ class PosixDisk final : public Disk {
   FileQueue& queue_for(Loop& loop);
 
   const Options options_;
+  SpaceReleaser releaser_;
   mutable std::mutex mutex_;  ///< guards the members below
   bool uring_refused_ = false;
   std::unique_ptr<DiskThreads> threads_;  ///< made when first needed; outlives its queues

@@ -7,7 +7,9 @@
 #include <atomic>
 #include <fcntl.h>
 #include <filesystem>
+#include <fstream>
 #include <liburing.h>
+#include <thread>
 #include <unistd.h>
 
 #include "tests/unit/io/aligned_memory.h"
@@ -82,6 +84,26 @@ TEST_F(PosixDiskTest, ACompletionThatNeverRanMayHoldItsFileForLongerThanTheDiskL
     loop.stop();
     disk.reset();
   }
+}
+
+TEST_F(PosixDiskTest, ALargeFileThatIsRemovedStaysWholeForItsReaderAndUnderAnotherName) {
+  constexpr std::uintmax_t kBytes = 8 << 20;
+  const auto open_files = [] { return std::ranges::distance(std::filesystem::directory_iterator("/proc/self/fd")); };
+  for (const char* name : {"read", "linked", "unused"}) {
+    std::ofstream(path(name)).put('x');
+    std::filesystem::resize_file(path(name), kBytes);
+  }
+  std::filesystem::create_hard_link(path("linked"), path("link"));
+  std::ifstream reader(path("read"));
+  PosixDisk disk;
+  const auto before = open_files();
+  for (const char* name : {"read", "linked", "unused"}) {
+    ASSERT_TRUE(disk.remove(path(name)));
+    EXPECT_FALSE(std::filesystem::exists(path(name)));
+  }
+  while (open_files() > before) std::this_thread::yield();
+  EXPECT_EQ(reader.seekg(0, std::ios::end).tellg(), kBytes);
+  EXPECT_EQ(std::filesystem::file_size(path("link")), kBytes);
 }
 
 TEST_F(PosixDiskTest, TwoLoopsHaveTheirOwnCompletions) {
