@@ -87,15 +87,17 @@ ReadCache::ChunkPtr CachedRead::load(const ChunkRange& range, bool ahead, FileCa
   buffer->reserve(skipped + chunk->bytes);
   auto on_read = [context = segment_->context_, file, chunk, buffer, range, skipped](const Result<std::size_t>& read) {
     if (context->gone) return;
-    context->read_cache.mode().on_finished(chunk->bytes, context->loop.turn_time());
+    context->read_cache.end_load(chunk->bytes);
     if (read && *read >= skipped + chunk->bytes) {
       chunk->batches = checked_batches(SharedBytes(buffer, {buffer->data() + skipped, chunk->bytes}), range);
     }
     chunk->loading = false;
     for (io::Task& waiter : std::exchange(chunk->waiters, {})) waiter();
   };
-  cache.mode().on_started(context_.loop.turn_time());
-  file->async_read(range.begin.position - skipped, buffer->data(), buffer->capacity(), std::move(on_read));
+  cache.begin_load(chunk->bytes,
+                   [file, buffer, at = range.begin.position - skipped, on_read = std::move(on_read)]() mutable {
+                     file->async_read(at, buffer->data(), buffer->capacity(), std::move(on_read));
+                   });
   return chunk;
 }
 

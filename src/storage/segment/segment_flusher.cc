@@ -13,6 +13,10 @@ namespace {
 
 /// A segment occupies whole blocks for its two files and their directory.
 constexpr std::uint64_t kSegmentBlocksBytes = 3 * limits::kDirectAlignment;
+/// With so much on its way to the WAL, writers want throughput: a slow flusher would only make the WAL grow.
+constexpr std::uint64_t kBulkBytes = 256 * limits::kKiB;
+/// For so many segments that wait, one more is flushed at a time.
+constexpr std::size_t kQueuedPerFlush = 128;
 constexpr auto kSealedDelay = std::chrono::seconds(2);
 constexpr auto kSealedPause = std::chrono::milliseconds(20);
 
@@ -148,11 +152,21 @@ void SegmentFlusher::enqueue_sync(const SegmentPtr& segment) {
   to_sync_.push_back(segment);
 }
 
+/// A write of the WAL waits for all that the disk was given before it. So segment files get little at a time, as long
+/// as that keeps up and nobody waits for them.
+std::size_t SegmentFlusher::flushes_at_once() const {
+  const bool awaited = held_bytes_ > 0 || !when_flushed_.empty() || context_->files.at_limit();
+  const bool lags = unwritten_bytes_ > 2 * context_->options.max_unwritten_bytes ||
+                    wal_.first_open_file() - log_files_.first() > log_files_.worth_keeping() + 1;
+  if (awaited || lags || wal_.in_flight_bytes() >= kBulkBytes) return limits::kSegmentFlushesInFlight;
+  return std::min(1 + (to_write_.size() + to_sync_.size()) / kQueuedPerFlush, limits::kSegmentFlushesInFlight);
+}
+
 void SegmentFlusher::run() {
   const auto may_write = [this] {
     // Files can be closed after a sync, while writes open more.
     const bool files_to_come = syncing_ > 0 || !to_sync_.empty();
-    return writing_ < limits::kSegmentFlushesInFlight && !(files_to_come && context_->files.at_limit());
+    return writing_ < flushes_at_once() && !(files_to_come && context_->files.at_limit());
   };
   while (!to_write_.empty() && may_write()) {
     const SegmentPtr segment = std::move(to_write_.front());
@@ -161,7 +175,7 @@ void SegmentFlusher::run() {
     ++writing_;
     write(segment);
   }
-  while (syncing_ < limits::kSegmentFlushesInFlight && !to_sync_.empty()) {
+  while (syncing_ < flushes_at_once() && !to_sync_.empty()) {
     const SegmentPtr segment = std::move(to_sync_.front());
     to_sync_.pop_front();
     segment->flush_state().syncing = FlushState::Work::kRunning;

@@ -84,6 +84,7 @@ class SegmentFlusher {
  private:
   void enqueue_write(const SegmentPtr& segment);
   void enqueue_sync(const SegmentPtr& segment);
+  std::size_t flushes_at_once() const;
   void run();
   void write(const SegmentPtr& segment);
   void on_written(const SegmentPtr& segment, Result<std::uint64_t> bytes);

@@ -15,6 +15,9 @@ alignas(limits::kDirectAlignment) constinit char zeros[limits::kWalPrewriteStepB
 /// Of a file that replaces the current one on a full volume: space for the entries that delete segments.
 constexpr std::uint64_t kMinReplacementBytes = 256 * limits::kKiB;
 
+/// Of zeros, while enough are ahead: a group waits for all that the disk was given before it.
+constexpr std::uint64_t kGentleStepBytes = 256 * limits::kKiB;
+
 constexpr std::uint64_t round_up(std::uint64_t bytes) {
   constexpr std::uint64_t kBlock = limits::kDirectAlignment;
   return (bytes + kBlock - 1) / kBlock * kBlock;
@@ -254,6 +257,8 @@ WalFiles::SlotPtr WalFiles::make_slot() {
 void WalFiles::extend(const SlotPtr& slot) {
   const std::uint64_t target = slot == current_ ? current_target() : spare_target();
   std::uint64_t bytes = std::min<std::uint64_t>(round_up(target - slot->prewritten), sizeof zeros);
+  if (wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2)
+    bytes = std::min(bytes, kGentleStepBytes);
   // On a volume that is nearly full the WAL grows only by what a group waits for, or to see whether it can again.
   if (volume_ && volume_->available() < bytes) {
     const bool replaces = current_ && current_->replaced && slot != current_ && slot->prewritten == 0;

@@ -88,7 +88,7 @@ TEST_F(CachedReads, AChunkThatCannotBeLoadedIsReadWithoutTheCache) {
 
 TEST_F(CachedReads, AReadInFlightOutlivesItsSegmentButNotItsStore) {
   std::size_t batches = 0;
-  segment().read(Offset(0), kEnd, limits::kMiB, [&](Result<Batches> read) { batches = read ? read->size() : 0; });
+  segment().read(Offset(0), kEnd, 256 * limits::kKiB, [&](Result<Batches> read) { batches = read ? read->size() : 0; });
   store_.disk->set_latency(1s, 1s);
   segment().read(Offset(150), kEnd, limits::kMiB, [](const Result<Batches>&) { ADD_FAILURE(); });
   ASSERT_TRUE(store_.store->remove(test::kFirst));
@@ -109,6 +109,20 @@ TEST(ReadCache, ReadAheadLeavesSpaceForOtherReadsAndIsReservedBriefly) {
   EXPECT_TRUE(cache.add({5, 0}, 100, true));
   EXPECT_FALSE(cache.find({1, 0}));
   EXPECT_TRUE(cache.find({2, 0}));
+}
+
+TEST(ReadCache, GivesTheDiskLittleAtATimeAndInOrder) {
+  constexpr std::size_t kChunk = 256 * limits::kKiB;
+  io::SimWorld world(1);
+  ReadCache cache(world.make_loop("shard"), 100 * kChunk);
+  std::string started;
+  for (const char name : {'a', 'b', 'c', 'd'}) cache.begin_load(kChunk, [&, name] { started += name; });
+  EXPECT_EQ(started, "ab");
+  cache.end_load(kChunk);
+  EXPECT_EQ(started, "abc");
+  cache.clear();
+  cache.end_load(kChunk);
+  EXPECT_EQ(started, "abc");
 }
 
 TEST(ReadMode, FollowsTheSpeedOfTheDiskAndIgnoresPauses) {
