@@ -15,8 +15,9 @@ namespace walrus::controller {
 
 namespace {
 constexpr auto kForgetInterval = std::chrono::minutes(1);
-/// After a copy: there may be thousands of small segments.
-constexpr auto kNextCopyDelay = std::chrono::milliseconds(10);
+/// For a while after a copy the walk goes faster: there may be thousands of small segments, far apart.
+constexpr auto kNextCopyDelay = std::chrono::milliseconds(5);
+constexpr auto kHurry = std::chrono::seconds(2);
 /// The copy of a small segment is nothing but waits for syncs and for Raft, which many copies can share.
 constexpr std::uint64_t kSmallSegmentBytes = 64 * limits::kKiB;
 constexpr std::size_t kSmallCopiesInFlight = 128;
@@ -52,7 +53,8 @@ void Repair::stop_copying(storage::SegmentKey key) {
 }
 
 void Repair::tick() {
-  timer_ = shard_.loop.after(limits::kRepairInterval, [this] { tick(); });
+  const bool hurries = shard_.loop.now() < hurry_until_;
+  timer_ = shard_.loop.after(hurries ? kNextCopyDelay : limits::kRepairInterval, [this] { tick(); });
   const metadata::ViewPtr view = shard_.metadata.view();
   if (!view->is_up(options_.self)) return;
   if (departed_.observe(*view, shard_.loop.now())) walk_.wake();
@@ -241,7 +243,8 @@ void Repair::end_copy(storage::SegmentKey key, const Status& status) {
     return;
   }
   ++counters_.copies_made;
-  timer_ = shard_.loop.after(kNextCopyDelay, [this] { tick(); });
+  if (shard_.loop.now() >= hurry_until_) timer_ = shard_.loop.after(kNextCopyDelay, [this] { tick(); });
+  hurry_until_ = shard_.loop.now() + kHurry;
   if (damaged_.erase(key) > 0) ++counters_.healed;
   not_before_.erase(key);
   missing_since_.erase(key);

@@ -99,6 +99,7 @@ class Repair {
   std::set<storage::SegmentKey> damaged_;
   io::TimePoint next_forgetting_{};
   io::TimePoint next_rebalance_{};
+  io::TimePoint hurry_until_{};
   io::Timer timer_;
   io::RunningFlow rebalance_;
   io::CallbackGuard guard_;
