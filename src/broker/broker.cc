@@ -11,7 +11,6 @@
 #include "base/assert.h"
 #include "broker/internal_writer.h"
 #include "broker/view_change.h"
-#include "leader/message_address.h"
 #include "leader/replica_identity.h"
 #include "metadata/state/feature_level.h"
 #include "metadata/state/partitions/topic_settings.h"
@@ -38,8 +37,12 @@ Status check_dead_option(const metadata::View& view, std::string_view partition,
               "dead names the queue's own topic, so a dead letter would be delivered forever");
 }
 
-void follow_level(const metadata::View& view, storage::ShardStore& store) {
+/// The metadata level from which all nodes understand bundles.
+constexpr std::uint32_t kBundleLevel = 8;
+
+void follow_level(const metadata::View& view, storage::ShardStore& store, replication::Bundler& bundler) {
   if (view.level() >= metadata::kWalBypassLevel) store.enable_wal_bypass();
+  if (view.level() >= kBundleLevel) bundler.enable();
 }
 
 }  // namespace
@@ -54,11 +57,13 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
       reader_(store, metadata, transport, options.self),
       producers_(loop, transport, metadata, options.self),
       seals_(metadata, options.self),
+      bundler_(loop, transport),
       leaders_(leader::LeaderContext{
           .loop = loop,
           .store = store,
           .metadata = metadata,
           .transport = transport,
+          .bundler = &bundler_,
           .reader = reader_,
           .producers = producers_,
           .transactions = transaction_changes_,
@@ -78,7 +83,7 @@ Broker::Broker(io::Loop& loop, storage::ShardStore& store, metadata::MetadataCli
       tails_(queue_context()),
       peer_service_(leaders_, replicas_, reader_, producers_, metadata, state_texts_),
       cursor_flusher_(loop, metadata) {
-  follow_level(*metadata_.view(), store_);
+  follow_level(*metadata_.view(), store_, bundler_);
   replicas_.set_original([this](storage::SegmentKey key) {
     const metadata::ViewPtr view = metadata_.view();
     const metadata::PartitionPtr partition = view->find_partition(key.partition);
@@ -301,7 +306,7 @@ void Broker::on_resolved(const std::string& name, const Status& barrier) {
 void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
   const ViewChange change(*before, *now);
   if (before->version() == 0) leaders_.begin_at(now->version());
-  follow_level(*now, store_);
+  follow_level(*now, store_, bundler_);
   // A leader may have been opened from a later view already.
   if (change.partitions()) leaders_.follow();
   transaction_watch_.on_view(*before, *now);
@@ -360,30 +365,6 @@ void Broker::drop_deleted() {
     return true;
   });
   peer_service_.drop_deleted();
-}
-
-void Broker::handle(NodeId from, io::Message message, io::Reply reply) {
-  const auto address = leader::address_of(message);
-  if (!address) return reply(fail(address.error()));
-  const metadata::PartitionPtr partition = metadata_.view()->find_partition(address->partition);
-  const std::uint32_t shard = partition ? directory_.shard_of(partition->name) : options_.shard;
-  if (!partition) {
-    if (address->version <= metadata_.view()->version()) {
-      return reply(fail(ErrorCode::kNotLeader,
-                        fmt::format("node {} knows no topic with id {}", options_.self, address->partition)));
-    }
-    // Its creation has not reached this loop yet.
-    auto retry = [this, from, message, reply = std::move(reply)](const Status& caught_up) mutable {
-      if (!caught_up) return reply(fail(ErrorCode::kNotLeader, "this node's metadata lags behind the request's"));
-      handle(from, std::move(message), std::move(reply));
-    };
-    return metadata_.wait_for(address->version, leader::PeerService::kCatchUpTimeout, std::move(retry));
-  }
-  if (shard == options_.shard) return peer_service_.handle(from, address->version, message, std::move(reply));
-  directory_.post(shard, [from, version = address->version, message = std::move(message),
-                          reply = io::on_loop(loop_, std::move(reply))](Broker& owner) mutable {
-    owner.peer_service_.handle(from, version, message, std::move(reply));
-  });
 }
 
 void Broker::stop(io::Duration timeout, io::Done done) {

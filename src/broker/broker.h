@@ -130,6 +130,7 @@ class Broker {
   void check_placement();
   void balance_leaders();
   void wake_leaders();
+  void handle_bundle(NodeId from, const io::Message& message, io::Reply reply);
   void await_idle(io::TimePoint deadline, io::Done done);
 
   io::Loop& loop_;
@@ -143,6 +144,7 @@ class Broker {
   transactions::Coordinator transactions_{loop_, metadata_, transaction_changes_};
   leader::SealRequests seals_;
   PutBatchPool put_batches_;  // outlives the leaders, which fail their batches when destroyed
+  replication::Bundler bundler_;
   leader::LeaderTable leaders_;
   leader::TransactionWatch transaction_watch_{loop_, metadata_, leaders_, std::bind_front(&Broker::leads, this)};
   replication::ReplicaTable replicas_;

@@ -119,7 +119,8 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
                .self = context.options.self,
                .version = context.metadata.view()->version(),
                .commit_times = &context.options.counters->replications,
-               .identical = partition.last().transferred()}),
+               .identical = partition.last().transferred(),
+               .bundler = context.bundler}),
       producers_(context.loop, context.reader, context.producers, context.metadata, partition.id, segment.end(),
                  [this](Offset from, storage::BatchesDone done) {
                    leader_.read(from, limits::kGroupReadBytes, std::move(done));

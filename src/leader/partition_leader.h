@@ -47,6 +47,7 @@ struct LeaderContext {
   storage::ShardStore& store;
   metadata::MetadataClient& metadata;
   io::Transport& transport;
+  replication::Bundler* bundler = nullptr;
   sealed::SealedReader& reader;
   producers::ProducerHandover& producers;
   transactions::ChangeProposer& transactions;

@@ -102,37 +102,42 @@ void FollowerLink::send(const storage::Batches& batches) {
   }
   ++in_flight_;
   in_flight_bytes_ += bytes;
-  transport_.call(
-      options_.follower, io::make_message(peer::REPLICATE, request, join_batches(batches)), limits::kCallTimeout,
-      [self = shared_from_this(), bytes](Result<io::Message> reply) { self->on_response(bytes, std::move(reply)); });
+  ReplicateDone done = [self = shared_from_this(), bytes](const Result<ReplicateResponse>& response) {
+    self->on_response(bytes, response);
+  };
+  if (Bundler* const bundler = options_.bundler) {
+    if (acknowledged_ && bundler->takes(bytes))
+      return bundler->add(options_.follower, request, batches, std::move(done));
+    if (in_flight_ > 1) bundler->flush(options_.follower);
+  }
+  transport_.call(options_.follower, io::make_message(peer::REPLICATE, request, join_batches(batches)),
+                  limits::kCallTimeout, decoding_reply(std::move(done)));
 }
 
-void FollowerLink::on_response(std::size_t bytes, Result<io::Message> reply) {
+void FollowerLink::on_response(std::size_t bytes, const Result<ReplicateResponse>& response) {
   --in_flight_;
   in_flight_bytes_ -= bytes;
   if (mode_ == Mode::kStopped) return;
-  Result<peer::ReplicateReply> response = fail(ErrorCode::kUnavailable);
-  if (reply) response = io::parse_header<peer::ReplicateReply>(*reply, peer::REPLICATE_REPLY);
-  if (response && response->verdict() == peer::ReplicateReply::FENCED) {
+  if (response && response->verdict == ReplicateResponse::Verdict::kFenced) {
     stop();
     return events_.on_fenced();
   }
-  if (response && response->verdict() == peer::ReplicateReply::ACK) {
+  acknowledged_ = response && response->verdict == ReplicateResponse::Verdict::kAck;
+  if (acknowledged_) {
     delay_.reset();
     replica_failed_ = false;
-    if (Offset(response->durable_end()) > durable_end_) {
-      durable_end_ = Offset(response->durable_end());
+    if (response->durable_end > durable_end_) {
+      durable_end_ = response->durable_end;
       events_.on_ack(durable_end_);
     }
     if (mode_ == Mode::kAsking) mode_ = Mode::kStreaming;
     if (mode_ == Mode::kDraining && in_flight_ == 0) restart_stream();
     return pump();
   }
-  if (response && in_flight_ == 0) return continue_from(Offset(response->end()), response->hash());
-  replica_failed_ = !reply && (reply.error().code == ErrorCode::kPoisoned || reply.error().code == ErrorCode::kCorrupt);
-  if (!reply && reply.error().code == ErrorCode::kCorrupt) {
-    log::error("replication to node {}: {}", options_.follower, reply.error().message());
-  }
+  if (response && in_flight_ == 0) return continue_from(response->end, response->hash);
+  const bool damaged = !response && response.error().code == ErrorCode::kCorrupt;
+  replica_failed_ = damaged || (!response && response.error().code == ErrorCode::kPoisoned);
+  if (damaged) log::error("replication to node {}: {}", options_.follower, response.error().message());
   mode_ = Mode::kDraining;
   if (in_flight_ == 0) restart_stream();
 }

@@ -17,6 +17,7 @@
 #include "base/ids.h"
 #include "base/retry_delay.h"
 #include "io/transport.h"
+#include "replication/bundles.h"
 #include "storage/segment.h"
 
 namespace walrus::replication {
@@ -26,7 +27,8 @@ struct LinkOptions {
   storage::SegmentKey key;
   Offset base;
   Epoch epoch;
-  std::uint64_t version = 0;  ///< of the metadata that names the segment's replicas
+  std::uint64_t version = 0;   ///< of the metadata that names the segment's replicas
+  Bundler* bundler = nullptr;  ///< may be null; must live until stop()
 };
 
 class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
@@ -65,7 +67,7 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   void pump();
   /// Sends batches that begin at next_. Without batches the message asks for the follower's end.
   void send(const storage::Batches& batches);
-  void on_response(std::size_t bytes, Result<io::Message> reply);
+  void on_response(std::size_t bytes, const Result<ReplicateResponse>& response);
   void continue_from(Offset end, std::uint64_t hash);
   void restart_stream();
 
@@ -90,6 +92,7 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   std::size_t in_flight_ = 0;  // messages
   std::size_t in_flight_bytes_ = 0;
   bool reading_ = false;
+  bool acknowledged_ = false;  // so the follower knows the partition, and holds up no bundle while it learns of it
   bool replica_failed_ = false;
   RetryDelay delay_;
   io::Timer timer_;

@@ -26,7 +26,11 @@ bool ReplicaTable::handle(const io::Message& message, io::Reply& reply) {
   forget_sealed();
   switch (message.type) {
     case peer::REPLICATE:
-      replicate(message, std::move(reply));
+      if (const auto request = io::parse_header<peer::Replicate>(message, peer::REPLICATE)) {
+        replicate(*request, message.body, encoding_reply(std::move(reply)));
+      } else {
+        reply(fail(request.error()));
+      }
       return true;
     case peer::FENCE:
       fence_message(message, std::move(reply));
@@ -50,36 +54,25 @@ void ReplicaTable::prepare_all() {
   for (auto& [key, follower] : followers_) prepare_(follower->segment());
 }
 
-void ReplicaTable::replicate(const io::Message& message, io::Reply reply) {
-  const auto request = io::parse_header<peer::Replicate>(message, peer::REPLICATE);
-  if (!request) return reply(fail(request.error()));
-  if (!original_(key_of(*request))) return reply(fail(ErrorCode::kConflict, "the replica's disk was replaced"));
-  auto batches = split_batches(message.body);
-  if (!batches) return reply(fail(batches.error()));
-  auto done = [reply = std::move(reply)](Result<ReplicateResponse> response) mutable {
-    if (!response) return reply(fail(response.error()));
-    peer::ReplicateReply header;
-    header.set_verdict(static_cast<peer::ReplicateReply::Verdict>(response->verdict));
-    header.set_durable_end(response->durable_end.value());
-    header.set_end(response->end.value());
-    header.set_hash(response->hash);
-    header.set_promise(response->promise.value());
-    reply(io::make_message(peer::REPLICATE_REPLY, header));
-  };
+void ReplicaTable::replicate(const peer::Replicate& request, const SharedBytes& body, ReplicateDone done) {
+  forget_sealed();
+  if (!original_(key_of(request))) return done(fail(ErrorCode::kConflict, "the replica's disk was replaced"));
+  auto batches = split_batches(body);
+  if (!batches) return done(fail(batches.error()));
   // A segment has one watcher. Around a transfer that may be a leader on this node, of an earlier or a later epoch.
-  if (!followers_.contains(key_of(*request))) {
-    on_fence_(key_of(*request), Epoch(request->epoch()));
-    if (const Epoch promise = store_.promised(key_of(*request)); promise > Epoch(request->epoch())) {
+  if (!followers_.contains(key_of(request))) {
+    on_fence_(key_of(request), Epoch(request.epoch()));
+    if (const Epoch promise = store_.promised(key_of(request)); promise > Epoch(request.epoch())) {
       return done(ReplicateResponse{.verdict = ReplicateResponse::Verdict::kFenced, .promise = promise});
     }
   }
-  auto replica = follower(key_of(*request), Offset(request->base()));
+  auto replica = follower(key_of(request), Offset(request.base()));
   if (!replica) return done(fail(replica.error()));
-  if (request->question()) return done((*replica)->status(Epoch(request->epoch())));
-  if ((*replica)->segment().sealed()) sealed_.push_back(key_of(*request));
-  (*replica)->replicate(Epoch(request->epoch()), Offset(request->first()), request->previous_hash(), *batches,
+  if (request.question()) return done((*replica)->status(Epoch(request.epoch())));
+  if ((*replica)->segment().sealed()) sealed_.push_back(key_of(request));
+  (*replica)->replicate(Epoch(request.epoch()), Offset(request.first()), request.previous_hash(), *batches,
                         std::move(done));
-  if ((*replica)->segment().end() < Offset(request->commit())) behind_();
+  if ((*replica)->segment().end() < Offset(request.commit())) behind_();
 }
 
 void ReplicaTable::fence(storage::SegmentKey key, Offset base, Epoch epoch, FenceDone done) {

@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "io/transport.h"
+#include "replication/bundles.h"
 #include "replication/segment_follower.h"
 #include "storage/shard_store.h"
 
@@ -39,6 +40,8 @@ class ReplicaTable {
 
   /// False if the message is of another type; then `reply` is unchanged.
   bool handle(const io::Message& message, io::Reply& reply);
+  /// Also for a part of a bundle.
+  void replicate(const peer::Replicate& request, const SharedBytes& body, ReplicateDone done);
 
   /// This node's replica; opened if necessary.
   Result<SegmentFollower*> follower(storage::SegmentKey key, Offset base);
@@ -61,7 +64,6 @@ class ReplicaTable {
   }
 
  private:
-  void replicate(const io::Message& message, io::Reply reply);
   void fence_message(const io::Message& message, io::Reply reply);
   void copy(const io::Message& message, io::Reply reply);
   void seal_file(storage::SegmentKey key, Offset end, std::move_only_function<void(Result<bool>)> done);

@@ -52,7 +52,8 @@ void SegmentLeader::add_link(io::Loop& loop, io::Transport& transport, std::size
                             .key = segment_.key(),
                             .base = segment_.base(),
                             .epoch = replicas_.epoch,
-                            .version = replicas_.version};
+                            .version = replicas_.version,
+                            .bundler = replicas_.bundler};
   links_.push_back(std::make_shared<FollowerLink>(
       loop, transport, segment_, options,
       FollowerLink::Events{.on_ack = [this, replica](Offset durable_end) { on_ack(replica, durable_end); },

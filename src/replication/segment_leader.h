@@ -48,6 +48,7 @@ class SegmentLeader {
     std::uint64_t version = 0;                  ///< of the metadata that names them
     DurationHistogram* commit_times = nullptr;  ///< gets the time from each append to its quorum; may be null
     bool identical = false;                     ///< all replicas are known to have exactly the records of this one
+    Bundler* bundler = nullptr;                 ///< may be null
   };
 
   /// All outlive the leader, which alone appends to `segment`. Records that `segment` has already are committed once a

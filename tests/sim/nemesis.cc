@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "io/random.h"
+#include "peer.pb.h"
 
 namespace walrus::sim {
 
@@ -53,8 +54,11 @@ void Nemesis::run_for(io::Duration duration) {
 
 void Nemesis::on_sent(const io::SimSent& sent) {
   if (!sent.frame.content) return;
+  std::uint16_t type = sent.frame.content->type;
+  if (type == peer::BUNDLE) type = peer::REPLICATE;
+  if (type == peer::BUNDLE_REPLY) type = peer::REPLICATE_REPLY;
   for (auto armed = armed_.begin(); armed != armed_.end(); ++armed) {
-    if (armed->ambush.message != sent.frame.content->type) continue;
+    if (armed->ambush.message != type) continue;
     sprung_.push_back({*armed, armed->ambush.at_sender ? sent.from : sent.to});
     armed_.erase(armed);
     return;

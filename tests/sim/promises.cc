@@ -32,25 +32,33 @@ void Promises::on_sent(const io::SimSent& sent) {
   if (sent.frame.kind == io::SimFrame::Kind::kReply) {
     const auto asked = asked_.find(call);
     if (asked == asked_.end()) return;
-    const Question question = asked->second;
+    const std::vector<Question> questions = std::move(asked->second);
     asked_.erase(asked);
-    if (sent.frame.content) on_answer(sent.from, question, *sent.frame.content);
+    if (sent.frame.content) on_answer(sent.from, questions, *sent.frame.content);
     return;
   }
   if (!sent.frame.content) return;
   if (const auto fence = io::parse_header<peer::Fence>(*sent.frame.content, peer::FENCE)) {
-    asked_[call] = {segment_of(*fence), Epoch(fence->epoch())};
+    asked_[call] = {{segment_of(*fence), Epoch(fence->epoch())}};
   } else if (const auto batch = io::parse_header<peer::Replicate>(*sent.frame.content, peer::REPLICATE)) {
-    asked_[call] = {segment_of(*batch), Epoch(batch->epoch())};
+    asked_[call] = {{segment_of(*batch), Epoch(batch->epoch())}};
+  } else if (const auto bundle = io::parse_header<peer::Bundle>(*sent.frame.content, peer::BUNDLE)) {
+    for (const peer::Replicate& part : bundle->parts()) asked_[call].push_back({segment_of(part), Epoch(part.epoch())});
   }
 }
 
-void Promises::on_answer(NodeId node, const Question& question, const io::Message& answer) {
+void Promises::on_answer(NodeId node, const std::vector<Question>& questions, const io::Message& answer) {
   ++heard_;
+  const Question& question = questions.front();
   if (const auto fenced = io::parse_header<peer::FenceReply>(answer, peer::FENCE_REPLY)) {
     if (!fenced->suspect()) on_fence_reply(node, question, *fenced);
   } else if (const auto replicated = io::parse_header<peer::ReplicateReply>(answer, peer::REPLICATE_REPLY)) {
     if (replicated->verdict() == peer::ReplicateReply::ACK) on_replicate_reply(node, question, *replicated);
+  } else if (const auto bundle = io::parse_header<peer::BundleReply>(answer, peer::BUNDLE_REPLY)) {
+    for (std::size_t index = 0; const peer::ReplicateReply& part : bundle->parts()) {
+      const Question& asked = questions.at(index++);
+      if (part.error() == 0 && part.verdict() == peer::ReplicateReply::ACK) on_replicate_reply(node, asked, part);
+    }
   }
 }
 

@@ -7,6 +7,7 @@
 #include <map>
 #include <string>
 #include <tuple>
+#include <vector>
 
 #include "peer.pb.h"
 #include "tests/sim/sim_cluster.h"
@@ -43,14 +44,14 @@ class Promises {
   };
 
   Key key_of(NodeId node, storage::SegmentKey segment) const;
-  void on_answer(NodeId node, const Question& question, const io::Message& answer);
+  void on_answer(NodeId node, const std::vector<Question>& questions, const io::Message& answer);
   void on_fence_reply(NodeId node, const Question& question, const peer::FenceReply& reply);
   void on_replicate_reply(NodeId node, const Question& question, const peer::ReplicateReply& reply);
   bool sealed(storage::SegmentKey segment) const;
 
   SimCluster& cluster_;
   std::function<void(std::string)> broken_;
-  std::map<std::pair<std::uint64_t, std::uint64_t>, Question> asked_;  // by connection and call
+  std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<Question>> asked_;  // by connection and call
   std::map<Key, Promise> promises_;
   std::uint64_t heard_ = 0;
 };
