@@ -9,7 +9,7 @@ import sys
 import time
 from collections.abc import Callable, Sequence
 
-from bench_conditions import DISK_CAP, capped_disk, relay
+from bench_conditions import DISK_CAP, capped_disk, disk_of, relay
 from bench_nodes import WalrusNode, kafka_nodes, proc_sum, processor_seconds, walrus_nodes
 from bench_servers import Programs, Server, Trouble
 
@@ -17,6 +17,7 @@ from bench_servers import Programs, Server, Trouble
 CONDITIONS = {"streams": "on one machine", "streams-delayed": "with 1 ms between the nodes",
               "streams-capped": f"with each node's disk capped at {DISK_CAP // 10**6} MB/s"}
 SECONDS = 4
+WARM_UP_ROUNDS = 5  # three JVMs on two cores take that long to compile Kafka's code
 SMALL = "10,000 records/s over 100 partitions, and a reader"
 FULL = "two writers at full speed, 12 partitions, and a reader"
 ALONE = "2,000 records/s, alone"
@@ -44,7 +45,11 @@ class Cluster:
 
     def used(self) -> list[float]:
         disk = [proc_sum(self.nodes, "io", name) / len(self.nodes) for name in ("read_bytes", "write_bytes")]
-        return [time.monotonic(), processor_seconds(self.nodes), *machine_seconds(), *disk]
+        try:
+            disk_busy = int(pathlib.Path(f"/sys/dev/block/{disk_of(self.nodes[0].folder)}/stat").read_bytes().split()[9]) / 1000
+        except OSError:  # the file system has no single disk
+            disk_busy = 0
+        return [time.monotonic(), processor_seconds(self.nodes), *machine_seconds(), *disk, disk_busy]
 
     def run(self, *clients: Sequence[str], finite: int = 0, during: Callable[[], object] | None = None) -> list[Figures]:
         """All begin together. They are stopped when the first `finite` of them have ended, or `during`, or else after SECONDS."""
@@ -64,14 +69,14 @@ class Cluster:
                 during()
             elif not finite:
                 time.sleep(SECONDS)
-            seconds, servers, busy, total, read, written = (new - old for new, old in zip(self.used(), before))
+            seconds, servers, busy, total, read, written, disk_busy = (new - old for new, old in zip(self.used(), before))
             for control, _ in pipes:
                 control.close()
             lines += [output.readline() for _, output in pipes[finite:]]
         if not all(lines):
             raise Trouble("a client has failed")
         os.sync()  # what Kafka has left in the page cache must not slow the next measurement down
-        common = {"cores": servers / seconds, "busy": busy / total, "disk": max(read, written) / seconds}
+        common = {"cores": servers / seconds, "busy": busy / total, "disk": max(read, written) / seconds, "disk busy": disk_busy / seconds}
         return [each | common | {"rate": each["records"] / each["seconds"]} for each in map(json.loads, lines)]
 
 
@@ -96,6 +101,8 @@ def limit_of(title: str, median: Figures, capped: bool) -> str:
         return "the disk's cap"
     if median["busy"] > 0.85:
         return "processor, mostly the " + ("servers'" if median["cores"] > median["busy"] * (os.cpu_count() or 1) / 2 else "clients'")
+    if median["disk busy"] > 0.85:
+        return f"the disk, at {3 * median['disk'] / 1e6:.0f} MB/s for all nodes"
     return "waits for responses"
 
 
@@ -114,7 +121,7 @@ def print_table(name: str, results: dict[str, dict[str, list[Figures]]]) -> None
 
 
 def compare_streams(name: str, folder: str, programs: Programs, jars: pathlib.Path, against: pathlib.Path | None, rounds: int) -> None:
-    """Both clusters run all the time and take turns. One more round comes first, in which Java compiles Kafka's code."""
+    """Both clusters run all the time and take turns."""
     results: dict[str, dict[str, list[Figures]]] = {}
     with contextlib.ExitStack() as stack:
         def delay(routes: dict[int, int]) -> None:
@@ -128,9 +135,11 @@ def compare_streams(name: str, folder: str, programs: Programs, jars: pathlib.Pa
             clusters["Kafka, not synced"] = stack.enter_context(kafka_nodes(folder, jars, 3, through))
         for node in (node for nodes in clusters.values() for node in nodes if name == "streams-capped"):
             stack.enter_context(capped_disk(node))
-        for number in range(1 if against else 0, rounds + 1):
+        for number in range(0 if against else 1 - WARM_UP_ROUNDS, rounds + 1):
             for label, nodes in clusters.items():
-                print(f"{name}, {f'round {number} of {rounds}' if number else 'warm-up'}: {label}", file=sys.stderr)
+                if number < 0 and label == "walrusd":
+                    continue
+                print(f"{name}, {f'round {number} of {rounds}' if number > 0 else 'warm-up'}: {label}", file=sys.stderr)
                 for title, figures in one_round(Cluster(programs["franz-load"], nodes), f"round{number}").items():
                     if number > 0:
                         results.setdefault(title, {}).setdefault(label, []).append(figures)
