@@ -17,7 +17,7 @@ from bench_servers import Programs, Server, Trouble
 CONDITIONS = {"streams": "on one machine", "streams-delayed": "with 1 ms between the nodes",
               "streams-capped": f"with each node's disk capped at {DISK_CAP // 10**6} MB/s"}
 SECONDS = 4
-WARM_UP_ROUNDS = 5  # three JVMs on two cores take that long to compile Kafka's code
+WARM_UP_ROUNDS = 4  # in which Java compiles Kafka's code
 SMALL = "10,000 records/s over 100 partitions, and a reader"
 FULL = "two writers at full speed, 12 partitions, and a reader"
 ALONE = "2,000 records/s, alone"
@@ -37,10 +37,14 @@ class Cluster:
     def __init__(self, program: str, nodes: Sequence[Server]) -> None:
         port = nodes[0].kafka_port if isinstance(nodes[0], WalrusNode) else nodes[0].port
         self.command, self.nodes = [program, f"-addr=127.0.0.1:{port}"], nodes
+        self.topics: set[str] = set()
 
     def create(self, topic: str, partitions: int) -> str:
-        if subprocess.run([*self.command, f"-topic={topic}", f"-create={partitions}"], stdout=subprocess.DEVNULL, check=False).returncode:
+        """Unless it exists: idle partitions of earlier rounds would cost Kafka's followers time in each Fetch."""
+        command = [*self.command, f"-topic={topic}", f"-create={partitions}"]
+        if topic not in self.topics and subprocess.run(command, stdout=subprocess.DEVNULL, check=False).returncode != 0:
             raise Trouble(f"the topic {topic} was not created")
+        self.topics.add(topic)
         return f"-topic={topic}"
 
     def used(self) -> list[float]:
@@ -85,7 +89,7 @@ def together(clients: list[Figures]) -> Figures:
 
 
 def one_round(cluster: Cluster, name: str) -> dict[str, Figures]:
-    wide, full, other = cluster.create(f"{name}-wide", 100), cluster.create(f"{name}-full", 12), cluster.create(f"{name}-other", 12)
+    wide, full, other = cluster.create("wide", 100), cluster.create(name, 12), cluster.create("other", 12)
     small, _ = cluster.run([wide, "-write=10000"], [wide, "-read=0"])
     writers = cluster.run([full, "-write=0"], [full, "-write=0"], [full, "-read=0"])[:2]
     alone, = cluster.run([other, "-write=2000"])
@@ -135,12 +139,13 @@ def compare_streams(name: str, folder: str, programs: Programs, jars: pathlib.Pa
             clusters["Kafka, not synced"] = stack.enter_context(kafka_nodes(folder, jars, 3, through))
         for node in (node for nodes in clusters.values() for node in nodes if name == "streams-capped"):
             stack.enter_context(capped_disk(node))
+        measured = {label: Cluster(programs["franz-load"], nodes) for label, nodes in clusters.items()}
         for number in range(0 if against else 1 - WARM_UP_ROUNDS, rounds + 1):
-            for label, nodes in clusters.items():
+            for label, cluster in measured.items():
                 if number < 0 and label == "walrusd":
                     continue
                 print(f"{name}, {f'round {number} of {rounds}' if number > 0 else 'warm-up'}: {label}", file=sys.stderr)
-                for title, figures in one_round(Cluster(programs["franz-load"], nodes), f"round{number}").items():
+                for title, figures in one_round(cluster, f"round{number}").items():
                     if number > 0:
                         results.setdefault(title, {}).setdefault(label, []).append(figures)
     print_table(name, results)
