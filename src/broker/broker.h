@@ -21,6 +21,7 @@
 #include "broker/partition_queues.h"
 #include "broker/partition_reader.h"
 #include "broker/partition_tails.h"
+#include "broker/peer_router.h"
 #include "broker/put_batch.h"
 #include "broker/requests.h"
 #include "broker/shard_directory.h"
@@ -74,7 +75,10 @@ class Broker {
   admin::TopicDefaults topic_defaults() const;
 
   /// A message of another node about partitions (message_address.h), for a partition of any shard of this node.
-  void handle(NodeId from, io::Message message, io::Reply reply);
+  void handle(NodeId from, io::Message message, io::Reply reply) {
+    peers_.handle(from, std::move(message), std::move(reply));
+  }
+  const PeerRouter& peers() const { return peers_; }
 
   /// Where fetches wait for new records (partition_reader.h).
   PartitionTails& tails() { return tails_; }
@@ -130,7 +134,6 @@ class Broker {
   void check_placement();
   void balance_leaders();
   void wake_leaders();
-  void handle_bundle(NodeId from, const io::Message& message, io::Reply reply);
   void await_idle(io::TimePoint deadline, io::Done done);
 
   io::Loop& loop_;
@@ -154,6 +157,7 @@ class Broker {
   PartitionTails tails_;
   leader::PartitionStateTexts state_texts_{loop_};
   leader::PeerService peer_service_;
+  PeerRouter peers_{loop_, metadata_, directory_, options_, peer_service_, replicas_};
   cursors::CursorFlusher cursor_flusher_;
   std::unordered_map<std::string, std::unique_ptr<Partition>, NameHash, std::equal_to<>> partitions_;
   Partition* last_partition_ = nullptr;    // requests come in runs

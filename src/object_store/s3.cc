@@ -18,7 +18,7 @@ namespace {
 constexpr unsigned kS3Attempts = 4;
 constexpr unsigned kFirstS3PauseMs = 50;
 constexpr unsigned kMaxS3PauseMs = 5'000;
-constexpr auto kS3Patience = std::chrono::minutes(2);
+constexpr auto kS3RetryTimeout = std::chrono::minutes(2);
 
 }  // namespace
 
@@ -43,14 +43,14 @@ void S3Backend::interrupt() {
 
 Result<Response> S3Backend::execute(const Request& request) {
   const HttpRequest http = translate(request);
-  const auto patience_ends = std::chrono::steady_clock::now() + kS3Patience;
+  const auto deadline = std::chrono::steady_clock::now() + kS3RetryTimeout;
   unsigned pause_ms = kFirstS3PauseMs;
   for (unsigned attempts = 1;; ++attempts, pause_ms = std::min(2 * pause_ms, kMaxS3PauseMs)) {
     Result<Response> response = attempt(request, http);
     if (response) return response;
     const Error& error = response.error();
     if (error.code == ErrorCode::kNotFound && request.kind == Request::Kind::kRemove) return Response();
-    const bool waits = parts_.patient && reached_ && std::chrono::steady_clock::now() < patience_ends;
+    const bool waits = parts_.patient && reached_ && std::chrono::steady_clock::now() < deadline;
     if (error.code != ErrorCode::kUnavailable || (attempts >= kS3Attempts && !waits) || parts_.server->interrupted()) {
       return fail(error.code, fmt::format("{} {}: {}", http.method, request.key, error.detail));
     }

@@ -59,7 +59,8 @@ class Cluster:
         """All begin together. They are stopped when the first `finite` of them have ended, or `during`, or else after SECONDS."""
         with contextlib.ExitStack() as stack:
             # Readers of a backlog would take the cores from the writer's client, which is usually on another machine.
-            commands = [[*(["chrt", "--idle", "0"] if number < finite else []), *self.command, *each] for number, each in enumerate(clients)]
+            idle = ["chrt", "--idle", "0"]
+            commands = [[*(idle if number < finite else []), *self.command, *each] for number, each in enumerate(clients)]
             started = [stack.enter_context(subprocess.Popen(each, text=True, bufsize=1, stdin=subprocess.PIPE, stdout=subprocess.PIPE))
                        for each in commands]
             pipes = [(each.stdin, each.stdout) for each in started if each.stdin and each.stdout]
@@ -80,7 +81,8 @@ class Cluster:
         if not all(lines):
             raise Trouble("a client has failed")
         os.sync()  # what Kafka has left in the page cache must not slow the next measurement down
-        common = {"cores": servers / seconds, "busy": busy / total, "disk": max(read, written) / seconds, "disk busy": disk_busy / seconds}
+        common = {"cores": servers / seconds, "busy": busy / total, "disk": max(read, written) / seconds,
+                  "disk busy": disk_busy / seconds}
         return [each | common | {"rate": each["records"] / each["seconds"]} for each in map(json.loads, lines)]
 
 
