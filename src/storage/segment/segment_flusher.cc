@@ -15,6 +15,8 @@ namespace {
 constexpr std::uint64_t kSegmentBlocksBytes = 3 * limits::kDirectAlignment;
 /// With so much on its way to the WAL, writers want throughput: a slow flusher would only make the WAL grow.
 constexpr std::uint64_t kBulkBytes = 256 * limits::kKiB;
+/// So many get small writes, which cost the disk little, and share system calls if they go together.
+constexpr std::size_t kManyWaitingSegments = 512;
 /// For so many segments that wait, one more is flushed at a time.
 constexpr std::size_t kQueuedPerFlush = 128;
 constexpr auto kSealedDelay = std::chrono::seconds(2);
@@ -158,7 +160,8 @@ std::size_t SegmentFlusher::flushes_at_once() const {
   const bool awaited = held_bytes_ > 0 || !when_flushed_.empty() || context_->files.at_limit();
   const bool lags = unwritten_bytes_ > 2 * context_->options.max_unwritten_bytes ||
                     wal_.first_open_file() - log_files_.first() > log_files_.worth_keeping() + 1;
-  if (awaited || lags || wal_.in_flight_bytes() >= kBulkBytes) return limits::kSegmentFlushesInFlight;
+  const bool bulk = wal_.in_flight_bytes() >= kBulkBytes || waiting_.size() >= kManyWaitingSegments;
+  if (awaited || lags || bulk) return limits::kSegmentFlushesInFlight;
   return std::min(1 + (to_write_.size() + to_sync_.size()) / kQueuedPerFlush, limits::kSegmentFlushesInFlight);
 }
 
