@@ -148,8 +148,9 @@ std::string group_table(const std::string& json, const std::string& only) {
       row.push_back(group.contains("members") ? group["members"].dump() : "-");
     }
     const auto number = [&](const char* field) { return std::to_string(group.value(field, std::uint64_t{0})); };
-    for (const char* field : {"offset", "committed"})
+    for (const char* field : {"offset", "committed"}) {
       row.push_back(group.value("has_offset", true) ? number(field) : "-");
+    }
     row.insert(row.end(), {number("end"), number("lag")});
     rows.push_back(std::move(row));
   }

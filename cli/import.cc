@@ -134,8 +134,9 @@ const char* why_no_record(std::string_view line, const nlohmann::json& json) {
   if (line.starts_with('[')) return "it begins an array, which jq -c '.[]' turns into lines";
   if (line.starts_with('#') || line.starts_with('/')) return "JSON has no comments";
   if (line.ends_with(',') || line.ends_with(",}")) return "it has a trailing comma";
-  if (line.starts_with('{') && !line.ends_with('}'))
+  if (line.starts_with('{') && !line.ends_with('}')) {
     return "its object does not end on it; jq -c puts each on one line";
+  }
   return json.is_discarded() ? "it is not valid JSON" : "it is a single value";
 }
 

@@ -158,8 +158,9 @@ void CleaningPlanner::add(const metadata::PartitionInfo& partition) {
 std::vector<metadata::Command> CleaningPlanner::take_commands() {
   std::ranges::sort(due_, std::greater(), &DuePass::urgency);
   for (const DuePass& each : due_) {
-    if (const auto cleaner = choose_cleaner(view_, each, assigned_))
+    if (const auto cleaner = choose_cleaner(view_, each, assigned_)) {
       commands_.push_back(begin_pass(each, *cleaner, time_));
+    }
   }
   return std::move(commands_);
 }

@@ -81,8 +81,9 @@ Status GroupTable::admit(const std::string& name, bool is_shared, const metadata
   }
   const auto only_here = std::ranges::count_if(
       groups_, [&](const auto& group) { return !group.second->record().deleted() && !stored.contains(group.first); });
-  if (metadata::count_limited_groups(*view, stored) + static_cast<std::size_t>(only_here) <= limits::kMaxGroups)
+  if (metadata::count_limited_groups(*view, stored) + static_cast<std::size_t>(only_here) <= limits::kMaxGroups) {
     return {};
+  }
   return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has at most {} groups", limits::kMaxGroups));
 }
 

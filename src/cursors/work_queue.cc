@@ -213,8 +213,9 @@ bool WorkQueue::extend(Offset offset, std::uint32_t attempts, std::int64_t until
 }
 
 void WorkQueue::reject(Offset offset) {
-  if (nack(offset, 0, 0))
+  if (nack(offset, 0, 0)) {
     failures_[offset] = {.offset = offset, .attempts = failures_[offset].attempts, .rejected = true};
+  }
 }
 
 bool WorkQueue::holds(std::uint64_t member, Offset begin, Offset end) const {

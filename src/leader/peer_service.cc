@@ -211,8 +211,9 @@ void PeerService::locate(const io::Message& message, io::Reply reply) {
   storage::OffsetDone done =
       replying<Offset>(std::move(reply), offset_message(peer::LOCATE_REPLY, &peer::LocateReply::set_offset));
   if (segment->sealed() && request->end()) return done(fail(ErrorCode::kNotLeader, "a later segment holds the end"));
-  if (segment->sealed())
+  if (segment->sealed()) {
     return reader_.find_time_local(partition->id, *segment, request->timestamp_ms(), std::move(done));
+  }
   auto leader = leaders_.find(*partition);
   if (!leader) return done(fail(leader.error()));
   if (request->end()) return (*leader)->find_end(isolation_of(*request), std::move(done));

@@ -57,8 +57,9 @@ void RollPolicy::set_limits() {
 
 Roll RollPolicy::at_check(const RollFacts& facts) const {
   const bool full = facts.fill.records >= max_records_ || before_append(facts.fill, 0, 0) != Fullness::kNotFull;
-  if (((full || due_for_retention(facts.fill)) && facts.may_roll_when_full) || facts.better_placement)
+  if (((full || due_for_retention(facts.fill)) && facts.may_roll_when_full) || facts.better_placement) {
     return Roll::kSeal;
+  }
   if (!facts.must_hand_over) return Roll::kNo;
   return facts.restarting ? Roll::kTransfer : Roll::kSeal;
 }

@@ -30,8 +30,9 @@ Result<Libcurl> load_libcurl() {
                         find(curl.slist_append, "curl_slist_append") &&
                         find(curl.slist_free_all, "curl_slist_free_all");
   if (!complete || version_info(CURLVERSION_FIRST)->version_num < kOldestLibcurl) return missing("this one is older");
-  if (const CURLcode code = global_init(CURL_GLOBAL_DEFAULT); code != CURLE_OK)
+  if (const CURLcode code = global_init(CURL_GLOBAL_DEFAULT); code != CURLE_OK) {
     return missing(curl.easy_strerror(code));
+  }
   return curl;
 }
 

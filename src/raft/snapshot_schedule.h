@@ -24,8 +24,9 @@ class SnapshotSchedule {
 
   /// `applied`: the last applied entry. The last snapshot is at `snapshot_index` and has `snapshot_bytes`.
   bool is_due(std::uint64_t applied, std::uint64_t snapshot_index, std::size_t snapshot_bytes) const {
-    if (bytes_since_snapshot_ >= std::max(limits::kSnapshotTrailingBytes, snapshot_bytes / kLargeStateFactor))
+    if (bytes_since_snapshot_ >= std::max(limits::kSnapshotTrailingBytes, snapshot_bytes / kLargeStateFactor)) {
       return true;
+    }
     const std::uint64_t entries = applied - snapshot_index;
     if (entries < threshold_entries_ || applied < not_before_index_) return false;
     // A large state is not written out for a few small entries.

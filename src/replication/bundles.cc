@@ -48,8 +48,9 @@ void complete_parts(const Result<io::Message>& reply, std::vector<ReplicateDone>
   if (header && std::cmp_not_equal(header->parts_size(), parts.size())) {
     header = fail(ErrorCode::kUnavailable, "the response to a bundle has another number of parts");
   }
-  for (int index = 0; ReplicateDone & done : parts)
+  for (int index = 0; ReplicateDone & done : parts) {
     done(header ? decode(header->parts(index++)) : fail(header.error()));
+  }
 }
 
 }  // namespace

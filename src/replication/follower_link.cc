@@ -106,8 +106,9 @@ void FollowerLink::send(const storage::Batches& batches) {
     self->on_response(bytes, response);
   };
   if (Bundler* const bundler = options_.bundler) {
-    if (acknowledged_ && bundler->takes(bytes))
+    if (acknowledged_ && bundler->takes(bytes)) {
       return bundler->add(options_.follower, request, batches, std::move(done));
+    }
     if (in_flight_ > 1) bundler->flush(options_.follower);
   }
   transport_.call(options_.follower, io::make_message(peer::REPLICATE, request, join_batches(batches)),

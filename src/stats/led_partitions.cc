@@ -155,8 +155,9 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
                                     const metadata::ConsumerGroup& group) {
   const bool is_share = group.type == metadata::GroupType::kShare;
   const GroupFigures::Kind kind = is_share ? GroupFigures::QUEUE : GroupFigures::KAFKA;
-  if (group.topics->empty() && group.members > 0 && group.coordinator == self_)
+  if (group.topics->empty() && group.members > 0 && group.coordinator == self_) {
     sums.groups.add(new_row({}, name, kind));
+  }
   std::map<PartitionId, GroupInTopic> topics;
   for (const PartitionId id : *group.topics) {
     const metadata::TopicPtr topic = view.find_topic(id);

@@ -52,8 +52,9 @@ io::Flow<Result<bool>> recall_segments(const Context& context) {
   if (view->level() < metadata::kSharedObjectsLevel) co_return false;
   std::vector<const metadata::PartitionInfo*> partitions;
   co_await metadata::scan_partitions(context.loop, view, [&](const metadata::PartitionInfo& partition) {
-    if (!partition.topic->effective.remote_storage && !due_segments(partition).empty())
+    if (!partition.topic->effective.remote_storage && !due_segments(partition).empty()) {
       partitions.push_back(&partition);
+    }
   });
   Result<bool> outcome = !partitions.empty();
   for (const metadata::PartitionInfo* partition : partitions) {

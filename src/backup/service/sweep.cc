@@ -31,8 +31,9 @@ struct Needs {
       if (own_objects(*upload) > 0) uploads[DataName::folder_of(*upload)].push_back(*upload);
     }
     for (const auto& partition : oldest.topics()) {
-      for (const auto& segment : partition.segments())
+      for (const auto& segment : partition.segments()) {
         recorded[{partition.id(), segment.id()}] = segment.upload().recorded();
+      }
     }
     for (const metadata::PartitionPtr& partition : all_partitions(*view)) {
       in_use.insert(partition->id.value());
@@ -179,8 +180,9 @@ class Sweep {
   io::Flow<Status> release_holds() {
     if (!needs_->pinned.empty()) co_return Status();
     for (const Timeline each : view_->backup().state.ancestors()) {
-      if (!needs_->timelines.contains(each))
+      if (!needs_->timelines.contains(each)) {
         WALRUS_CO_TRY(co_await context_.bucket.remove({hold_key(each, timeline_)}));
+      }
     }
     co_return Status();
   }

@@ -80,8 +80,9 @@ io::Flow<> Uploader::keep_scanning() {
 
 io::Flow<> Uploader::find_work(metadata::ViewPtr view) {
   cuts_ = metadata::cuts_of(*view);
-  if (std::exchange(copied_timeline_, view->backup().state.timeline()) != view->backup().state.timeline())
+  if (std::exchange(copied_timeline_, view->backup().state.timeline()) != view->backup().state.timeline()) {
     copied_.clear();
+  }
   std::erase_if(copied_, [&](const auto& entry) { return !view->find_partition(entry.first); });
   Found found;
   co_await metadata::scan_partitions(context_.loop, view, [&](const metadata::PartitionInfo& partition) {

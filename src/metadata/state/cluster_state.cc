@@ -163,8 +163,9 @@ Status ClusterState::apply_to_backup(Version index, const ChangeBackup& command)
   const std::string topic = std::exchange(*draft_.backup_for_writing().state.mutable_staged(), {});
   const auto trial = copy();
   WALRUS_TRY(restore_topic(trial->draft_, index, topic));
-  if (const std::string broken = trial->broken_since(draft_); !broken.empty())
+  if (const std::string broken = trial->broken_since(draft_); !broken.empty()) {
     return fail(ErrorCode::kConflict, broken);
+  }
   const std::uint64_t used = usage_of(draft_).bytes();
   WALRUS_TRY(check_budget(draft_, std::max(used, usage_of(trial->draft_).bytes()) - used));
   *this = std::move(*trial);

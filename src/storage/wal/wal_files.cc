@@ -257,8 +257,9 @@ WalFiles::SlotPtr WalFiles::make_slot() {
 void WalFiles::extend(const SlotPtr& slot) {
   const std::uint64_t target = slot == current_ ? current_target() : spare_target();
   std::uint64_t bytes = std::min<std::uint64_t>(round_up(target - slot->prewritten), sizeof zeros);
-  if (wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2)
+  if (wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2) {
     bytes = std::min(bytes, kGentleStepBytes);
+  }
   // On a volume that is nearly full the WAL grows only by what a group waits for, or to see whether it can again.
   if (volume_ && volume_->available() < bytes) {
     const bool replaces = current_ && current_->replaced && slot != current_ && slot->prewritten == 0;

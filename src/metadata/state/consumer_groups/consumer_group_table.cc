@@ -275,6 +275,7 @@ void end_pending_positions(Draft& draft, Version index, const std::string& group
 
 void forget_consumer_positions(Draft& draft, const TopicInfo& topic) {
   std::vector<PartitionId> partitions;
+  partitions.reserve(topic.partitions);
   for (std::uint32_t i = 0; i < topic.partitions; ++i) partitions.push_back(draft.find_partition(topic, i)->id);
   std::ranges::sort(partitions);
   for (const std::string& name : groups_in_topic(draft, topic.id)) {

@@ -205,8 +205,9 @@ void cut_aborts(Draft& draft, PartitionId partition, Offset end) {
 }
 
 void write_transactional_ids(const Draft& draft, std::size_t bucket, Snapshot& to) {
-  for (const auto& [name, id] : draft.transactions().ids.bucket(bucket))
+  for (const auto& [name, id] : draft.transactions().ids.bucket(bucket)) {
     write_id(draft, *id, *to.add_transactional_ids());
+  }
 }
 
 void write_aborts(const Draft& draft, std::size_t bucket, Snapshot& to) {
