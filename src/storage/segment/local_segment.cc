@@ -157,7 +157,23 @@ void LocalSegment::read(Offset from, Offset limit, std::size_t max_bytes, Batche
   }
   if (from >= limit) return done(Batches{});
   if (from >= written().offset) return done(tail_.read(from, limit, max_bytes));
-  file_->read(from, std::min(limit, written().offset), max_bytes, std::move(done));
+  if (limit <= written().offset) return file_->read(from, limit, max_bytes, std::move(done));
+  file_->read(from, written().offset, max_bytes,
+              [weak = weak_from_this(), limit, max_bytes, done = std::move(done)](Result<Batches> read) mutable {
+                if (const auto self = weak.lock(); self && read) self->continue_in_tail(*read, limit, max_bytes);
+                done(std::move(read));
+              });
+}
+
+/// Adds what fits of the batches that are only in memory, so that a result does not depend on the time of a flush.
+void LocalSegment::continue_in_tail(Batches& batches, Offset limit, std::size_t max_bytes) const {
+  const Offset next = written().offset;
+  if (batches.empty() || closed_ || cutting() || next >= limit || limit > end()) return;
+  const auto last = parse_batch_header(batches.back().view());
+  if (!last || last->end_offset() != next) return;
+  for (const SharedBytes& batch : batches) max_bytes -= std::min(max_bytes, batch.size());
+  const Batches more = tail_.read(next, limit, max_bytes);
+  if (!more.empty() && more.front().size() <= max_bytes) batches.insert(batches.end(), more.begin(), more.end());
 }
 
 void LocalSegment::find_time(std::int64_t timestamp_ms, Offset limit, OffsetDone done) {

@@ -133,6 +133,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
     kIndexed,  ///< sealed, and the index has its footer, or soon will have
   };
 
+  void continue_in_tail(Batches& batches, Offset limit, std::size_t max_bytes) const;
   void count_as_durable();
   void notify_later();
   Result<SegmentEnd> find_end(Offset end);

@@ -26,6 +26,24 @@ TEST(ShardStore, WhatWasAppendedBecomesDurableAndReadable) {
   EXPECT_EQ(store.values(segment, Offset(1), Offset(2)), (Strings{"b"}));
 }
 
+TEST(ShardStore, AReadGoesOnFromTheFileIntoMemoryWithinItsLimits) {
+  SimStore store(1);
+  ASSERT_TRUE(store.open());
+  for (const char* value : {"a", "b"}) ASSERT_TRUE(append(store.segment(), {value}));
+  ASSERT_TRUE(store.wait_durable(store.segment()));
+  ASSERT_TRUE(store.close());
+  ASSERT_TRUE(store.open());
+  Segment& segment = store.segment();
+  for (const char* value : {"c", "d"}) ASSERT_TRUE(append(segment, {value}));
+  ASSERT_TRUE(store.wait_durable(segment));
+  const std::size_t size = make_batch(Offset(0), {"a"}).size();
+  for (std::size_t count = 1; count <= 4; ++count) {
+    EXPECT_EQ(store.read(segment, Offset(0), Offset(count))->size(), count);
+    EXPECT_EQ(store.read(segment, Offset(0), Offset(4), (count + 1) * size - 1)->size(), count);
+  }
+  EXPECT_EQ(store.values(segment), (Strings{"a", "b", "c", "d"}));
+}
+
 TEST(ShardStore, AWatcherMayRemoveOrReplaceItselfWhileItRuns) {
   SimStore store(7);
   ASSERT_TRUE(store.open());
