@@ -15,9 +15,9 @@ A step with `transaction` ends when that id's markers are written. With `awaited
 A heartbeat with `until_assigned` is repeated until it brings partitions.
 """
 
+import itertools
 import json
 import re
-import secrets
 import time
 import uuid
 
@@ -33,6 +33,7 @@ NOT_COMPARED = {"ErrorMessage", "BatchIndexErrorMessage"}
 OWN_VALUES = {"Port", "ClusterId", "SessionId", "ProducerId", "LogDir", "TotalBytes", "UsableBytes", "FinalizedFeaturesEpoch",
               "LogEndOffset"}
 FOREIGN = re.compile(r"d[0-9a-f]{6}-.*|admin|fence|__consumer_offsets|__transaction_state|__share_group_state")
+NAMESPACES = itertools.count()
 AGE_OF_BASE_MS = 60_000
 CONCURRENT_TRANSACTIONS = 51
 
@@ -40,7 +41,7 @@ CONCURRENT_TRANSACTIONS = 51
 class Play:
     def __init__(self, schemas, server, patience):
         self.schemas, self.server, self.patience = schemas, server, patience
-        self.prefix = f"d{secrets.token_hex(3)}-"
+        self.prefix = f"d{next(NAMESPACES):06x}-"
         self.base_ms = int(time.time() * 1000) - AGE_OF_BASE_MS
         self.connections, self.waiting = {}, set()
         self.values = {"id:zero": ZERO_ID, "id:other": uuid.UUID(int=2**100 + 7)}  # of the placeholders
