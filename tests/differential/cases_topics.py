@@ -167,11 +167,27 @@ def other_topics(c):
     for told in ({"ReplicationFactor": 3}, {"NumPartitions": 4097}, {"Name": "@a_b"}, {"Name": "__transaction_state"},
                  {"NumPartitions": -1, "ReplicationFactor": -1, "Assignments": [{"PartitionIndex": 0, "BrokerIds": [1]}]}):
         c.ask("CreateTopics", {"Topics": [{"Name": "@c", "NumPartitions": 1, "ReplicationFactor": 1} | told], "validateOnly": True})
-    c.ask("CreatePartitions", {"Topics": [{"Name": "@a.b", "Count": 3, "Assignments": [{"BrokerIds": [1]}]}], "ValidateOnly": True})
+    c.ask("CreatePartitions", {"Topics": [{"Name": "@a.b", "Count": 3, "Assignments": [{"BrokerIds": [1]}]}], "ValidateOnly": True,
+                               "TimeoutMs": 30000})
     c.ask("IncrementalAlterConfigs", {"ValidateOnly": True, "Resources": [
         {"ResourceType": BROKER, "ResourceName": "", "Configs": [{"Name": "log.retention.ms", "ConfigOperation": 0, "Value": "5000"}]}]})
     for kind, name in ((8, "1"), (16, "@metrics"), (32, "@group")):
         c.ask("DescribeConfigs", {"Resources": [{"ResourceType": kind, "ResourceName": name, "ConfigurationKeys": ["none"]}]})
+
+
+def assignments(c):
+    """Manual ones. There is no node 0."""
+    manual = {"NumPartitions": -1, "ReplicationFactor": -1}
+    for number, (counts, assigned) in enumerate([
+            (manual, [(1, [1]), (0, [1]), (2, [1])]), (manual | {"NumPartitions": 1}, [(0, [1])]),
+            (manual | {"ReplicationFactor": 1}, [(0, [1])]), (manual, [(1, [1])]), (manual, [(-1, [1])]), (manual, [(0, [1]), (0, [1])]),
+            (manual, [(0, [])]), (manual, [(0, [1, 1])]), (manual, [(0, [-1])]), (manual, [(0, [1]), (1, [1, 2])]), (manual, [(0, [0])])]):
+        topic = {"Name": f"@t{number}", "Assignments": [{"PartitionIndex": index, "BrokerIds": nodes} for index, nodes in assigned]}
+        c.ask("CreateTopics", {"Topics": [topic | counts], "timeoutMs": 30000})
+    for count, assigned in ((5, [[1]]), (4, []), (4, [[]]), (4, [[1, 2]]), (4, [[1, 1]]), (3, [[1]]), (5, [[1], [1]]), (6, [[0]])):
+        c.ask("Metadata", {"Topics": [{"Name": "@t0"}], "AllowAutoTopicCreation": False}, at_least=4)
+        topic = {"Name": "@t0", "Count": count, "Assignments": [{"BrokerIds": nodes} for nodes in assigned]}
+        c.ask("CreatePartitions", {"Topics": [topic], "TimeoutMs": 30000})
 
 
 CASES = {topics: 8, cluster: 2, configs: 6, spellings: 1, other_topics: 1}

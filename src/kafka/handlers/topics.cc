@@ -16,6 +16,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
+#include "kafka/replica_assignments.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/nodes/health.h"
 
@@ -26,7 +27,31 @@ using access::Action;
 using metadata::Operation;
 using metadata::Resource;
 
-constexpr const char* kNodesAreChosen = "the nodes of a partition cannot be chosen; leave out the assignment";
+/// Takes the counts of a manual assignment. If it is invalid, sets the error in `topic_response` and returns false.
+bool take_assignment(const CreateTopicsRequest::Topic& topic_request, admin::NewTopic& topic,
+                     CreateTopicsResponse::Topic& topic_response) {
+  if (topic_request.partitions != -1 || topic_request.replicas != -1) {
+    refuse(topic_response, KafkaError::kInvalidRequest,
+           "give either an assignment, or the numbers of partitions and replicas");
+  } else if (const auto replicas = assigned_replicas(topic_request.assignments); !replicas) {
+    refuse(topic_response, KafkaError::kInvalidReplicaAssignment, replicas.error().detail);
+  } else {
+    topic.partitions = static_cast<std::uint32_t>(topic_request.assignments.size());
+    topic.replicas = static_cast<std::uint32_t>(*replicas);
+  }
+  return topic_response.error == KafkaError::kNone;
+}
+
+/// New partitions get the replicas of their topic. In a cluster with fewer nodes than that, clients see fewer.
+Status check_assignment(const metadata::View& view, const metadata::TopicPtr& topic,
+                        const CreatePartitionsRequest::Topic& topic_request) {
+  if (!topic_request.assignments) return {};
+  const std::size_t added = static_cast<std::size_t>(topic_request.count) - topic->partitions;
+  WALRUS_ASSIGN(const std::size_t replicas, assigned_replicas(*topic_request.assignments, added));
+  if (replicas == topic->replicas_wanted || replicas == metadata::expected_replicas(view, *topic)) return {};
+  return fail(ErrorCode::kInvalidArgument,
+              fmt::format("the assignment has {} replicas, but the topic has {}", replicas, topic->replicas_wanted));
+}
 
 /// For an invalid request, sets the error in `topic_response` and returns nullopt.
 std::optional<admin::NewTopic> new_topic(const metadata::View& view, const CreateTopicsRequest::Topic& topic_request,
@@ -50,8 +75,8 @@ std::optional<admin::NewTopic> new_topic(const metadata::View& view, const Creat
                  admin::checked_configs(topic.configs, limits::kMaxReplicas, {}, metadata::has_bucket(view));
              !configs && configs.error().code == ErrorCode::kInvalidArgument) {
     refuse(topic_response, KafkaError::kInvalidConfig, configs.error().detail);
-  } else if (!topic_request.assignments.empty()) {
-    refuse(topic_response, KafkaError::kInvalidReplicaAssignment, kNodesAreChosen);
+  } else if (!topic_request.assignments.empty() && !take_assignment(topic_request, topic, topic_response)) {
+    return std::nullopt;
   } else if (topic_request.replicas == 0 || topic_request.replicas < -1 || topic.replicas > limits::kMaxReplicas) {
     refuse(topic_response, KafkaError::kInvalidReplicationFactor,
            fmt::format("a partition has 1 to {} replicas", limits::kMaxReplicas));
@@ -218,8 +243,8 @@ void handle_create_partitions(const Context& context, const Caller& caller, Owne
       refuse(topic_response, KafkaError::kInvalidPartitions,
              fmt::format("the topic has {} partitions, and can only get more, up to {}", topic->partitions,
                          limits::kMaxPartitions));
-    } else if (topic_request.assignments) {
-      refuse(topic_response, KafkaError::kInvalidReplicaAssignment, kNodesAreChosen);
+    } else if (const Status fits = check_assignment(*context.metadata.view(), topic, topic_request); !fits) {
+      refuse(topic_response, KafkaError::kInvalidReplicaAssignment, fits.error().detail);
     } else if (!request->only_validate) {
       admin::alter_topic(call, topic_response.name, {.partitions = static_cast<std::uint32_t>(topic_request.count)},
                          context.options.topic_defaults, end_step(topic_response, steps, true));
