@@ -192,16 +192,14 @@ void GroupMembers::add(const std::string& id, JoinRequest request, io::TimePoint
                                         .rebalance_timeout = request.rebalance_timeout,
                                         .protocols = std::move(request.protocols)};
   wait_for_others(member, std::move(done));
-  if (state_ != State::kPreparing) {
-    const bool was_empty = state_ == State::kEmpty;
-    prepare(now);
-    if (was_empty) {
-      phase_ends_ = now + kMaxInitialRebalanceDelay;
-      not_before_ = now + kInitialRebalanceDelay;
-    }
-  } else if (not_before_ > now) {
-    not_before_ = std::min(now + kInitialRebalanceDelay, phase_ends_);
+  const bool was_empty = state_ == State::kEmpty;
+  if (state_ != State::kPreparing) prepare(now);
+  if (was_empty) {
+    // A client gives up its join soon after its rebalance timeout.
+    const io::Duration delay = std::min(request.initial_delay, request.rebalance_timeout);
+    phase_ends_ = now + std::max<io::Duration>(kMaxInitialRebalanceDelay, delay);
   }
+  if (was_empty || not_before_ > now) not_before_ = std::min(now + request.initial_delay, phase_ends_);
   complete_when_joined(now);
 }
 

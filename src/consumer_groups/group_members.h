@@ -35,8 +35,7 @@ inline constexpr std::size_t kMaxProtocols = 32;  ///< per member; clients offer
 inline constexpr std::size_t kMaxProtocolTypeBytes = 249;
 inline constexpr auto kMinSessionTimeout = 1s;
 inline constexpr auto kMaxSessionTimeout = 30min;
-/// The first members of a group tend to start together, so the first rebalance waits until none has joined this long.
-inline constexpr auto kInitialRebalanceDelay = 500ms;
+/// However many members keep coming, the first rebalance waits no longer than this, or than a longer initial delay.
 inline constexpr auto kMaxInitialRebalanceDelay = 3s;
 
 struct MemberState {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "base/limits.h"
 #include "io/loop.h"
 
 namespace walrus::consumer_groups {
@@ -76,6 +77,7 @@ struct JoinRequest {
   bool id_first = false;                 ///< a new member first gets its id, then joins with it
   bool can_skip_assignment = false;      ///< the client understands JoinResponse::skip_assignment
   Sender sender = {};
+  io::Duration initial_delay = limits::kInitialRebalanceDelay;  ///< the node's setting
 
   std::size_t bytes() const;
 };

@@ -64,6 +64,7 @@ struct Options {
   std::string rack = {};
   std::string directory = {};  ///< the node's data directory
   std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
+  std::chrono::milliseconds initial_rebalance_delay = limits::kInitialRebalanceDelay;
   metadata::RetentionTimes retention_times = {};
 };
 

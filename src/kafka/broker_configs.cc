@@ -45,8 +45,9 @@ std::vector<admin::TopicConfig> broker_configs(const Context& context) {
   constant("socket.request.max.bytes", kInt, limits::kMaxKafkaFrameBytes, "The largest request.");
   constant("group.coordinator.rebalance.protocols", kList, "classic,consumer,share",
            "The kinds of groups that are served.");
-  constant("group.initial.rebalance.delay.ms", kInt, in_ms(consumer_groups::kInitialRebalanceDelay),
-           "How long a new classic group waits for more members.");
+  setting("group.initial.rebalance.delay.ms", kInt, in_ms(own.initial_rebalance_delay),
+          "How long a new classic group waits for more members.");
+  configs.back().is_default = own.initial_rebalance_delay == limits::kInitialRebalanceDelay;
   constant("group.min.session.timeout.ms", kInt, in_ms(consumer_groups::kMinSessionTimeout),
            "The shortest session of a classic group's member.");
   constant("group.max.session.timeout.ms", kInt, in_ms(consumer_groups::kMaxSessionTimeout),

@@ -40,6 +40,7 @@ struct CommandLine {
   std::optional<Information> information;
   bool force_new_cluster = false;
   bool check_only = false;
+  bool dev = false;
   std::optional<std::string> restore_from;
   std::string restore_at = "latest";
   std::string timeline;
@@ -74,6 +75,8 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
   }
   std::string config_file;
   CLI::Option* config = app.add_option("--config", config_file, "a TOML file with settings")->type_name("FILE");
+  app.add_flag("--dev", line.dev,
+               "the defaults of a throw-away broker: Kafka on port 9092, the console on 9190, temporary data");
   app.add_flag("--check-config", line.check_only,
                "print each setting with its source, check the files and the bucket that they name, and exit");
   app.add_flag("--force-new-cluster", line.force_new_cluster,
@@ -156,6 +159,22 @@ Result<GivenSettings> read_file(const std::string& path, std::vector<std::string
       warnings.push_back(source + ": is not UTF-8; its bytes are taken as they are");
     }
     given[setting->name] = {std::move(line.values), source, line.former.size() == 1 ? line.former.front() : ""};
+  }
+  return given;
+}
+
+/// The defaults of --dev. Port 8080 is often taken by the application under test.
+GivenSettings dev_defaults(bool has_listeners) {
+  GivenSettings given;
+  for (const auto& [name, value] : {std::pair("data-dir", "a temporary directory"),
+                                    {"shards", "1"},
+                                    {"replication-factor", "1"},
+                                    {"client-port", "9091"},
+                                    {"kafka-port", has_listeners ? "0" : "9092"},
+                                    {"admin-port", "9190"},
+                                    {"raft-port", "0"},
+                                    {"group-initial-rebalance-delay-ms", "0"}}) {
+    given[name] = {{value}, "--dev"};
   }
   return given;
 }
@@ -307,11 +326,16 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
     WALRUS_ASSIGN(file, read_file(*line.config_file, config.warnings));
   }
   const GivenSettings variables = read_environment(environment);
+  const auto is_given = [&](const char* name) {
+    return line.flags.contains(name) || variables.contains(name) || file.contains(name);
+  };
+  const GivenSettings dev = line.dev ? dev_defaults(is_given("kafka-listeners")) : GivenSettings();
+  config.temporary_data = line.dev && !is_given("data-dir");
   config.shards = default_shards();
   for (const Setting& setting : settings()) {
     config.origins.push_back({setting.name, setting.value.empty() ? "false" : setting.default_text, "default"});
     // Precedence; the values of different sources are not mixed.
-    for (const GivenSettings* source : {&std::as_const(line.flags), &variables, &std::as_const(file)}) {
+    for (const GivenSettings* source : {&std::as_const(line.flags), &variables, &std::as_const(file), &dev}) {
       const auto given = source->find(setting.name);
       if (given == source->end()) continue;
       WALRUS_TRY(assign_all(config, setting, given->second));
@@ -327,6 +351,9 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
                 fmt::format("--raft-host {}: no other node can connect to that; say how to reach this one with "
                             "--raft-advertise-host",
                             config.advertised_host()));
+  }
+  if (line.dev && (!config.join.empty() || line.force_new_cluster)) {
+    return fail(ErrorCode::kInvalidArgument, "--dev is a single node, without --join or --force-new-cluster");
   }
   WALRUS_TRY(check_kafka(config));
   WALRUS_TRY(check_security(config));

@@ -102,6 +102,7 @@ struct Config {
   ByListener kafka_protocols;
   std::uint32_t kafka_max_message_bytes = limits::kMessageBytes;
   std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
+  std::chrono::milliseconds initial_rebalance_delay = limits::kInitialRebalanceDelay;
   bool kafka_creates_topics = true;  ///< auto.create.topics.enable
   std::string tls_certificate;       ///< empty: no TLS
   std::string tls_key;               ///< empty: in the file of the certificate
@@ -123,6 +124,7 @@ struct Config {
   std::optional<RestoreFlags> restore;
   bool force_new_cluster = false;  ///< only a flag, so that no file or variable repeats it at each start
   bool check_only = false;
+  bool temporary_data = false;        ///< --dev without a data directory: main() makes one, and removes it
   std::vector<Origin> origins;        ///< of every setting, in the order of their table
   std::vector<std::string> warnings;  ///< logged once logging is configured
 

@@ -19,6 +19,7 @@
 #include "server/restore_node.h"
 #include "server/server.h"
 #include "server/setting_names.h"
+#include "server/temporary_directory.h"
 #include "server/try_bucket.h"
 
 namespace {
@@ -98,6 +99,13 @@ int main(int argc, char** argv) {
   });
   for (const std::string& warning : config.warnings) log::warn("{}", warning);
   raise_descriptor_limit();
+  server::TemporaryDirectory temporary;  // outlives the node
+  if (config.temporary_data) {
+    const Result<std::string> path = temporary.create();
+    if (!path) return refuse(ExitCode::kEnvironment, path.error().detail);
+    config.data_dir = *path;
+    log::warn("--dev: all records are deleted when this node stops; --data-dir keeps them");
+  }
   if (const Status restored = config.restore ? server::restore_node(config) : Status(); !restored) {
     return refuse(ExitCode::kEnvironment, "nothing was restored: " + restored.error().detail);
   }

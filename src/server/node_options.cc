@@ -42,6 +42,7 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
                     .creates_topics = config.kafka_creates_topics,
                     .rack = config.rack,
                     .max_transaction_timeout_ms = config.max_transaction_timeout_ms,
+                    .initial_rebalance_delay = config.initial_rebalance_delay,
                     .retention_times = config.retention_times},
           .scrub_interval = config.scrub_interval,
           .cleaner_map_bytes = config.cleaner_map_bytes,

@@ -143,7 +143,8 @@ void handle_join_group(const Context& context, const Caller& caller, const JoinG
                                     .protocol_type = std::string(request.protocol_type),
                                     .id_first = responder.version() >= 4,
                                     .can_skip_assignment = responder.version() >= 9,
-                                    .sender = sender_of(caller)};
+                                    .sender = sender_of(caller),
+                                    .initial_delay = context.options.initial_rebalance_delay};
   const std::string_view prefix = request.instance.value_or(caller.client_id);
   join.fresh_id = std::string(prefix.substr(0, 255)) + '-' + Uuid(context.loop.random(), context.loop.random()).hex();
   for (const JoinGroupRequest::Protocol& protocol : request.protocols) {

@@ -62,7 +62,7 @@ class GroupMembersTest : public testing::Test {
   void make_pair_of_members() {
     const Joined first = join(request(""));
     const Joined second = join(request(""));
-    pass(kInitialRebalanceDelay);
+    pass(limits::kInitialRebalanceDelay);
     ASSERT_TRUE(*first && *second);
     a_ = (*first)->leader;
     b_ = a_ == (*first)->member ? (*second)->member : (*first)->member;
@@ -84,12 +84,29 @@ TEST_F(GroupMembersTest, TheLeaderAloneIsToldAllMembers) {
   const Joined first = join(request("", "one"));
   const Joined second = join(request("", "two"));
   EXPECT_FALSE(*first) << "a new group waits for more members";
-  pass(kInitialRebalanceDelay);
+  pass(limits::kInitialRebalanceDelay);
   ASSERT_TRUE(*first && *second);
   EXPECT_EQ((*first)->generation, 1);
   EXPECT_EQ((*second)->generation, 1);
   EXPECT_EQ((*first)->leader, (*second)->leader);
   EXPECT_EQ((*first)->members.size() + (*second)->members.size(), 2U);
+}
+
+TEST_F(GroupMembersTest, WithoutAnInitialDelayTheFirstMemberJoinsAtOnce) {
+  JoinRequest wish = request("");
+  wish.initial_delay = 0ms;
+  EXPECT_TRUE(*join(wish));
+}
+
+TEST_F(GroupMembersTest, ALongInitialDelayEndsAtTheRebalanceTimeout) {
+  JoinRequest wish = request("");
+  wish.initial_delay = 1h;
+  const Joined joined = join(wish);
+  pass(wish.rebalance_timeout - 1ms);
+  EXPECT_FALSE(*joined);
+  pass(1ms);
+  ASSERT_TRUE(*joined);
+  EXPECT_EQ((*joined)->error, GroupError::kNone);
 }
 
 TEST_F(GroupMembersTest, ANewMemberLearnsItsIdFirst) {
@@ -98,7 +115,7 @@ TEST_F(GroupMembersTest, ANewMemberLearnsItsIdFirst) {
   const Joined refused = join(wish);
   EXPECT_EQ((*refused)->error, GroupError::kMemberIdRequired);
   const Joined joined = join(request((*refused)->member));
-  pass(kInitialRebalanceDelay);
+  pass(limits::kInitialRebalanceDelay);
   EXPECT_EQ((*joined)->error, GroupError::kNone);
   EXPECT_EQ((*joined)->member, (*refused)->member);
 }
@@ -130,7 +147,7 @@ TEST_F(GroupMembersTest, AMemberThatDoesNotComeBackIsLeftOut) {
 TEST_F(GroupMembersTest, ALeaderThatDoesNotAssignIsLeftOut) {
   const Joined first = join(request(""));
   const Joined second = join(request(""));
-  pass(kInitialRebalanceDelay);
+  pass(limits::kInitialRebalanceDelay);
   const std::string leader = (*first)->leader;
   const std::string other = leader == (*first)->member ? (*second)->member : (*first)->member;
   const Synced waits = sync(other);
@@ -165,7 +182,7 @@ TEST_F(GroupMembersTest, AStaticMemberThatRestartsKeepsItsPartitions) {
   JoinRequest fixed = request("");
   fixed.member.instance = "host-7";
   const Joined joined = join(fixed);
-  pass(kInitialRebalanceDelay);
+  pass(limits::kInitialRebalanceDelay);
   const std::string old = (*joined)->member;
   std::optional<SyncResponse> synced;
   group_.sync({.member = {old, "host-7"}, .generation = 1, .assignments = {{old, "p0"}}}, now_,
@@ -186,7 +203,7 @@ TEST_F(GroupMembersTest, AMemberWithALongJobIsWaitedFor) {
   JoinRequest worker = request("");
   worker.rebalance_timeout = 2h;
   const Joined first = join(worker);
-  pass(kInitialRebalanceDelay);
+  pass(limits::kInitialRebalanceDelay);
   (void)sync((*first)->member);
   const Joined second = join(request(""));
   for (int i = 0; i < 700; ++i) {
