@@ -16,7 +16,7 @@ FROM debian:13-slim
 # hadolint ignore=DL3008
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates libcurl4t64 && rm -rf /var/lib/apt/lists/*
 COPY --from=build /opt/walrus /opt/walrus
-RUN install -d -o 10001 -g 10001 /var/lib/walrus
+RUN /opt/walrus/libexec/prepare-image
 ENV PATH=/opt/walrus/bin:$PATH
 USER 10001:10001
 VOLUME /var/lib/walrus

@@ -1,0 +1,43 @@
+"""Fetches and builds what the tests beside this file need, into $BUILD. A test skips if its part is missing."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+
+import apache_kafka
+from bench_servers import Trouble
+
+FETCHED = pathlib.Path(os.environ["BUILD"], "image-test")
+JARS = ["org.testcontainers:testcontainers-kafka:2.0.5", f"org.apache.kafka:kafka-clients:{apache_kafka.VERSION}",
+        "org.slf4j:slf4j-simple:1.7.36"]
+CONDA = "micromamba create --quiet --yes --prefix ./tools -c conda-forge"
+PARTS = {
+    "java": ["javac -cp jars/* Broker.java"],
+    "node": [f"{CONDA} nodejs>=22.19", "npm install --prefix . --no-audit --no-fund --ignore-scripts @testcontainers/kafka@12 kafkajs@2"],
+    "python": [f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet testcontainers==4.* packaging confluent-kafka==2.*"],
+    "go": ["go mod tidy", "go build -o module ."],
+    "kubernetes": [f"{CONDA} kubernetes-helm kubernetes-server etcd"],
+}
+
+
+def fetch(name):
+    folder, programs = FETCHED / name, pathlib.Path(__file__).parent / "modules" / name
+    folder.mkdir(parents=True, exist_ok=True)
+    (folder / "ready").unlink(missing_ok=True)
+    if programs.exists():
+        shutil.copytree(programs, folder, dirs_exist_ok=True)
+    if name == "java":
+        apache_kafka.fetch_jars(folder / "jars", JARS)
+    for command in PARTS[name]:
+        subprocess.run(command.split(), cwd=folder, check=True)
+    (folder / "ready").touch()
+
+
+if __name__ == "__main__":
+    for part in PARTS:
+        try:
+            fetch(part)
+        except (OSError, subprocess.CalledProcessError, Trouble) as trouble:
+            print(f"SKIPPED: the tests with {part}: {trouble}", file=sys.stderr)

@@ -1,0 +1,81 @@
+"""What the image's entry point makes of the variables of Kafka's images. tests/package/image runs the image itself."""
+
+import pathlib
+import re
+import shutil
+import subprocess
+
+from node_case import WALRUSD, NodeCase
+
+SOURCE = pathlib.Path(__file__).parents[2]
+BROKER = {"KAFKA_PROCESS_ROLES": "broker,controller"}
+
+
+class KafkaVariablesTest(NodeCase):
+    def setUp(self):
+        super().setUp()
+        for name in "walrus-start", "walrus-as-kafka":  # without walrus-health, which would call a fixed port
+            shutil.copy(SOURCE / "packaging/container" / name, self.folder)
+        (self.folder / "walrusd").write_text(f'#!/bin/sh\nexec "{WALRUSD}" --check-config "$@"\n')
+        (self.folder / "walrusd").chmod(0o755)
+
+    def enter(self, variables, *words):
+        return subprocess.run([self.folder / "walrus-start", *words], env={"PATH": "/usr/bin:/bin"} | variables, capture_output=True,
+                              text=True, timeout=60)
+
+    def expect(self, variables, wanted, unused=()):
+        done = self.enter(variables)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        found = dict(re.findall(r"^(\S+) +(.+?)  ", done.stdout, re.MULTILINE))
+        self.assertEqual({name: found[name] for name in wanted}, wanted)
+        self.assertCountEqual(re.findall(r"(\S+) has no effect", done.stderr), unused)
+        return done.stderr
+
+    def test_a_command_runs_in_place_of_the_node(self):
+        self.assertEqual(self.enter(BROKER, "sh", "-c", "echo a  b").stdout, "a b\n")
+
+    def test_voters_and_listeners_as_people_type_them(self):
+        self.expect({"KAFKA_NODE_ID": "2\r", "KAFKA_CONTROLLER_QUORUM_VOTERS": "'1@one:9093, 2@two:9093'",
+                     "KAFKA_CONTROLLER_LISTENER_NAMES": "ctl", "KAFKA_LISTENERS": "CTL://:9093,\n inside://:9091,TC-0://[::]:9092\n",
+                     "KAFKA_ADVERTISED_LISTENERS": '"INSIDE://two:9091,TC-0://localhost:29092,CTL://two:9093"',
+                     "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "CTL:PLAINTEXT,INSIDE:plaintext,SSL:SSL,SASL_SSL:SASL_SSL"},
+                    {"node-id": "2", "join": "one:9093, two:9093", "raft-port": "9093", "raft-advertise-host": "two", "client-port": "8080",
+                     "kafka-listeners": "inside://:9091, TC-0://[::]:9092", "kafka-advertise": "INSIDE://two:9091, TC-0://localhost:29092"})
+
+    def test_listeners_follow_from_the_advertised_ones(self):
+        self.expect({"KAFKA_ADVERTISED_LISTENERS": "A://one:1,B://two:2"}, {"kafka-listeners": "A://:1, B://:2"})
+        self.expect({"KAFKA_NUM_PARTITIONS": "3"}, {"kafka-advertise": "PLAINTEXT://localhost:9092", "default-partitions": "3"})
+
+    def test_each_variable_is_obeyed_or_named(self):
+        self.expect(BROKER | {"KAFKA_LOG_RETENTION_MINUTES": "2", "KAFKA_LOG_RETENTION_HOURS": "1", "KAFKA_MESSAGE_MAX_BYTES": "200000000",
+                              "KAFKA_AUTO_CREATE_TOPICS_ENABLE": "False", "KAFKA_BROKER_RACK": "a", "WALRUS_RACK": "b", "CLUSTER_ID": "c",
+                              "KAFKA_LOG_DIRS": f"{self.folder}/a b", "KAFKA_LOG_CLEANUP_POLICY": "$(exit 1)", "KAFKA_OPTS": "-Xmx1g"},
+                    {"default-retention-ms": "120000", "kafka-max-message-bytes": "33554432", "disable-kafka-topic-creation": "true",
+                     "rack": "b", "data-dir": f"{self.folder}/a b"},
+                    ["KAFKA_LOG_RETENTION_HOURS", "KAFKA_BROKER_RACK", "CLUSTER_ID", "KAFKA_LOG_CLEANUP_POLICY", "KAFKA_OPTS"])
+
+    def test_each_number_reaches_a_setting_and_is_in_the_manual(self):
+        numbers = re.findall(r"^  translate_number (\w+) (\w+)", (self.folder / "walrus-as-kafka").read_text(), re.MULTILINE)
+        self.assertGreater(len(numbers), 10)
+        for theirs, ours in numbers:
+            self.assertIn(f" WALRUS_{ours}\n", self.enter({f"KAFKA_{theirs}": "2" if "FACTOR" in theirs else "2000"}).stdout)
+            self.assertIn(f"`{theirs}`", (SOURCE / "docs/clients/testing.md").read_text())
+
+    def test_security_and_wrong_values_stop_the_start(self):
+        (self.folder / "meta.properties").touch()
+        for name, value, words in [
+                ("SSL_KEYSTORE_PASSWORD", "s3cret", "cannot obey KAFKA_SSL_KEYSTORE_PASSWORD"), ("SUPER_USERS", "a", "cannot obey"),
+                ("AUTHORIZER_CLASS_NAME", "a", "cannot obey"), ("OPTS", "-Djava.security.auth.login.config=a", "cannot obey"),
+                ("LISTENER_NAME_A_SCRAM-SHA-256_SASL_JAAS_CONFIG", "s3cret", "cannot obey"), ("LISTENERS", "SSL://a:1", "needs --tls-cert"),
+                ("LISTENER_SECURITY_PROTOCOL_MAP", "PLAINTEXT:SASL_PLAINTEXT", "needs WALRUS_ADMIN_USER"),
+                ("LISTENERS", "localhost:9092", "is not NAME://HOST:PORT"), ("NUM_PARTITIONS", "1+1", "is not a whole number"),
+                ("AUTO_CREATE_TOPICS_ENABLE", "maybe", "neither true nor false"), ("LOG_DIRS", str(self.folder), "has Kafka's files")]:
+            with self.subTest(name):
+                done = self.enter({f"KAFKA_{name}": value})
+                self.assertEqual(done.returncode, 2)
+                self.assertIn(words, done.stderr)
+                self.assertNotIn("s3cret", done.stderr)
+
+    def test_a_container_that_is_set_up_for_walrus_stays_as_it_is(self):
+        self.assertIn("without effect", self.expect({"WALRUS_SHARDS": "1", "KAFKA_SASL_USERNAME": "client"}, {"kafka-port": "9092"}))
+        self.assertEqual(self.expect({"KAFKA_PORT": "tcp://a:1", "KAFKA_SERVICE_HOST": "a"}, {"kafka-port": "9092"}), "")
