@@ -1,5 +1,16 @@
+# Generated from the Helm chart by packaging/helm/plain-manifest.
 # Three nodes. Clients connect to walrus:9091, Kafka clients to walrus:9092.
 # The console: kubectl port-forward walrus-0 9190, then http://127.0.0.1:9190/.
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: walrus
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {app.kubernetes.io/name: walrus}
+---
 apiVersion: v1
 kind: Service
 metadata:
@@ -21,15 +32,6 @@ spec:
   ports:
     - {name: internal, port: 6000}
     - {name: admin, port: 9190}
----
-apiVersion: policy/v1
-kind: PodDisruptionBudget
-metadata:
-  name: walrus
-spec:
-  maxUnavailable: 1
-  selector:
-    matchLabels: {app.kubernetes.io/name: walrus}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -64,6 +66,7 @@ spec:
       containers:
         - name: walrusd
           image: walrus:0.2.0
+          imagePullPolicy: IfNotPresent
           env:
             - name: NAMESPACE
               valueFrom:
@@ -72,8 +75,7 @@ spec:
               value: walrus-nodes.$(NAMESPACE).svc
             - name: WALRUS_JOIN
               value: walrus-0.$(NODE_DOMAIN):6000,walrus-1.$(NODE_DOMAIN):6000,walrus-2.$(NODE_DOMAIN):6000
-            - name: WALRUS_SHARDS  # half of the cores that it requests
-              value: "1"
+            - {name: WALRUS_SHARDS, value: "1"}
           ports:
             - {name: text, containerPort: 9091}
             - {name: kafka, containerPort: 9092}
@@ -86,7 +88,9 @@ spec:
             tcpSocket: {port: admin}
             failureThreshold: 6
           resources:
-            requests: {cpu: "2", memory: 1Gi}
+            requests:
+              cpu: "2"
+              memory: 1Gi
           securityContext:
             readOnlyRootFilesystem: true
             allowPrivilegeEscalation: false

@@ -1,0 +1,72 @@
+{{- define "walrus.fromSecret" }}
+- name: {{ index . 0 }}
+  valueFrom:
+    secretKeyRef: {name: {{ index . 1 | quote }}, key: {{ index . 2 }}}
+{{- end }}
+
+{{- define "walrus.fromField" }}
+- name: {{ index . 0 }}
+  valueFrom:
+    fieldRef: {fieldPath: {{ index . 1 }}}
+{{- end }}
+
+{{- define "walrus.environment" }}
+{{- template "walrus.fromField" (list "NAMESPACE" "metadata.namespace") }}
+- name: NODE_DOMAIN
+  value: {{ include "walrus.name" . }}-nodes.$(NAMESPACE).svc
+{{- if gt (int .Values.replicas) 1 }}
+- name: WALRUS_JOIN
+  value: {{ include "walrus.join" . }}
+{{- end }}
+{{- with .Values }}
+- {name: WALRUS_SHARDS, value: {{ quote .shards }}}
+
+{{- if .tls.secret }}
+- {name: WALRUS_TLS_CERT, value: /etc/walrus/tls/tls.crt}
+- {name: WALRUS_TLS_KEY, value: /etc/walrus/tls/tls.key}
+- {name: WALRUS_TLS_CA, value: /etc/walrus/tls/ca.crt}
+{{- end }}
+{{- if .tls.clientCaSecret }}
+- {name: WALRUS_TLS_CLIENT_CA, value: /etc/walrus/client-ca/ca.crt}
+{{- end }}
+
+{{- with .users.adminSecret }}
+{{- template "walrus.fromSecret" (list "ADMIN_NAME" . "username") }}
+{{- template "walrus.fromSecret" (list "ADMIN_PASSWORD" . "password") }}
+- {name: WALRUS_ADMIN_USER, value: "$(ADMIN_NAME):$(ADMIN_PASSWORD)"}
+- {name: WALRUS_REQUIRE_LOGIN, value: "true"}
+{{- end }}
+
+{{- if .bucket.url }}
+- {name: WALRUS_BUCKET, value: {{ quote .bucket.url }}}
+- {name: WALRUS_BUCKET_ENDPOINT, value: {{ quote .bucket.endpoint }}}
+- {name: WALRUS_BUCKET_CREDENTIALS, value: {{ .bucket.credentials | default "env" | quote }}}
+{{- end }}
+{{- with .bucket.region }}
+- {name: WALRUS_BUCKET_REGION, value: {{ quote . }}}
+{{- end }}
+{{- if .bucket.caSecret }}
+- {name: WALRUS_BUCKET_CA, value: /etc/walrus/bucket-ca/ca.crt}
+{{- end }}
+{{- with .bucket.secret }}
+{{- template "walrus.fromSecret" (list "AWS_ACCESS_KEY_ID" . "AWS_ACCESS_KEY_ID") }}
+{{- template "walrus.fromSecret" (list "AWS_SECRET_ACCESS_KEY" . "AWS_SECRET_ACCESS_KEY") }}
+{{- end }}
+
+{{- if .external.type }}
+{{- if .external.domain }}
+{{- template "walrus.fromField" (list "POD_NAME" "metadata.name") }}
+- {name: NODE_EXTERNAL_HOST, value: "$(POD_NAME).{{ .external.domain }}"}
+{{- else }}
+{{- template "walrus.fromField" (list "NODE_EXTERNAL_HOST" "status.hostIP") }}
+{{- end }}
+{{- if eq .external.type "NodePort" }}
+- {name: NODE_EXTERNAL_FIRST_PORT, value: {{ quote .external.firstNodePort }}}
+{{- end }}
+{{- end }}
+
+{{- with .extraEnv }}
+{{ toYaml . }}
+{{- end }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,8 @@
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: {{ include "walrus.name" . }}
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels: {{ include "walrus.selector" . }}

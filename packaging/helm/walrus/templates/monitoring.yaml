@@ -1,0 +1,50 @@
+{{- $name := include "walrus.name" . }}
+{{- with .Values.monitoring }}
+{{- if .podMonitor }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PodMonitor
+metadata:
+  name: {{ $name }}
+  labels: {{ toJson .labels }}
+spec:
+  selector:
+    matchLabels: {{ include "walrus.selector" $ }}
+  podMetricsEndpoints:
+    - port: admin
+      relabelings:  # a pod keeps its name, but not its address
+        - {action: replace, sourceLabels: [__meta_kubernetes_pod_name], targetLabel: instance}
+      {{- with $.Values.tls.secret }}
+      scheme: https
+      tlsConfig:
+        serverName: {{ $name }}-0.{{ $name }}-nodes.{{ $.Release.Namespace }}.svc  # all pods have one certificate
+        ca:
+          secret: {name: {{ quote . }}, key: ca.crt}
+      {{- end }}
+      {{- with .secret }}
+      basicAuth:
+        username: {name: {{ quote . }}, key: username}
+        password: {name: {{ quote . }}, key: password}
+      {{- end }}
+{{- end }}
+{{- if .rules }}
+---
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: {{ $name }}
+  labels: {{ toJson .labels }}
+spec:
+  {{- $.Files.Get "monitoring/alerts.yml" | nindent 2 }}
+{{- end }}
+{{- if .dashboard }}
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: {{ $name }}-dashboard
+  labels: {grafana_dashboard: "1"}
+data:
+  walrus.json: {{ $.Files.Get "monitoring/grafana.json" | toJson }}
+{{- end }}
+{{- end }}
