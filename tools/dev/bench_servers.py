@@ -125,6 +125,18 @@ class Walrus(Server):
         return json.loads(ask(self.port, "METRICS")[3:])["leader_id"] is not None
 
 
+class DevBroker(Server):
+    """`walrusd --dev`, with Kafka's protocol on self.port."""
+
+    def __init__(self, parent: str, walrusd: str, port: int, *flags: str) -> None:
+        super().__init__(parent)
+        self.walrusd, self.port, self.flags = walrusd, port, flags
+
+    def command(self) -> list[str]:
+        return ["env", f"TMPDIR={self.folder}", self.walrusd, "--dev", "--kafka-port", str(self.port), "--client-port", "0",
+                "--admin-port", str(free_ports(1)[0]), *self.flags]
+
+
 class Echo(Server):
     def __init__(self, parent: str, programs: Programs, synced: bool = False) -> None:
         super().__init__(parent)

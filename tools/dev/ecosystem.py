@@ -26,6 +26,8 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 SOURCES = ROOT / "tests" / "ecosystem"
 CHECKS = ["codecs", "time", "group", "admin", "transactions", "compacted", "outage"]
 PYTHON = "../python/venv/bin/python"  # with confluent-kafka, from the folder of any language
+PIP = (f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet -r requirements.txt")
+APICURIO = "io.apicurio:apicurio-registry-app:3.3.3:tar.gz:all"
 
 
 @dataclass(frozen=True)
@@ -66,7 +68,11 @@ LANGUAGES = {
     "franz-go-suite": Language(("go",), folder="go", fetch=("go mod tidy",),
                                build="go test -c -vet=off -o bin/kgo.test github.com/twmb/franz-go/pkg/kgo"),
     "node": Language(("node", "npm"), fetch=("npm install --no-audit --no-fund --ignore-scripts",)),
-    "python": Language((), fetch=(f"{sys.executable} -m venv venv", "venv/bin/pip install --quiet -r requirements.txt")),
+    "kafka-go-suite": Language(("go", "unshare", "ip"), folder="go", fetch=("go mod tidy",),
+                               build="go test -c -vet=off -o bin/kafka-go.test github.com/segmentio/kafka-go"),
+    "python": Language((), fetch=PIP),
+    "clickhouse": Language((), fetch=PIP),
+    "registry": Language(("java", "mvn"), fetch=(*PIP, f"mvn -q -B dependency:unpack -Dartifact={APICURIO} -DoutputDirectory=apicurio")),
     "rust": Language(("cargo", "cc", "make"), fetch=("cargo fetch",), build="cargo build"),
     "librdkafka": Language(("cargo", "cc", "c++", "make", "javac"), uses=("tools",), fetch=("cargo fetch",), build="python3 build.py"),
 }
@@ -113,6 +119,9 @@ CLIENTS = {
     "compaction-tester": Client("tools", f"{PYTHON} ../python/compaction_tester.py"),
     "franz-go-kills": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
     "franz-go-suite": Client("franz-go-suite", "python3 franz_suite.py", alone=True),
+    "kafka-go-suite": Client("kafka-go-suite", "unshare --net --map-root-user python3 kafka_go_suite.py", patience=1800),
+    "apicurio": Client("registry", "venv/bin/python apicurio.py"),
+    "clickhouse": Client("clickhouse", "venv/bin/python engine.py"),
     "librdkafka-suite": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer", "share"), alone=True,
                                settings=Settings(partitions=4, racks=True), patience=3600),
     "librdkafka-noautocreate": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer"), alone=True,
@@ -187,8 +196,9 @@ def run_program(label: str, command: list[str], folder: pathlib.Path, environmen
 
 def environment_for(cluster: Cluster, bootstrap: str) -> dict[str, str]:
     # Settings of the user's own cluster must not reach the programs.
-    inherited = {key: value for key, value in os.environ.items() if not key.startswith(("WALRUS_", "KGO_"))}
-    return inherited | cluster.environment() | {"BOOTSTRAP": bootstrap, "DOCS": str(ROOT / "docs")}
+    inherited = {key: value for key, value in os.environ.items() if not key.startswith(("WALRUS", "KGO_"))}
+    modules = f"{SOURCES / 'python'}:{ROOT / 'tools/dev'}"
+    return inherited | cluster.environment() | {"BOOTSTRAP": bootstrap, "DOCS": str(ROOT / "docs"), "PYTHONPATH": modules}
 
 
 @functools.cache

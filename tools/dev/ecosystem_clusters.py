@@ -94,7 +94,8 @@ class WalrusCluster:
 
     def environment(self) -> dict[str, str]:
         """What a program is told beside $BOOTSTRAP."""
-        told = {"WALRUS_CLI": str(self.walrus_cli), "WALRUS_ADDR": ",".join(f"127.0.0.1:{node.port}" for node in self.servers)}
+        told = {"WALRUSD": self.servers[0].programs["walrusd"], "WALRUS_CLI": str(self.walrus_cli),
+                "WALRUS_ADDR": ",".join(f"127.0.0.1:{node.port}" for node in self.servers)}
         return told | ({"LOGIN": self.login, "CA": str(self.directory / "ca.crt")} if self.login else {})
 
     def ask(self, *command: str, password: str = "secret") -> None:

@@ -16,9 +16,9 @@ def same(what: str, found: object, wanted: object) -> None:
         raise AssertionError(f"{what}: found {found}, wanted {wanted}")
 
 
-def eventually(what: str, find: Callable[[], object], wanted: object) -> None:
+def eventually(what: str, find: Callable[[], object], wanted: object, patience: int = PATIENCE) -> None:
     """For what other nodes hear of a little later."""
-    deadline = time.monotonic() + PATIENCE
+    deadline = time.monotonic() + patience
     while (found := find()) != wanted:
         if time.monotonic() > deadline:
             same(what, found, wanted)
