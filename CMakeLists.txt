@@ -17,6 +17,12 @@ elseif(NOT DEFINED WALRUS_COMPONENTS)  # as part of another project (FetchConten
   set(WALRUS_COMPONENTS client store)
 endif()
 
+if(WALRUS_PORTABLE AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)  # protection of the control flow, as in Debian's packages
+  add_compile_options(-fcf-protection)
+elseif(WALRUS_PORTABLE AND CMAKE_SYSTEM_PROCESSOR STREQUAL aarch64)
+  add_compile_options(-mbranch-protection=standard)
+endif()
+
 list(APPEND CMAKE_MODULE_PATH ${PROJECT_SOURCE_DIR}/cmake)
 include(WalrusDependencies)
 include(WalrusModules)
@@ -39,7 +45,7 @@ endif()
 if(tests IN_LIST WALRUS_COMPONENTS)
   enable_testing()
   include(WalrusTests)
-  if(NOT WALRUS_SANITIZE)  # what measures a node is built and tested without sanitizers only
+  if(NOT WALRUS_SANITIZE AND NOT CMAKE_CROSSCOMPILING)  # sanitizers and emulation would falsify what measures a node
     list(APPEND parts bench examples)
   endif()
   list(APPEND parts tests)

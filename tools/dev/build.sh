@@ -59,7 +59,7 @@ build_configured() {
 
 clean() {
   local name
-  for name in dev release package released lint console-lint mypy asan tsan fuzz; do
+  for name in dev release package package-arm64 sysroot-arm64 released lint console-lint mypy asan tsan fuzz; do
     [ ! -d "$(build_dir "$name")" ] || rm -r "$(build_dir "$name")"
   done
   say "removed the builds in $BUILD_ROOT (data in ./data is left alone)"
