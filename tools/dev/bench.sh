@@ -3,7 +3,7 @@
 # build (a disk, not a tmpfs) and is removed afterwards. `engine` and `restart` measure the storage engine without a node.
 #
 # Other measurements: `budget` compares the cost of a request with tests/budget/budget.txt. `cluster` prints a table of three
-# nodes. `kafka` and `groups` print walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
+# nodes. `kafka`, `groups` and `start` print walrusd beside Apache Kafka. `compare` (other systems and the machine's limits), `curves` (growth of
 # cost) and `flame` (processor time of a node) write plots into build/plots/. So does `partitions` (restarts with many of them).
 # `state` prints what large metadata costs, and `year` checks that nodes level off under churn.
 
@@ -70,6 +70,7 @@ bench_script() {
   case $name in
     curves) programs+=(metadata_benchmark) ;;
     kafka) programs+=(kafka-load) ;;
+    start) programs=(walrusd) ;;
     state) programs+=(add_evicted_segments) ;;
   esac
   build release "${programs[@]}"
@@ -79,7 +80,7 @@ bench_script() {
 
 dev_bench() {
   case ${1:-} in
-    compare | curves | flame | groups | kafka | partitions | state | year)
+    compare | curves | flame | groups | kafka | partitions | start | state | year)
       bench_script "$@"
       return
       ;;
