@@ -22,18 +22,23 @@ DIFFERS = {
 LEFT_OUT = {
     "TestUnsupportedSASLMechanism": "needs a listener with logins",
     "TestWriter/writing_a_message_with_SASL_Plain_authentication": "needs a listener that takes PLAIN without TLS",
+    "TestCommitLoopImmediateFlushOnGenerationEnd": "uses no broker, and races with its own mock",
+    "TestReaderConsumerGroup/consumer_group_rebalance": "fails against Apache Kafka, too",
     "TestReaderReadCompactedMessage": "sets segment.bytes=200, which Kafka 4 refuses, too",
-    **dict.fromkeys(["TestReaderConsumerGroup/verify_offset_committed", "TestReaderConsumerGroup/consumer_group_commits_on_close"],
+    **dict.fromkeys(["TestReaderConsumerGroup/verify_offset_committed", "TestReaderConsumerGroup/consumer_group_commits_on_close",
+                     "TestReaderConsumerGroup/verify_offset_committed_when_using_interval_committer"],
                     "its helper getOffsets() calls a nil function before it connects"),
 }
 
 
 def broker():
+    """With Kafka's default delay of a first rebalance, which the suite is written for."""
     if "WALRUSD" in os.environ:
-        return DevBroker(os.getcwd(), os.environ["WALRUSD"], 9092, "--kafka-advertise", "localhost")
+        return DevBroker(os.getcwd(), os.environ["WALRUSD"], 9092, "--kafka-advertise", "localhost",
+                         "--group-initial-rebalance-delay-ms", "3000")
     kafka = apache_kafka.ApacheKafka(os.getcwd(), pathlib.Path("../kafka-jars").resolve(), 9092)
     settings = kafka.settings.read_text().replace("advertised.listeners=CLIENTS://127.0.0.1", "advertised.listeners=CLIENTS://localhost")
-    kafka.settings.write_text(settings + KEEPS_ACLS)
+    kafka.settings.write_text(settings + KEEPS_ACLS + "group.initial.rebalance.delay.ms=3000\n")
     return kafka
 
 
@@ -44,7 +49,7 @@ def main():
     folder = subprocess.check_output(["go", "list", "-f", "{{.Dir}}", "github.com/segmentio/kafka-go"], text=True).strip()
     tests = subprocess.check_output([program, "-test.list=^Test"], text=True).split()
     differs, wrong = DIFFERS if "WALRUSD" in os.environ else {}, 0
-    flags = ["-test.v", "-test.timeout=3m", "-test.parallel=8", "-test.skip=" + "|".join(LEFT_OUT)]
+    flags = ["-test.v", "-test.timeout=3m", "-test.parallel=8", "-test.skip=" + "|".join(name + "$" for name in LEFT_OUT)]
     for name, reason in LEFT_OUT.items():
         print(f"left out {name}: {reason}", flush=True)
     with broker(), log.open("w") as output:
