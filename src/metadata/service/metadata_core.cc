@@ -234,7 +234,7 @@ void MetadataCore::publish() {
   const ViewPtr view = state_.view();
   if (view == feed_.view() || view->cluster_id().is_nil()) return;
   if (auto status = check_cluster_id(view->cluster_id()); !status) return refused(status.error());
-  if (&view->nodes() != &feed_.view()->nodes()) upkeep_due_ = true;
+  if (&view->nodes() != &feed_.view()->nodes() || view->level() != feed_.view()->level()) upkeep_due_ = true;
   for (const auto& remote : feeds_) {
     remote->loop.post([remote, view] { remote->feed.accept(view); });
   }

@@ -152,7 +152,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   bool raising_level_ = false;
   io::TimePoint leader_seen_{};
   bool leaderless_ = false;     // for a while, and that was logged
-  bool upkeep_due_ = false;     // periodically, and when nodes or members change
+  bool upkeep_due_ = false;     // periodically, and when nodes, members or the level change
   bool cluster_known_ = false;  // and on_cluster_id was called
   raft::SnapshotSender snapshot_sender_;
   raft::SnapshotReceiver snapshot_receiver_;
