@@ -8,9 +8,8 @@ import threading
 import time
 
 import apache_kafka
-from bench_servers import Server
+from bench_servers import Server, free_ports
 from connection import PASSWORD
-from nodes import hold_port
 
 TRANSACTIONAL_ID_NOT_FOUND = 105
 KAFKA_SETTINGS = """listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:PLAINTEXT
@@ -78,18 +77,13 @@ class Walrus(Server):
     def __init__(self, parent, walrusd):
         super().__init__(parent)
         self.walrusd = walrusd
-        self.held = hold_port()
-        self.port = self.held.getsockname()[1]
+        self.port, = free_ports(1)
         pathlib.Path(self.folder, "admin").write_text(f"admin:{PASSWORD}")
 
     def command(self):
         return ["setpriv", "--pdeathsig", "KILL", self.walrusd, "--client-port", "0", "--raft-port", "0", "--shards", "1",
                 "--kafka-listeners", f"SASL_PLAINTEXT://127.0.0.1:{self.port}", "--admin-user-file", "admin",
                 "--replication-factor", "1", "--default-retention-ms", "604800000"]
-
-    def stop(self):
-        super().stop()
-        self.held.close()
 
     def answers(self):
         return "Kafka clients can connect" in pathlib.Path(self.folder, "output").read_text(errors="replace")

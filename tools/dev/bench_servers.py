@@ -13,6 +13,8 @@ import time
 from typing import Any, NotRequired, Self, TypedDict
 
 PATIENCE = 60  # seconds for a server to start
+MAX_HELD_PORTS = 128
+HELD_PORTS: list[socket.socket] = []
 
 Programs = dict[str, str]  # the path of each, by its name
 Argument = str | float  # of walrus-bench
@@ -24,13 +26,15 @@ class Trouble(Exception):
 
 
 def free_ports(count: int) -> list[int]:
+    """The latest ones stay bound, so the kernel gives them to nobody else. A server can listen on them by their number."""
     held = [socket.socket() for _ in range(count)]
     for each in held:
         each.bind(("127.0.0.1", 0))
-    ports = [each.getsockname()[1] for each in held]
-    for each in held:
-        each.close()
-    return ports
+        each.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    HELD_PORTS.extend(held)
+    while len(HELD_PORTS) > MAX_HELD_PORTS:
+        HELD_PORTS.pop(0).close()
+    return [each.getsockname()[1] for each in held]
 
 
 def ask(port: int, text: str, patience: float = PATIENCE) -> str:

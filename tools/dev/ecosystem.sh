@@ -8,7 +8,7 @@ dev_ecosystem() {
   case " $* " in
     *" --differ "*)
       build dev walrusd
-      PYTHONPATH="$ROOT/tools/dev:$ROOT/tests/harness" exec "$ROOT/tests/differential/differ.py" --directory "$BUILD_ROOT/ecosystem" \
+      PYTHONPATH="$ROOT/tools/dev" exec "$ROOT/tests/differential/differ.py" --directory "$BUILD_ROOT/ecosystem" \
         --walrusd "$(program dev walrusd)" "$@"
       ;;
     *" --against kafka "* | *" --help "* | *" -h "*) ;;
