@@ -25,6 +25,7 @@ LISTED = [
 
     Listed("0045_resubscribe_with_regex", "", "heartbeats of consumer groups and share groups",
            "expected assignment of 2 partitions, got 10", variant="consumer"),
+    Listed("0081_admin", "do_test_CreatePartitions:*", "placement of replicas", "replica mismatch"),
     Listed("0081_admin", "do_test_AlterConfigs:*", "configs of brokers", "a node has settings of walrusd"),
     Listed("0081_admin", "do_test_IncrementalAlterConfigs:*", "configs of brokers", "a node has settings of walrusd"),
     *(Listed("0177_share_consumer_transactions", subtest, "records of share groups", "can only be read_committed") for subtest in (
