@@ -170,6 +170,8 @@ inline constexpr std::size_t kMaxTopicConfigBytes = 16 * kKiB;  ///< names and v
 inline constexpr auto kOffsetsRetention = 7 * 24h;              ///< default of --offsets-retention-ms, as in Kafka
 inline constexpr auto kEmptyGroupLife = 10min;                  ///< of a consumer group without members and offsets
 inline constexpr auto kShareGroupRetention = 35 * 24h;          ///< default of its setting; a monthly job stays
+/// The first members of a group tend to start together, so the first rebalance waits until none has joined this long.
+inline constexpr auto kInitialRebalanceDelay = 500ms;
 
 // Idempotent producers.
 inline constexpr std::size_t kMaxProducerNameBytes = 249;
@@ -191,12 +193,10 @@ inline constexpr std::size_t kProducerWindowSegments = 64;  ///< the same in seg
 inline constexpr std::size_t kMaxTransactionalIdBytes = 1 * kKiB;
 inline constexpr auto kTransactionalIdLife = 7 * 24h;  ///< default of --transactional-id-expiration-ms, as in Kafka
 inline constexpr std::chrono::milliseconds kMaxTransactionTimeout = 15min;  ///< default of its setting
-/// The first members of a group tend to start together, so the first rebalance waits until none has joined this long.
-inline constexpr auto kInitialRebalanceDelay = std::chrono::milliseconds(500);
-inline constexpr std::size_t kMaxUnfinishedTransactions = 64;    ///< of one id: open, or waiting for markers
-inline constexpr std::size_t kMaxPartitionTransactions = 8'192;  ///< unfinished ones in one partition
-inline constexpr std::size_t kMaxTransactionEntries = 500'000;   ///< partitions and groups of all unfinished ones
-inline constexpr std::size_t kMaxTransactionGroups = 64;         ///< of one transaction
+inline constexpr std::size_t kMaxUnfinishedTransactions = 64;               ///< of one id: open, or waiting for markers
+inline constexpr std::size_t kMaxPartitionTransactions = 8'192;             ///< unfinished ones in one partition
+inline constexpr std::size_t kMaxTransactionEntries = 500'000;  ///< partitions and groups of all unfinished ones
+inline constexpr std::size_t kMaxTransactionGroups = 64;        ///< of one transaction
 /// A segment with transactions rolls at this size, since a new leader may have to read it.
 inline constexpr std::uint64_t kTransactionalSegmentBytes = 256 * kMiB;
 
