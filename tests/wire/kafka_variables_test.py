@@ -76,6 +76,10 @@ class KafkaVariablesTest(NodeCase):
                 self.assertIn(words, done.stderr)
                 self.assertNotIn("s3cret", done.stderr)
 
+    def test_a_throw_away_broker_obeys_and_refuses_them_too(self):
+        self.assertRegex(self.enter({"KAFKA_NUM_PARTITIONS": "3"}, "--dev").stdout, "default-partitions +3 ")
+        self.assertIn("cannot obey", self.enter({"KAFKA_AUTHORIZER_CLASS_NAME": "a"}, "--dev").stderr)
+
     def test_a_container_that_is_set_up_for_walrus_stays_as_it_is(self):
         self.assertIn("without effect", self.expect({"WALRUS_SHARDS": "1", "KAFKA_SASL_USERNAME": "client"}, {"kafka-port": "9092"}))
         self.assertEqual(self.expect({"KAFKA_PORT": "tcp://a:1", "KAFKA_SERVICE_HOST": "a"}, {"kafka-port": "9092"}), "")
