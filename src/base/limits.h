@@ -285,6 +285,18 @@ inline constexpr std::size_t kCleanerStepBytes = 32 * kKiB;        ///< then the
 inline constexpr std::uint64_t kCleanedSegmentBytes = 128 * kMiB;  ///< segments are merged up to this size
 inline constexpr std::size_t kMaxTombstoneCheckpoints = 16;        ///< per partition
 
+// Mirrors.
+inline constexpr std::size_t kMaxMirrors = 16;
+inline constexpr std::size_t kMaxMirrorServers = 32;  ///< that an operator names for a source
+inline constexpr std::size_t kMaxMirrorNotices = 50;  ///< of a mirror; the last one counts the rest
+inline constexpr std::size_t kMaxSourceBrokers = 512;
+inline constexpr std::size_t kMaxSourceResponseBytes = 64 * kMiB;  ///< a shard receives twice as much at a time
+inline constexpr std::size_t kMaxSourceElements = 1'000'000;       ///< of all arrays of a response
+inline constexpr std::uint64_t kMaxSourceGap = 1'000'000'000'000;  ///< offsets in a row without a record
+inline constexpr std::size_t kMirrorBytesInFlight = 32 * kMiB;     ///< appended but not committed, per shard
+inline constexpr std::chrono::milliseconds kMirrorRefresh = 30s;   ///< default of a mirror's refresh_ms
+inline constexpr std::chrono::milliseconds kMirrorOffsetsInterval = 5s;
+
 // Metadata.
 inline constexpr std::uint64_t kMetadataBytes = 1024 * kMiB;     ///< default of --metadata-bytes
 inline constexpr std::uint64_t kMaxMetadataBytes = 1536 * kMiB;  ///< its max: a checkpoint is one protobuf message

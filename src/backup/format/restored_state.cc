@@ -5,6 +5,7 @@
 
 #include "base/code_probe.h"
 #include "metadata/state/cluster_state.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/segment_table.h"
 
@@ -154,6 +155,7 @@ Result<Snapshot> restored_state(const metadata::StoredCheckpoint& checkpoint, st
   for (Snapshot::TransactionalId& id : *snapshot.mutable_transactional_ids()) {
     for (Snapshot::Transaction& transaction : *id.mutable_unfinished()) fit_transaction(transaction, partitions);
   }
+  metadata::pause_restored_mirrors(snapshot);
   snapshot.clear_nodes();
   snapshot.clear_deleted_topics();
   return snapshot;

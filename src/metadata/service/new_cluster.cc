@@ -4,6 +4,7 @@
 
 #include "metadata/service/stored_view.h"
 #include "metadata/state/cluster_state.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/sealing.h"
 #include "metadata/state/uuid_bytes.h"
@@ -31,6 +32,7 @@ Status end_known_epochs(ClusterState& state) {
   Snapshot snapshot;
   snapshot.ParseFromString(state.snapshot());
   for (Snapshot::Topic& partition : *snapshot.mutable_topics()) end_all_epochs(partition, kNoEpochEnd, 0);
+  pause_restored_mirrors(snapshot);
   return state.restore(snapshot.SerializeAsString());
 }
 

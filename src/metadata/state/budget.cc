@@ -37,7 +37,9 @@ std::uint64_t cost_of_configs(const auto& configs) {
 
 TableUse cost_of(const PartitionInfo& partition) {
   const std::uint64_t of_topic = partition.index == 0 ? kTopicCost + cost_of_configs(partition.topic->configs) : 0;
-  return {1, kPartitionCost + 2 * partition.name.size() + of_topic};
+  constexpr std::uint64_t kProgressCost = 512;
+  return {
+      1, kPartitionCost + 2 * partition.name.size() + of_topic + (partition.topic->mirror.empty() ? 0 : kProgressCost)};
 }
 
 TableUse cost_of(std::string_view name, const GroupInfo& cursor) {

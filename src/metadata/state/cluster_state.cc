@@ -15,6 +15,7 @@
 #include "metadata/state/consumer_groups/group_config_table.h"
 #include "metadata/state/consumer_groups/group_expiry.h"
 #include "metadata/state/cursors/cursor_table.h"
+#include "metadata/state/mirrors/mirror_table.h"
 #include "metadata/state/nodes/node_table.h"
 #include "metadata/state/partitions/changed_partitions.h"
 #include "metadata/state/partitions/cleaning_table.h"
@@ -128,6 +129,8 @@ Status ClusterState::apply(Version index, const Command& command) {
       return put_access(draft_, change_acls(draft_.access(), command.change_rights(), draft_.level()));
     case Command::kChangeBackup:
       return apply_to_backup(index, command.change_backup());
+    case Command::kChangeMirror:
+      return change_mirror(draft_, index, command.change_mirror());
     case Command::kBeginCleaning:
       return begin_cleaning(draft_, index, command.begin_cleaning());
     case Command::kClaimCleaning:
@@ -219,7 +222,8 @@ std::string ClusterState::broken_invariant() const {
 std::string ClusterState::broken_since(const View& sound) const {
   std::string broken;
   each_changed_partition(&sound, draft_, [&](const PartitionInfo*, const PartitionInfo& partition) {
-    for (const auto check : {broken_segments, broken_cleaning, broken_backup, broken_cursors, broken_topic}) {
+    for (const auto check :
+         {broken_segments, broken_cleaning, broken_backup, broken_cursors, broken_topic, broken_mirror}) {
       if (broken.empty()) broken = check(draft_, partition);
     }
   });

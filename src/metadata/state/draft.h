@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "metadata.pb.h"
 #include "metadata/state/backup/backup.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/transactions/transactions.h"
 #include "metadata/state/view.h"
 #include "raft/entry.h"
@@ -41,6 +42,7 @@ class Draft : public View {
   std::map<PartitionId, DeletedPartition>& deleted_for_writing() { return for_writing(deleted_); }
   SegmentsLed& segments_led_for_writing() { return for_writing(segments_led_); }
   Backup& backup_for_writing() { return for_writing(backup_); }
+  Mirrors& mirrors_for_writing() { return for_writing(mirrors_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
   /// Replaces `part` by a copy, unless no view shares it; a null one is created. Its owner must be writable.
   /// References into the part that was replaced are invalid afterwards.

@@ -15,6 +15,7 @@
 #include "metadata/state/consumer_groups/consumer_group_store.h"
 #include "metadata/state/consumer_groups/group_config_table.h"
 #include "metadata/state/feature_level.h"
+#include "metadata/state/mirrors/mirror_table.h"
 #include "metadata/state/nodes/node_table.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/topic_table.h"
@@ -95,6 +96,7 @@ Status read_snapshot(std::string_view bytes, Draft& to) {
   WALRUS_TRY(restore_parts(split.parts[Snapshot::kTopicsFieldNumber], restore_topics, to));
   WALRUS_TRY(restore_topics(to, from));  // the deleted ones
   restore_former_topics(to, from);
+  WALRUS_TRY(restore_mirrors(to, from));
   WALRUS_TRY(restore_producers(to, from));
   WALRUS_TRY(restore_parts(split.parts[Snapshot::kConsumerGroupsFieldNumber], restore_consumer_groups, to));
   WALRUS_TRY(restore_group_configs(to, from));

@@ -15,6 +15,7 @@
 #include "metadata/state/consumer_groups/consumer_group_store.h"
 #include "metadata/state/consumer_groups/group_config_table.h"
 #include "metadata/state/cursors/cursor_table.h"
+#include "metadata/state/mirrors/mirror_table.h"
 #include "metadata/state/nodes/node_table.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/segment_table.h"
@@ -163,6 +164,7 @@ raft::SnapshotSteps write_snapshot(std::shared_ptr<const Draft> state) {
   }));
   tables.push_back(
       in_parts(View::kBuckets, [&from](std::size_t i, Snapshot& to) { write_group_configs(from.bucket(i), to); }));
+  tables.push_back(write_mirrors(from));
   return [state = std::move(state), tables = std::move(tables)](std::string& out) mutable {
     while (!tables.empty() && tables.front()(out)) tables.pop_front();
     return tables.empty();

@@ -143,6 +143,7 @@ using SegmentsLed = std::map<NodeId, std::uint64_t>;
 
 struct Backup;         // metadata/state/backup/backup.h
 struct ConsumerGroup;  // metadata/state/consumer_groups/consumer_groups.h
+struct Mirrors;        // metadata/state/mirrors/mirrors.h
 struct Transactions;   // metadata/state/transactions/transactions.h
 class Access;          // metadata/state/access/access.h
 
@@ -200,6 +201,7 @@ class View {
   /// The base of that segment, or else of the open one: this view knows the outcome of all records below it.
   Offset stable_base(const PartitionInfo& partition) const;
   const Backup& backup() const;
+  const Mirrors& mirrors() const;
   /// Sealed segments whose records no node has any more.
   std::uint64_t lost_segments() const { return lost_segments_; }
   const Bucket& bucket(std::size_t i) const { return *buckets_[i]; }
@@ -246,7 +248,8 @@ class View {
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();
-  std::shared_ptr<const Backup> backup_;  // null until a node has a bucket
+  std::shared_ptr<const Backup> backup_;    // null until a node has a bucket
+  std::shared_ptr<const Mirrors> mirrors_;  // null before the first one
   std::shared_ptr<const Access> access_;
   std::shared_ptr<const Transactions> transactions_;             // null before the first one
   std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by name, of a partition or a producer

@@ -80,6 +80,7 @@ Result<NewIds> create_partitions(Draft& draft, Version index, const std::string&
     Snapshot::Topic& partition = *one.add_topics() = from;
     partition.set_id(ids[from.id()] = make_partition_id(index, number).value());
     partition.set_name(partition_name(name, number));
+    partition.clear_mirror();
     partition.set_head(number == 0 ? 0 : index);
     if (draft.find_partition(partition.name())) return fail(ErrorCode::kExists, "there is a topic " + partition.name());
     if (partition.segments().empty()) return fail(ErrorCode::kInvalidArgument, "a partition has no segment");

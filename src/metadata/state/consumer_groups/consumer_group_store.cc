@@ -46,6 +46,7 @@ void write_positions(const ConsumerPositions& from, PositionMessages& to) {
     one.set_log(position.partition.value());
     one.set_offset(position.offset.value());
     one.set_leader_epoch(position.leader_epoch);
+    one.set_mirrored(position.mirrored);
     one.set_metadata(position.metadata);
     one.set_committed_ms(position.committed_ms);
   });
@@ -60,6 +61,7 @@ Status restore_positions(const std::string& group, const PositionMessages& from,
     positions.push_back({.position = {.partition = PartitionId(one.log()),
                                       .offset = Offset(one.offset()),
                                       .leader_epoch = one.leader_epoch(),
+                                      .mirrored = one.mirrored(),
                                       .metadata = one.metadata(),
                                       .committed_ms = one.committed_ms()}});
   }

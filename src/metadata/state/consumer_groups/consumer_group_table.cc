@@ -122,22 +122,6 @@ Status check_former_limit(const Draft& draft, const ConsumerGroup* before, const
               fmt::format("the cluster keeps {} positions of consumer groups", kFormerMaxPositions));
 }
 
-/// Notes the topics of the positions in `group`, which does not have them yet. Only what makes it larger than it is
-/// counts: at the limit a group still commits in the partitions that it has.
-Status admit_positions(const Draft& draft, const std::string& name, const PositionChanges& positions,
-                       ConsumerGroup& group) {
-  const std::size_t topics = group.topics->size();
-  std::size_t more_weight = 0;
-  for (const ConsumerPositions::Change& change : positions) {
-    if (change.forget) continue;
-    const ConsumerPosition* const known = group.positions.find(change.position.partition);
-    if (known == nullptr) add_topic_of(draft, change.position.partition, group);
-    more_weight += change.position.weight() - std::min(change.position.weight(), known ? known->weight() : 0);
-  }
-  return check_budget(draft,
-                      more_weight * kPositionCost + (group.topics->size() - topics) * cost_of_group_in_topic(name));
-}
-
 /// Pending offsets last as long as their transaction. They have a limit of their own, so that they work at the
 /// budget's.
 Status admit_pending(const Draft& draft, const ConsumerGroup& before, const ConsumerGroup& after) {
@@ -204,6 +188,20 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
 }
 
 }  // namespace
+
+Status admit_positions(const Draft& draft, const std::string& name, const PositionChanges& positions,
+                       ConsumerGroup& group) {
+  const std::size_t topics = group.topics->size();
+  std::size_t more_weight = 0;
+  for (const ConsumerPositions::Change& change : positions) {
+    if (change.forget) continue;
+    const ConsumerPosition* const known = group.positions.find(change.position.partition);
+    if (known == nullptr) add_topic_of(draft, change.position.partition, group);
+    more_weight += change.position.weight() - std::min(change.position.weight(), known ? known->weight() : 0);
+  }
+  return check_budget(draft,
+                      more_weight * kPositionCost + (group.topics->size() - topics) * cost_of_group_in_topic(name));
+}
 
 Status open_consumer_group(Draft& draft, Version index, const OpenConsumerGroup& command) {
   if (command.group().empty() || command.group().size() > kMaxConsumerGroupBytes) {

@@ -2,13 +2,19 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/draft.h"
 
 namespace walrus::metadata {
 
 Status open_consumer_group(Draft& draft, Version index, const OpenConsumerGroup& command);
 Status commit_offsets(Draft& draft, Version index, const CommitOffsets& command, ChangeResults& results);
+/// Notes the topics of the positions in `group`, which does not have them yet. Only what makes it larger than it is
+/// counts: at the limit a group still commits in the partitions that it has.
+Status admit_positions(const Draft& draft, const std::string& name,
+                       const std::vector<ConsumerPositions::Change>& positions, ConsumerGroup& group);
 /// The producer's transaction is decided: its pending offsets take effect, or are dropped.
 void end_pending_positions(Draft& draft, Version index, const std::string& group, ProducerId producer, Outcome outcome);
 /// The topic is about to be deleted: all groups forget their offsets in it.

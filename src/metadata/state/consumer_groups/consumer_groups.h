@@ -40,6 +40,7 @@ struct ConsumerPosition {
   PartitionId partition;
   Offset offset;
   std::int32_t leader_epoch = -1;  ///< of the last record read, as the client reports it; -1: not known
+  bool mirrored = false;           ///< a mirror has copied it; no client has committed here
   std::string metadata = {};       ///< opaque; set by the client
   std::int64_t committed_ms = 0;   ///< since the Unix epoch, by the coordinator's clock
 

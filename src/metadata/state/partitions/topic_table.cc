@@ -14,6 +14,7 @@
 #include "metadata/state/budget.h"
 #include "metadata/state/consumer_groups/consumer_group_table.h"
 #include "metadata/state/cursors/cursor_table.h"
+#include "metadata/state/mirrors/mirror_table.h"
 #include "metadata/state/partitions/cleaning_table.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/segment_table.h"
@@ -69,7 +70,8 @@ Status check_count(const Draft& draft, const TopicInfo& topic, std::uint32_t cou
 }
 
 /// Stores the topic with `count` partitions, and creates those that it lacks.
-Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t count) {
+Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t count,
+                 const MirroredPartitions& mirrored = {}) {
   const std::uint32_t before = std::exchange(changed.partitions, count);
   WALRUS_TRY(check_budget(draft, (count - before) * cost_of_new_partition(changed.name)));
   changed.effective = parse_configs(changed);
@@ -78,6 +80,7 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
   // The nodes stay the same meanwhile, so only the first new partition can be refused, before anything has changed.
   for (std::uint32_t number = before; number < count; ++number) {
     WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted));
+    if (!topic->mirror.empty()) first.base = first.end = Offset(mirrored.starts(static_cast<int>(number - before)));
     ++draft.segments_led_for_writing()[first.leader];
     draft.put_partition(std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
                                                                             .name = partition_name(topic->name, number),
@@ -85,13 +88,9 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
                                                                             .index = number,
                                                                             .segments = SegmentList({std::move(first)}),
                                                                             .epoch_shift = first_epoch}));
+    if (!topic->mirror.empty()) add_mirrored(draft, *draft.find_partition(*topic, number), mirrored);
   }
-  for (std::uint32_t number = 0; number < before; ++number) {
-    auto partition = std::make_shared<PartitionInfo>(*draft.find_partition(*topic, number));
-    if (partition->topic->options_version != topic->options_version) cancel_cleaning(*partition);
-    partition->topic = topic;
-    draft.put_partition(std::move(partition));
-  }
+  replace_topic(draft, topic, before);
   return {};
 }
 
@@ -107,6 +106,7 @@ void delete_partition(Draft& draft, const PartitionInfo& partition) {
   draft.lost_segments_for_writing() -=
       static_cast<std::uint64_t>(std::ranges::count_if(partition.segments.local(), &SegmentInfo::lost));
   forget_cursors(draft, partition);
+  forget_mirrored(draft, partition);
   draft.erase_partition(partition);
   forget_partition_transactions(draft, partition.id);
 }
@@ -119,7 +119,8 @@ Result<TopicPtr> topic_of(const Draft& draft, const Snapshot::Topic& from) {
                   .segment_entries = from.segment_entries(),
                   .replicas_wanted = std::max(1U, from.replicas_wanted()),
                   .options_version = from.options_version(),
-                  .rotates_leader = !from.keeps_leader()};
+                  .rotates_leader = !from.keeps_leader(),
+                  .mirror = from.mirror()};
   WALRUS_TRY(apply_settings(from.settings(), topic.options));
   WALRUS_ASSIGN(topic.configs, read_configs(from.configs()));
   topic.effective = parse_configs(topic);
@@ -180,9 +181,11 @@ Status set_partitions(Draft& draft, Version index, const SetPartitions& command)
   if (before == nullptr) {
     WALRUS_ASSIGN(topic, empty_topic(index, command));
     WALRUS_ASSIGN(topic.configs, read_configs(command.configs()));
+    topic.mirror = command.mirrored().mirror();
   }
+  WALRUS_TRY(check_mirrored(draft, topic, command));
   topic.rotates_leader = false;
-  return put_topic(draft, index, std::move(topic), command.count());
+  return put_topic(draft, index, std::move(topic), command.count(), command.mirrored());
 }
 
 Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& command) {
@@ -204,6 +207,15 @@ Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& com
   }
   topic.options_version = index;
   return put_topic(draft, index, std::move(topic), before->partitions);
+}
+
+void replace_topic(Draft& draft, const TopicPtr& topic, std::uint32_t count) {
+  for (std::uint32_t number = 0; number < count; ++number) {
+    auto partition = std::make_shared<PartitionInfo>(*draft.find_partition(*topic, number));
+    if (partition->topic->options_version != topic->options_version) cancel_cleaning(*partition);
+    partition->topic = topic;
+    draft.put_partition(std::move(partition));
+  }
 }
 
 Status delete_topic(Draft& draft, const DeleteTopic& command) {
@@ -257,6 +269,7 @@ void write_partition_head(const PartitionInfo& from, Snapshot::Topic& to) {
   to.set_options_version(topic.options_version);
   to.set_keeps_leader(!topic.rotates_leader);
   if (from.index != 0) return to.set_head(topic.id.value());
+  to.set_mirror(topic.mirror);
   if (topic.partitions > 1) to.set_partitions(topic.partitions);
   if (!topic.configs.empty()) write_configs(topic.configs, *to.mutable_configs());
 }

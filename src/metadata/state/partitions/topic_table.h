@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 
 #include "metadata/state/draft.h"
@@ -14,6 +15,8 @@ std::size_t max_cluster_partitions(const View& view);
 Status create_topic(Draft& draft, Version index, const CreateTopic& command);
 Status set_partitions(Draft& draft, Version index, const SetPartitions& command);
 Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& command);
+/// Gives the topic's first `count` partitions this version of it.
+void replace_topic(Draft& draft, const TopicPtr& topic, std::uint32_t count);
 Status delete_topic(Draft& draft, const DeleteTopic& command);
 Status confirm_deletions(Draft& draft, const ConfirmDeletions& command);
 /// The node's disk is gone permanently: the cluster no longer waits until it has deleted files.

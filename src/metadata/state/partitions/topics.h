@@ -74,6 +74,7 @@ struct TopicInfo {
   EffectiveConfigs effective = {};
   Version options_version = 0;  ///< Raft index of the command that set the options or configs last
   bool rotates_leader = true;   ///< each new segment is led by the next node; else a partition keeps its leader
+  std::string mirror = {};      ///< the mirror that alone writes to it; empty: none
 };
 
 using TopicPtr = std::shared_ptr<const TopicInfo>;

@@ -126,7 +126,9 @@ class TransactionChange {
     std::size_t entries = draft_.transactions().entries + (new_group ? 1 : 0);
     for (const std::uint64_t number : add.partitions()) {
       const PartitionId partition(number);
-      if (!draft_.find_partition(partition)) return fail(ErrorCode::kTopicNotFound);
+      const PartitionPtr found = draft_.find_partition(partition);
+      if (!found) return fail(ErrorCode::kTopicNotFound);
+      if (!found->topic->mirror.empty()) return fail(wrong_writer(*found->topic));  // its marker would take an offset
       if (open != nullptr && open->has(partition)) continue;
       ++entries;
       const PartitionTransactionsPtr there = draft_.transactions().partitions.find(partition);

@@ -1,0 +1,58 @@
+// The mirrors of a cluster, and how far each of their partitions has come (docs/internals/adr/0049). Pure; immutable
+// parts of a view (view.h).
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "metadata.pb.h"
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+inline constexpr std::uint32_t kMirrorLevel = 9;
+
+using MirrorProgressPtr = std::shared_ptr<const MirrorProgress>;
+
+struct MirrorInfo {
+  MirrorConfig config;
+  Version version = 0;             ///< Raft index of the command that set the config
+  Version offsets_read_after = 0;  ///< see ChangeMirror.CopyOffsets
+  std::vector<MirrorNotice> notices;
+  SharedSet<std::string> promoted;                       ///< names of topics
+  SharedMap<PartitionId, MirrorProgressPtr> partitions;  ///< all of the topics that name this mirror
+
+  /// How often a partition that moves reports its progress. All together make at most a thousand reports a second.
+  std::chrono::milliseconds report_interval() const {
+    return std::chrono::milliseconds(std::max<std::size_t>(1'000, partitions.size()));
+  }
+  /// The same for one that does not move.
+  std::chrono::milliseconds idle_report_interval() const { return 5 * report_interval(); }
+};
+using MirrorPtr = std::shared_ptr<const MirrorInfo>;
+
+struct Mirrors {
+  std::map<std::string, MirrorPtr, std::less<>> by_name;
+};
+
+/// Null when there is none.
+MirrorPtr find_mirror(const View& view, std::string_view name);
+/// Null unless the partition is mirrored.
+MirrorProgressPtr find_progress(const View& view, const PartitionInfo& partition);
+std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror);
+
+/// kRefused, for a client that writes to a mirrored topic, or a mirror that writes to another one.
+Error wrong_writer(const TopicInfo& topic);
+
+/// For a state that is older than the log, or newer: the mirrors are paused, and their progress is what is certain.
+/// REQUIRES: each partition has its restored_end.
+void pause_restored_mirrors(Snapshot& snapshot);
+
+}  // namespace walrus::metadata
