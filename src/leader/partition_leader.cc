@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "leader/replica_identity.h"
 #include "leader/resume_decision.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/known_end.h"
 #include "peer.pb.h"
 #include "storage/record_search.h"
@@ -192,6 +193,8 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   }
   if (state_ != State::kLeading) return fail(ErrorCode::kNotLeader);
   if (missing_records_) return fail(*missing_records_);
+  if (conditions.mirrored == topic_->mirror.empty()) return fail(metadata::wrong_writer(*topic_));
+  if (conditions.mirrored) policy_.note_gap(conditions.records - storage::record_count(batch));
   if (conditions.conditional()) {
     WALRUS_ASSIGN(const bool handled, answered_unwritten(conditions, done));
     if (handled) return {};

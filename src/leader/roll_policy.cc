@@ -49,7 +49,8 @@ void RollPolicy::follow_budget(const metadata::View& view, PartitionId partition
 void RollPolicy::set_limits() {
   using std::chrono::milliseconds;
   constexpr milliseconds kScarceMaxLag = std::chrono::minutes(1);
-  max_records_ = scarce_ ? limits::kMaxSegmentEntriesSetting : own_records_;
+  max_records_ =
+      scarce_ ? limits::kMaxSegmentEntriesSetting : std::min(own_records_ + gaps_, limits::kMaxSegmentEntriesSetting);
   max_bytes_ = scarce_ ? std::max<std::uint64_t>(own_bytes_, limits::kSegmentBytes) : own_bytes_;
   max_age_ = scarce_ ? std::max(own_age_, limits::kSegmentAge) : own_age_;
   if (options_.compacted) max_age_ = std::min(max_age_, scarce_ ? std::max(max_lag_, kScarceMaxLag) : max_lag_);

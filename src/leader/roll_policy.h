@@ -42,6 +42,12 @@ class RollPolicy {
   /// A segment with transactions stays smaller, since the next leader may have to read it.
   void note_transaction() { transactional_ = true; }
 
+  /// Offsets without a record do not fill the segment, up to the most offsets that any segment has.
+  void note_gap(std::uint64_t offsets) {
+    gaps_ += offsets;
+    set_limits();
+  }
+
   /// With so many records, the segment has no room for the last of them.
   Fullness by_records(std::uint64_t records) const {
     if (records <= max_records_) return Fullness::kNotFull;
@@ -74,6 +80,7 @@ class RollPolicy {
   std::chrono::milliseconds own_age_ = {};
   std::chrono::milliseconds max_lag_ = {};
   bool scarce_ = false;
+  std::uint64_t gaps_ = 0;
   std::uint64_t max_records_ = 0;
   std::uint64_t max_bytes_ = 0;
   std::chrono::milliseconds max_age_ = {};

@@ -118,7 +118,7 @@ Status ProducerHistory::note(std::string_view batch) {
     return fail(ErrorCode::kCorrupt, "a batch does not follow the previous one");
   }
   next_ = header.end_offset();
-  if (header.control()) {
+  if (header.control() && header.transactional()) {
     WALRUS_ASSIGN(const storage::Marker marker, storage::parse_marker(batch));
     table_.transactions().note_marker(marker.producer, marker.serial, header.base_offset);
   }

@@ -73,7 +73,7 @@ Status SegmentLeader::append(std::string& batch, std::uint32_t records, AppendDo
     batch.assign(shared.view());
     return appended;
   }
-  WALRUS_ASSERT(segment_.end() == first + records, "a batch takes as many offsets as it has records");
+  WALRUS_ASSERT(segment_.end() == first + records, "a batch takes as many offsets as its writer says");
   wait({.first = first, .end = segment_.end(), .done = std::move(done)});
   for (const auto& link : links_) link->appended();
   if (links_.empty()) return {};

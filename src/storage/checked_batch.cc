@@ -139,7 +139,11 @@ class RecordWalk {
     if (!bytes_.skip(1) || !bytes_.take_long(time_delta) || !bytes_.take(offset_delta)) {
       return malformed("record cut off");
     }
-    if (offset_delta != index) return malformed("offsets are not dense");
+    if (offset_delta != index) {
+      if (!rules_.from_log) return malformed("offsets are not dense");
+      if (offset_delta > header_.last_offset_delta) return malformed("an offset is past its end");
+    }
+    if (offset_delta <= std::exchange(last_delta_, offset_delta)) return malformed("offsets do not grow");
     if (!skip_sized(key) || !skip_sized(value)) return malformed("key or value cut off");
     if (rules_.needs_keys && key < 0) broken_rule_ = "each record of a compacted topic needs a key";
     WALRUS_TRY(check_headers());
@@ -201,11 +205,12 @@ class RecordWalk {
   std::uint64_t content_ = 0;          // bytes of the current record's key, value and headers
   const char* broken_rule_ = nullptr;  // by the current record
   std::int64_t latest_ms_ = 0;
+  std::int64_t last_delta_ = -1;
   Status refusal_;  // for the invalid records so far
   std::vector<InvalidRecords::Record> listed_;
 };
 
-Status check_header(const BatchHeader& header) {
+Status check_producer_header(const BatchHeader& header) {
   if (header.base_offset != Offset(0)) return forbidden("a producer's batch has the base offset 0");
   if (header.records == 0 || header.last_offset_delta != header.records - 1) {
     return malformed("its record count does not fit its offsets");
@@ -214,6 +219,10 @@ Status check_header(const BatchHeader& header) {
   if (header.producer_id >= 0 && header.base_sequence < 0) return forbidden("a batch with a producer needs a sequence");
   if (header.transactional() && !producer_of(header)) return forbidden("a transactional batch needs a producer");
   if (header.log_append_time()) return forbidden("a producer's batch has its own timestamps, not the log's");
+  return {};
+}
+
+Status check_size(const BatchHeader& header) {
   if (header.records > limits::kMaxWriteRecords || header.size > limits::kMaxDecompressedBatchBytes) {
     return fail(ErrorCode::kTooLarge, fmt::format("a batch may have {} records and {} MiB", limits::kMaxWriteRecords,
                                                   limits::kMaxDecompressedBatchBytes / limits::kMiB));
@@ -258,11 +267,13 @@ Result<CheckedBatch> CheckedBatch::check(std::string_view bytes, const BatchRule
                                          InvalidRecords* invalid) {
   WALRUS_TRY(spend(budget, bytes.size() + kSetupBytes));
   WALRUS_ASSIGN(BatchHeader header, check_batch(bytes));
-  WALRUS_TRY(check_header(header));
+  if (!rules.from_log) WALRUS_TRY(check_producer_header(header));
+  WALRUS_TRY(check_size(header));
   WALRUS_ASSIGN(RecordBytes records, open_records(header, bytes.substr(kBatchHeaderBytes), budget));
   WALRUS_ASSIGN(const std::int64_t latest_ms, RecordWalk(header, rules, std::move(records), invalid).run());
 
-  const bool time_is_correct = header.max_timestamp_ms == latest_ms && !rules.append_time_ms;
+  const bool time_is_correct =
+      (header.max_timestamp_ms == latest_ms || header.log_append_time()) && !rules.append_time_ms;
   std::string checked(bytes);
   if (time_is_correct) return CheckedBatch(std::move(checked), header);
   header.max_timestamp_ms = latest_ms;

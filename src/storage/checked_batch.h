@@ -27,6 +27,7 @@ struct BatchRules {
   std::size_t max_compressed_record_bytes =
       limits::kMaxRecordBytes;                      ///< of a record of a compressed batch, decompressed
   std::optional<std::int64_t> append_time_ms = {};  ///< replaces the producer's timestamps (LogAppendTime)
+  bool from_log = false;  ///< of another cluster: it has offsets and perhaps that log's time, and may lack records
 };
 
 /// The records for which a batch was refused, though it is well-formed. Its other records can be sent again.

@@ -65,6 +65,7 @@ KafkaError admission_error(ErrorCode code, std::int16_t version) {
       return version >= kAbortableSince ? KafkaError::kTransactionAbortable : KafkaError::kInvalidTxnState;
     case ErrorCode::kProducerFenced:
     case ErrorCode::kTopicNotFound:
+    case ErrorCode::kRefused:
       return write_error(code);
     default:
       return KafkaError::kNotEnoughReplicas;

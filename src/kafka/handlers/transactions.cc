@@ -28,6 +28,7 @@ KafkaError coordinator_error(ErrorCode code, bool knows_fenced) {
     case ErrorCode::kInvalidTransactionState:
     case ErrorCode::kInvalidArgument:
     case ErrorCode::kTopicNotFound:
+    case ErrorCode::kRefused:
     case ErrorCode::kMetadataFull:
       return write_error(code);
     default:

@@ -72,8 +72,8 @@ concept IsString = std::same_as<T, std::string_view> || std::same_as<T, std::str
 /// Parses the fields of a message from the front of `bytes`.
 class Reader {
  public:
-  Reader(std::string_view bytes, std::int16_t version, bool flexible)
-      : rest_(bytes), version_(version), flexible_(flexible) {}
+  Reader(std::string_view bytes, std::int16_t version, bool flexible, std::size_t max_elements = kMaxElements)
+      : rest_(bytes), version_(version), flexible_(flexible), elements_left_(max_elements) {}
 
   std::int16_t version() const { return version_; }
   bool flexible() const { return flexible_; }
@@ -194,11 +194,11 @@ class Reader {
     const auto count = length<std::uint32_t>();
     if (!count) return std::nullopt;
     std::vector<T> elements;
-    if (*count > rest_.size() || *count > kMaxElements - elements_) {
+    if (*count > rest_.size() || *count > elements_left_) {
       fail_at_once();
       return elements;
     }
-    elements_ += *count;
+    elements_left_ -= *count;
     for (std::size_t i = 0; i < *count && !failed_; ++i) read(elements.emplace_back());
     return elements;
   }
@@ -258,7 +258,7 @@ class Reader {
   const std::int16_t version_;
   const bool flexible_;
   bool failed_ = false;
-  std::size_t elements_ = 0;
+  std::size_t elements_left_;
 };
 
 /// Writes the fields of a message. Records are not copied: finish() interleaves them with the encoded fields.
