@@ -3,12 +3,16 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
+#include <iterator>
 #include <map>
 #include <utility>
 
+#include "admin/mirrors.h"
 #include "admin/topic_configs.h"
 #include "base/limits.h"
 #include "metadata/state/backup/backup.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/sealing.h"
 #include "metadata/state/partitions/topic_settings.h"
 
@@ -100,6 +104,52 @@ TopicPage page_of(const Call& call, metadata::ViewPtr view, std::string_view aft
   return page;
 }
 
+/// The mirror would undo such a change.
+Status check_not_followed(const View& view, const metadata::TopicInfo& topic, const Command& change,
+                          const TopicDefaults& defaults) {
+  const metadata::MirrorPtr mirror = metadata::find_mirror(view, topic.mirror);
+  if (!mirror) return {};
+  metadata::TopicInfo after = topic;
+  WALRUS_TRY(metadata::apply_settings(change.set_topic_options().settings(), after.options));
+  if (change.set_topic_options().has_configs()) {
+    WALRUS_ASSIGN(after.configs, metadata::read_configs(change.set_topic_options().configs()));
+  }
+  std::vector<std::pair<std::string, std::string>> changed;
+  std::ranges::set_symmetric_difference(configs_of(topic, defaults), configs_of(after, defaults),
+                                        std::back_inserter(changed));
+  for (const auto& [name, value] : changed) {
+    if (!follows_config(mirror->config, name)) continue;
+    return fail(ErrorCode::kRefused, fmt::format("mirror {} copies {}: change it at the source", topic.mirror, name));
+  }
+  return {};
+}
+
+/// The topic that the command would create, without an id.
+Result<metadata::TopicPtr> preview(const Result<Command>& command) {
+  if (!command) return fail(command.error());
+  const metadata::SetPartitions& create = command->set_partitions();
+  metadata::TopicInfo topic{.name = create.name(), .partitions = create.count(), .replicas_wanted = create.replicas()};
+  WALRUS_TRY(metadata::apply_settings(create.settings(), topic.options));
+  WALRUS_ASSIGN(topic.configs, metadata::read_configs(create.configs()));
+  topic.effective = metadata::parse_configs(topic);
+  return std::make_shared<const metadata::TopicInfo>(std::move(topic));
+}
+
+}  // namespace
+
+void list_topics(const Call& call, std::string after, std::uint32_t max,
+                 std::move_only_function<void(Result<TopicPage>)> done) {
+  current_view(call, Action::kListTopics, {},
+               [call, after = std::move(after), max, done = std::move(done)](const auto& view) mutable {
+                 view ? done(page_of(call, *view, after, max)) : done(fail(view.error()));
+               });
+}
+
+bool is_internal_to_kafka(std::string_view name) {
+  return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state" ||
+         name == "__cluster_metadata";
+}
+
 Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic& topic, const TopicDefaults& defaults) {
   if (view.find_partition(topic.name) != nullptr) return fail(ErrorCode::kExists, "there is such a topic");
   WALRUS_TRY(check_new_name(topic.name));
@@ -133,32 +183,6 @@ Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic&
     metadata::write_configs(configs, *create.mutable_configs());
   }
   return command;
-}
-
-/// The topic that the command would create, without an id.
-Result<metadata::TopicPtr> preview(const Result<Command>& command) {
-  if (!command) return fail(command.error());
-  const metadata::SetPartitions& create = command->set_partitions();
-  metadata::TopicInfo topic{.name = create.name(), .partitions = create.count(), .replicas_wanted = create.replicas()};
-  WALRUS_TRY(metadata::apply_settings(create.settings(), topic.options));
-  WALRUS_ASSIGN(topic.configs, metadata::read_configs(create.configs()));
-  topic.effective = metadata::parse_configs(topic);
-  return std::make_shared<const metadata::TopicInfo>(std::move(topic));
-}
-
-}  // namespace
-
-void list_topics(const Call& call, std::string after, std::uint32_t max,
-                 std::move_only_function<void(Result<TopicPage>)> done) {
-  current_view(call, Action::kListTopics, {},
-               [call, after = std::move(after), max, done = std::move(done)](const auto& view) mutable {
-                 view ? done(page_of(call, *view, after, max)) : done(fail(view.error()));
-               });
-}
-
-bool is_internal_to_kafka(std::string_view name) {
-  return name == "__consumer_offsets" || name == "__transaction_state" || name == "__share_group_state" ||
-         name == "__cluster_metadata";
 }
 
 void create_topic(const Call& call, NewTopic topic, const TopicDefaults& defaults, TopicDone done) {
@@ -215,7 +239,9 @@ void alter_topic(const Call& call, std::string name, TopicChange change, const T
   const bool has_options = change.replicas || change.segment_entries || change.settings.ByteSizeLong() > 0;
   Plan options = [name, change = std::move(change), defaults](const View& view) -> Result<Command> {
     WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
-    return plan_options(*topic, change, defaults, metadata::has_bucket(view));
+    WALRUS_ASSIGN(Command command, plan_options(*topic, change, defaults, metadata::has_bucket(view)));
+    WALRUS_TRY(check_not_followed(view, *topic, command, defaults));
+    return command;
   };
   if (!partitions) {
     return change_cluster(call, action, name, std::move(options), std::move(done), OnConflict::kPlanAgain);

@@ -41,6 +41,8 @@ using TopicDone = std::move_only_function<void(Result<metadata::TopicPtr>)>;
 /// Kafka keeps its own state in a topic of this name. Walrus does not, and programs that read it shall not find an
 /// empty one.
 bool is_internal_to_kafka(std::string_view name);
+/// The command that would create it now.
+Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic& topic, const TopicDefaults& defaults);
 /// A call that only validates gets the topic as it would be, without an id.
 void create_topic(const Call& call, NewTopic topic, const TopicDefaults& defaults, TopicDone done);
 

@@ -23,7 +23,7 @@ Shard::Shard(Node& node, std::uint32_t number, Environment environment)
 
 Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Environment environment) {
   std::unique_ptr<Shard> self(new Shard(node, number, std::move(environment)));
-  const auto& [loop, transport, metadata, metrics, stats] = self->environment_;
+  const auto& [loop, transport, metadata, sources, metrics, stats] = self->environment_;
   storage::ShardStoreOptions store{
       .directory = node.options_.directory, .shard = number, .engine = node.options_.engine};
   store.engine.sync = node.options_.leader.fsync;
@@ -38,6 +38,7 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   self->open_background_work();
   self->open_text_side();
   self->open_kafka_side();
+  self->open_mirrors();
   transport.set_handler([shard = self.get()](NodeId from, io::Message message, io::Reply reply) {
     if (!reply) return;  // all messages to a shard are calls
     if (message.type != peer::GROUP_HANDOVER) return shard->broker_->handle(from, std::move(message), std::move(reply));
@@ -55,7 +56,7 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
 }
 
 void Shard::open_background_work() {
-  const auto& [loop, transport, metadata, metrics, stats] = environment_;
+  const auto& [loop, transport, metadata, sources, metrics, stats] = environment_;
   const Options& options = node_.options_;
   const NodeId self = node_.id();
   const auto owns = [this](std::string_view partition) { return node_.brokers_.shard_of(partition) == number_; };
@@ -140,7 +141,7 @@ void Shard::open_text_side() {
 }
 
 void Shard::open_kafka_side() {
-  const auto& [loop, transport, metadata, metrics, stats] = environment_;
+  const auto& [loop, transport, metadata, sources, metrics, stats] = environment_;
   coordinator_.emplace(loop, metadata, transport, node_.id(),
                        [this](std::string_view group) { return node_.coordinators_.shard_of(group) == number_; });
   kafka::Options options = node_.options_.kafka;
@@ -176,6 +177,17 @@ void Shard::open_kafka_side() {
   node_.kafka_contexts_.shards.at(number_) = {.loop = &loop, .service = &*kafka_};
 }
 
+void Shard::open_mirrors() {
+  mirrors_.emplace(mirror::Context{.loop = environment_.loop,
+                                   .metadata = environment_.metadata,
+                                   .leaders = broker_->tails().context().leader,
+                                   .network = environment_.sources,
+                                   .self = node_.id(),
+                                   .owns = std::bind_front(&broker::Broker::owns, &*broker_),
+                                   .topic_defaults = kafka_->options.topic_defaults});
+  router_->set_mirror_sources(*mirrors_);
+}
+
 /// In a single-node cluster no other node could take over when the disk hangs, so the loop may block on writes.
 void Shard::follow_cluster_size() {
   const auto set_write_mode = [this](const metadata::View& view) {
@@ -191,6 +203,7 @@ void Shard::stop_requests(io::Task done) {
   const auto one_done = [left] {
     if (--left->first == 0) left->second();
   };
+  mirrors_->stop();
   coordinator_->stop(one_done);
   broker_->stop(limits::kDrainTimeout, [this, one_done](const Status& status) {
     if (!status) log::warn("shard {}: cannot commit its cursors: {}", number_, status.error().message());

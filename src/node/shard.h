@@ -18,6 +18,7 @@
 #include "controller/repair/scrubber.h"
 #include "kafka/partition_states.h"
 #include "kafka/slow_lane.h"
+#include "mirror/shard_mirrors.h"
 #include "node/node.h"
 #include "producers/kafka_producer_ids.h"
 #include "text/router.h"
@@ -31,6 +32,7 @@ class Shard {
     io::Loop& loop;
     io::Transport& transport;
     metadata::MetadataClient& metadata;
+    mirror::Network& sources;
     text::MetricsSource metrics;
     text::StatsSource stats = {};
   };
@@ -55,6 +57,7 @@ class Shard {
   void open_background_work();
   void open_text_side();
   void open_kafka_side();
+  void open_mirrors();
   void follow_cluster_size();
 
   Node& node_;
@@ -69,6 +72,7 @@ class Shard {
   std::optional<controller::FileDeletion> file_deletion_;
   std::optional<cleaner::Cleaner> cleaner_;
   std::optional<backup::ShardBackup> backup_;  // none without a bucket
+  std::optional<mirror::ShardMirrors> mirrors_;
   std::optional<text::Router> router_;
   broker::BatchWriter writer_;
   kafka::SlowLane slow_lane_;

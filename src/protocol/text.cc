@@ -103,6 +103,13 @@ Result<Request> parse_abort(Verb verb, std::string_view rest) {
   return Request{.verb = verb, .name = id};
 }
 
+/// The request's handler parses the rest.
+Result<Request> parse_mirror(Verb verb, std::string_view rest) {
+  rest = without_trailing_blanks(without_leading_blanks(rest));
+  if (rest.empty()) return fail(ErrorCode::kIncomplete, "MIRROR requires an action, such as ADD");
+  return Request{.verb = verb, .payload = rest};
+}
+
 struct VerbRule {
   std::string_view word;
   Verb verb;
@@ -141,6 +148,8 @@ constexpr VerbRule kVerbs[] = {
     {"RECOVER", Verb::kRecover, parse_recover},
     {"RESTORE", Verb::kRestore, parse_restore},
     {"CHECKPOINT", Verb::kCheckpoint, parse_checkpoint},
+    {"MIRRORS", Verb::kMirrors, parse_nothing},
+    {"MIRROR", Verb::kMirror, parse_mirror},
     {"NODES", Verb::kNodes, parse_nothing},
     {"DRAIN", Verb::kDrain, parse_node},
     {"REMOVE", Verb::kRemove, parse_node},

@@ -54,6 +54,8 @@ enum class Verb : std::uint8_t {
   kRecover,
   kRestore,
   kCheckpoint,
+  kMirrors,
+  kMirror,
   kNodes,
   kDrain,
   kRemove,
@@ -133,8 +135,8 @@ using Arguments =
 struct Request {
   Verb verb = Verb::kMetrics;
   std::string_view topic;
-  /// For a write: the whole record; for MPUT: its records (record.h). For AUTH and the verbs about users: all that
-  /// follows the verb, or the user. For REGISTER and ALTER: their options, if a Kafka config is among them.
+  /// For a write: the whole record; for MPUT: its records (record.h). For AUTH, MIRROR and the verbs about users: all
+  /// that follows the verb, or the user. For REGISTER and ALTER: their options, if a Kafka config is among them.
   std::string_view payload;
   std::string_view name = {};  ///< of the group, producer or user; TOPICS: list only the topics after this one
   Arguments arguments = {};

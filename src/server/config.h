@@ -115,6 +115,7 @@ struct Config {
   bool reset_admin = false;
   bool require_login = false;
   std::string audit_file;
+  std::string mirror_credentials_dir;
   object_store::Settings bucket;
   std::chrono::seconds backup_interval{300};
   std::chrono::seconds bucket_keep = std::chrono::hours(72);

@@ -88,7 +88,8 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) con
       .started_ms = started_ms_,
       .disk_size_bytes = space.size_bytes,
       .draining = self != nullptr && self->draining,
-      .backup = std::move(backup)};
+      .backup = std::move(backup),
+      .mirrors = admin::summarize_mirrors(*view, loop_.wall_ms())};
 }
 
 std::map<NodeId, stats::NodeMetrics::Peer> MetricsSampler::sample_peers() {

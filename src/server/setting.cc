@@ -92,6 +92,8 @@ std::vector<Setting> security_settings() {
        flag(&Config::require_login, true)},
       {"audit-file", "", "FILE", "the log", "where changes of topics, nodes, users and ACLs are recorded",
        text(&Config::audit_file, true)},
+      {"mirror-credentials-dir", "", "DIR", "", "the files with which mirrors log in to their sources",
+       text(&Config::mirror_credentials_dir, true)},
   };
 }
 

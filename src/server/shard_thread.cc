@@ -30,10 +30,12 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
                                 .identity_check = check,
                                 .on_refused = context.on_refused,
                                 .tls = context.security.certificates().calls_nodes()});
+  self->sources_ = std::make_unique<MirrorNetwork>(loop, context.config.node_id, context.config.mirror_credentials_dir);
   const node::Shard::Environment environment{
       .loop = loop,
       .transport = *self->transport_,
       .metadata = metadata,
+      .sources = *self->sources_,
       .metrics = [&](auto done) { context.metrics(io::on_loop(loop, std::move(done))); },
       .stats = [&](access::Caller client,
                    auto done) { context.stats(std::move(client), io::on_loop(loop, std::move(done))); }};

@@ -20,6 +20,7 @@
 #include "node/shard.h"
 #include "server/config.h"
 #include "server/kafka_listeners.h"
+#include "server/mirror_network.h"
 #include "server/node_security.h"
 #include "text/connection.h"
 
@@ -78,6 +79,7 @@ class ShardThread {
   std::unique_ptr<metadata::MetadataClient> metadata_;
   std::unique_ptr<net::PeerTransport> transport_;
   std::unique_ptr<access::AuthContext> access_;
+  std::unique_ptr<MirrorNetwork> sources_;
   std::unique_ptr<node::Shard> shard_;
   bool bare_json_ = false;
   kafka::RequestHandler kafka_;

@@ -115,6 +115,11 @@ std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics
                         .advice = "Readers of its partitions wait for it. Check its producer, or abort it.",
                         .subject = "transactions"});
   }
+  for (const admin::MirrorSummary& mirror : own.mirrors) {
+    if (mirror.finding().empty()) continue;
+    findings.push_back(
+        {.text = mirror.finding(), .advice = "`walrus-cli mirror status` shows why.", .subject = "mirrors"});
+  }
   std::vector<Finding> ordered;
   std::ranges::copy_if(findings, std::back_inserter(ordered), &Finding::critical);
   std::ranges::remove_copy_if(findings, std::back_inserter(ordered), &Finding::critical);

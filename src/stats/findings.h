@@ -14,7 +14,7 @@ struct Finding {
   bool critical = false;  ///< clients get errors, or records are lost
   std::string text;
   std::string advice;
-  std::string subject = "nodes";  ///< or "topics" or "transactions": where the details are
+  std::string subject = "nodes";  ///< or "topics", "transactions" or "mirrors": where the details are
 };
 
 /// The critical ones first; none when all is well. `own`: of the node that has asked the others.

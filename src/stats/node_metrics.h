@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/mirror_status.h"
 #include "base/ids.h"
 #include "metadata/state/nodes/health.h"
 #include "metadata/state/view.h"
@@ -69,7 +70,8 @@ struct NodeMetrics {
     std::optional<std::chrono::nanoseconds> round_trip = {};
   };
   std::map<NodeId, Peer> peers = {};
-  std::optional<BackupFigures> backup = {};  ///< also in METRICS
+  std::optional<BackupFigures> backup = {};        ///< also in METRICS
+  std::vector<admin::MirrorSummary> mirrors = {};  ///< likewise
 };
 
 std::vector<metadata::NodeInfo> members_of(const metadata::View& view);

@@ -84,6 +84,23 @@ class Exposition {
   std::string name_;
 };
 
+void add_mirror_series(Exposition& out, const std::vector<admin::MirrorSummary>& mirrors) {
+  if (mirrors.empty()) return;
+  const auto gauge = [&](std::string_view name, std::string_view help, auto value_of) {
+    out.family(name, "gauge", help);
+    for (const admin::MirrorSummary& mirror : mirrors) out.sample(label("mirror", mirror.name), value_of(mirror));
+  };
+  gauge("mirror_lag_records", "offsets up to the ends that the source has last told",
+        [](auto& one) { return one.lag.records; });
+  gauge("mirror_lag_seconds", "what the source had so long ago is here", [](auto& one) { return one.lag.seconds; });
+  gauge("mirror_partitions", "partitions that it copies", [](auto& one) { return one.lag.partitions; });
+  gauge("mirror_partitions_stopped", "those that wait for an operator", [](auto& one) { return one.lag.stopped; });
+  gauge("mirror_problems", "partitions that retry, and topics or groups that cannot be copied",
+        [](auto& one) { return one.lag.failing + one.problems; });
+  gauge("mirror_skipped_records", "offsets that an operator has given up", [](auto& one) { return one.lag.skipped; });
+  gauge("mirror_paused", "1 while it is paused", [](auto& one) { return one.paused ? 1 : 0; });
+}
+
 void add_backup_series(Exposition& out, const BackupFigures& backup) {
   out.gauge("backup_recovery_point_timestamp_seconds", "when the last complete checkpoint began; 0: none",
             backup.recovery_point_ms / 1'000);
@@ -327,6 +344,7 @@ std::string prometheus_text(const Collector& collector, const metadata::View& vi
   out.gauge("transactions_open", "open transactions of the cluster", open.count);
   out.gauge("oldest_transaction_age_seconds", "for how long the oldest of them has been open",
             static_cast<double>(open.oldest_age_ms) / 1e3);
+  add_mirror_series(out, collector.node().mirrors);
   add_process_series(out, collector.node());
   add_request_series(out, collector.totals());
   add_topic_series(out, collector, viewer);

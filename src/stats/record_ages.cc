@@ -25,7 +25,7 @@ std::int64_t timestamp_at(const SharedBytes& batch, Offset offset) {
   for (auto record = records.next(); record && *record; record = records.next()) {
     if ((*record)->offset >= offset) return (*record)->timestamp_ms;
   }
-  return header->first_timestamp_ms;
+  return std::min(header->first_timestamp_ms, header->max_timestamp_ms);  // Kafka's cleaner puts a later time first
 }
 
 }  // namespace

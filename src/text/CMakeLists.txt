@@ -1,4 +1,4 @@
 # The verbs of operators are off the data path.
 add_subdirectory(admin)
 walrus_module(text PUBLIC walrus_text_admin walrus_broker walrus_net
-  WITHOUT admin/node_requests.cc admin/topic_requests.cc admin/transaction_requests.cc admin/user_requests.cc)
+  WITHOUT admin/mirror_requests.cc admin/node_requests.cc admin/topic_requests.cc admin/transaction_requests.cc admin/user_requests.cc)

@@ -91,7 +91,8 @@ void ask_for_nulls(protocol::Request& request) {
 constexpr bool runs_alone(Verb verb) {
   using enum Verb;
   return verb == kAuth || verb == kTopics || verb == kUsers || verb == kSetUser || verb == kDelUser ||
-         verb == kRights || verb == kGrant || verb == kRevoke || verb == kTransactions;
+         verb == kRights || verb == kGrant || verb == kRevoke || verb == kTransactions || verb == kMirrors ||
+         verb == kMirror;
 }
 
 void note_topic(const protocol::Request& request, net::RecentTopics& topics) {

@@ -3,6 +3,7 @@
 #include <concepts>
 #include <utility>
 
+#include "text/admin/requests.h"
 #include "text/execute.h"
 #include "text/verb_actions.h"
 
@@ -83,7 +84,7 @@ class CrossShardSink : public ReplySink, public std::enable_shared_from_this<Cro
 
 auto reply_with_json(std::shared_ptr<ReplySink> sink, std::uint64_t slot) {
   return [sink = std::move(sink), slot](const Result<std::string>& json) {
-    json ? sink->on_reply(slot, {.kind = Reply::Kind::kOkPayload, .payload = *json})
+    json ? sink->on_reply(slot, {.kind = json->empty() ? Reply::Kind::kOk : Reply::Kind::kOkPayload, .payload = *json})
          : sink->on_error(slot, json.error());
     sink->flush();
   };
@@ -91,6 +92,10 @@ auto reply_with_json(std::shared_ptr<ReplySink> sink, std::uint64_t slot) {
 
 constexpr bool needs_bucket(protocol::Verb verb) {
   return verb == protocol::Verb::kRestore || verb == protocol::Verb::kCheckpoint;
+}
+
+constexpr bool concerns_mirrors(protocol::Verb verb) {
+  return verb == protocol::Verb::kMirrors || verb == protocol::Verb::kMirror;
 }
 
 void call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpointer, const admin::Call& call,
@@ -121,7 +126,7 @@ Router::Router(std::uint32_t shard, const broker::ShardDirectory& directory, Met
 
 void Router::submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) {
   if (request.verb == protocol::Verb::kMetrics || request.verb == protocol::Verb::kStats ||
-      needs_bucket(request.verb)) {
+      needs_bucket(request.verb) || concerns_mirrors(request.verb)) {
     return submit_administrative(request, sink, slot);
   }
   const std::uint32_t owner = needs_owner(request.verb) ? directory_.shard_of(request.topic) : shard_;
@@ -138,6 +143,10 @@ void Router::submit_administrative(const protocol::Request& request, const std::
                                  : reply_with_json(sink, slot)(fail(ErrorCode::kUnsupported, "STATS"));
   }
   call.change = change_of(request);
+  if (concerns_mirrors(request.verb)) {
+    return execute_mirror_request(call, request, mirror_sources_, *directory_.shards[shard_].loop,
+                                  reply_with_json(sink, slot));
+  }
   call_bucket(restorer_, checkpointer_, call, request, reply_with_json(sink, slot));
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "admin/mirrors.h"
 #include "broker/shard_directory.h"
 #include "text/reply_sink.h"
 
@@ -33,6 +34,8 @@ class Router : public RequestSink {
   void flush() override;
   void set_restorer(TopicRestorer restorer) { restorer_ = std::move(restorer); }
   void set_checkpointer(Checkpointer checkpointer) { checkpointer_ = std::move(checkpointer); }
+  /// `sources` outlives the router.
+  void set_mirror_sources(admin::MirrorSources& sources) { mirror_sources_ = &sources; }
 
  private:
   /// Requests on their way to another shard. `bytes` has the texts of their views, one after the other.
@@ -57,9 +60,10 @@ class Router : public RequestSink {
   const std::uint32_t shard_;
   const broker::ShardDirectory& directory_;
   MetricsSource metrics_;
-  StatsSource stats_;                // empty: STATS is refused
-  TopicRestorer restorer_;           // empty: the node has no bucket
-  Checkpointer checkpointer_;        // likewise
+  StatsSource stats_;          // empty: STATS is refused
+  TopicRestorer restorer_;     // empty: the node has no bucket
+  Checkpointer checkpointer_;  // likewise
+  admin::MirrorSources* mirror_sources_ = nullptr;
   std::vector<Crossing> crossings_;  // by shard
 };
 

@@ -82,6 +82,7 @@ Action action_of(Verb verb) {
     case Verb::kMetrics:
     case Verb::kStats:
       return Action::kReadMetrics;
+    case Verb::kMirrors:
     case Verb::kNodes:
     case Verb::kUsers:
     case Verb::kRights:
@@ -89,6 +90,7 @@ Action action_of(Verb verb) {
     case Verb::kRecover:
     case Verb::kRestore:
     case Verb::kCheckpoint:
+    case Verb::kMirror:
     case Verb::kDrain:
     case Verb::kRemove:
     case Verb::kAbort:
@@ -129,7 +131,9 @@ std::string change_of(const protocol::Request& request) {
   if (request.verb == Verb::kSeek) {
     text.append(" ").append(position_word(request.get<protocol::GroupArguments>().position));
   }
-  if (request.verb == Verb::kGrant || request.verb == Verb::kRevoke) text.append(" ").append(request.payload);
+  if (request.verb == Verb::kGrant || request.verb == Verb::kRevoke || request.verb == Verb::kMirror) {
+    text.append(" ").append(request.payload);
+  }
   if (request.verb == Verb::kSetUser) {
     std::string_view options = request.payload;
     for (auto word = protocol::take_word(options); !word.empty(); word = protocol::take_word(options)) {

@@ -7,7 +7,7 @@ walrus_compile_as(walrus_sim data_path)
 
 # Part of walrus_sim, but cheaper to compile without optimization: the time of a run goes to the nodes.
 file(GLOB workloads CONFIGURE_DEPENDS workloads/*.cc)
-add_library(walrus_sim_workloads STATIC ${workloads} transactions/kafka_client.cc transactions/ledger.cc
+add_library(walrus_sim_workloads STATIC ${workloads} sim_sources.cc transactions/kafka_client.cc transactions/ledger.cc
   transactions/producer.cc transactions/reader.cc transactions/testbed.cc)
 target_link_libraries(walrus_sim_workloads PUBLIC walrus_sim)
 walrus_compile_as(walrus_sim_workloads cold)

@@ -14,7 +14,12 @@ namespace walrus::sim {
 using namespace std::chrono_literals;
 
 SimCluster::SimCluster(const SimClusterOptions& options)
-    : options_(options), world_(options.seed, io::SimWorld::Order::kShuffled), network_(world_) {
+    : options_(options),
+      own_world_(options.source != nullptr
+                     ? nullptr
+                     : std::make_unique<io::SimWorld>(options.seed, io::SimWorld::Order::kShuffled)),
+      world_(own_world_ ? *own_world_ : options.source->world()),
+      network_(world_) {
   for (std::size_t i = 1; i <= options_.nodes; ++i) disks_[NodeId(i)] = std::make_unique<io::SimDisk>(world_);
   network_.set_admission([this](NodeId caller, NodeId called) {
     if (!is_up(caller) || !is_up(called)) return true;
@@ -53,7 +58,8 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .clock_ahead = clocks_ahead_.contains(id) ? clocks_ahead_.at(id) : io::Duration(0),
                          .bucket = options_.bucket,
                          .bucket_keep = options_.bucket_keep,
-                         .backup_interval = options_.backup_interval};
+                         .backup_interval = options_.backup_interval,
+                         .source = options_.source};
   if (wiped != wipes_.end()) {  // joins like a new one, wherever it is let in
     for (const NodeId other : ids()) {
       if (other != id) options.join.push_back(address_of(other));

@@ -23,6 +23,7 @@ struct SimClusterOptions {
   io::Duration backup_interval = std::chrono::seconds(1);
   std::uint32_t level = metadata::kKnownLevel;  ///< the highest that a node knows before its upgrade()
   bool frequent_snapshots = false;              ///< of the metadata, so that a node that was away is sent one
+  SimCluster* source = nullptr;  ///< of its mirrors; it lives in the world of that one, which outlives it
 };
 
 class SimCluster {
@@ -103,7 +104,8 @@ class SimCluster {
 
   SimClusterOptions options_;
   std::deque<SystemClock> clocks_;  // one for each start of a node
-  io::SimWorld world_;
+  std::unique_ptr<io::SimWorld> own_world_;
+  io::SimWorld& world_;
   io::SimNetwork network_;
   std::map<NodeId, std::unique_ptr<io::SimDisk>> disks_;
   std::vector<std::unique_ptr<io::SimDisk>> removed_;

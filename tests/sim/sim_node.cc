@@ -60,6 +60,7 @@ node::Options SimNode::node_options() const {
                         // So small that passes often end early, and have several cleaned segments.
                         .cleaner_map_bytes = limits::kKiB,
                         .cleaned_segment_bytes = 6 * limits::kKiB};
+  options.kafka.address = kafka_address_of(options_.id);
   if (options_.id.value() % 2 == 1) options.engine.wal_bypass_bytes = 100;  // so that runs cover both ways to write
   options.engine.test_only_ack_before_sync = planted(PlantedBug::kAckBeforeSync);
   return options;
@@ -88,7 +89,7 @@ Status SimNode::open(io::SimWorld& world, io::SimNetwork& network, io::SimDisk& 
     shard.metadata = std::make_unique<FaultyMetadata>(loop_, metadata().client_for(clock_));
     const auto no_metrics = [](auto done) { done(fail(ErrorCode::kUnsupported)); };
     WALRUS_ASSIGN(shard.parts,
-                  node::Shard::open(*node_, number, {clock_, *shard.transport, *shard.metadata, no_metrics}));
+                  node::Shard::open(*node_, number, {clock_, *shard.transport, *shard.metadata, sources_, no_metrics}));
   }
   node_->start();
   return {};
@@ -135,7 +136,7 @@ Result<metadata::MetadataServiceOptions> SimNode::cluster_options(io::SimDisk& d
   }
   options.peer_address = address_of(options_.id);
   options.client_address = address_of(options_.id) + "0";
-  options.kafka_address = address_of(options_.id) + "1";
+  options.kafka_address = kafka_address_of(options_.id);
   options.join = options_.join;
   WALRUS_ASSIGN(const bool member, disk.exists(kClusterIdFile));
   if (member) {

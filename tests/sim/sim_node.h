@@ -15,6 +15,7 @@
 #include "node/shard.h"
 #include "tests/fakes/sim_bucket.h"
 #include "tests/sim/faulty_metadata.h"
+#include "tests/sim/sim_sources.h"
 #include "tests/sim/system_clock.h"
 
 namespace walrus::sim {
@@ -38,9 +39,11 @@ struct SimNodeOptions {
   object_store::SimBucket* bucket = nullptr;
   io::Duration bucket_keep{0};
   io::Duration backup_interval = std::chrono::seconds(1);
+  SimCluster* source = nullptr;  ///< of its mirrors
 };
 
 std::string address_of(NodeId node);
+inline std::string kafka_address_of(NodeId node) { return address_of(node) + "1"; }
 /// Where a node has its copy of a segment on its disk.
 std::string file_of(storage::SegmentKey segment);
 /// Where the files of a shard's write-ahead log are.
@@ -141,6 +144,7 @@ class SimNode {
   io::SimLoop& loop_;
   const SimNodeOptions options_;
   SystemClock& clock_;  // the loop that the node's parts get
+  SimSources sources_{loop_, options_.source};
   std::unique_ptr<io::Transport> transport_;
   std::unique_ptr<node::Node> node_;
   std::vector<Shard> shards_;

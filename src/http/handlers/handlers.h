@@ -21,6 +21,8 @@ Handler read_records, read_value;
 Handler list_groups, get_group, configure_queue, delete_group, seek_group;
 // consumers.cc
 Handler read_in_group, commit_position, lease_records, acknowledge, give_up_lease, extend_lease;
+// mirrors.cc
+Handler list_mirrors;
 // transactions.cc
 Handler list_transactions, abort_transaction;
 // users.cc

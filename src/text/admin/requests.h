@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "admin/call.h"
+#include "admin/mirrors.h"
 #include "admin/topic_defaults.h"
 #include "io/loop.h"
 #include "metadata/state/access/access.h"
@@ -41,9 +42,16 @@ void execute_node_request(const admin::Call& call, const protocol::Request& requ
 /// TRANSACTIONS, ABORT
 void execute_transaction_request(const admin::Call& call, const protocol::Request& request, const io::Loop& loop,
                                  TextDone done);
+/// MIRRORS, MIRROR. Without `sources` nothing can be changed.
+void execute_mirror_request(const admin::Call& call, const protocol::Request& request, admin::MirrorSources* sources,
+                            const io::Loop& loop, TextDone done);
 /// USERS, SETUSER, DELUSER, RIGHTS, GRANT, REVOKE
 void execute_user_request(const admin::Call& call, const protocol::Request& request, TextDone done);
 
+/// What MIRROR ADD and MIRROR ALTER say after the name.
+Result<admin::MirrorChange> parse_mirror_change(std::string_view text);
+/// What follows MIRROR PROMOTE.
+Result<admin::Promotion> parse_promotion(std::string_view text);
 /// What SETUSER says after the user: "[new=1|0] [admin=1] [rate=N] [scram-sha-256=…] [scram-sha-512=…]".
 Result<metadata::SetUser> parse_user_change(std::string_view user, std::string_view text);
 /// What GRANT and REVOKE say after the user: "[deny=1] [host=address] <operation>[,<operation>…] <resource>", where a

@@ -121,6 +121,10 @@ std::string write_out(const protocol::Request& request) {
       return "METRICS";
     case protocol::Verb::kTransactions:
       return "TRANSACTIONS";
+    case protocol::Verb::kMirrors:
+      return "MIRRORS";
+    case protocol::Verb::kMirror:
+      return "MIRROR " + std::string(request.payload);
     case protocol::Verb::kAbort:
       return "ABORT " + std::string(request.name);
     case protocol::Verb::kStats:

@@ -54,6 +54,8 @@ const std::map<Verb, std::string>& requests() {
                                                   {Verb::kDrain, "DRAIN 1"},
                                                   {Verb::kTransactions, "TRANSACTIONS"},
                                                   {Verb::kAbort, "ABORT billing"},
+                                                  {Verb::kMirrors, "MIRRORS"},
+                                                  {Verb::kMirror, "MIRROR PAUSE old"},
                                                   {Verb::kRemove, "REMOVE 1"},
                                                   {Verb::kAuth, "AUTH SCRAM-SHA-256 x"},
                                                   {Verb::kUsers, "USERS"},

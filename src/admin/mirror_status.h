@@ -1,0 +1,63 @@
+// How far mirrors and their topics are behind, from the reports in the metadata. So every node gives the same figures,
+// also while the source or a leader is down. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/call.h"
+#include "metadata/state/mirrors/mirrors.h"
+
+namespace walrus::admin {
+
+/// Of some partitions.
+struct MirrorLag {
+  std::uint64_t partitions = 0;
+  std::uint64_t starting = 0;  ///< they have not reported yet
+  std::uint64_t failing = 0;   ///< they retry
+  std::uint64_t stopped = 0;   ///< they wait for an operator
+  std::uint64_t diverged = 0;  ///< of those
+  std::uint64_t records = 0;   ///< offsets up to the ends that the source has last told
+  std::uint64_t skipped = 0;
+  std::int64_t seconds = 0;              ///< of the worst: what the source had so long before its report is here
+  std::int64_t unconfirmed_seconds = 0;  ///< the same before now
+
+  void add(const metadata::MirrorInfo& mirror, const metadata::MirrorProgress& progress, std::int64_t now_ms);
+  /// "stopped", "failing", "starting" or "copying": the worst.
+  std::string_view state() const;
+};
+
+struct MirrorSummary {
+  std::string name;
+  bool paused = false;
+  MirrorLag lag = {};
+  std::uint64_t problems = 0;  ///< among its notices
+
+  /// As that of its lag, or "paused".
+  std::string_view state() const;
+  /// A sentence that names no topic; empty when all is well.
+  std::string finding() const;
+};
+std::vector<MirrorSummary> summarize_mirrors(const metadata::View& view, std::int64_t now_ms);
+
+struct MirroredTopic {
+  std::string name;
+  MirrorLag lag = {};
+  std::string problem = {};  ///< of its first partition that has stopped, or else fails
+};
+/// REQUIRES: it is mirrored.
+MirroredTopic describe_mirrored(const metadata::View& view, const metadata::TopicInfo& topic, std::int64_t now_ms);
+
+struct MirrorStatus {
+  MirrorSummary summary;
+  metadata::MirrorConfig config;
+  std::vector<metadata::MirrorNotice> notices = {};
+  std::vector<MirroredTopic> topics = {};  ///< the worst first, up to a limit
+  std::size_t topic_count = 0;
+};
+/// With the topics that the client may describe.
+std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::View& view, std::int64_t now_ms);
+
+}  // namespace walrus::admin

@@ -1,0 +1,270 @@
+#include "admin/mirrors.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "admin/mirror_status.h"
+#include "admin/name_pattern.h"
+#include "base/limits.h"
+#include "base/text_encoding.h"
+#include "metadata/state/mirrors/mirrors.h"
+
+namespace walrus::admin {
+namespace {
+
+using metadata::ChangeMirror;
+
+constexpr std::size_t kPromotedPerCommand = 10'000;
+
+Result<metadata::MirrorPtr> mirror_named(const metadata::View& view, const std::string& name) {
+  if (metadata::MirrorPtr mirror = metadata::find_mirror(view, name)) return mirror;
+  return fail(ErrorCode::kNotFound, "no mirror " + printable(name));
+}
+
+Result<metadata::TopicPtr> mirrored_topic(const metadata::View& view, const std::string& name) {
+  metadata::TopicPtr topic = view.find_topic(name);
+  if (!topic) return fail(ErrorCode::kTopicNotFound, printable(name));
+  if (topic->mirror.empty()) return fail(metadata::wrong_writer(*topic));
+  return topic;
+}
+
+/// `fill(mirror, change)` completes the command.
+Plan change_of_mirror(std::string name, auto fill) {
+  return [name = std::move(name), fill](const metadata::View& view) -> Result<metadata::Command> {
+    WALRUS_ASSIGN(const metadata::MirrorPtr mirror, mirror_named(view, name));
+    metadata::Command command;
+    command.mutable_change_mirror()->set_name(name);
+    fill(*mirror, *command.mutable_change_mirror());
+    return command;
+  };
+}
+
+Plan plan_pause(std::string name, bool paused) {
+  return change_of_mirror(std::move(name), [paused](const metadata::MirrorInfo& mirror, ChangeMirror& change) {
+    change.mutable_configure()->set_expected_version(mirror.version);
+    (*change.mutable_configure()->mutable_config() = mirror.config).set_paused(paused);
+  });
+}
+
+Status check_mirror_config(const metadata::MirrorConfig& config) {
+  const auto refuse = [](std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); };
+  const auto is_address = [](const std::string& server) {
+    return server.size() <= limits::kKiB && is_utf8(server) && server.contains(':') &&
+           server.find_first_of("/@") == std::string::npos;
+  };
+  if (config.servers().empty() || std::cmp_greater(config.servers_size(), limits::kMaxMirrorServers) ||
+      !std::ranges::all_of(config.servers(), is_address)) {
+    return refuse(
+        fmt::format("the source is 1 to {} brokers as HOST:PORT, with commas between", limits::kMaxMirrorServers));
+  }
+  if (!config.credentials().empty() && !is_plain_name(config.credentials())) {
+    return refuse("the credentials are the name of a file in the nodes' --mirror-credentials-dir, not a path");
+  }
+  if (config.topics().empty()) return refuse("a mirror needs a pattern of topics; .* is all");
+  for (const std::string& pattern : {config.topics(), config.excluded(), config.groups()}) {
+    const auto compiled = is_utf8(pattern) ? NamePattern::compile(pattern) : refuse("it is not UTF-8");
+    if (!compiled) return refuse("a pattern is a regular expression, such as orders|pay.*: " + compiled.error().detail);
+  }
+  for (const std::string& pattern : {config.topics(), config.excluded()}) {
+    if (pattern.contains(',') && !pattern.contains('{'))
+      return refuse("no topic has a comma: write a|b for two of them");
+  }
+  return {};
+}
+
+Result<metadata::Command> plan_mirror(const metadata::View& view, const std::string& name, const MirrorChange& change) {
+  if (!is_plain_name(name))
+    return fail(ErrorCode::kInvalidArgument, "a mirror's name has up to 64 letters, digits and . _ -");
+  if (change.is_new && metadata::find_mirror(view, name)) return fail(ErrorCode::kExists, "mirror " + name);
+  metadata::Command command;
+  command.mutable_change_mirror()->set_name(name);
+  ChangeMirror::Configure& configure = *command.mutable_change_mirror()->mutable_configure();
+  metadata::MirrorConfig& config = *configure.mutable_config();
+  config.set_groups(".*");
+  config.set_refresh_ms(limits::kMirrorRefresh.count());
+  if (!change.is_new) {
+    WALRUS_ASSIGN(const metadata::MirrorPtr before, mirror_named(view, name));
+    config = before->config;
+    configure.set_expected_version(before->version);
+  }
+  if (change.servers) config.mutable_servers()->Assign(change.servers->begin(), change.servers->end());
+  if (change.credentials) config.set_credentials(*change.credentials);
+  if (change.topics) config.set_topics(*change.topics);
+  if (change.excluded) config.set_excluded(*change.excluded);
+  if (change.groups) config.set_groups(*change.groups);
+  if (change.keeps_deleted) config.set_keeps_deleted(*change.keeps_deleted);
+  if (change.bytes_per_second) config.set_bytes_per_second(*change.bytes_per_second);
+  if (change.refresh_ms) config.set_refresh_ms(*change.refresh_ms);
+  WALRUS_TRY(check_mirror_config(config));
+  return command;
+}
+
+/// Also sets the promotion's mirror.
+Result<std::vector<metadata::TopicPtr>> topics_in(const metadata::View& view, Promotion& promotion) {
+  if (promotion.topics.empty()) {
+    WALRUS_ASSIGN(const metadata::MirrorPtr mirror, mirror_named(view, promotion.mirror));
+    return metadata::topics_of(view, *mirror);
+  }
+  std::vector<metadata::TopicPtr> topics;
+  for (const std::string& name : promotion.topics) {
+    WALRUS_ASSIGN(metadata::TopicPtr topic, mirrored_topic(view, name));
+    topics.push_back(std::move(topic));
+    if (topics.back()->mirror != topics.front()->mirror)
+      return fail(ErrorCode::kRefused, "the topics are of two mirrors");
+  }
+  promotion.mirror = topics.front()->mirror;
+  return topics;
+}
+
+std::string what_may_be_missing(const MirroredTopic& topic) {
+  return fmt::format("topic {} {}, and may lack all that the source got in the last {} s{}{}", topic.name,
+                     topic.lag.starting > 0
+                         ? "has partitions that were never copied"
+                         : fmt::format("was {} offsets behind at its last report", topic.lag.records),
+                     topic.lag.unconfirmed_seconds, topic.problem.empty() ? "" : "; ", topic.problem);
+}
+
+MirrorSources::CaughtUp as_they_are(const Call& call, const metadata::View& view, const std::string& mirror,
+                                    const std::vector<metadata::TopicPtr>& topics, std::int64_t now_ms) {
+  MirrorSources::CaughtUp result;
+  for (const metadata::TopicPtr& topic : topics) {
+    result.topics.push_back(topic->id);
+    if (!call.may_describe(metadata::Resource::kTopic, topic->name)) continue;
+    result.warnings.push_back(what_may_be_missing(describe_mirrored(view, *topic, now_ms)));
+  }
+  for (const metadata::MirrorNotice& notice : metadata::find_mirror(view, mirror)->notices) {
+    if (notice.topic().empty() || !call.may_describe(metadata::Resource::kTopic, notice.topic())) continue;
+    result.warnings.push_back(fmt::format("topic {}: {}", notice.topic(), notice.text()));
+  }
+  result.warnings.emplace_back("partitions end independently, so a transaction may be present in only some of them");
+  result.warnings.emplace_back("groups go on from the offsets that were last copied, and may read records again");
+  return result;
+}
+
+void propose_promotion(const Call& call, const std::string& mirror, std::vector<PartitionId> topics, io::Done done) {
+  if (topics.empty()) return done({});
+  ChangeMirror::Promote some;
+  for (; !topics.empty() && std::cmp_less(some.topic_ids_size(), kPromotedPerCommand); topics.pop_back()) {
+    some.add_topic_ids(topics.back().value());
+  }
+  propose(call,
+          change_of_mirror(mirror, [some](const auto&, ChangeMirror& change) { *change.mutable_promote() = some; }),
+          [call, mirror, topics = std::move(topics), done = std::move(done)](const Status& outcome) mutable {
+            outcome ? propose_promotion(call, mirror, std::move(topics), std::move(done)) : done(outcome);
+          });
+}
+
+/// Audits the outcome, and then gives `value` or the error.
+template <class T>
+io::Done giving(const Call& call, T value, std::move_only_function<void(Result<T>)> done) {
+  return audited(call, [value = std::move(value), done = std::move(done)](const Status& outcome) mutable {
+    outcome ? done(std::move(value)) : done(fail(outcome.error()));
+  });
+}
+
+}  // namespace
+
+void configure_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
+                      std::move_only_function<void(Result<std::size_t>)> done) {
+  auto probe = [call, &sources, name = std::move(name), change = std::move(change),
+                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
+    if (!view) return done(fail(view.error()));
+    const auto planned = plan_mirror(**view, name, change);
+    auto store = [call, command = planned, done = std::move(done)](const Result<MirrorSources::Found>& found) mutable {
+      io::Done finish = giving(call, found ? found->topics : 0, std::move(done));
+      if (!found) return finish(fail(found.error()));
+      command->mutable_change_mirror()->mutable_configure()->mutable_config()->set_source_cluster(found->cluster_id);
+      propose(call, [command](const metadata::View&) { return command; }, std::move(finish));
+    };
+    planned ? sources.probe(planned->change_mirror().configure().config(), std::move(store))
+            : store(fail(planned.error()));
+  };
+  current_view(call, access::Action::kAlterCluster, {}, std::move(probe));
+}
+
+void pause_mirror(const Call& call, std::string name, io::Done done) {
+  change_cluster(call, access::Action::kAlterCluster, {}, plan_pause(std::move(name), true), std::move(done),
+                 OnConflict::kPlanAgain);
+}
+
+void resume_mirror(const Call& call, std::string name, io::Done done) {
+  Plan resume = plan_pause(name, false);
+  auto restart = [call, name = std::move(name), done = std::move(done)](const Status& resumed) mutable {
+    if (!resumed) return done(resumed);
+    propose(call, change_of_mirror(name, [](const auto&, ChangeMirror& change) { change.mutable_restart(); }),
+            std::move(done));
+  };
+  change_cluster(call, access::Action::kAlterCluster, {}, std::move(resume), std::move(restart),
+                 OnConflict::kPlanAgain);
+}
+
+void remove_mirror(const Call& call, std::string name, io::Done done) {
+  Plan plan = change_of_mirror(std::move(name), [](const auto&, ChangeMirror& change) { change.mutable_remove(); });
+  change_cluster(call, access::Action::kAlterCluster, {}, std::move(plan), std::move(done));
+}
+
+void skip_missing(const Call& call, std::string topic, io::Done done) {
+  auto plan = [name = std::move(topic)](const metadata::View& view) -> Result<metadata::Command> {
+    WALRUS_ASSIGN(const metadata::TopicPtr found, mirrored_topic(view, name));
+    const MirrorLag lag = describe_mirrored(view, *found, 0).lag;
+    if (lag.stopped == lag.diverged) {
+      return fail(
+          ErrorCode::kRefused,
+          lag.stopped == 0
+              ? "no partition of the topic has stopped"
+              : "the topic has records that the source has lost: delete it to copy it anew, or promote it by force");
+    }
+    return change_of_mirror(found->mirror, [&](const auto&, ChangeMirror& change) {
+      change.mutable_restart()->set_topic_id(found->id.value());
+      change.mutable_restart()->set_skip(true);
+    })(view);
+  };
+  change_cluster(call, access::Action::kAlterCluster, {}, std::move(plan), std::move(done));
+}
+
+void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::int64_t now_ms,
+                    std::move_only_function<void(Result<Promoted>)> done) {
+  auto begin = [call, &sources, promotion = std::move(promotion), now_ms,
+                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
+    if (!view) return done(fail(view.error()));
+    const auto topics = topics_in(**view, promotion);
+    auto promote = [call, mirror = promotion.mirror,
+                    done = std::move(done)](Result<MirrorSources::CaughtUp> ready) mutable {
+      if (!ready) return giving(call, Promoted(), std::move(done))(fail(ready.error()));
+      if (const Status allowed = call.authorize(access::Action::kAlterCluster); !allowed)
+        return done(fail(allowed.error()));
+      Promoted promoted{.warnings = std::move(ready->warnings)};
+      for (const PartitionId id : ready->topics) {
+        const metadata::TopicPtr topic = call.metadata.view()->find_topic(id);
+        if (topic && call.may_describe(metadata::Resource::kTopic, topic->name)) promoted.topics.push_back(topic->name);
+      }
+      propose_promotion(call, mirror, std::move(ready->topics), giving(call, std::move(promoted), std::move(done)));
+    };
+    if (!topics) return promote(fail(topics.error()));
+    if (promotion.force) return promote(as_they_are(call, **view, promotion.mirror, *topics, now_ms));
+    sources.catch_up({promotion.mirror, promotion.topics, promotion.timeout}, std::move(promote));
+  };
+  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
+}
+
+bool is_plain_name(std::string_view name) {
+  constexpr std::size_t kMaxBytes = 64;
+  return !name.empty() && name.size() <= kMaxBytes && !name.starts_with('.') &&
+         std::ranges::all_of(name, [](unsigned char c) {
+           return (c <= 'z' && std::isalnum(c) != 0) || c == '.' || c == '_' || c == '-';
+         });
+}
+
+bool is_local_config(std::string_view name) {
+  return name.ends_with(".replicas") || name.starts_with("remote.") || name.starts_with("local.");
+}
+
+bool follows_config(const metadata::MirrorConfig& mirror, std::string_view name) {
+  return !is_local_config(name) &&
+         !(mirror.keeps_deleted() && (name.starts_with("retention.") || name == "cleanup.policy"));
+}
+
+}  // namespace walrus::admin

@@ -1,0 +1,16 @@
+// Lists the mirrors.
+#include "api/mirrors.h"
+
+#include "http/handlers/handlers.h"
+#include "http/handlers/support.h"
+
+namespace walrus::http {
+
+Handled list_mirrors(Exchange& exchange) {
+  const metadata::ViewPtr view = exchange.context.metadata.view();
+  if (view->version() == 0) co_return fail(ErrorCode::kRaftNotInitialized);
+  co_return json_response(
+      api::mirrors_json(admin::describe_mirrors(exchange.call(), *view, exchange.context.loop.wall_ms())));
+}
+
+}  // namespace walrus::http

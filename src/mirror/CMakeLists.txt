@@ -1,0 +1,1 @@
+walrus_module(mirror COLD PUBLIC walrus_kafka)

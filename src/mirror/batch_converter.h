@@ -1,0 +1,74 @@
+// Turns what a source has sent for one partition into the batches to append here
+// (docs/internals/format/record_batch.md).
+//
+// They cover every offset from `next` on. A committed record keeps its offset, time, key, headers and codec. Nothing of
+// producers and transactions remains: aborted batches and markers become gaps.
+//
+// Safe with any bytes. Failure: it stops before a batch that it cannot store, and error() says why. Pure; one thread.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kafka/messages/fetch.h"
+#include "storage/record_batch.h"
+
+namespace walrus::mirror {
+
+struct ConvertedBatch {
+  std::string bytes;
+  Offset base;
+  Offset end;
+  std::int32_t source_epoch = -1;
+};
+
+/// Empty batches for these offsets. REQUIRES: they are at most limits::kMaxSourceGap.
+std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch);
+
+class BatchConverter {
+ public:
+  /// So many leader epochs are converted at most; the rest is fetched again.
+  static constexpr std::size_t kMaxEpochs = 8;
+
+  /// `fetched` is of a read_committed Fetch from `next`, and outlives the converter.
+  BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next);
+
+  /// Converts one batch. Returns the bytes that it has looked at; 0 at the end.
+  std::uint64_t step();
+
+  // After the last step.
+  std::vector<ConvertedBatch> take_batches();
+  const std::optional<std::string>& error() const { return error_; }
+  /// The source no longer has some of the offsets.
+  bool found_removed() const { return found_removed_; }
+  /// Of the last batch with records; -1 without one.
+  std::int64_t latest_ms() const { return latest_ms_; }
+
+ private:
+  Status convert(std::string_view bytes, std::uint64_t& budget);
+  /// Follows the list of aborted transactions, as a consumer does.
+  Result<bool> is_for_readers(const storage::BatchHeader& header, std::string_view batch);
+  Status add_records(std::string batch, storage::BatchHeader header);
+  void cover_gap();
+
+  std::string_view rest_;
+  const std::int64_t last_stable_;
+  std::vector<kafka::FetchResponse::Aborted> aborted_;  // those that have not begun, the latest first
+  std::set<std::int64_t> aborting_;                     // producers
+  const Offset first_;
+  Offset covered_;                         // the end of batches_
+  Offset next_;                            // a gap lies between the two
+  std::optional<std::int64_t> marker_ms_;  // the gap has a part of a transaction, with this time
+  std::int32_t epoch_ = -1;
+  std::size_t epochs_ = 0;
+  std::vector<ConvertedBatch> batches_;
+  std::optional<std::string> error_;
+  bool found_removed_ = false;
+  std::int64_t latest_ms_ = -1;
+};
+
+}  // namespace walrus::mirror

@@ -1,0 +1,37 @@
+// What the mirrors of one shard share. All of it outlives them. Loop thread only.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "admin/topic_defaults.h"
+#include "leader/leader_client.h"
+#include "metadata/state/mirrors/mirrors.h"
+#include "mirror/network.h"
+
+namespace walrus::mirror {
+
+struct Context {
+  io::Loop& loop;
+  metadata::MetadataClient& metadata;
+  leader::LeaderClient& leaders;
+  Network& network;
+  NodeId self;
+  std::function<bool(std::string_view name)> owns;  ///< the partition, or the mirror, belongs to this shard
+  admin::TopicDefaults topic_defaults;
+  /// Appended but not committed. Appends may complete after the mirrors are gone.
+  std::shared_ptr<std::size_t> bytes_in_flight = std::make_shared<std::size_t>(0);
+  std::size_t fetchers = 0;
+};
+
+/// A command to be completed by the caller.
+inline metadata::Command command_for(const std::string& mirror) {
+  metadata::Command command;
+  command.mutable_change_mirror()->set_name(mirror);
+  return command;
+}
+
+}  // namespace walrus::mirror

@@ -1,0 +1,121 @@
+#include "mirror/credentials.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "admin/known_configs.h"
+#include "base/text_encoding.h"
+#include "security/scram.h"
+
+namespace walrus::mirror {
+namespace {
+
+using Properties = std::map<std::string, std::string, std::less<>>;
+
+std::unexpected<Error> wrong_property(std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); }
+
+std::string_view trimmed(std::string_view text) {
+  text.remove_prefix(std::min(text.find_first_not_of(" \t"), text.size()));
+  return text.substr(0, text.find_last_not_of(" \t") + 1);
+}
+
+std::string_view take_line(std::string_view& text) {
+  const std::string_view line = text.substr(0, text.find_first_of("\r\n"));
+  text.remove_prefix(line.size());
+  text.remove_prefix(text.starts_with("\r\n") ? 2 : std::min<std::size_t>(text.size(), 1));
+  return trimmed(line);
+}
+
+Result<Properties> read_properties(std::string_view text) {
+  Properties properties;
+  for (std::size_t number = 1; !text.empty(); ++number) {
+    const std::string_view line = take_line(text);
+    if (line.empty() || line.starts_with('#') || line.starts_with('!')) continue;
+    const std::string name(trimmed(line.substr(0, line.find('='))));
+    // Errors show names, so a line with a bare password must not pass for one.
+    const bool is_name =
+        name.contains('.') && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz.") == std::string::npos;
+    if (!line.contains('=') || !is_name) {
+      return wrong_property(fmt::format("line {} is not a property of security, such as sasl.username=NAME", number));
+    }
+    std::string& value = properties[name] = trimmed(line.substr(line.find('=') + 1));
+    for (; name == "sasl.jaas.config" && value.ends_with('\\'); ++number) {
+      value.pop_back();
+      value += take_line(text);
+    }
+  }
+  return properties;
+}
+
+/// Of `Module required name="value" name='value';`.
+Result<Properties> jaas_options(std::string_view text) {
+  if (text.contains('\\')) return wrong_property("sasl.jaas.config has an escape: use sasl.username and sasl.password");
+  Properties options;
+  while (text.contains('=')) {
+    const std::string_view words = trimmed(text.substr(0, text.find('=')));
+    text = trimmed(text.substr(text.find('=') + 1));
+    const bool quoted = text.starts_with('"') || text.starts_with('\'');
+    const std::size_t end = quoted ? text.find(text.front(), 1) : text.find_first_of(" \t;");
+    if (end == std::string_view::npos) return wrong_property("sasl.jaas.config ends within a value");
+    options[std::string(words.substr(words.find_last_of(" \t") + 1))] =
+        quoted ? text.substr(1, end - 1) : text.substr(0, end);
+    text.remove_prefix(end + 1);
+  }
+  return options;
+}
+
+/// Removes the property, under either of its names.
+std::string take_property(Properties& properties, const std::string& name, const std::string& other_name = {}) {
+  const auto other = properties.extract(other_name);
+  const auto first = properties.extract(name);
+  return first ? first.mapped() : other ? other.mapped() : std::string();
+}
+
+Status read_login(Properties& properties, Credentials& to) {
+  to.mechanism = upper_case(take_property(properties, "sasl.mechanism", "sasl.mechanisms"));
+  if (to.mechanism != "PLAIN" && !security::scram_hash(to.mechanism)) {
+    return wrong_property("sasl.mechanism must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
+  }
+  WALRUS_ASSIGN(Properties jaas, jaas_options(take_property(properties, "sasl.jaas.config")));
+  to.user = jaas.empty() ? take_property(properties, "sasl.username") : take_property(jaas, "username");
+  to.password = jaas.empty() ? take_property(properties, "sasl.password") : take_property(jaas, "password");
+  if (!to.user.empty() && !to.password.empty() && jaas.empty()) return {};
+  return wrong_property("give sasl.username and sasl.password, or sasl.jaas.config with username and password alone");
+}
+
+Status read_tls(Properties& properties, Credentials& to) {
+  for (const std::string store : {"ssl.truststore", "ssl.keystore"}) {
+    if (upper_case(take_property(properties, store + ".type")) == "PEM" || !properties.contains(store + ".location"))
+      continue;
+    return wrong_property(
+        fmt::format("{0}.location needs {0}.type=PEM: convert it with keytool and openssl pkcs12", store));
+  }
+  to.ca = take_property(properties, "ssl.ca.location", "ssl.truststore.location");
+  to.certificate = take_property(properties, "ssl.certificate.location", "ssl.keystore.location");
+  to.key = take_property(properties, "ssl.key.location");
+  const auto names = properties.extract("ssl.endpoint.identification.algorithm");
+  if (!names || lower_case(names.mapped()) == "https") return {};
+  return wrong_property("ssl.endpoint.identification.algorithm must be https: the names of brokers are always checked");
+}
+
+}  // namespace
+
+Result<Credentials> parse_credentials(std::string_view text) {
+  WALRUS_ASSIGN(Properties properties, read_properties(text));
+  const std::string protocol = upper_case(take_property(properties, "security.protocol"));
+  if (protocol != "PLAINTEXT" && protocol != "SSL" && protocol != "SASL_PLAINTEXT" && protocol != "SASL_SSL") {
+    return wrong_property("security.protocol must be PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL");
+  }
+  Credentials credentials{.tls = protocol.ends_with("SSL")};
+  if (credentials.tls) WALRUS_TRY(read_tls(properties, credentials));
+  if (protocol.starts_with("SASL")) WALRUS_TRY(read_login(properties, credentials));
+  const std::string servers = take_property(properties, "bootstrap.servers");
+  for (const std::string_view server : admin::list_items(servers)) credentials.servers.emplace_back(server);
+  if (properties.empty()) return credentials;
+  return wrong_property(fmt::format("{} would have no effect with {}: remove it", properties.begin()->first, protocol));
+}
+
+}  // namespace walrus::mirror

@@ -1,0 +1,296 @@
+#include "mirror/fetcher.h"
+
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+namespace walrus::mirror {
+namespace {
+
+using kafka::KafkaError;
+using namespace std::chrono_literals;
+
+constexpr Api kFetchById{1, "Fetch", 10, 13, 12};
+constexpr Api kFetchByName{1, "Fetch", 10, 12, 12};
+constexpr Api kOffsetForLeaderEpoch{23, "OffsetForLeaderEpoch", 3, 4, 4};
+constexpr std::size_t kMinFetchBytes = 64 * limits::kKiB;
+constexpr std::size_t kMaxFetchBytes = 2 * limits::kMiB;
+constexpr std::size_t kMaxFetchPartitions = 2'000;
+constexpr std::uint64_t kWorkPerTurn = 512 * limits::kKiB;
+constexpr auto kLongWait = 500ms;
+constexpr auto kShortWait = 5ms;
+/// A request costs by its partitions, so small responses are not followed by the next one at once.
+constexpr auto kRestPerPartition = 50us;
+constexpr int kMaxBusyStorePauses = 1'000;
+
+Offset offset_of(std::int64_t number) { return Offset(static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0))); }
+
+auto next_turn(io::Loop& loop) {
+  return io::completion<void>([&loop](auto done) { loop.post(std::move(done)); });
+}
+
+}  // namespace
+
+Fetcher::Fetcher(Context& context, const metadata::MirrorConfig& config, std::string address, Reporter& reporter,
+                 Throttle throttle)
+    : context_(context),
+      connection_(context.loop, context.network, config, std::move(address)),
+      reporter_(reporter),
+      throttle_(std::move(throttle)),
+      bytes_per_second_(config.bytes_per_second()),
+      fetch_bytes_(kMaxFetchBytes) {
+  ++context_.fetchers;
+}
+
+void Fetcher::assign(std::vector<CopyPtr> copies) {
+  copies_ = std::move(copies);
+  std::ranges::sort(copies_, {}, &PartitionCopy::name);
+  if (!running_.in_flight()) running_.start(run());
+}
+
+Fetcher::Part* Fetcher::Round::find(std::string_view topic, std::int32_t index) {
+  const auto found = positions.find({topic, index});
+  return found != positions.end() && parts[found->second].is_current() ? &parts[found->second] : nullptr;
+}
+
+io::Flow<> Fetcher::run() {
+  for (;;) {
+    io::Duration pause = kShortWait + kRestPerPartition * copies_.size();
+    if (Round round = begin_round(); round.parts.empty()) {
+      if (!round.others_wait) pause += 50ms;
+    } else if (const auto throttled = co_await copy_records(round)) {
+      pause = std::max({round.bytes < kMinFetchBytes ? pause : 0ns, *throttled, throttle_(round.bytes)});
+    } else {
+      for (const Part& part : round.parts) {
+        if (part.is_current()) part.copy->retry(reason_of(throttled.error()));
+      }
+    }
+    co_await io::delay(context_.loop, pause);
+  }
+}
+
+/// A source fills its response in the order of the request, so the partitions take turns at its front.
+Fetcher::Round Fetcher::begin_round() {
+  Round round;
+  std::vector<CopyPtr> order = copies_;
+  std::ranges::rotate(order, std::ranges::upper_bound(order, last_served_, {}, &PartitionCopy::name));
+  for (const CopyPtr& copy : order) {
+    if (!copy->is_due()) continue;
+    if (copy->begin_finding_end()) find_end(copy);
+    const bool has_many_epochs = std::cmp_greater(copy->progress().epochs_size(), 2 * BatchConverter::kMaxEpochs);
+    const bool is_full = copy->bytes_in_flight > (has_many_epochs ? 0 : kMaxFetchBytes) ||
+                         *context_.bytes_in_flight > limits::kMirrorBytesInFlight;
+    if (!copy->next() || is_full || round.parts.size() == kMaxFetchPartitions) {
+      round.others_wait = true;
+      continue;
+    }
+    round.positions[copy->name] = round.parts.size();
+    round.parts.push_back({copy, copy->generation()});
+    last_served_ = copy->name;
+  }
+  return round;
+}
+
+void Fetcher::find_end(const CopyPtr& copy) {
+  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(copy->id);
+  if (!partition) return;
+  context_.leaders.await_appended(
+      *partition, [weak = std::weak_ptr(copy), generation = copy->generation()](const Result<Offset>& end) {
+        if (const CopyPtr alive = weak.lock(); alive && alive->generation() == generation) alive->on_end(end);
+      });
+}
+
+io::Flow<Status> Fetcher::check_epochs(Round& round) {
+  kafka::OffsetForLeaderEpochRequest request;
+  for (const Part& part : round.parts) {
+    const PartitionCopy& copy = *part.copy;
+    if (const auto last = copy.unchecked_epoch()) {
+      add_partition(request.topics, copy.name.first, {copy.name.second, copy.leader_epoch(), last->epoch});
+    }
+  }
+  if (request.topics.empty()) co_return Status();
+  WALRUS_CO_ASSIGN(const auto response,
+                   co_await connection_.call<kafka::OffsetForLeaderEpochResponse>(kOffsetForLeaderEpoch, request));
+  for (const auto& topic : response.topics) {
+    for (const auto& partition : topic.partitions) {
+      Part* const part = round.find(topic.name, partition.index);
+      if (part != nullptr && part->copy->unchecked_epoch()) part->copy->on_epoch_end(partition);
+    }
+  }
+  for (const Part& part : round.parts) {
+    if (part.is_current() && part.copy->unchecked_epoch()) part.copy->retry("the source's response leaves it out");
+  }
+  co_return Status();
+}
+
+io::Flow<Result<kafka::FetchResponse>> Fetcher::fetch(Round& round) {
+  std::size_t bytes = std::min(fetch_bytes_, limits::kMirrorBytesInFlight / context_.fetchers);
+  if (bytes_per_second_ != 0) bytes = std::min<std::uint64_t>(bytes, bytes_per_second_ / 8);
+  const auto max_bytes = static_cast<std::int32_t>(std::max(bytes, kMinFetchBytes));
+  kafka::FetchRequest request{
+      .max_wait_ms = static_cast<std::int32_t>((round.others_wait ? kShortWait : kLongWait).count()),
+      .min_bytes = 1,
+      .max_bytes = max_bytes,
+      .isolation = 1};
+  std::map<Uuid, std::string_view> names;
+  for (const Part& part : round.parts) {
+    if (!part.is_current()) continue;
+    const PartitionCopy& copy = *part.copy;
+    names[copy.source_id] = copy.name.first;
+    add_partition(request.topics, copy.name.first,
+                  {.index = copy.name.second,
+                   .leader_epoch = copy.leader_epoch(),
+                   .offset = static_cast<std::int64_t>(copy.next()->value()),
+                   .max_bytes = max_bytes},
+                  copy.source_id);
+  }
+  if (request.topics.empty()) co_return kafka::FetchResponse();
+  round.asked_ms = context_.loop.wall_ms();
+  auto response =
+      co_await connection_.call<kafka::FetchResponse>(names.contains(Uuid()) ? kFetchByName : kFetchById, request);
+  // On a slow link, a smaller response comes in time.
+  const bool timed_out = !response && response.error().code == ErrorCode::kTimedOut;
+  fetch_bytes_ = timed_out ? kMinFetchBytes : std::min(fetch_bytes_ + kMinFetchBytes, kMaxFetchBytes);
+  if (!response) co_return response;
+  if (response->error != KafkaError::kNone)
+    co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(response->error));
+  for (auto& topic : response->topics) {
+    if (topic.name.empty()) topic.name = names[topic.id];
+  }
+  co_return response;
+}
+
+io::Flow<Result<io::Duration>> Fetcher::copy_records(Round& round) {
+  WALRUS_CO_TRY(co_await check_epochs(round));
+  WALRUS_CO_ASSIGN(kafka::FetchResponse response, co_await fetch(round));
+  for (auto& topic : response.topics) {
+    for (auto& partition : topic.partitions) {
+      round.bytes += total_size(partition.records.batches);
+      Part* const part = round.find(topic.name, partition.index);
+      if (part == nullptr || part->fetched != nullptr) continue;
+      part->fetched = &partition;
+      co_await convert(*part, round.asked_ms);
+      partition.records = {};
+    }
+  }
+  WALRUS_CO_TRY(co_await find_ranges(round));
+  const auto is_ready = [this](const Part& part) { return part.batches.empty() || is_recorded(part); };
+  if (!std::ranges::all_of(round.parts, is_ready)) co_await reporter_.flush();
+  for (Part& part : round.parts) {
+    if (!part.is_current()) continue;
+    if (part.fetched == nullptr && response.throttle_ms <= 0) part.copy->retry("the source's response leaves it out");
+    if (!is_ready(part)) part.copy->retry("the source's leader epoch cannot be recorded: this cluster has no majority");
+    if (!part.batches.empty()) last_served_ = part.copy->name;
+    co_await append(part);
+    if (!part.is_current() || part.fetched == nullptr || part.out_of_range) continue;
+    part.copy->on_fetched(offset_of(part.fetched->start_offset), offset_of(part.fetched->high_watermark),
+                          round.asked_ms);
+  }
+  co_return std::min<io::Duration>(std::chrono::milliseconds(response.throttle_ms), 30s);
+}
+
+io::Flow<> Fetcher::convert(Part& part, std::int64_t asked_ms) {
+  const kafka::FetchResponse::Partition& fetched = *part.fetched;
+  PartitionCopy& copy = *part.copy;
+  part.out_of_range = fetched.error == KafkaError::kOffsetOutOfRange;
+  if (part.out_of_range) co_return;
+  if (fetched.error != KafkaError::kNone) co_return copy.retry("the source answers " + name_of(fetched.error));
+  if (fetched.last_stable_offset < 0 || fetched.last_stable_offset > fetched.high_watermark) {
+    co_return copy.doubt("the source names an impossible last stable offset");
+  }
+  copy.note_source_end(offset_of(fetched.high_watermark));
+  BatchConverter converter(fetched, *copy.next());
+  while (const std::uint64_t bytes = converter.step()) {
+    if (should_yield(bytes)) co_await next_turn(context_.loop);
+  }
+  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(copy.id);
+  if (!part.is_current() || !partition) co_return;
+  std::vector<ConvertedBatch> batches = converter.take_batches();
+  part.out_of_range = offset_of(fetched.start_offset) > *copy.next() && (batches.empty() || converter.found_removed());
+  if (!part.out_of_range && copy.admit(converter, batches, *partition->topic, asked_ms))
+    part.batches = std::move(batches);
+}
+
+io::Flow<Status> Fetcher::find_ranges(Round& round) {
+  kafka::ListOffsetsRequest for_starts;
+  kafka::ListOffsetsRequest for_ends;
+  for (const Part& part : round.parts) {
+    if (!part.out_of_range) continue;
+    const auto& [topic, index] = part.copy->name;
+    add_partition(for_starts.topics, topic, {index, part.copy->leader_epoch(), kafka::ListOffsetsRequest::kEarliest});
+    add_partition(for_ends.topics, topic, {index, part.copy->leader_epoch(), kafka::ListOffsetsRequest::kLatest});
+  }
+  if (for_starts.topics.empty()) co_return Status();
+  WALRUS_CO_ASSIGN(const SourceOffsets starts, co_await list_offsets(connection_, for_starts));
+  WALRUS_CO_ASSIGN(const SourceOffsets ends, co_await list_offsets(connection_, for_ends));
+  for (Part& part : round.parts) {
+    if (!part.out_of_range || !part.is_current()) continue;
+    const SourcePartition& name = part.copy->name;
+    if (starts.contains(name) && ends.contains(name)) {
+      part.batches = part.copy->on_out_of_range(starts.at(name), ends.at(name));
+    } else {
+      part.copy->retry("the source answers OFFSET_OUT_OF_RANGE, and does not tell its range");
+    }
+  }
+  co_return Status();
+}
+
+bool Fetcher::is_recorded(const Part& part) const {
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::PartitionPtr partition = view->find_partition(part.copy->id);
+  const metadata::MirrorProgressPtr stored = partition ? metadata::find_progress(*view, *partition) : nullptr;
+  return stored && part.copy->is_recorded(*stored);
+}
+
+io::Flow<> Fetcher::append(Part& part) {
+  for (ConvertedBatch& batch : part.batches) {
+    const auto bytes = std::make_shared<std::string>(std::move(batch.bytes));
+    for (int pauses = 0;; ++pauses) {
+      if (!part.is_current()) co_return;
+      const Status appended = append_one(part.copy, batch, bytes);
+      if (appended) break;
+      if (appended.error().code != ErrorCode::kOverloaded || pauses == kMaxBusyStorePauses) {
+        co_return part.copy->on_append_failed(appended.error());
+      }
+      co_await io::delay(context_.loop, kShortWait);
+    }
+    if (part.out_of_range) part.copy->count_skipped(batch.base, batch.end);
+    if (part.is_current()) part.copy->on_appended(batch.end);
+    if (should_yield(limits::kKiB)) co_await next_turn(context_.loop);
+  }
+}
+
+/// Returns an error that the leader gives at once. A later one goes to the copy.
+Status Fetcher::append_one(const CopyPtr& copy, const ConvertedBatch& batch,
+                           const std::shared_ptr<std::string>& bytes) {
+  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(copy->id);
+  if (!partition || !context_.leaders.local(*partition)) return fail(ErrorCode::kNotLeader);
+  const auto at_once = std::make_shared<Status>();
+  copy->bytes_in_flight += bytes->size();
+  *context_.bytes_in_flight += bytes->size();
+  auto done = [weak = std::weak_ptr(copy), in_call = std::weak_ptr(at_once), in_flight = context_.bytes_in_flight,
+               size = bytes->size(), end = batch.end](const Result<Offset>& first) {
+    *in_flight -= size;
+    const CopyPtr alive = weak.lock();
+    if (!alive) return;
+    alive->bytes_in_flight -= size;
+    if (first) return alive->on_committed(end);
+    if (const auto status = in_call.lock()) {
+      *status = fail(first.error());
+    } else if (alive->next()) {
+      alive->on_append_failed(first.error());
+    }
+  };
+  context_.leaders.append(
+      *partition, bytes,
+      {.records = static_cast<std::uint32_t>(batch.end - batch.base), .mirrored = true, .expected_end = batch.base}, {},
+      std::move(done));
+  return *at_once;
+}
+
+bool Fetcher::should_yield(std::uint64_t bytes) {
+  work_ = work_ + bytes < kWorkPerTurn ? work_ + bytes : 0;
+  return work_ == 0;
+}
+
+}  // namespace walrus::mirror

@@ -1,0 +1,85 @@
+// Copies the partitions that one broker of the source leads, in rounds:
+//
+//   find the end here → check for truncation → Fetch → convert → record new leader epochs → append
+//
+// The next Fetch is in flight while the appends are committed. Each append names the end that it expects, so no offset
+// is written twice or left out, whatever else has happened. Failure: it goes to the partition's PartitionCopy, and
+// holds up no other. Loop thread only.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "io/flow.h"
+#include "mirror/context.h"
+#include "mirror/reporter.h"
+
+namespace walrus::mirror {
+
+class Fetcher {
+ public:
+  /// Gives the pause that the mirror's rate limit asks for after so many bytes.
+  using Throttle = std::function<io::Duration(std::size_t bytes)>;
+
+  /// All references outlive the fetcher.
+  Fetcher(Context& context, const metadata::MirrorConfig& config, std::string address, Reporter& reporter,
+          Throttle throttle);
+  ~Fetcher() { --context_.fetchers; }
+  Fetcher(const Fetcher&) = delete;
+  Fetcher& operator=(const Fetcher&) = delete;
+
+  void assign(std::vector<CopyPtr> copies);
+
+ private:
+  /// A partition in one round.
+  struct Part {
+    CopyPtr copy;
+    std::uint64_t generation;
+    const kafka::FetchResponse::Partition* fetched = nullptr;
+    bool out_of_range = false;
+    std::vector<ConvertedBatch> batches = {};
+
+    bool is_current() const { return copy->generation() == generation; }
+  };
+  struct Round {
+    std::vector<Part> parts = {};
+    std::map<std::pair<std::string_view, std::int32_t>, std::size_t> positions = {};
+    bool others_wait = false;  // some partitions are left out, for a moment
+    std::int64_t asked_ms = 0;
+    std::size_t bytes = 0;
+
+    /// Null unless it is a current part.
+    Part* find(std::string_view topic, std::int32_t index);
+  };
+
+  io::Flow<> run();
+  Round begin_round();
+  void find_end(const CopyPtr& copy);
+  io::Flow<Status> check_epochs(Round& round);
+  /// Gives the pause that the source's quota asks for.
+  io::Flow<Result<io::Duration>> copy_records(Round& round);
+  io::Flow<Result<kafka::FetchResponse>> fetch(Round& round);
+  io::Flow<> convert(Part& part, std::int64_t asked_ms);
+  io::Flow<Status> find_ranges(Round& round);
+  bool is_recorded(const Part& part) const;
+  io::Flow<> append(Part& part);
+  Status append_one(const CopyPtr& copy, const ConvertedBatch& batch, const std::shared_ptr<std::string>& bytes);
+  /// Lets the loop serve others, once enough work has been done.
+  bool should_yield(std::uint64_t bytes);
+
+  Context& context_;
+  SourceConnection connection_;
+  Reporter& reporter_;
+  const Throttle throttle_;
+  const std::uint64_t bytes_per_second_;
+  std::vector<CopyPtr> copies_;  // by name
+  SourcePartition last_served_;  // the next round begins after it
+  std::size_t fetch_bytes_;
+  std::uint64_t work_ = 0;
+  io::RunningFlow running_;
+};
+
+}  // namespace walrus::mirror

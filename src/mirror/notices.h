@@ -1,0 +1,47 @@
+// What a mirror does not copy, for its operator. It keeps a bounded number, the problems before the rest. Pure.
+#pragma once
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/limits.h"
+#include "metadata.pb.h"
+#include "mirror/source_connection.h"
+
+namespace walrus::mirror {
+
+class Notices {
+ public:
+  /// Records or offsets are missing for it.
+  void add_problem(std::string_view text, const std::string& topic = {}) { add(text, topic, true); }
+  void add_warning(std::string_view text) { add(text, {}, false); }
+  void add_all(const Notices& other) {
+    for (const metadata::MirrorNotice& one : other.kept_) add(one.text(), one.topic(), one.is_problem());
+    omitted_ += other.omitted_;
+  }
+
+  std::vector<metadata::MirrorNotice> list() const {
+    std::vector<metadata::MirrorNotice> all = kept_;
+    if (omitted_ > 0) all.emplace_back().set_text(std::to_string(omitted_) + " more notices are left out");
+    return all;
+  }
+
+ private:
+  void add(std::string_view text, const std::string& topic, bool is_problem) {
+    const auto added =
+        kept_.emplace(is_problem ? std::ranges::find_if_not(kept_, &metadata::MirrorNotice::is_problem) : kept_.end());
+    added->set_topic(topic);
+    added->set_text(shown(text));
+    added->set_is_problem(is_problem);
+    if (kept_.size() < limits::kMaxMirrorNotices) return;
+    kept_.pop_back();
+    ++omitted_;
+  }
+
+  std::vector<metadata::MirrorNotice> kept_;
+  std::size_t omitted_ = 0;
+};
+
+}  // namespace walrus::mirror

@@ -1,0 +1,121 @@
+// What a partition's leader knows of its copy: where it goes on, whether the source still has the same log, and what
+// has to be reported. It decides when the partition stops. It sends and writes nothing. Loop thread only.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/retry_delay.h"
+#include "io/loop.h"
+#include "metadata/state/mirrors/mirrors.h"
+#include "mirror/batch_converter.h"
+#include "mirror/source.h"
+
+namespace walrus::mirror {
+
+class PartitionCopy {
+ public:
+  /// One broker with old metadata, or a bit that the network has flipped, stops nothing: a fault must last so long.
+  static constexpr auto kDoubtTime = std::chrono::seconds(10);
+
+  PartitionCopy(io::Loop& loop, const metadata::PartitionInfo& partition, const metadata::MirrorProgress& stored);
+
+  const PartitionId id;
+  const SourcePartition name;
+  const Uuid source_id;
+  const metadata::MirrorProgress& progress() const { return progress_; }
+  /// Changes whenever the response to an earlier request must not be used any more.
+  std::uint64_t generation() const { return generation_; }
+
+  // This cluster.
+
+  /// Takes note of a new segment, and of what an operator or another leader has stored.
+  void follow(const metadata::PartitionInfo& partition, const metadata::MirrorProgress& stored);
+  /// This node no longer copies it.
+  void retire();
+  /// The end of the log, with the appends in flight. Nothing while it is not known.
+  std::optional<Offset> next() const { return next_; }
+  /// True once: the caller finds the end, and calls on_end() if the generation is still the same.
+  bool begin_finding_end();
+  void on_end(const Result<Offset>& end);
+  void on_appended(Offset end) { next_ = end; }
+  void on_committed(Offset end);
+  void on_append_failed(const Error& error);
+  std::size_t bytes_in_flight = 0;
+
+  // The source.
+
+  /// `topic` is null if the source does not list it.
+  void on_described(const SourceTopic* topic);
+  /// The broker that leads it; -1 until the next on_described().
+  std::int32_t leader() const { return leader_; }
+  std::int32_t leader_epoch() const { return leader_epoch_; }
+  bool needs_leader() const { return leader_ < 0 && !progress_.stopped(); }
+  bool is_due() const { return leader_ >= 0 && !progress_.stopped() && loop_.turn_time() >= retry_at_; }
+
+  /// The source must have this epoch up to this offset, or it was truncated.
+  struct EpochEnd {
+    std::int32_t epoch;
+    Offset end;
+  };
+  /// Nothing once that was checked with the present leader. REQUIRES: next().
+  std::optional<EpochEnd> unchecked_epoch() const;
+  /// REQUIRES: unchecked_epoch().
+  void on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Partition& response);
+  /// Whether the batches may be appended. If so, their epochs have to be in the metadata first (is_recorded()).
+  bool admit(const BatchConverter& converter, const std::vector<ConvertedBatch>& batches,
+             const metadata::TopicInfo& topic, std::int64_t asked_ms);
+  void note_source_end(Offset end) { progress_.set_source_end(end.value()); }
+  /// After a Fetch without a fault, whose batches were appended.
+  void on_fetched(Offset source_start, Offset source_end, std::int64_t asked_ms);
+  /// next() is not among the source's offsets. Gives what to append, if an operator has allowed to skip.
+  std::vector<ConvertedBatch> on_out_of_range(Offset source_start, Offset source_end);
+  void count_skipped(Offset first, Offset end);
+
+  /// It is tried again after a pause, with fresh metadata.
+  void retry(std::string_view problem);
+  /// The same, and it stops if no Fetch succeeds within kDoubtTime.
+  void doubt(std::string_view problem);
+
+  // Reports.
+
+  bool is_recorded(const metadata::MirrorProgress& stored) const;
+  bool needs_report(const metadata::MirrorInfo& mirror, const metadata::MirrorProgress& stored) const;
+  metadata::MirrorProgress report(const metadata::MirrorProgress& stored);
+
+ private:
+  /// The source's high watermark at some time.
+  struct Sample {
+    std::int64_t time_ms;
+    Offset end;
+  };
+
+  void forget_end();
+  void stop(std::string_view reason, bool diverged);
+  void note_epochs(const std::vector<ConvertedBatch>& batches);
+
+  io::Loop& loop_;
+  const std::uint64_t writer_;
+  metadata::MirrorProgress progress_;  // its revision is that of the last load
+  Epoch segment_epoch_;
+  std::uint64_t generation_ = 0;
+  std::optional<Offset> next_;
+  std::optional<std::uint64_t> finding_end_;  // in this generation
+  std::int32_t leader_ = -1;
+  std::int32_t leader_epoch_ = -1;
+  bool checked_ = false;
+  std::vector<Sample> samples_;  // that the log has not reached: the oldest and the newest
+  RetryDelay retry_delay_{std::chrono::milliseconds(50), std::chrono::seconds(2)};
+  io::TimePoint retry_at_{};
+  std::optional<io::TimePoint> failing_since_;
+  std::optional<io::TimePoint> doubted_since_;
+  std::optional<io::TimePoint> reported_at_;
+  bool tried_ = false;
+};
+using CopyPtr = std::shared_ptr<PartitionCopy>;
+
+}  // namespace walrus::mirror

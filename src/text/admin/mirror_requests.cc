@@ -1,0 +1,115 @@
+// MIRRORS and MIRROR.
+#include <nlohmann/json.hpp>
+
+#include <chrono>
+#include <utility>
+
+#include "admin/known_configs.h"
+#include "api/mirrors.h"
+#include "base/text_encoding.h"
+#include "protocol/words.h"
+#include "text/admin/requests.h"
+
+namespace walrus::text {
+namespace {
+
+constexpr std::uint64_t kMinRefreshMs = 100;
+constexpr std::uint64_t kDayMs = 86'400'000;
+
+std::vector<std::string> items_of(std::string_view list) {
+  const std::vector<std::string_view> items = admin::list_items(list);
+  return {items.begin(), items.end()};
+}
+
+}  // namespace
+
+Result<admin::MirrorChange> parse_mirror_change(std::string_view text) {
+  admin::MirrorChange change;
+  for (;;) {
+    WALRUS_ASSIGN(const auto option, protocol::take_option(text));
+    if (!option) return change;
+    if (option->name == "source") {
+      change.servers = items_of(option->value);
+    } else if (option->name == "credentials") {
+      change.credentials = option->value;
+    } else if (option->name == "topics") {
+      change.topics = option->value;
+    } else if (option->name == "exclude") {
+      change.excluded = option->value;
+    } else if (option->name == "groups") {
+      change.groups = option->value;
+    } else if (option->name == "keep_deleted") {
+      WALRUS_ASSIGN(change.keeps_deleted, protocol::number_of(*option, 0, 1));
+    } else if (option->name == "bytes_per_second") {
+      WALRUS_ASSIGN(change.bytes_per_second,
+                    protocol::number_of(*option, option->value == "0" ? 0 : limits::kKiB, INT64_MAX));
+    } else if (option->name == "refresh_ms") {
+      WALRUS_ASSIGN(change.refresh_ms, protocol::number_of(*option, kMinRefreshMs, kDayMs));
+    } else {
+      return protocol::unknown_word(option->name);
+    }
+  }
+}
+
+Result<admin::Promotion> parse_promotion(std::string_view text) {
+  admin::Promotion promotion;
+  for (;;) {
+    WALRUS_ASSIGN(const auto option, protocol::take_option(text));
+    if (!option) break;
+    if (option->name == "topics") {
+      promotion.topics = items_of(option->value);
+    } else if (option->name == "mirror") {
+      promotion.mirror = option->value;
+    } else if (option->name == "force") {
+      WALRUS_ASSIGN(const std::uint64_t force, protocol::number_of(*option, 0, 1));
+      promotion.force = force == 1;
+    } else if (option->name == "wait") {
+      WALRUS_ASSIGN(const std::uint64_t wait_ms, protocol::number_of(*option, 3'000, kDayMs));
+      promotion.timeout = std::chrono::milliseconds(wait_ms);
+    } else {
+      return protocol::unknown_word(option->name);
+    }
+  }
+  if (promotion.topics.empty() != promotion.mirror.empty()) return promotion;
+  return fail(ErrorCode::kInvalidArgument, "name either topics or a mirror");
+}
+
+void execute_mirror_request(const admin::Call& call, const protocol::Request& request, admin::MirrorSources* sources,
+                            const io::Loop& loop, TextDone done) {
+  if (request.verb == protocol::Verb::kMirrors) {
+    auto encode = [call, &loop](const metadata::ViewPtr& view) {
+      return api::json_text(api::mirrors_json(admin::describe_mirrors(call, *view, loop.wall_ms())));
+    };
+    return admin::current_view(call, access::Action::kDescribeCluster, {},
+                               encoded_by(std::move(encode), std::move(done)));
+  }
+  if (sources == nullptr) return done(fail(ErrorCode::kUnsupported, "MIRROR"));
+  std::string_view rest = request.payload;
+  const std::string action = upper_case(protocol::take_word(rest));
+  if (action == "PROMOTE") {
+    auto promotion = parse_promotion(rest);
+    if (!promotion) return done(fail(promotion.error()));
+    auto encode = [](const admin::Promoted& promoted) {
+      return api::json_text({{"topics", promoted.topics}, {"warnings", promoted.warnings}});
+    };
+    return admin::promote_topics(call, *sources, *std::move(promotion), loop.wall_ms(),
+                                 encoded_by(encode, std::move(done)));
+  }
+  std::string name(protocol::take_word(rest));
+  if (action == "ADD" || action == "ALTER") {
+    auto change = parse_mirror_change(rest);
+    if (!change) return done(fail(change.error()));
+    change->is_new = action == "ADD";
+    auto encode = [](std::size_t topics) { return std::to_string(topics); };
+    return admin::configure_mirror(call, *sources, std::move(name), *std::move(change),
+                                   encoded_by(encode, std::move(done)));
+  }
+  if (const std::string_view more = protocol::take_word(rest); !more.empty()) return done(protocol::unknown_word(more));
+  if (action == "PAUSE") return admin::pause_mirror(call, std::move(name), plain_ok(std::move(done)));
+  if (action == "RESUME") return admin::resume_mirror(call, std::move(name), plain_ok(std::move(done)));
+  if (action == "REMOVE") return admin::remove_mirror(call, std::move(name), plain_ok(std::move(done)));
+  if (action == "SKIP") return admin::skip_missing(call, std::move(name), plain_ok(std::move(done)));
+  done(fail(ErrorCode::kInvalidArgument, "MIRROR takes ADD, ALTER, PAUSE, RESUME, SKIP, PROMOTE or REMOVE"));
+}
+
+}  // namespace walrus::text

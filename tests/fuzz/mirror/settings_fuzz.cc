@@ -1,0 +1,19 @@
+// What an operator writes for a mirror: a file of credentials, and the options of MIRROR.
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "base/assert.h"
+#include "mirror/credentials.h"
+#include "text/admin/requests.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  if (const auto read = walrus::mirror::parse_credentials(text)) {
+    WALRUS_ASSERT(read->mechanism.empty() == read->password.empty());
+    WALRUS_ASSERT(read->tls || read->ca.empty());
+  }
+  (void)walrus::text::parse_mirror_change(text);
+  (void)walrus::text::parse_promotion(text);
+  return 0;
+}

@@ -1,0 +1,126 @@
+#include "mirror/batch_converter.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <random>
+
+#include "storage/plain_batch.h"
+#include "storage/transaction_batch.h"
+#include "tests/fakes/compressed_batch.h"
+#include "tests/fakes/test_seed.h"
+
+namespace walrus::mirror {
+namespace {
+
+using Values = std::map<std::uint64_t, std::string>;
+
+/// A source's partition with gaps, every codec, and the interleaved transactions of three producers.
+struct SourceLog {
+  explicit SourceLog(std::mt19937_64& random) {
+    for (int i = 0; i < 40; ++i) {
+      const auto producer = static_cast<std::int64_t>(random() % 4);
+      if (random() % 5 == 0) end += random() % 1'000;
+      if (commits.contains(producer) && random() % 3 == 0) {
+        add_marker(producer);
+      } else {
+        add_batch(producer, random);
+      }
+    }
+    while (!commits.empty()) add_marker(commits.begin()->first);
+  }
+
+  /// Producer 0 has no transactions.
+  void add_batch(std::int64_t producer, std::mt19937_64& random) {
+    if (producer != 0 && commits.emplace(producer, random() % 2 == 0).second && !commits[producer]) {
+      aborted.push_back({producer, static_cast<std::int64_t>(end)});
+    }
+    storage::BatchBuilder builder;
+    builder.set_producer(producer, 0, 0);
+    for (auto count = 1 + random() % 4; count > 0; --count) {
+      if (random() % 4 == 0) builder.leave_out(2);
+      const std::string value = std::to_string(random());
+      if (producer == 0 || commits[producer]) committed[end + builder.offsets()] = value;
+      builder.add(value, 1'000);
+    }
+    std::string batch = compressed_batch(builder.finish(Offset(end)), static_cast<storage::Codec>(random() % 5));
+    storage::BatchHeader header = storage::parse_batch_header(batch).value();
+    if (producer != 0) header.attributes |= storage::kTransactionalBit;
+    storage::store_batch_header(batch, header);
+    bytes += batch;
+    end = header.end_offset().value();
+  }
+
+  void add_marker(std::int64_t producer) {
+    std::string batch = storage::marker_batch(
+        {.producer = ProducerId(static_cast<std::uint64_t>(producer)), .commit = commits.extract(producer).mapped()},
+        1'000);
+    storage::set_base_offset(batch, Offset(end++));
+    bytes += batch;
+  }
+
+  kafka::FetchResponse::Partition response() const {
+    kafka::FetchResponse::Partition fetched{.last_stable_offset = static_cast<std::int64_t>(end), .aborted = aborted};
+    fetched.records.batches.emplace_back(std::string(bytes));
+    return fetched;
+  }
+
+  std::string bytes;
+  std::uint64_t end = 0;
+  Values committed;
+  std::map<std::int64_t, bool> commits;  // how each open transaction will end
+  std::vector<kafka::FetchResponse::Aborted> aborted;
+};
+
+struct Copied {
+  Values values = {};
+  std::uint64_t end = 0;
+  bool failed = false;
+};
+
+Copied copy_from(const SourceLog& log, std::uint64_t first) {
+  const auto fetched = log.response();
+  BatchConverter converter(fetched, Offset(first));
+  while (converter.step() > 0) {
+  }
+  Copied copy{.end = first, .failed = converter.error().has_value()};
+  for (ConvertedBatch& batch : converter.take_batches()) {
+    const storage::BatchHeader header = storage::check_batch(batch.bytes).value();
+    EXPECT_EQ(header.base_offset.value(), copy.end);
+    EXPECT_EQ(header.producer_id, -1);
+    EXPECT_FALSE(header.transactional());
+    copy.end = header.end_offset().value();
+    storage::DecompressionBudget budget;
+    const SharedBytes plain = storage::plain(SharedBytes(std::move(batch.bytes)), budget).value();
+    storage::BatchReader reader(plain.view());
+    while (const auto record = reader.next().value()) copy.values[record->offset.value()] = record->value;
+  }
+  return copy;
+}
+
+TEST(BatchConverter, CopiesExactlyWhatIsCommittedFromAnyOffsetToAnyByte) {
+  std::mt19937_64 random(test_seed());
+  for (int round = 0; round < 200; ++round) {
+    SourceLog log(random);
+    const std::uint64_t first = random() % log.end;
+    EXPECT_EQ(copy_from(log, first).end, log.end);
+    if (round % 2 == 0) log.bytes.resize(random() % log.bytes.size());
+    const Copied copy = copy_from(log, first);
+    ASSERT_FALSE(copy.failed);
+    ASSERT_EQ(copy.values, Values(log.committed.lower_bound(first), log.committed.lower_bound(copy.end)));
+  }
+}
+
+TEST(BatchConverter, StopsBeforeADamagedBatch) {
+  std::mt19937_64 random(test_seed());
+  SourceLog log(random);
+  log.bytes.back() ^= 1;
+  const Copied copy = copy_from(log, 0);
+  EXPECT_TRUE(copy.failed);
+  EXPECT_LT(copy.end, log.end);
+  EXPECT_EQ(copy.values, Values(log.committed.begin(), log.committed.lower_bound(copy.end)));
+}
+
+}  // namespace
+
+}  // namespace walrus::mirror
