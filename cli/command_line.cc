@@ -357,8 +357,7 @@ client::Result<void> apply_names(const Arguments& arguments, CommandLine& line) 
     if (auto valid = client::check_topic(*topic); !valid) return valid;
   }
   for (const std::string* group : {&line.reading.group, &line.groups.group}) {
-    if (group->empty()) continue;
-    if (protocol::can_be_named(*group)) continue;
+    if (group->empty() || protocol::can_be_named(*group)) continue;
     return client::invalid_request("invalid group name: it has 1 to 1,024 bytes of UTF-8");
   }
   if (arguments.position.empty()) return {};
@@ -412,6 +411,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   add_users(app, line);
   add_acls(app, line);
   add_backup_commands(app, line);
+  add_mirror_commands(*add_family(app, line, Command::kMirror, "mirror", "copy from another cluster"), line.mirrors);
   add_offline_commands(app, line);
   add_write_commands(app, line, arguments);
   std::string completion;

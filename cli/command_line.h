@@ -10,6 +10,7 @@
 #include "cli/export.h"
 #include "cli/group_command.h"
 #include "cli/inspect.h"
+#include "cli/mirror_command.h"
 #include "cli/node_command.h"
 #include "cli/produce.h"
 #include "cli/reading.h"
@@ -43,6 +44,7 @@ enum class Command : std::uint8_t {
   kTopic,
   kNode,
   kTransaction,
+  kMirror,
   kGroup,
   kUser,
   kAcl,
@@ -62,6 +64,7 @@ struct CommandLine {
   TopicCommandOptions topics{};
   NodeOptions node{};
   TransactionOptions transactions{};
+  MirrorOptions mirrors{};
   StatusOptions status{};
   TopOptions top{};
   GroupCommandOptions groups{};

@@ -95,7 +95,7 @@ class StoredOutcomes {
         WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
         if (segment != nullptr && segment->sealed() && header.base_offset >= segment->end) return {};
         if (std::exchange(next, header.end_offset()) != header.base_offset) first = header.base_offset;
-        if (!header.control()) return {};
+        if (!header.control() || !header.transactional()) return {};
         WALRUS_ASSIGN(const storage::Marker marker, storage::parse_marker(batch.view()));
         ended_[{header.producer_id, header.base_offset}] = {
             first, marker.commit ? metadata::Outcome::kCommit : metadata::Outcome::kAbort};

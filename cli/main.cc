@@ -61,6 +61,8 @@ cli::ExitStatus run(const cli::CommandLine& line) {
       return cli::run_acl(connection, line.acls);
     case cli::Command::kTransaction:
       return cli::run_transaction(connection, line.transactions);
+    case cli::Command::kMirror:
+      return cli::run_mirror(connection, line.mirrors);
     case cli::Command::kNode:
       return cli::run_node(connection, line.node);
   }

@@ -202,6 +202,10 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
             fmt::format("the metadata takes {} % of its budget (--metadata-bytes)", percent_used(metadata)));
       }
     }
+    for (const OrderedJson& mirror : cluster->value("mirrors", OrderedJson::array())) {
+      status["mirrors"].push_back(mirror);
+      if (!mirror.value("problem", "").empty()) problems.push_back(mirror.value("problem", "") + " See: mirror status");
+    }
     add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
     add_count(problems, *cluster, "partitions_short_of_copies", "partitions with fewer copies than they want");
     add_count(problems, *cluster, "lost_segments", "lost segments, which no node has any more");
@@ -239,6 +243,10 @@ std::string status_text(const OrderedJson& status) {
     for (const OrderedJson& notice : status.at("backup").value("notices", OrderedJson::array())) {
       if (notice.is_string()) text += "Warning: " + notice.get<std::string>() + "\n";
     }
+  }
+  for (const OrderedJson& mirror : status.value("mirrors", OrderedJson::array())) {
+    text += fmt::format("Mirror {}: {}; lag {} records, {} s\n", mirror.value("name", ""), mirror.value("state", ""),
+                        mirror.value("lag_records", std::uint64_t{0}), mirror.value("lag_seconds", std::int64_t{0}));
   }
   if (status.at("versions").size() > 1) text += "The nodes run different versions.\n";
   if (status.contains("rack_warning")) text += status.at("rack_warning").get<std::string>() + "\n";
