@@ -15,7 +15,8 @@ void keep_clocks(const ChaosOptions&, std::vector<Fault>& faults) {
   std::erase_if(faults, [](const Fault& fault) { return fault.kind == FaultKind::kClockJump; });
 }
 
-// Compaction is first, since it may begin with a long absence of one node. The backup comes after those that it checks.
+// Compaction is first, since it may begin with a long absence of one node. The mirror and the backup come after those
+// that they check.
 constexpr auto kKinds = std::to_array<WorkloadKind>({
     {"compaction", "idempotent producers write and delete keys, in all codecs; readers scan the topic",
      compaction_workload, "", 6},
@@ -31,6 +32,8 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
     {"transactions", "producers of both protocols, zombies, offsets, committed readers", transactions_workload, "", 6},
     {"upgrade", "the nodes begin at a released level of the metadata, and are upgraded one by one", upgrade_workload,
      "", 2, add_upgrades},
+    {"mirror", "a second cluster, with faults of its own, copies all topics and offsets, and promotes them",
+     mirror_workload, "records"},
     {"backup", "a bucket that fails; restores of topics and of the whole cluster", backup_workload, "records", 6,
      keep_clocks},
     {"eviction", "short segments, which the nodes delete once the bucket has them", eviction_workload, "backup", 6},
