@@ -8,6 +8,7 @@ import { AccessPage } from "./pages/access";
 import { GroupPage } from "./pages/group";
 import { GroupsPage } from "./pages/groups";
 import { LoginPage } from "./pages/login";
+import { MirrorsPage } from "./pages/mirrors";
 import { NodePage, NodesPage } from "./pages/nodes";
 import { OverviewPage, Verdict } from "./pages/overview";
 import { TopicPage } from "./pages/topic/topic";
@@ -39,6 +40,7 @@ function Page({ cluster, login }: { cluster: Resource<Cluster>; login: Login }) 
     case "groups": return second ? <GroupPage topic={first} name={second} kind={query.kind} /> : <GroupsPage />;
     case "nodes": return first ? <NodePage id={first} /> : <NodesPage cluster={cluster.data} />;
     case "transactions": return <TransactionsPage />;
+    case "mirrors": return <MirrorsPage />;
     case "access": return <AccessPage />;
     default: return <><h1>There is no such page</h1><p><a href="#/">Go to the overview</a></p></>;
   }

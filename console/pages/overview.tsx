@@ -5,6 +5,7 @@ import { href } from "../ui/route";
 import { Failure, State } from "../ui/text";
 import { GroupTable } from "./groups";
 import { HistoryCharts } from "./history";
+import { MirrorNotes } from "./mirrors";
 import { NodeTable } from "./nodes";
 import { CoverageNote } from "./shared";
 import { NoTopics, TopicTable } from "./topics";
@@ -50,6 +51,7 @@ export function OverviewPage({ cluster: { data: cluster, error } }: { cluster: R
         </ul>
       )}
       {cluster.backup && <BackupNote backup={cluster.backup} />}
+      <MirrorNotes />
       {cluster.topics === 0 && <div className="empty"><NoTopics /></div>}
       <HistoryCharts title="Traffic" />
       <h2>Nodes</h2>

@@ -163,6 +163,27 @@ groups:
         annotations:
           summary: "A transaction in {{ $labels.job }} has been open for {{ $value | humanizeDuration }}."
           description: "Readers of its partitions wait for it. `walrus-cli transaction list` names its producer."
+      - alert: WalrusMirrorStopped
+        expr: max by (job, mirror) (walrus_mirror_partitions_stopped) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} has partitions that wait for an operator."
+          description: "`walrus-cli mirror status` names the topics and the reason."
+      - alert: WalrusMirrorFailing
+        expr: max by (job, mirror) (walrus_mirror_problems) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} cannot copy some topics or groups."
+          description: "`walrus-cli mirror status` names the topics and the reason."
+      - alert: WalrusMirrorBehind
+        expr: max by (job, mirror) (walrus_mirror_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} behind its source."
+          description: "`walrus-cli mirror status` names the topics and the reason."
       - alert: WalrusCompactionFailing
         expr: increase(walrus_cleaner_failed_passes_total[15m]) > 0
         for: 30m

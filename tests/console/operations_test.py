@@ -42,6 +42,19 @@ class Operations(ConsoleCase):
         page.submit("Move")
         page.see_column("Partitions", "Lag", ["3", "0"])
 
+    def test_a_mirror_shows_its_lag_and_why_it_has_stopped(self):
+        node, page = self.start(), self.page
+        source = self.start_mirror(node)
+        page.open(node, "")
+        page.click("Mirror old")
+        page.see_column("Topics of old", "Lag", ["0"])
+        self.cli(source, "topic", "delete", "copied", "--yes")
+        self.cli(source, "register", "copied")
+        page.see_column("Topics of old", "State", ["stopped"])
+        page.click("Overview")
+        page.click("Show mirrors")
+        page.see("deleted")
+
     def test_a_group_is_moved_and_dead_letters_are_sent_back(self):
         nodes, page = self.start_cluster(3), self.page
         self.topic(nodes[0], "jobs", [f"job {number}".encode() for number in range(30)])

@@ -80,6 +80,15 @@ class NodeCase(unittest.TestCase):
         self.addCleanup(connection.close)
         return connection
 
+    def start_mirror(self, node):
+        """The mirror `old` copies the topic `copied`, with one record, from a new cluster. Returns that cluster's node."""
+        source = self.start(number=11)
+        self.cli(source, "register", "copied")
+        self.cli(source, "put", "copied", "x")
+        self.cli(node, "mirror", "add", "old", "--source", f"127.0.0.1:{source.kafka_port}", "--topics", "copied", "--refresh-ms", "200")
+        until(lambda: any(each["partitions"] and each["state"] == "copying" for each in node.metrics().get("mirrors", [])), "it copies")
+        return source
+
     def try_cli(self, node, *words, login=None, stdin="", host="127.0.0.1"):
         command = [WALRUS_CLI, "--addr", f"{host}:{node.port}", *(self.login if login is None else login), *words]
         return subprocess.run(command, input=stdin, text=True, capture_output=True, timeout=120, env={**os.environ, "HOME": self.folder})
