@@ -43,6 +43,8 @@ monitoring:
   labels: {}               # by which your Prometheus selects the first two
   secret: ""               # with username and password of the user that scrapes
 
+mirrorSecret: ""           # a Secret whose keys are the credentials files of mirrors
+
 settings: {}               # any other setting of walrusd, such as default-partitions: 6
 extraEnv: []
 

@@ -65,6 +65,10 @@
 {{- end }}
 {{- end }}
 
+{{- if .mirrorSecret }}
+- {name: WALRUS_MIRROR_CREDENTIALS_DIR, value: /etc/walrus/mirrors}
+{{- end }}
+
 {{- with .extraEnv }}
 {{ toYaml . }}
 {{- end }}

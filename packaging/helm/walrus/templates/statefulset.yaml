@@ -1,4 +1,4 @@
-{{- $secrets := dict "tls" .Values.tls.secret "client-ca" .Values.tls.clientCaSecret "bucket-ca" .Values.bucket.caSecret -}}
+{{- $secrets := dict "tls" .Values.tls.secret "client-ca" .Values.tls.clientCaSecret "bucket-ca" .Values.bucket.caSecret "mirrors" .Values.mirrorSecret -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -90,7 +90,7 @@ spec:
           secret:
             secretName: {{ quote $secret }}
             defaultMode: 0440
-            {{- if ne $name "tls" }}
+            {{- if hasSuffix "-ca" $name }}
             items: [{key: ca.crt, path: ca.crt}]  # never the CA's key
             {{- end }}
         {{- end }}
