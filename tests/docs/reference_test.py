@@ -60,6 +60,7 @@ class Metrics(NodeCase):
         self.certificate("node")  # one series exists only with a certificate
         node = self.start(*self.own("node"), "--tls-clients", "optional", "--bucket", self.folder)
         until(lambda: "backup" in node.metrics(), "the node has a bucket")
+        self.start_mirror(node)
         self.cli(node, "register", "logs")
         self.cli(node, "put", "logs", "x")
         self.try_cli(node, stdin="QUEUE logs workers\nSTATE missing\n")  # so that the labels of groups and errors are served
@@ -83,7 +84,8 @@ class Metrics(NodeCase):
 
     def test_the_page_has_the_fields_of_metrics(self):
         nodes = self.start_cluster(2, "--rack", "a", "--bucket", self.folder)  # some fields exist only with a peer, a rack or a bucket
-        until(lambda: all("backup" in node.metrics() for node in nodes), "the nodes have a bucket")
+        self.start_mirror(nodes[0])
+        until(lambda: all({"backup", "mirrors"} <= set(node.metrics()) for node in nodes), "the nodes have a bucket and a mirror")
         metrics = until(lambda: next((told for node in nodes if (told := node.metrics()).get("peers")), None), "a node leads Raft")
         served = set(metrics)
         for name, value in metrics.items():
