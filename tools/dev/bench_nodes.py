@@ -78,6 +78,10 @@ def walrus_nodes(parent: str, programs: Programs, count: int, flags: Sequence[st
 
 def kafka_nodes(parent: str, jars: pathlib.Path, count: int,
                 relay: Relay | None = None) -> contextlib.AbstractContextManager[list[ApacheKafka]]:
+    return running(configure_kafka_nodes(parent, jars, count, relay))
+
+
+def configure_kafka_nodes(parent: str, jars: pathlib.Path, count: int, relay: Relay | None = None) -> list[ApacheKafka]:
     """Each is a broker and a controller, and does not sync."""
     ports = free_ports(4 * count)
     controllers, internal = ports[count:2 * count], ports[2 * count:3 * count]
@@ -94,7 +98,7 @@ def kafka_nodes(parent: str, jars: pathlib.Path, count: int,
                            f"listeners=CLIENTS://127.0.0.1:{node.port},NODES://127.0.0.1:{internal[index]},"
                            f"CONTROLLER://127.0.0.1:{controllers[index]}\n"
                            f"advertised.listeners=CLIENTS://127.0.0.1:{node.port},NODES://127.0.0.1:{advertised[index]}\n")
-    return running(nodes)
+    return nodes
 
 
 def processor_seconds(nodes: Sequence[Server | subprocess.Popen[str]]) -> float:

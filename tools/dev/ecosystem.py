@@ -62,6 +62,8 @@ LANGUAGES = {
     "mirror": Language(("java", "mvn"), uses=("tools",),
                        jars=("org.apache.kafka:connect-mirror:4.3.2", "org.apache.kafka:connect-runtime:4.3.2",
                              "org.slf4j:slf4j-simple:1.7.36")),
+    "from-kafka": Language(("java", "javac", "mvn"), folder="mirror", uses=("tools", "streams-eos"),
+                           build="javac -cp ../streams-eos/jars/* -d . ../streams-eos/CountOnce.java"),
     "go": Language(("go",), fetch=("go mod tidy",), build="go build -o bin/ ./..."),
     "sarama-1.45": Language(("go",), folder="go", fetch=("go mod edit -require github.com/IBM/sarama@v1.45.2", "go mod tidy"),
                             build="go build -o bin/ ./sarama"),
@@ -127,6 +129,7 @@ CLIENTS = {
     "librdkafka-noautocreate": Client("librdkafka", "python3 suite.py", variants=("classic", "consumer"), alone=True,
                                       settings=Settings(partitions=4, creates_topics=False)),
     "tools": Client("tools", "python3 commands.py", alone=True),
+    "from-kafka": Client("from-kafka", f"{PYTHON} from_kafka.py", alone=True, patience=1800),
     "mirror-maker": Client("mirror", "python3 move.py", alone=True, beside_kafka=True),
 }
 

@@ -67,7 +67,8 @@ class WalrusCluster:
             make_certificates(directory)
         self.servers: list[Walrus] = []
         for index, port in enumerate(self.kafka_ports):
-            flags = ["--node-id", str(index + 1), "--kafka-port", str(port), "--default-partitions", str(settings.partitions)]
+            flags = ["--node-id", str(index + 1), "--kafka-port", str(port), "--default-partitions", str(settings.partitions),
+                     "--mirror-credentials-dir", str(directory)]
             if not settings.creates_topics:
                 flags += ["--disable-kafka-topic-creation"]
             if settings.racks:

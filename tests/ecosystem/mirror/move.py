@@ -1,4 +1,4 @@
-"""Follows docs/clients/moving-from-kafka.md: from $KAFKA to $BOOTSTRAP and back, with the files and commands of the page (../README.md)."""
+"""Follows docs/clients/mirror-maker.md: from $KAFKA to $BOOTSTRAP and back, with the files and commands of the page (../README.md)."""
 import contextlib
 import os
 import pathlib
@@ -12,8 +12,7 @@ sys.path.append(str(HERE.parent / "tools"))
 from kafka_tools import BOOTSTRAP as WALRUS, attempt, eventually, java, same, table, tool  # noqa: E402
 
 KAFKA = os.environ["KAFKA"]
-PAGE = pathlib.Path(os.environ["DOCS"], "clients/moving-from-kafka.md").read_text().replace("kafka1:9092", KAFKA).replace("walrus1:9092",
-                                                                                                                          WALRUS)
+PAGE = pathlib.Path(os.environ["DOCS"], "clients/mirror-maker.md").read_text().replace("kafka1:9092", KAFKA).replace("walrus1:9092", WALRUS)
 PATIENCE = 120
 PARTITIONS = 3  # of orders
 WEEK = "604800000"

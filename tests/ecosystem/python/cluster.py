@@ -34,8 +34,9 @@ def reader(topic: str, partitions: int, offset: int = OFFSET_BEGINNING, **settin
     return consumer
 
 
-def read_to_end(topic: str, partitions: int = 1, offset: int = OFFSET_BEGINNING, level: str = "read_committed") -> list[Message]:
-    consumer = reader(topic, partitions, offset, **{"enable.partition.eof": True, "isolation.level": level})
+def read_to_end(topic: str, partitions: int = 1, offset: int = OFFSET_BEGINNING, level: str = "read_committed",
+                **settings: object) -> list[Message]:
+    consumer = reader(topic, partitions, offset, **{"enable.partition.eof": True, "isolation.level": level}, **settings)
     found, ended, deadline = [], set(), time.monotonic() + PATIENCE
     while len(ended) < partitions:
         assert time.monotonic() < deadline, f"{topic} is not read to its end, but for partitions {ended}"
