@@ -70,7 +70,7 @@ bench_script() {
   case $name in
     curves) programs+=(metadata_benchmark) ;;
     kafka) programs+=(kafka-load) ;;
-    start) programs=(walrusd) ;;
+    mirror | start) programs=(walrusd) ;;
     state) programs+=(add_evicted_segments) ;;
   esac
   build release "${programs[@]}"
@@ -80,7 +80,7 @@ bench_script() {
 
 dev_bench() {
   case ${1:-} in
-    compare | curves | flame | groups | kafka | partitions | start | state | year)
+    compare | curves | flame | groups | kafka | mirror | partitions | start | state | year)
       bench_script "$@"
       return
       ;;
