@@ -9,6 +9,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/name_hash.h"
+#include "metadata/state/mirrors/mirrors.h"
 
 namespace walrus::metadata {
 
@@ -151,5 +152,10 @@ std::vector<const PartitionInfo*> View::all_partitions() const {
 }
 
 std::size_t View::bucket_of(std::string_view name) { return name_hash(name) >> 56; }
+
+const Mirrors& View::mirrors() const {
+  static const Mirrors none;
+  return mirrors_ ? *mirrors_ : none;
+}
 
 }  // namespace walrus::metadata

@@ -4,11 +4,6 @@
 
 namespace walrus::metadata {
 
-const Mirrors& View::mirrors() const {
-  static const Mirrors none;
-  return mirrors_ ? *mirrors_ : none;
-}
-
 MirrorPtr find_mirror(const View& view, std::string_view name) {
   const auto found = view.mirrors().by_name.find(name);
   return found == view.mirrors().by_name.end() ? nullptr : found->second;
