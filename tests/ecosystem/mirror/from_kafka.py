@@ -1,4 +1,5 @@
 """Follows docs/clients/moving-from-kafka.md from three brokers of Apache Kafka to $BOOTSTRAP, under kills (../README.md)."""
+import asyncio
 import json
 import os
 import pathlib
@@ -10,9 +11,10 @@ import sys
 import threading
 import time
 
+from aiokafka.admin import AIOKafkaAdminClient
 from checks import CODECS, JAVA, PATIENCE, ask_runner, eventually, same
 from cluster import ON_WALRUS, admin, read_to_end
-from confluent_kafka import ConsumerGroupTopicPartitions, ElectionType, Producer, TopicPartition
+from confluent_kafka import ElectionType, Producer, TopicPartition
 from confluent_kafka.admin import ConfigResource
 from source_cluster import HERE, source_cluster
 
@@ -168,9 +170,17 @@ def compare(name, partitions):
     print(f"ok {name}: {len(offsets)} records are equal, {aborted} more were aborted", flush=True)
 
 
-def offsets_of(side, group):
-    listed = side.list_consumer_group_offsets([ConsumerGroupTopicPartitions(group)])[group].result()
-    return {(each.topic, each.partition): (each.offset, each.metadata) for each in listed.topic_partitions}
+def offsets_of(address, group):
+    """With aiokafka: confluent-kafka appends stray bytes to the metadata of an offset, also to Apache Kafka's."""
+    async def ask():
+        client = AIOKafkaAdminClient(bootstrap_servers=address)
+        await client.start()
+        try:
+            return await client.list_consumer_group_offsets(group)
+        finally:
+            await client.close()
+
+    return asyncio.run(ask())
 
 
 if not ON_WALRUS:
@@ -200,8 +210,8 @@ with source_cluster() as kafka:
         if not name.startswith(("__", "scratch")):
             compare(name, len(topic.partitions))
     for name in ("copier", "count-once"):
-        assert offsets_of(kafka.admin, name)
-        same(f"offsets of {name}", offsets_of(admin, name), offsets_of(kafka.admin, name))
+        assert offsets_of(kafka.address, name)
+        same(f"offsets of {name}", offsets_of(WALRUS, name), offsets_of(kafka.address, name))
 count_with_streams(WALRUS, "kept", 4000)
 write(WALRUS, "count-in", range(4000, 5000), PARTITIONS)
 count_with_streams(WALRUS, "new", 5000)
