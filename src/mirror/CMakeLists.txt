@@ -1,1 +1,1 @@
-walrus_module(mirror COLD PUBLIC walrus_kafka)
+walrus_module(mirror PUBLIC walrus_kafka)
