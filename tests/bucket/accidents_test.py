@@ -131,6 +131,9 @@ class Accidents(DirectoryCase):
             end(60)
 
         def kill_and_ask():
+            """Compaction rolls the segments, and each roll may move a partition. So a node may have none."""
+            leaders = [json.loads(self.cli(nodes[0], "state", name))["leader_node"] for name in ("table", "table#1", "table#2")]
+            nodes[1:] = sorted(nodes[1:], key=lambda node: leaders.count(node.number))
             nodes[2].process.kill()
             nodes[2].process.wait()
             slowly(lambda: nodes[0].metrics()["partitions_unavailable"], "a partition is unavailable")
