@@ -148,6 +148,8 @@ class WithPrometheus(NodeCase):
         self.await_alert("DeadLetters", topic="logs", group="mail")
         self.await_silence("GroupBehind", nodes=3)
 
+        self.check_board(nodes[0])
+
         source = self.start_mirror(nodes[0])
         self.await_silence("MirrorStopped", nodes=3)
         self.cli(source, "topic", "delete", "copied", "--yes")
@@ -155,7 +157,6 @@ class WithPrometheus(NodeCase):
         self.await_alert("MirrorStopped", mirror="old")
         self.await_alert("MirrorBehind", mirror="old")
 
-        self.check_board(nodes[0])
         self.assertEqual({rule["health"] for group in self.api("rules")["groups"] for rule in group["rules"]}, {"ok"})
         named = set(re.findall(r"walrus_\w+", (SHIPPED / "alerts.yml").read_text()))
         self.assertEqual(named - set(self.api("label/__name__/values")), {"walrus_certificate_expires_timestamp_seconds"})
