@@ -113,7 +113,7 @@ void PartitionCopy::on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Part
   const EpochEnd needed = *unchecked_epoch();
   if (response.error != kafka::KafkaError::kNone) return retry("the source answers " + name_of(response.error));
   if (response.epoch < 0 || response.end < 0) {
-    return doubt(fmt::format("the source has lost leader epoch {}, of the last records here", needed.epoch));
+    return doubt(fmt::format("the source was truncated: it lacks leader epoch {} of the copy", needed.epoch), true);
   }
   checked_ = response.epoch == needed.epoch && std::cmp_greater_equal(response.end, needed.end.value());
   if (checked_) return;
@@ -207,10 +207,10 @@ void PartitionCopy::retry(std::string_view problem) {
   progress_.set_problem(shown(problem));
 }
 
-void PartitionCopy::doubt(std::string_view problem) {
+void PartitionCopy::doubt(std::string_view problem, bool diverged) {
   if (progress_.stopped()) return;
   if (!doubted_since_) doubted_since_ = loop_.now();
-  loop_.now() < *doubted_since_ + kDoubtTime ? retry(problem) : stop(problem, false);
+  loop_.now() < *doubted_since_ + kDoubtTime ? retry(problem) : stop(problem, diverged);
 }
 
 void PartitionCopy::stop(std::string_view reason, bool diverged) {

@@ -79,7 +79,7 @@ class PartitionCopy {
   /// It is tried again after a pause, with fresh metadata.
   void retry(std::string_view problem);
   /// The same, and it stops if no Fetch succeeds within kDoubtTime.
-  void doubt(std::string_view problem);
+  void doubt(std::string_view problem, bool diverged = false);
 
   // Reports.
 
