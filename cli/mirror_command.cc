@@ -100,10 +100,12 @@ ExitStatus promote(client::Connection& connection, const MirrorOptions& options)
   const Json promoted = Json::parse(*reply, nullptr, false);
   if (options.json || !promoted.contains("topics")) return print_reply(*reply);
   std::string text = promoted["topics"].empty() ? "The mirror has no topic.\n" : "";
-  for (const Json& topic : promoted["topics"])
+  for (const Json& topic : promoted["topics"]) {
     text += fmt::format("Topic {} takes writes now.\n", topic.get<std::string>());
-  for (const Json& warning : promoted.at("warnings"))
+  }
+  for (const Json& warning : promoted.at("warnings")) {
     text += fmt::format("Warning: {}\n", printable(warning.get<std::string>()));
+  }
   return print_text(text);
 }
 

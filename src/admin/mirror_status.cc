@@ -38,8 +38,9 @@ std::string_view MirrorSummary::state() const {
 
 std::string MirrorSummary::finding() const {
   if (paused) return lag.partitions == 0 ? "" : fmt::format("Mirror {} is paused.", name);
-  if (lag.stopped > 0)
+  if (lag.stopped > 0) {
     return fmt::format("Mirror {} has stopped in {} of {} partitions.", name, lag.stopped, lag.partitions);
+  }
   if (lag.failing > 0) return fmt::format("Mirror {} fails in {} of {} partitions.", name, lag.failing, lag.partitions);
   if (problems > 0) return fmt::format("Mirror {} cannot copy some topics or groups.", name);
   return lag.seconds < kLateMirrorSeconds ? "" : fmt::format("Mirror {} is {} minutes behind.", name, lag.seconds / 60);
@@ -63,8 +64,9 @@ MirroredTopic describe_mirrored(const metadata::View& view, const metadata::Topi
   for (std::uint32_t i = 0; i < topic.partitions; ++i) {
     const metadata::MirrorProgressPtr progress = mirror->partitions.get(view.find_partition(topic, i)->id);
     const bool is_worse = progress->stopped() ? described.lag.stopped == 0 : described.problem.empty();
-    if (is_worse && !progress->problem().empty())
+    if (is_worse && !progress->problem().empty()) {
       described.problem = fmt::format("partition {}: {}", i, progress->problem());
+    }
     described.lag.add(*mirror, *progress, now_ms);
   }
   return described;

@@ -69,15 +69,17 @@ Status check_mirror_config(const metadata::MirrorConfig& config) {
     if (!compiled) return refuse("a pattern is a regular expression, such as orders|pay.*: " + compiled.error().detail);
   }
   for (const std::string& pattern : {config.topics(), config.excluded()}) {
-    if (pattern.contains(',') && !pattern.contains('{'))
+    if (pattern.contains(',') && !pattern.contains('{')) {
       return refuse("no topic has a comma: write a|b for two of them");
+    }
   }
   return {};
 }
 
 Result<metadata::Command> plan_mirror(const metadata::View& view, const std::string& name, const MirrorChange& change) {
-  if (!is_plain_name(name))
+  if (!is_plain_name(name)) {
     return fail(ErrorCode::kInvalidArgument, "a mirror's name has up to 64 letters, digits and . _ -");
+  }
   if (change.is_new && metadata::find_mirror(view, name)) return fail(ErrorCode::kExists, "mirror " + name);
   metadata::Command command;
   command.mutable_change_mirror()->set_name(name);
@@ -112,8 +114,9 @@ Result<std::vector<metadata::TopicPtr>> topics_in(const metadata::View& view, Pr
   for (const std::string& name : promotion.topics) {
     WALRUS_ASSIGN(metadata::TopicPtr topic, mirrored_topic(view, name));
     topics.push_back(std::move(topic));
-    if (topics.back()->mirror != topics.front()->mirror)
+    if (topics.back()->mirror != topics.front()->mirror) {
       return fail(ErrorCode::kRefused, "the topics are of two mirrors");
+    }
   }
   promotion.mirror = topics.front()->mirror;
   return topics;
@@ -234,8 +237,9 @@ void promote_topics(const Call& call, MirrorSources& sources, Promotion promotio
     auto promote = [call, mirror = promotion.mirror,
                     done = std::move(done)](Result<MirrorSources::CaughtUp> ready) mutable {
       if (!ready) return giving(call, Promoted(), std::move(done))(fail(ready.error()));
-      if (const Status allowed = call.authorize(access::Action::kAlterCluster); !allowed)
+      if (const Status allowed = call.authorize(access::Action::kAlterCluster); !allowed) {
         return done(fail(allowed.error()));
+      }
       Promoted promoted{.warnings = std::move(ready->warnings)};
       for (const PartitionId id : ready->topics) {
         const metadata::TopicPtr topic = call.metadata.view()->find_topic(id);

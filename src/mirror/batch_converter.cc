@@ -69,8 +69,9 @@ std::uint64_t BatchConverter::step() {
   std::uint64_t budget = UINT64_MAX;
   const Status converted =
       is_old ? fail(ErrorCode::kUnsupported, "it has the format of Kafka before 0.11") : convert(batch, budget);
-  if (!converted)
+  if (!converted) {
     error_ = fmt::format("the source's batch at offset {} cannot be stored: {}", next_, converted.error().message());
+  }
   return UINT64_MAX - budget;
 }
 

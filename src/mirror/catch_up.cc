@@ -23,8 +23,9 @@ std::unexpected<Error> not_yet(std::string why) { return fail(ErrorCode::kUnavai
 
 Status take_notices(const Notices& notices, CaughtUp& to) {
   for (const metadata::MirrorNotice& notice : notices.list()) {
-    if (notice.is_problem())
+    if (notice.is_problem()) {
       return not_yet((notice.topic().empty() ? "" : "topic " + notice.topic() + ": ") + notice.text());
+    }
     to.warnings.push_back(notice.text());
   }
   return {};

@@ -88,8 +88,9 @@ Status read_login(Properties& properties, Credentials& to) {
 
 Status read_tls(Properties& properties, Credentials& to) {
   for (const std::string store : {"ssl.truststore", "ssl.keystore"}) {
-    if (upper_case(take_property(properties, store + ".type")) == "PEM" || !properties.contains(store + ".location"))
+    if (upper_case(take_property(properties, store + ".type")) == "PEM" || !properties.contains(store + ".location")) {
       continue;
+    }
     return wrong_property(
         fmt::format("{0}.location needs {0}.type=PEM: convert it with keytool and openssl pkcs12", store));
   }

@@ -152,8 +152,9 @@ io::Flow<Result<kafka::FetchResponse>> Fetcher::fetch(Round& round) {
   const bool timed_out = !response && response.error().code == ErrorCode::kTimedOut;
   fetch_bytes_ = timed_out ? kMinFetchBytes : std::min(fetch_bytes_ + kMinFetchBytes, kMaxFetchBytes);
   if (!response) co_return response;
-  if (response->error != KafkaError::kNone)
+  if (response->error != KafkaError::kNone) {
     co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(response->error));
+  }
   for (auto& topic : response->topics) {
     if (topic.name.empty()) topic.name = names[topic.id];
   }
@@ -207,8 +208,9 @@ io::Flow<> Fetcher::convert(Part& part, std::int64_t asked_ms) {
   if (!part.is_current() || !partition) co_return;
   std::vector<ConvertedBatch> batches = converter.take_batches();
   part.out_of_range = offset_of(fetched.start_offset) > *copy.next() && (batches.empty() || converter.found_removed());
-  if (!part.out_of_range && copy.admit(converter, batches, *partition->topic, asked_ms))
+  if (!part.out_of_range && copy.admit(converter, batches, *partition->topic, asked_ms)) {
     part.batches = std::move(batches);
+  }
 }
 
 io::Flow<Status> Fetcher::find_ranges(Round& round) {

@@ -58,8 +58,9 @@ class GroupSync {
   io::Flow<Status> copy_from(SourceConnection& broker) {
     WALRUS_CO_ASSIGN(auto listed,
                      co_await broker.call<kafka::ListGroupsResponse>(kListGroups, kafka::ListGroupsRequest()));
-    if (listed.error != KafkaError::kNone)
+    if (listed.error != KafkaError::kNone) {
       co_return fail(ErrorCode::kUnavailable, broker.address() + " answers " + name_of(listed.error));
+    }
     std::erase_if(listed.groups, [&](const ListedGroup& group) {
       if (group.name.empty() || !pattern_.matches(group.name)) return true;
       unlisted_.erase(group.name);
@@ -125,8 +126,9 @@ class GroupSync {
         if (!partition || partition->topic->mirror != mirror_) continue;
         if (!promoted_.empty() && !promoted_.contains(partition->topic->id)) continue;
         const bool is_long = one.metadata.size() > metadata::kMaxPositionMetadataBytes;
-        if (one.error != KafkaError::kNone || is_long)
+        if (one.error != KafkaError::kNone || is_long) {
           error = is_long ? KafkaError::kOffsetMetadataTooLarge : one.error;
+        }
         const metadata::MirrorProgressPtr progress = metadata::find_progress(*view, *partition);
         // With a problem, the source's offsets may be those of other records.
         if (one.error != KafkaError::kNone || is_long || one.offset < 0 || !progress->problem().empty()) continue;
@@ -136,16 +138,18 @@ class GroupSync {
         reads = true;
         is_own = is_own || !offset;
         if (!offset ||
-            (promoted_.empty() && known != nullptr && known->offset == offset && known->metadata == one.metadata))
+            (promoted_.empty() && known != nullptr && known->offset == offset && known->metadata == one.metadata)) {
           continue;
+        }
         add_position(group, partition->id, one);
         if (pending_bytes_ > limits::kMaxCommandBytes / 4) WALRUS_CO_TRY(co_await propose());
       }
     }
     if (error != KafkaError::kNone) notices_.add_problem(fmt::format("group {}: {}", group.name, name_of(error)));
-    if (is_own)
+    if (is_own) {
       notices_.add_warning(
           fmt::format("group {} has committed offsets here, which stay in place of the source's", group.name));
+    }
     if (reads && !promoted_.empty() && !group.state.empty() && group.state != "Empty" && group.state != "Dead") {
       notices_.add_warning(fmt::format(
           "group {} still has members at the source: what they read from now on is read again here", group.name));

@@ -87,8 +87,9 @@ void PartitionCopy::on_described(const SourceTopic* topic) {
     return doubt("the source no longer has the topic");
   }
   if (topic->error != kafka::KafkaError::kNone) return retry("the source answers " + name_of(topic->error));
-  if (!source_id.is_nil() && topic->id != source_id)
+  if (!source_id.is_nil() && topic->id != source_id) {
     return doubt("the topic was deleted and created again at the source");
+  }
   if (name.second >= std::ssize(topic->partitions)) return doubt("the source's topic has fewer partitions");
   const auto& described = topic->partitions[static_cast<std::size_t>(name.second)];
   if (described.leader < 0) return retry("it has no leader at the source");

@@ -51,12 +51,14 @@ class TcpLink final : public mirror::Link {
       net::Socket::Error error;
       rest.remove_prefix(socket_->write({&rest, 1}, error));
       if (error && !net::Socket::would_block(error)) co_return broken(error);
-      if (error)
+      if (error) {
         co_await io::completion<void>([&](auto done) { socket_->await_writable([done, alive = socket_] { done(); }); });
+      }
     }
     WALRUS_CO_ASSIGN(const std::string length, co_await receive(kFrameLengthBytes));
-    if (length.starts_with("\x15\x03"))
+    if (length.starts_with("\x15\x03")) {
       co_return fail(ErrorCode::kRefused, "it speaks TLS, which the mirror's credentials do not ask for");
+    }
     if (load_big<std::uint32_t>(length.data()) > limits::kMaxSourceResponseBytes) {
       co_return fail(ErrorCode::kRefused, "its response is too long, or this is no port for Kafka clients");
     }
@@ -96,8 +98,9 @@ class TcpLink final : public mirror::Link {
       net::Socket::Error error;
       filled += socket_->read(std::span(bytes).subspan(filled), error);
       if (error && !net::Socket::would_block(error)) co_return broken(error);
-      if (error)
+      if (error) {
         co_await io::completion<void>([&](auto done) { socket_->await_readable([done, alive = socket_] { done(); }); });
+      }
     }
     ++reads_;
     co_return bytes;

@@ -141,8 +141,9 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"membership_config", membership_json(metrics.members)},
                {"replication", replication_json(raft)}};
   if (metrics.backup) json["backup"] = backup_json(*metrics.backup);
-  for (const admin::MirrorSummary& mirror : metrics.mirrors)
+  for (const admin::MirrorSummary& mirror : metrics.mirrors) {
     json["mirrors"].push_back(api::mirror_summary_json(mirror));
+  }
   return api::json_text(json);
 }
 

@@ -115,8 +115,9 @@ Status copy_group(Draft& draft, Version index, const MirrorInfo& mirror, const C
 
 /// Each group separately; the first refusal is reported.
 Status copy_offsets(Draft& draft, Version index, MirrorInfo& mirror, const ChangeMirror::CopyOffsets& command) {
-  if (!command.for_promotion() && (command.read_after() < mirror.offsets_read_after || mirror.config.paused()))
+  if (!command.for_promotion() && (command.read_after() < mirror.offsets_read_after || mirror.config.paused())) {
     return {};
+  }
   if (command.for_promotion()) mirror.offsets_read_after = std::max(mirror.offsets_read_after, command.read_after());
   Status result;
   for (const ChangeMirror::CopyOffsets::Group& group : command.groups()) {
@@ -130,8 +131,9 @@ void promote_topics(Draft& draft, Version index, MirrorInfo& mirror, const Chang
   for (const std::uint64_t id : command.topic_ids()) {
     const TopicPtr before = draft.find_topic(PartitionId(id));
     if (!before || !mirror.partitions.contains(before->id)) continue;
-    for (std::uint32_t i = 0; i < before->partitions; ++i)
+    for (std::uint32_t i = 0; i < before->partitions; ++i) {
       mirror.partitions.erase(draft.find_partition(*before, i)->id);
+    }
     if (mirror.promoted.size() < limits::kMaxClusterPartitions) mirror.promoted[before->name];
     std::erase_if(mirror.notices, [&](const MirrorNotice& notice) { return notice.topic() == before->name; });
     auto topic = std::make_shared<TopicInfo>(*before);
@@ -185,8 +187,9 @@ void add_mirrored(Draft& draft, const PartitionInfo& partition, const MirroredPa
 }
 
 void forget_mirrored(Draft& draft, const PartitionInfo& partition) {
-  if (!partition.topic->mirror.empty())
+  if (!partition.topic->mirror.empty()) {
     mirror_for_writing(draft, partition.topic->mirror).partitions.erase(partition.id);
+  }
 }
 
 std::optional<Offset> copied_offset(const ConsumerGroup* group, const MirrorProgress& progress, Offset at_source) {
