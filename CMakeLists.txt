@@ -37,7 +37,8 @@ if(client IN_LIST WALRUS_COMPONENTS)
 endif()
 if(server IN_LIST WALRUS_COMPONENTS)
   foreach(module settings replication raft metadata access sealed producers transactions cursors leader admin broker consumer_groups
-          controller cleaner object_store backup/format backup/service net api text kafka mirror stats http node server)
+          controller cleaner http_client object_store backup/format backup/service
+          net api text kafka mirror stats http node server)
     list(APPEND parts src/${module})
   endforeach()
   list(APPEND parts cli)

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/environment.h"
 #include "base/text_encoding.h"
 #include "base/text_file.h"
 #include "object_store/refusal.h"
@@ -48,6 +49,10 @@ Result<Keys> keys_from_fields(auto field) {
 
 }  // namespace
 
+http_client::Trust bucket_trust(const std::string& ca_file) {
+  return {.ca_file = ca_file.empty() ? environment_value("AWS_CA_BUNDLE") : ca_file, .flag = "--bucket-ca"};
+}
+
 Result<Keys> parse_keys(std::string_view text, const std::string& profile) {
   if (without_quotes(text).starts_with('{')) {
     const auto json = nlohmann::json::parse(text, nullptr, false);
@@ -55,7 +60,7 @@ Result<Keys> parse_keys(std::string_view text, const std::string& profile) {
       return json.contains(name) && json[name].is_string() ? json[name].get<std::string>() : "";
     });
   }
-  std::map<std::string, Fields> profiles;
+  std::map<std::string, http_client::Fields> profiles;
   std::string section;  // empty before the first heading
   std::istringstream lines{std::string(text)};
   for (std::string line; std::getline(lines, line);) {
@@ -67,7 +72,7 @@ Result<Keys> parse_keys(std::string_view text, const std::string& profile) {
   }
   const bool takes_only = profiles.size() == 1 && (profile.empty() || profiles.contains(""));
   const std::string chosen = !profile.empty() ? profile : profiles.contains("default") ? "default" : "";
-  Fields& fields = takes_only ? profiles.begin()->second : profiles[chosen];
+  http_client::Fields& fields = takes_only ? profiles.begin()->second : profiles[chosen];
   return complete_keys(
       {fields["aws_access_key_id"], fields["aws_secret_access_key"], fields["aws_session_token"]},
       "it has no aws_access_key_id and aws_secret_access_key in " +
@@ -76,7 +81,7 @@ Result<Keys> parse_keys(std::string_view text, const std::string& profile) {
 
 std::string container_url(const std::string& named, const std::string& relative_uri, const std::string& full_uri) {
   if (named.empty()) return relative_uri.empty() ? full_uri : "http://169.254.170.2" + relative_uri;
-  const auto url = Url::parse(named);
+  const auto url = http_client::Url::parse(named);
   return url && url->path.empty() ? named.substr(0, named.find_last_not_of('/') + 1) + relative_uri : named;
 }
 
@@ -89,13 +94,14 @@ Result<std::unique_ptr<Credentials>> Credentials::open(const std::string& source
                                     environment_value("AWS_CONTAINER_CREDENTIALS_FULL_URI"));
   }
   if (self->kind_ == "web-identity" || self->kind_ == "container" || self->kind_ == "instance") {
-    auto url = Url::parse(self->argument_);
+    auto url = http_client::Url::parse(self->argument_);
     if (!url) {
       return fail(ErrorCode::kInvalidArgument, self->kind_ + ": needs the URL of its server; " + url.error().detail);
     }
     // The other two are on this host's own link, and their keys must not pass a proxy.
-    const auto route = self->kind_ == "web-identity" ? HttpClient::Route::kByEnvironment : HttpClient::Route::kDirect;
-    WALRUS_ASSIGN(self->server_, HttpClient::open(*std::move(url), ca_file, route));
+    const auto route = self->kind_ == "web-identity" ? http_client::Client::Route::kByEnvironment
+                                                     : http_client::Client::Route::kDirect;
+    WALRUS_ASSIGN(self->server_, http_client::Client::open(*std::move(url), bucket_trust(ca_file), route));
   } else {
     WALRUS_TRY(self->load());
   }
@@ -154,12 +160,12 @@ Result<Keys> Credentials::load_web_identity() {
     return fail(ErrorCode::kInvalidArgument, "AWS_ROLE_ARN or AWS_WEB_IDENTITY_TOKEN_FILE is not set");
   }
   WALRUS_ASSIGN(const std::string token, read_text_file(file));
-  const std::string form = query_text({{"Action", "AssumeRoleWithWebIdentity"},
-                                       {"Version", "2011-06-15"},
-                                       {"RoleArn", role},
-                                       {"RoleSessionName", "walrus"},
-                                       {"WebIdentityToken", without_quotes(token)}});
-  const HttpRequest request{
+  const std::string form = http_client::query_text({{"Action", "AssumeRoleWithWebIdentity"},
+                                                    {"Version", "2011-06-15"},
+                                                    {"RoleArn", role},
+                                                    {"RoleSessionName", "walrus"},
+                                                    {"WebIdentityToken", without_quotes(token)}});
+  const http_client::Request request{
       .method = "POST", .headers = {{"content-type", "application/x-www-form-urlencoded"}}, .body = form};
   WALRUS_ASSIGN(const std::string text, ask(request, without_quotes(token)));
   WALRUS_ASSIGN(const Xml xml, Xml::parse(text));
@@ -174,26 +180,26 @@ Result<Keys> Credentials::load_container() {
   if (const std::string file = environment_value("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE"); !file.empty()) {
     WALRUS_ASSIGN(token, read_text_file(file));
   }
-  HttpRequest request{.method = "GET"};
+  http_client::Request request{.method = "GET"};
   if (!token.empty()) request.headers["authorization"] = without_quotes(token);
   return keys_in(ask(request, without_quotes(token)));
 }
 
 Result<Keys> Credentials::load_instance() {
-  HttpRequest request{
+  http_client::Request request{
       .method = "PUT", .path = "/latest/api/token", .headers = {{"x-aws-ec2-metadata-token-ttl-seconds", "60"}}};
   WALRUS_ASSIGN(const std::string token, ask(request, ""));
   request = {.method = "GET",
              .path = "/latest/meta-data/iam/security-credentials/",
              .headers = {{"x-aws-ec2-metadata-token", without_quotes(token)}}};
   WALRUS_ASSIGN(const std::string role, ask(request, without_quotes(token)));
-  request.path += url_encoded(without_quotes(role));
+  request.path += http_client::url_encoded(without_quotes(role));
   return keys_in(ask(request, without_quotes(token)));
 }
 
-Result<std::string> Credentials::ask(HttpRequest request, std::string_view secret) {
+Result<std::string> Credentials::ask(http_client::Request request, std::string_view secret) {
   request.path.insert(0, server_->url().path);
-  WALRUS_ASSIGN(HttpResponse response, server_->send(std::move(request)));
+  WALRUS_ASSIGN(http_client::Response response, server_->send(std::move(request)));
   if (response.status == 200) return std::move(response.body);
   return fail(ErrorCode::kUnavailable,
               fmt::format("{} responds with {}", server_->url().authority, read_refusal(response, {secret}).text));

@@ -16,6 +16,9 @@
 
 namespace walrus::object_store {
 
+/// The file of --bucket-ca, or else that of AWS_CA_BUNDLE.
+http_client::Trust bucket_trust(const std::string& ca_file);
+
 /// From Amazon's credentials file (without a `profile`: `default`, or the only one), a file of variables, or JSON.
 /// Safe with any bytes.
 Result<Keys> parse_keys(std::string_view text, const std::string& profile = {});
@@ -42,11 +45,11 @@ class Credentials {
   Result<Keys> load_web_identity();
   Result<Keys> load_container();
   Result<Keys> load_instance();
-  Result<std::string> ask(HttpRequest request, std::string_view secret);
+  Result<std::string> ask(http_client::Request request, std::string_view secret);
 
   std::string kind_;
   std::string argument_;
-  std::unique_ptr<HttpClient> server_;
+  std::unique_ptr<http_client::Client> server_;
   std::mutex mutex_;
   Result<Keys> keys_ = fail(ErrorCode::kUnavailable);
   std::chrono::steady_clock::time_point loaded_;

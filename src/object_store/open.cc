@@ -18,14 +18,14 @@ Result<T> of_flag(const std::string& flag, Result<T> result) {
   return fail(ErrorCode::kInvalidArgument, flag + ": " + result.error().detail);
 }
 
-Result<Fields> encryption_headers(const std::string& text) {
+Result<http_client::Fields> encryption_headers(const std::string& text) {
   const std::string header = "x-amz-server-side-encryption";
   const std::string word = lower_case(text);
-  if (word.empty()) return Fields();
-  if (word == "s3") return Fields{{header, "AES256"}};
-  if (word == "kms") return Fields{{header, "aws:kms"}};
+  if (word.empty()) return http_client::Fields();
+  if (word == "s3") return http_client::Fields{{header, "AES256"}};
+  if (word == "kms") return http_client::Fields{{header, "aws:kms"}};
   if (word.starts_with("kms:")) {
-    return Fields{{header, "aws:kms"}, {header + "-aws-kms-key-id", text.substr(text.find(':') + 1)}};
+    return http_client::Fields{{header, "aws:kms"}, {header + "-aws-kms-key-id", text.substr(text.find(':') + 1)}};
   }
   return fail(ErrorCode::kInvalidArgument, "--bucket-encryption is s3, kms or kms:KEY-ID");
 }
@@ -43,7 +43,8 @@ Result<std::string> canonical_location(std::string text) {
   text = (is_s3 ? std::filesystem::path(text) : std::filesystem::absolute(text, error)).lexically_normal().string();
   while (text.ends_with('/')) text.pop_back();
   const std::string name = text.substr(0, text.find('/'));
-  if (text.empty() || (is_s3 && (name.empty() || name.starts_with('.') || url_encoded(name) != name))) return wrong;
+  if (text.empty() || (is_s3 && (name.empty() || name.starts_with('.') || http_client::url_encoded(name) != name)))
+    return wrong;
   return is_s3 ? std::string(kS3Scheme) + text : text;
 }
 
@@ -65,13 +66,14 @@ Result<std::unique_ptr<Backend>> open_backend(const Settings& settings, Retries 
   std::string endpoint = settings.endpoint;
   const bool names_bucket = endpoint.contains(kPlaceholder);
   if (names_bucket) endpoint.replace(endpoint.find(kPlaceholder), kPlaceholder.size(), name);
-  WALRUS_ASSIGN(const Url url, of_flag("--bucket-endpoint", Url::parse(endpoint)));
+  WALRUS_ASSIGN(const http_client::Url url, of_flag("--bucket-endpoint", http_client::Url::parse(endpoint)));
   S3Backend::Parts parts{.path = names_bucket ? url.path : url.path + "/" + name,
                          .prefix = rest.substr(name.size() + 1),
                          .region = settings.region.empty() ? "us-east-1" : settings.region,
                          .patient = retries == Retries::kPatient};
   WALRUS_ASSIGN(parts.server,
-                of_flag("--bucket-ca", HttpClient::open(url, settings.ca_file, HttpClient::Route::kByEnvironment)));
+                of_flag("--bucket-ca", http_client::Client::open(url, bucket_trust(settings.ca_file),
+                                                                 http_client::Client::Route::kByEnvironment)));
   WALRUS_ASSIGN(parts.credentials,
                 of_flag("--bucket-credentials", Credentials::open(settings.credentials, settings.ca_file)));
   WALRUS_ASSIGN(parts.put_headers, encryption_headers(settings.encryption));

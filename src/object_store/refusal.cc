@@ -31,7 +31,7 @@ std::string shown(std::string text, std::initializer_list<std::string_view> secr
 
 }  // namespace
 
-Refusal read_refusal(const HttpResponse& response, std::initializer_list<std::string_view> secrets) {
+Refusal read_refusal(const http_client::Response& response, std::initializer_list<std::string_view> secrets) {
   const Xml xml = Xml::parse(std::string_view(response.body).substr(0, kMaxRefusalBytes)).value_or(Xml());
   const auto field = [&](const std::string& name, std::size_t max_bytes) {
     std::string text;

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "object_store/http_client.h"
+#include "http_client/client.h"
 
 namespace walrus::object_store {
 
@@ -15,6 +15,6 @@ struct Refusal {
 };
 
 /// A server may repeat what it was sent, so the `secrets` are blotted out.
-Refusal read_refusal(const HttpResponse& response, std::initializer_list<std::string_view> secrets);
+Refusal read_refusal(const http_client::Response& response, std::initializer_list<std::string_view> secrets);
 
 }  // namespace walrus::object_store

@@ -42,7 +42,7 @@ void S3Backend::interrupt() {
 }
 
 Result<Response> S3Backend::execute(const Request& request) {
-  const HttpRequest http = translate(request);
+  const http_client::Request http = translate(request);
   const auto deadline = std::chrono::steady_clock::now() + kS3RetryTimeout;
   unsigned pause_ms = kFirstS3PauseMs;
   for (unsigned attempts = 1;; ++attempts, pause_ms = std::min(2 * pause_ms, kMaxS3PauseMs)) {
@@ -58,11 +58,11 @@ Result<Response> S3Backend::execute(const Request& request) {
   }
 }
 
-HttpRequest S3Backend::translate(const Request& request) const {
-  HttpRequest http{.method = "GET",
-                   .path = parts_.path + "/" + url_encoded(parts_.prefix + request.key, true),
-                   .headers = {{"host", parts_.server->url().authority}},
-                   .body = request.body.view()};
+http_client::Request S3Backend::translate(const Request& request) const {
+  http_client::Request http{.method = "GET",
+                            .path = parts_.path + "/" + http_client::url_encoded(parts_.prefix + request.key, true),
+                            .headers = {{"host", parts_.server->url().authority}},
+                            .body = request.body.view()};
   switch (request.kind) {
     case Request::Kind::kGet:
       http.max_response_bytes = request.size != 0 ? std::max(request.size, http.max_response_bytes) : kMaxObjectBytes;
@@ -93,10 +93,10 @@ HttpRequest S3Backend::translate(const Request& request) const {
   return http;
 }
 
-Result<Response> S3Backend::attempt(const Request& request, HttpRequest http) {
+Result<Response> S3Backend::attempt(const Request& request, http_client::Request http) {
   WALRUS_ASSIGN(const Keys keys, parts_.credentials->keys());
   if (!keys.id.empty()) sign(http, keys, parts_.region, std::time(nullptr));
-  WALRUS_ASSIGN(HttpResponse response, parts_.server->send(std::move(http)));
+  WALRUS_ASSIGN(http_client::Response response, parts_.server->send(std::move(http)));
   if (response.status / 100 != 2) return fail(error_of(response, keys));
   if (request.kind == Request::Kind::kList) {
     WALRUS_ASSIGN(Response page, parse_listing(response.body, parts_.prefix));
@@ -113,7 +113,7 @@ Result<Response> S3Backend::attempt(const Request& request, HttpRequest http) {
   return Response{.body = SharedBytes(std::move(response.body))};
 }
 
-Error S3Backend::error_of(const HttpResponse& response, const Keys& keys) {
+Error S3Backend::error_of(const http_client::Response& response, const Keys& keys) {
   const auto [code, text] = read_refusal(response, {keys.secret, keys.token});
   const unsigned status = response.status;
   if (!code.empty()) reached_ = true;

@@ -18,12 +18,12 @@ Result<Response> parse_listing(std::string_view text, const std::string& prefix)
 class S3Backend : public Backend {
  public:
   struct Parts {
-    std::unique_ptr<HttpClient> server;
+    std::unique_ptr<http_client::Client> server;
     std::unique_ptr<Credentials> credentials;
     std::string path;    ///< of the bucket on the server; empty if the host names it
     std::string prefix;  ///< empty, or with a slash at its end
     std::string region;
-    Fields put_headers;
+    http_client::Fields put_headers;
     bool patient = false;
   };
 
@@ -32,9 +32,9 @@ class S3Backend : public Backend {
   void interrupt() override;
 
  private:
-  HttpRequest translate(const Request& request) const;
-  Result<Response> attempt(const Request& request, HttpRequest http);
-  Error error_of(const HttpResponse& response, const Keys& keys);
+  http_client::Request translate(const Request& request) const;
+  Result<Response> attempt(const Request& request, http_client::Request http);
+  Error error_of(const http_client::Response& response, const Keys& keys);
 
   const Parts parts_;
   std::atomic<bool> reached_ = false;

@@ -19,7 +19,7 @@ std::string hex_text(std::string_view bytes) {
 
 std::string sha256_hex(std::string_view bytes) { return hex_text(security::sha256(bytes)); }
 
-void sign(HttpRequest& request, const Keys& keys, const std::string& region, std::time_t now) {
+void sign(http_client::Request& request, const Keys& keys, const std::string& region, std::time_t now) {
   std::tm parts{};
   std::array<char, 32> buffer{};
   const std::string time(buffer.data(),
@@ -35,8 +35,8 @@ void sign(HttpRequest& request, const Keys& keys, const std::string& region, std
     lines += fmt::format("{}:{}\n", name, value);
   }
   const std::string canonical =
-      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, request.path, query_text(request.query), lines, names,
-                  request.headers.at("x-amz-content-sha256"));
+      fmt::format("{}\n{}\n{}\n{}\n{}\n{}", request.method, request.path, http_client::query_text(request.query), lines,
+                  names, request.headers.at("x-amz-content-sha256"));
   const std::string scope = fmt::format("{}/{}/s3/aws4_request", day, region);
   const std::string text = fmt::format("AWS4-HMAC-SHA256\n{}\n{}\n{}", time, scope, sha256_hex(canonical));
   std::string signature = "AWS4" + keys.secret;

@@ -4,7 +4,7 @@
 #include <ctime>
 #include <string>
 
-#include "object_store/http_client.h"
+#include "http_client/client.h"
 
 namespace walrus::object_store {
 
@@ -18,6 +18,6 @@ struct Keys {
 std::string sha256_hex(std::string_view bytes);
 
 /// Adds the date, the token and the signature of all headers. REQUIRES: `host` and `x-amz-content-sha256` are set.
-void sign(HttpRequest& request, const Keys& keys, const std::string& region, std::time_t now);
+void sign(http_client::Request& request, const Keys& keys, const std::string& region, std::time_t now);
 
 }  // namespace walrus::object_store

@@ -17,7 +17,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (const auto keys = object_store::parse_keys(bytes)) WALRUS_ASSERT(!keys->id.empty() && !keys->secret.empty());
   if (const auto keys = object_store::parse_keys(bytes, "backup")) WALRUS_ASSERT(!keys->id.empty());
   WALRUS_ASSERT(!object_store::read_refusal({403, std::string(bytes)}, {"hunter2"}).text.contains("hunter2"));
-  if (const auto url = object_store::Url::parse(bytes)) WALRUS_ASSERT(!url->authority.contains('@'));
+  if (const auto url = http_client::Url::parse(bytes)) WALRUS_ASSERT(!url->authority.contains('@'));
   if (const auto location = object_store::canonical_location(std::string(bytes)))
     WALRUS_ASSERT(!location->ends_with('/'));
   if (const auto name = backup::DataName::parse(bytes)) WALRUS_ASSERT(bytes.starts_with(name->folder()));

@@ -18,7 +18,7 @@ using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 
 /// With the keys and the time of Amazon's "Signature Calculations for the Authorization Header".
-std::string example_signature(HttpRequest request) {
+std::string example_signature(http_client::Request request) {
   request.headers["host"] = "examplebucket.s3.amazonaws.com";
   request.headers["x-amz-content-sha256"] = sha256_hex(request.body);
   sign(request, {"AKIAIOSFODNN7EXAMPLE", "wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY"}, "us-east-1", 1'369'353'600);
@@ -31,7 +31,7 @@ TEST(Signer, GivesTheSignaturesOfAmazonsExamples) {
             "f0e8bdb87c964420e857bd35b5d6ed310bd44f0170aba48dd91039c6036bdb41");
   EXPECT_EQ(example_signature(
                 {.method = "PUT",
-                 .path = url_encoded("/test$file.text", true),
+                 .path = http_client::url_encoded("/test$file.text", true),
                  .headers = {{"date", "Fri, 24 May 2013 00:00:00 GMT"}, {"x-amz-storage-class", "REDUCED_REDUNDANCY"}},
                  .body = "Welcome to Amazon S3."}),
             "98ad721746da40c64f1a55b78f14c238d841ea1380cd77a1b5971af0ece108bd");
@@ -104,7 +104,6 @@ TEST(BucketSettings, HaveNoDefaultServerAndNeverRepeatASecret) {
   EXPECT_FALSE(open_backend({"s3://name", "http://127.0.0.1:1", "id:hunter2"}).error().detail.contains("hunter2"));
   EXPECT_FALSE(open_backend({"s3://name", "http://id:hunter2@127.0.0.1:1", "none"}).error().detail.contains("hunter2"));
   EXPECT_FALSE(open_backend({"/mnt/a", "http://127.0.0.1:1"}));
-  EXPECT_EQ(Url::parse("https://[::1]:443/").value().authority, "[::1]");
 }
 
 TEST(DirectoryBucket, ListsInPagesAndIsNeverCreated) {

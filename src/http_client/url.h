@@ -7,7 +7,7 @@
 
 #include "base/result.h"
 
-namespace walrus::object_store {
+namespace walrus::http_client {
 
 struct Url {
   bool tls = false;
@@ -26,4 +26,4 @@ std::string url_encoded(std::string_view text, bool keep_slashes = false);
 /// Encoded, and sorted by name.
 std::string query_text(const Fields& query);
 
-}  // namespace walrus::object_store
+}  // namespace walrus::http_client

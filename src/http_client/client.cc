@@ -1,18 +1,18 @@
-#include "object_store/http_client.h"
+#include "http_client/client.h"
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <utility>
 
 #include "base/assert.h"
+#include "base/environment.h"
 #include "base/text_file.h"
-#include "object_store/libcurl.h"
+#include "http_client/libcurl.h"
 #include "security/tls_context.h"
 
-namespace walrus::object_store {
+namespace walrus::http_client {
 namespace {
 
 constexpr long kConnectSeconds = 5;
@@ -36,32 +36,21 @@ std::size_t add_to_body(const char* data, std::size_t, std::size_t size, void* t
 }
 
 int is_interrupted(void* client, curl_off_t, curl_off_t, curl_off_t, curl_off_t) {
-  return static_cast<const HttpClient*>(client)->interrupted() ? 1 : 0;
+  return static_cast<const Client*>(client)->interrupted() ? 1 : 0;
 }
 
 }  // namespace
 
-std::string without_quotes(std::string_view text) {
-  constexpr std::string_view kAround = " \t\r\n\"'";
-  text.remove_prefix(std::min(text.find_first_not_of(kAround), text.size()));
-  return std::string(text.substr(0, text.find_last_not_of(kAround) + 1));
-}
-
-std::string environment_value(const char* name) {
-  const char* const value = std::getenv(name);
-  return without_quotes(value != nullptr ? value : "");
-}
-
 /// One request at a time, and the connection that it leaves.
-class HttpClient::Handle {
+class Client::Handle {
  public:
-  explicit Handle(HttpClient& client) : client_(client), curl_(*libcurl()), easy_(curl_.easy_init()) {
+  explicit Handle(Client& client) : client_(client), curl_(*libcurl()), easy_(curl_.easy_init()) {
     WALRUS_ASSERT(easy_ != nullptr, "out of memory");
   }
   Handle(const Handle&) = delete;
   ~Handle() { curl_.easy_cleanup(easy_); }
 
-  Result<HttpResponse> exchange(const HttpRequest& request) {
+  Result<Response> exchange(const Request& request) {
     const Url& url = client_.url_;
     const std::string target = fmt::format("{}://{}{}{}{}", url.tls ? "https" : "http", url.authority,
                                            request.path.empty() ? "/" : request.path, request.query.empty() ? "" : "?",
@@ -72,6 +61,7 @@ class HttpClient::Handle {
     set_connection_options();
     set(CURLOPT_URL, target.c_str());
     set(CURLOPT_CUSTOMREQUEST, request.method.c_str());
+    set(CURLOPT_TIMEOUT, static_cast<long>(request.timeout.count()));
     set(CURLOPT_HTTPHEADER, headers.get());
     if (request.method == "PUT" || request.method == "POST") {
       set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(request.body.size()));
@@ -87,7 +77,7 @@ class HttpClient::Handle {
     if (body.too_long) return fail(ErrorCode::kUnavailable, "the response is too long");
     // A server that refuses the request may respond and close before it has read the body.
     if (code == CURLE_OK || (code == CURLE_SEND_ERROR && status >= 300)) {
-      return HttpResponse{.status = static_cast<unsigned>(status), .body = std::move(body.bytes)};
+      return Response{.status = static_cast<unsigned>(status), .body = std::move(body.bytes)};
     }
     return fail(ErrorCode::kUnavailable, explain(code, reason.data()));
   }
@@ -138,36 +128,35 @@ class HttpClient::Handle {
     // The URL of a proxy may have a password.
     std::string text = reason.empty() || reason.contains('@') ? curl_.easy_strerror(code) : std::string(reason);
     if (code == CURLE_SSL_CACERT_BADFILE || (code == CURLE_PEER_FAILED_VERIFICATION && !reason.contains("name"))) {
-      text += "; name the server's CA with --bucket-ca, or install the public ones (Debian: ca-certificates)";
+      text += fmt::format("; name the server's CA with {}, or install the public ones (Debian: ca-certificates)",
+                          client_.ca_flag_);
     }
     return text;
   }
 
-  HttpClient& client_;
+  Client& client_;
   const Libcurl& curl_;
   CURL* const easy_;
 };
 
-HttpClient::HttpClient(Url url, Route route) : url_(std::move(url)), route_(route) {}
-HttpClient::~HttpClient() = default;
+Client::Client(Url url, Route route) : url_(std::move(url)), route_(route) {}
+Client::~Client() = default;
 
-Result<std::unique_ptr<HttpClient>> HttpClient::open(Url url, const std::string& ca_file, Route route) {
+Result<std::unique_ptr<Client>> Client::open(Url url, const Trust& trust, Route route) {
   WALRUS_TRY(libcurl());
-  std::unique_ptr<HttpClient> client(new HttpClient(std::move(url), route));
+  std::unique_ptr<Client> client(new Client(std::move(url), route));
   if (!client->url_.tls) return client;
-  for (const std::string& file : {ca_file, environment_value("AWS_CA_BUNDLE")}) {
-    if (file.empty()) continue;
-    WALRUS_TRY(security::TlsContext::for_client({.ca = file}));  // says now what is wrong with the file
-    WALRUS_ASSIGN(client->authorities_, read_text_file(file));
-    return client;
-  }
-  if (const std::string file = environment_value("SSL_CERT_FILE"); !file.empty()) {
+  client->ca_flag_ = trust.flag;
+  if (!trust.ca_file.empty()) {
+    WALRUS_TRY(security::TlsContext::for_client({.ca = trust.ca_file}));  // says now what is wrong with the file
+    WALRUS_ASSIGN(client->authorities_, read_text_file(trust.ca_file));
+  } else if (const std::string file = environment_value("SSL_CERT_FILE"); !file.empty()) {
     client->authorities_ = read_text_file(file).value_or("");  // OpenSSL, too, passes over one that is missing
   }
   return client;
 }
 
-Result<HttpResponse> HttpClient::send(HttpRequest request) {
+Result<Response> Client::send(Request request) {
   if (interrupted_) return fail(ErrorCode::kUnavailable, "the program is stopping");
   request.headers["host"] = url_.authority;
   for (const auto& [name, value] : request.headers) {
@@ -187,4 +176,4 @@ Result<HttpResponse> HttpClient::send(HttpRequest request) {
   return response;
 }
 
-}  // namespace walrus::object_store
+}  // namespace walrus::http_client

@@ -6,7 +6,7 @@
 
 #include "base/result.h"
 
-namespace walrus::object_store {
+namespace walrus::http_client {
 
 struct Libcurl {
   decltype(&curl_easy_init) easy_init;
@@ -23,4 +23,4 @@ struct Libcurl {
 /// kUnsupported names the package that is missing.
 const Result<Libcurl>& libcurl();
 
-}  // namespace walrus::object_store
+}  // namespace walrus::http_client

@@ -1,17 +1,18 @@
-#include "object_store/libcurl.h"
+#include "http_client/libcurl.h"
 
 #include <fmt/core.h>
 
 #include <dlfcn.h>
 
-namespace walrus::object_store {
+namespace walrus::http_client {
 namespace {
 
 constexpr unsigned kOldestLibcurl = 0x074d00;  // 7.77 takes CAs from memory
 
 Result<Libcurl> load_libcurl() {
   const auto missing = [](const char* why) {
-    return fail(ErrorCode::kUnsupported, fmt::format("S3 needs libcurl 7.77 or later (Debian: libcurl4): {}", why));
+    return fail(ErrorCode::kUnsupported,
+                fmt::format("S3 and OpenID Connect need libcurl 7.77 or later (Debian: libcurl4): {}", why));
   };
   void* const library = ::dlopen("libcurl.so.4", RTLD_NOW | RTLD_LOCAL);
   if (library == nullptr) return missing(::dlerror());
@@ -43,4 +44,4 @@ const Result<Libcurl>& libcurl() {
   return loaded;
 }
 
-}  // namespace walrus::object_store
+}  // namespace walrus::http_client

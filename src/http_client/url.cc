@@ -1,4 +1,4 @@
-#include "object_store/url.h"
+#include "http_client/url.h"
 
 #include <fmt/core.h>
 
@@ -9,7 +9,7 @@
 
 #include "base/text_encoding.h"
 
-namespace walrus::object_store {
+namespace walrus::http_client {
 namespace {
 
 bool is_unreserved(char c) {
@@ -59,4 +59,4 @@ std::string query_text(const Fields& query) {
   return text;
 }
 
-}  // namespace walrus::object_store
+}  // namespace walrus::http_client

@@ -1,0 +1,14 @@
+// Values as people write them into environment files. Any thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace walrus {
+
+/// Without quotes, blanks and line ends around it.
+std::string without_quotes(std::string_view text);
+/// The value of an environment variable, likewise; empty if it is not set.
+std::string environment_value(const char* name);
+
+}  // namespace walrus
