@@ -11,9 +11,13 @@ struct AuthContext {
   Authenticator authenticator;
 
   AuthContext(io::Loop& loop, metadata::MetadataClient& metadata, security::PasswordChecker& passwords,
-              LoginCounters& counters, const AtStart& start = {})
-      : authorizer(metadata, start),
-        authenticator{.loop = loop, .authorizer = authorizer, .passwords = passwords, .counters = counters} {}
+              LoginCounters& counters, const AtStart& start = {}, IdentityProvider* provider = nullptr)
+      : authorizer(metadata, start, &loop),
+        authenticator{.loop = loop,
+                      .authorizer = authorizer,
+                      .passwords = passwords,
+                      .counters = counters,
+                      .provider = provider} {}
   AuthContext(const AuthContext&) = delete;
   AuthContext& operator=(const AuthContext&) = delete;
 };

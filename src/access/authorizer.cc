@@ -66,8 +66,9 @@ std::string_view word_for(Resource resource) {
   return "";
 }
 
-Authorizer::Authorizer(metadata::MetadataClient& metadata, const AtStart& start)
+Authorizer::Authorizer(metadata::MetadataClient& metadata, const AtStart& start, const io::Loop* clock)
     : metadata_(metadata),
+      clock_(clock),
       nobody_(start.awaits_user ? std::make_shared<const metadata::Access>() : nullptr),
       requires_login_(start.requires_login) {
   use(start.stored ? start.stored : nobody_);
@@ -103,7 +104,37 @@ bool Authorizer::has_password(const Caller& caller) const {
   return std::ranges::count(credentials, caller.stored_key, &security::ScramCredential::stored_key) > 0;
 }
 
+bool Authorizer::names_local_user(const TokenUser& user) const {
+  if (access_->users.contains(user.name)) return true;
+  // Earlier versions have let users have such names.
+  for (auto local = access_->users.lower_bound(metadata::kGroupPrefix);
+       local != access_->users.end() && local->first.starts_with(metadata::kGroupPrefix); ++local) {
+    if (std::ranges::binary_search(user.groups, local->first)) return true;
+  }
+  return false;
+}
+
+Status Authorizer::check_token_user(const TokenUser& user) const {
+  constexpr std::uint32_t kTokensLevel = 9;  // Principal::groups is stored
+  WALRUS_TRY(check_current());
+  if (metadata_.view()->level() < kTokensLevel) {
+    return fail(ErrorCode::kUnavailable, "tokens need metadata level 9, and so the upgrade of all nodes");
+  }
+  if (!access_) {
+    return fail(ErrorCode::kLoginFailed,
+                "the cluster has no users, so every token would allow everything: add an administrator first");
+  }
+  if (has_expired(user)) return fail(ErrorCode::kLoginFailed, "the token has expired");
+  const bool reserved =
+      user.name == metadata::kAny || user.name == metadata::kAnonymous || user.name.starts_with(metadata::kGroupPrefix);
+  const bool like_subject = user.name == user.claim && user.name.contains('=');
+  if (!reserved && !like_subject && !names_local_user(user)) return {};
+  return fail(ErrorCode::kLoginFailed,
+              "the token has the name of a local user, of a certificate, or one that is reserved");
+}
+
 bool Authorizer::lacks_login(const Caller& caller) const {
+  if (caller.token) return !access_ || has_expired(*caller.token) || names_local_user(*caller.token);
   return caller.by_password() ? !has_password(caller) : (requires_login_ || caller.needs_login) && !caller.logged_in();
 }
 
@@ -111,7 +142,7 @@ bool Authorizer::may(Caller& caller, Operation operation, Resource resource, std
   if (!access_) return !lacks_login(caller);
   Caller::Known& known = caller.known;
   if (known.access == access_ && known.operation == operation && known.resource == resource && known.name == name) {
-    return true;
+    return !caller.token || !has_expired(*caller.token);
   }
   const metadata::Access::Client client = caller.client();
   const bool allowed =
@@ -136,6 +167,11 @@ Status Authorizer::refuse(const Caller& caller, std::string_view what) const {
 
 Status Authorizer::why_refused(const Caller& caller, std::string_view what) const {
   if (!caller.logged_in()) return fail(ErrorCode::kNotAllowed, fmt::format("log in first, to {}", what));
+  if (caller.token && lacks_login(caller)) {
+    return fail(ErrorCode::kNotAllowed,
+                fmt::format("the token of user {} {}", caller.user,
+                            has_expired(*caller.token) ? "has expired: log in again" : "names a local user now"));
+  }
   if (lacks_login(caller)) {
     const bool deleted = !access_ || !access_->users.contains(caller.user);
     return fail(

@@ -28,7 +28,8 @@ struct AtStart {
 
 class Authorizer {
  public:
-  explicit Authorizer(metadata::MetadataClient& metadata, const AtStart& start = {});
+  /// Without a `clock` every token counts as expired.
+  explicit Authorizer(metadata::MetadataClient& metadata, const AtStart& start = {}, const io::Loop* clock = nullptr);
 
   /// Everybody may do everything: nothing has to be checked.
   bool allows_all() const { return allows_all_; }
@@ -57,8 +58,11 @@ class Authorizer {
   bool knows_topic(std::string_view name) const { return metadata_.view()->find_partition(name) != nullptr; }
   /// The client may do nothing before it has logged in, or logged in again.
   bool needs_authentication(const Caller& caller) const;
-  /// Like needs_authentication(), but regardless of ACLs: its password is gone, or the node requires a login.
+  /// Like needs_authentication(), but regardless of ACLs: its password is gone, its token has expired, or the node
+  /// requires a login.
   bool lacks_login(const Caller& caller) const;
+  /// Whether the user of a valid token may log in. kLoginFailed if it would get the rights of another.
+  Status check_token_user(const TokenUser& user) const;
   /// The quota of the client's user on this node; 0: no limit.
   std::uint64_t bytes_per_second(const Caller& caller) const;
 
@@ -73,9 +77,12 @@ class Authorizer {
   bool is_allowed_otherwise(Caller& caller, Action action, std::string_view topic) const;
   bool denies(const Caller& caller, metadata::Operation operation, std::string_view topic) const;
   bool has_password(const Caller& caller) const;
+  bool has_expired(const TokenUser& user) const { return clock_ == nullptr || clock_->wall_ms() >= user.expires_ms; }
+  bool names_local_user(const TokenUser& user) const;
   void use(metadata::AccessPtr access);
 
   metadata::MetadataClient& metadata_;
+  const io::Loop* const clock_;
   const metadata::AccessPtr nobody_;  // while the first user is awaited
   const bool requires_login_;
   metadata::AccessPtr access_;

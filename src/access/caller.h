@@ -2,7 +2,9 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
+#include "access/token.h"
 #include "base/principal.h"
 #include "metadata/state/access/access.h"
 #include "security/owner.h"
@@ -15,17 +17,24 @@ struct Caller {
   std::string subject = {};  ///< of the certificate that names the user
   /// SCRAM stored key of the password used to log in. If that changes, the connection loses all permissions.
   std::string stored_key = {};
+  TokenUserPtr token = {};  ///< with which it has logged in. When that expires, the connection loses all permissions
   bool encrypted = false;
-  bool needs_login = false;  ///< its listener requires one, regardless of ACLs
+  bool needs_login = false;                      ///< its listener requires one, regardless of ACLs
+  std::vector<std::string> groups_in_acls = {};  ///< see Principal::groups; as of the login
 
   bool logged_in() const { return user != metadata::kAnonymous; }
   bool by_password() const { return !stored_key.empty(); }
-  metadata::Access::Client client() const { return {.user = user, .address = address, .subject = subject}; }
+  metadata::Access::Client client() const {
+    metadata::Access::Client client{.user = user, .address = address, .subject = subject};
+    if (token) client.groups = token->groups;
+    return client;
+  }
   Principal principal() const {
     return {.user = user.substr(0, Principal::kMaxNameBytes),
             .address = address,
             .subject = subject.substr(0, Principal::kMaxNameBytes),
-            .by_password = by_password()};
+            .by_password = by_password(),
+            .groups = groups_in_acls};
   }
 
   /// The owner of the client's certificate is its user; without one nothing changes.

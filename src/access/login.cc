@@ -52,6 +52,16 @@ Status Login::choose(std::string_view mechanism) {
     return fail(ErrorCode::kLoginFailed, why);
   };
   scram_.reset();
+  hash_.reset();
+  refused_token_.reset();
+  plain_ = bearer_ = false;
+  if (mechanism == kOauthBearer) {
+    if (!takes_tokens()) return refuse("OAUTHBEARER needs a node with --oidc-issuer");
+    if (!caller_->encrypted) return refuse("OAUTHBEARER shows the token to the network: use TLS");
+    bearer_ = true;
+    return {};
+  }
+  if (caller_->token) return refuse("a connection cannot change its user");
   hash_ = security::scram_hash(mechanism);
   plain_ = mechanism == kPlain;
   if (plain_ && !caller_->encrypted) {
@@ -63,6 +73,7 @@ Status Login::choose(std::string_view mechanism) {
 }
 
 void Login::on_message(std::string_view message, Done done) {
+  if (bearer_ && message.size() <= max_message_bytes()) return on_bearer(message, std::move(done));
   if (message.size() > limits::kMaxUnauthenticatedFrameBytes) {
     return done(fail(ErrorCode::kLoginFailed, "message too long"));
   }

@@ -1,4 +1,4 @@
-// Authenticates a client: SASL (RFC 4422) with SCRAM or, on an encrypted connection, PLAIN.
+// Authenticates a client: SASL (RFC 4422) with SCRAM or, on an encrypted connection, PLAIN and OAUTHBEARER.
 //
 // Happy path: choose() a mechanism, then on_message() for each message of the client, until the response is the last
 // one; the caller then has the user's name.
@@ -57,6 +57,7 @@ struct Authenticator {
   const Authorizer& authorizer;
   security::PasswordChecker& passwords;
   LoginCounters& counters;
+  IdentityProvider* provider = nullptr;  ///< null: tokens are not accepted
   Suspects suspects = {};
 };
 
@@ -64,7 +65,8 @@ class Login : public std::enable_shared_from_this<Login> {
  public:
   struct Response {
     std::string message;
-    bool last = false;  ///< the client has logged in
+    bool last = false;             ///< the client has logged in
+    std::int64_t lifetime_ms = 0;  ///< after which it has to log in again; 0: never
   };
   using Done = std::move_only_function<void(Result<Response>)>;
 
@@ -75,10 +77,25 @@ class Login : public std::enable_shared_from_this<Login> {
   /// Starts a new login. kLoginFailed lists the supported mechanisms.
   Status choose(std::string_view mechanism);
   void on_message(std::string_view message, Done done);
-  bool in_flight() const { return plain_ || hash_; }
+  bool in_flight() const { return plain_ || hash_ || bearer_; }
+
+  bool takes_tokens() const { return authenticator_.provider != nullptr; }
+  /// Of a frame from a client that has to log in.
+  std::size_t max_message_bytes() const {
+    return limits::kMaxUnauthenticatedFrameBytes + (takes_tokens() ? limits::kMaxOidcTokenBytes : 0);
+  }
+  /// In place of on_message(), after OAUTHBEARER was chosen: one step, also for a token that is refused.
+  void on_token(BearerMessage message, Done done);
+  /// Logs in a browser that comes back from the provider. REQUIRES: takes_tokens().
+  void on_sign_in(IdentityProvider::SignIn sign_in, Done done);
+  /// Logs in the user of a token that has been checked.
+  Status accept(TokenUserPtr user);
 
  private:
   void on_plain(std::string_view message, Done done);
+  void on_bearer(std::string_view message, Done done);
+  /// For the provider, to end the login on this loop. `acts_as`: as in BearerMessage.
+  IdentityProvider::Done when_checked(std::string acts_as, Done done);
   void on_scram(std::string_view message, Done done);
   /// What the client's password is checked against.
   security::ScramCredential select_credential(security::ScramHash hash, const std::string& user);
@@ -94,6 +111,8 @@ class Login : public std::enable_shared_from_this<Login> {
   Authenticator& authenticator_;
   std::shared_ptr<Caller> caller_;
   bool plain_ = false;
+  bool bearer_ = false;
+  std::optional<Error> refused_token_;  // until the client has acknowledged the refusal
   std::optional<security::ScramHash> hash_;
   std::optional<security::ScramServer> scram_;
   security::ScramHash selected_hash_ = {};  // of select_credential()'s result
@@ -102,7 +121,8 @@ class Login : public std::enable_shared_from_this<Login> {
   io::Timer turn_;
 };
 
-/// The SASL mechanism name.
+/// The SASL mechanism names.
 inline constexpr std::string_view kPlain = "PLAIN";
+inline constexpr std::string_view kOauthBearer = "OAUTHBEARER";
 
 }  // namespace walrus::access

@@ -34,6 +34,10 @@ constexpr auto kMaxUntoldPause = std::chrono::seconds(10);  // a third of the us
 
 bool returns_records(std::int16_t key) { return key == kFetchKey || key == kShareFetchKey; }
 
+bool may_authorize_later(std::int16_t key) {
+  return key != kProduceKey && key != kSaslHandshakeKey && key != kSaslAuthenticateKey;
+}
+
 /// Whether the frame that `input` begins with is known to be a request that writes or reads records.
 bool carries_records(std::string_view input) {
   if (input.size() < kLengthBytes + sizeof(std::int16_t)) return false;
@@ -103,8 +107,7 @@ Connection::Taken Connection::take(std::string_view& input) {
   while (input.size() >= kLengthBytes) {
     if (!session_.may_accept_request(false)) return Taken::kBlocked;
     const std::size_t whole = whole_frame(input);
-    if (whole > kLengthBytes + limits::kMaxKafkaFrameBytes ||
-        (whole > limits::kMaxUnauthenticatedFrameBytes && must_log_in())) {
+    if (whole > kLengthBytes + limits::kMaxKafkaFrameBytes || user_.needs_login_for(whole)) {
       const bool speaks_tls = input.starts_with("\x16\x03");
       log_disconnection(speaks_tls ? "it speaks TLS, and this port has none"
                                    : "its request is too long, or not one of Kafka's");
@@ -211,6 +214,10 @@ void Connection::take_bare_login_message(std::string_view message) {
 
 void Connection::respond(std::uint64_t slot, Result<std::vector<SharedBytes>> response) {
   if (session_.closed()) return;
+  // The response may have a refusal from after the expiry, at which clients would give up. Now they log in and retry.
+  if (caller_.user->token && response && may_authorize_later(key_) && user_.authorizer()->lacks_login(*caller_.user)) {
+    response = fail(ErrorCode::kNotAllowed, "its token has expired during a request");
+  }
   if (!response) {
     log_disconnection(response.error().message());
     response.emplace();

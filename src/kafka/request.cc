@@ -56,7 +56,9 @@ void handle_request(const Context& context, const Caller& caller, const RequestH
   const bool comes_before_login =
       header.key == kApiVersions || header.key == kSaslHandshake || header.key == kSaslAuthenticate;
   if (!comes_before_login && caller.authorizer != nullptr && caller.authorizer->lacks_login(*caller.user)) {
-    return done(fail(ErrorCode::kNotAllowed, fmt::format("{} without a login", api->name)));
+    return done(
+        fail(ErrorCode::kNotAllowed,
+             fmt::format("{} {}", api->name, caller.user->token ? "after its token has expired" : "without a login")));
   }
   const bool flexible = header.version >= api->first_flexible;
   Responder responder(header.correlation, header.version, flexible, flexible && header.key != kApiVersions,

@@ -41,7 +41,7 @@ Connection::Taken Connection::take(std::string_view& input) {
     switch (step.event) {
       case FrameDecoder::Event::kNeedMore:
         if (input.size() >= protocol::kFrameHeaderBytes && !decoder_.skipping() &&
-            input.size() + decoder_.missing(input) > limits::kMaxUnauthenticatedFrameBytes && must_log_in()) {
+            user_.needs_login_for(input.size() + decoder_.missing(input))) {
           refuse({ErrorCode::kNotAllowed, "log in first, with AUTH"});
           return Taken::kBroken;
         }
@@ -202,18 +202,22 @@ void Connection::log_in(std::string_view message) {
   const std::uint64_t slot = session_.responses().open(0);
   const std::shared_ptr<access::Login>& login = user_.login();
   if (!login) return on_login_response(slot, fail(ErrorCode::kUnsupported, "this node has no users"));
+  const auto respond = [this, self = self_, slot](const auto& response) { on_login_response(slot, response); };
   std::string typed;
   if (!login->in_flight()) {
-    // "<mechanism> <first message>"; of PLAIN also "<user> <password>", as people type it.
+    // "<mechanism> <first message>"; of PLAIN also "<user> <password>", and of OAUTHBEARER the token alone.
     const std::string_view mechanism = protocol::take_until(message, ' ');
     if (const Status chosen = login->choose(mechanism); !chosen) return on_login_response(slot, fail(chosen.error()));
+    if (mechanism == access::kOauthBearer && !message.contains('\1')) {
+      return login->on_token({.token = std::string(protocol::take_word(message))}, respond);
+    }
     if (mechanism == access::kPlain && !message.contains('\0')) {
       const std::string_view user = protocol::take_until(message, ' ');
       typed = fmt::format("{0}{1}{0}{2}", '\0', user, message);
       message = typed;
     }
   }
-  login->on_message(message, [this, self = self_, slot](const auto& response) { on_login_response(slot, response); });
+  login->on_message(message, respond);
 }
 
 void Connection::on_login_response(std::uint64_t slot, const Result<access::Login::Response>& response) {

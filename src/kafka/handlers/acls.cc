@@ -25,7 +25,9 @@ constexpr std::string_view kPrincipalType = "User:";
 
 PatternType pattern_of(const Acl& acl) { return acl.prefixed ? PatternType::kPrefixed : PatternType::kLiteral; }
 Permission permission_of(const Acl& acl) { return acl.deny ? Permission::kDeny : Permission::kAllow; }
-std::string principal_of(const Acl& acl) { return std::string(kPrincipalType) + acl.user; }
+std::string principal_of(const Acl& acl) {
+  return acl.user.starts_with(metadata::kGroupPrefix) ? acl.user : std::string(kPrincipalType) + acl.user;
+}
 
 bool name_matches(const AclFilter& filter, const Acl& acl) {
   const bool same_kind =
@@ -44,8 +46,8 @@ bool matches(const AclFilter& filter, const metadata::AccessPtr& access, const A
   const auto number_matches = [](std::int8_t wanted, auto number) {
     return wanted == kAnyNumber || wanted == static_cast<std::int8_t>(number);
   };
-  const bool of_user = !filter.principal || (filter.principal->starts_with(kPrincipalType) &&
-                                             filter.principal->substr(kPrincipalType.size()) == acl.user);
+  const bool of_user = !filter.principal || filter.principal == principal_of(acl) ||
+                       filter.principal == std::string(kPrincipalType) + acl.user;
   return of_user && number_matches(filter.resource, acl.resource) && number_matches(filter.operation, acl.operation) &&
          (filter.permission == Permission::kAny || filter.permission == permission_of(acl)) &&
          (!filter.host || *filter.host == acl.host) && name_matches(filter, acl);
@@ -53,7 +55,10 @@ bool matches(const AclFilter& filter, const metadata::AccessPtr& access, const A
 
 Result<Acl> acl_of(const CreateAclsRequest::Acl& acl_request) {
   const auto refuse_acl = [](const char* why) { return fail(ErrorCode::kInvalidArgument, why); };
-  if (!acl_request.principal.starts_with(kPrincipalType)) return refuse_acl("a principal is User:NAME");
+  const bool of_group = acl_request.principal.starts_with(metadata::kGroupPrefix);
+  if (!of_group && !acl_request.principal.starts_with(kPrincipalType)) {
+    return refuse_acl("a principal is User:NAME or Group:NAME");
+  }
   const bool known_resource = acl_request.resource >= static_cast<std::int8_t>(Resource::kTopic) &&
                               acl_request.resource <= static_cast<std::int8_t>(Resource::kTransactionalId);
   if (!known_resource) return refuse_acl("there are rights to topics, groups, transactional ids and the cluster");
@@ -66,7 +71,7 @@ Result<Acl> acl_of(const CreateAclsRequest::Acl& acl_request) {
   Acl acl{.resource = static_cast<Resource>(acl_request.resource),
           .prefixed = acl_request.pattern == PatternType::kPrefixed,
           .name = std::string(acl_request.name),
-          .user = std::string(acl_request.principal.substr(kPrincipalType.size())),
+          .user = std::string(acl_request.principal.substr(of_group ? 0 : kPrincipalType.size())),
           .host = std::string(acl_request.host),
           .operation = static_cast<Operation>(acl_request.operation),
           .deny = acl_request.permission == Permission::kDeny};

@@ -14,6 +14,9 @@ void handle_sasl_handshake(const Context&, const Caller& caller, const SaslHands
     response.mechanisms.emplace_back(security::mechanism_name(hash));
   }
   if (caller.user && caller.user->encrypted) response.mechanisms.emplace_back(access::kPlain);
+  if (caller.login && caller.login->takes_tokens() && caller.user->encrypted) {
+    response.mechanisms.emplace_back(access::kOauthBearer);
+  }
   if (!caller.login || !caller.login->choose(request.mechanism)) response.error = KafkaError::kUnsupportedSaslMechanism;
   responder.send(response);
 }
@@ -24,7 +27,9 @@ void handle_sasl_authenticate(const Context&, const Caller& caller, const SaslAu
     return responder.send(SaslAuthenticateResponse{.error = KafkaError::kIllegalSaslState, .why = "no handshake"});
   }
   caller.login->on_message(request.message.view, [responder = std::move(responder)](const auto& result) mutable {
-    if (result) return responder.send(SaslAuthenticateResponse{.message = {result->message}});
+    if (result) {
+      return responder.send(SaslAuthenticateResponse{.message = {result->message}, .lifetime_ms = result->lifetime_ms});
+    }
     // Clients give up at an error code here, but retry when the connection is closed.
     if (result.error().code != ErrorCode::kLoginFailed) return responder.close_connection(result.error());
     responder.send(

@@ -1,5 +1,7 @@
 #include "net/client/client_user.h"
 
+#include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "net/client/session_group.h"
@@ -15,6 +17,21 @@ void ClientUser::introduce(const Introduction& introduction) {
   caller_->encrypted = introduction.encrypted;
   caller_->take_name_of(introduction.owner);
   if (caller_->logged_in()) apply_user_quota();
+}
+
+void ClientUser::on_logged_in() {
+  apply_user_quota();
+  caller_->token ? watch_expiry() : expiry_.cancel();
+}
+
+void ClientUser::watch_expiry() {
+  constexpr std::int64_t kMaxWaitMs = 10'000;  // the clock may be set meanwhile
+  io::Loop& loop = auth_->authenticator.loop;
+  const std::int64_t wait_ms = std::clamp<std::int64_t>(caller_->token->expires_ms - loop.wall_ms(), 1, kMaxWaitMs);
+  expiry_ = loop.after(std::chrono::milliseconds(wait_ms), [this] {
+    if (!caller_->token || session_.closed()) return;
+    auth_->authorizer.lacks_login(*caller_) ? session_.shared_from_this()->on_access_change() : watch_expiry();
+  });
 }
 
 void ClientUser::apply_user_quota() {

@@ -31,15 +31,23 @@ class ClientUser {
   /// Null without an AuthContext.
   const std::shared_ptr<access::Login>& login() const { return login_; }
   /// The login has given the client another name.
-  void on_logged_in() { apply_user_quota(); }
+  void on_logged_in();
+  /// The frame is too long for a client that has to log in.
+  bool needs_login_for(std::size_t frame_bytes) const {
+    return frame_bytes > limits::kMaxUnauthenticatedFrameBytes && must_log_in() &&
+           frame_bytes > login_->max_message_bytes();
+  }
 
  private:
   void apply_user_quota();
+  /// When the token expires, the session hears of it as of a change of ACLs.
+  void watch_expiry();
 
   access::AuthContext* auth_;
   ClientSession& session_;
   std::shared_ptr<access::Caller> caller_ = std::make_shared<access::Caller>();
   std::shared_ptr<access::Login> login_;
+  io::Timer expiry_;
 };
 
 }  // namespace walrus::net

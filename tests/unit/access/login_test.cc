@@ -42,6 +42,22 @@ TEST_F(LoginTest, GivesAConnectionItsUser) {
   EXPECT_EQ(counters_.succeeded, 1U);
 }
 
+TEST_F(LoginTest, ARememberedPermissionEndsWithTheToken) {
+  grant("Group:staff", "read topic orders");
+  const auto caller = stranger();
+  const TokenUser user{
+      .name = "oidc:a", .groups = {"Group:other", "Group:staff"}, .expires_ms = loop_.wall_ms() + 1'000};
+  ASSERT_TRUE(Login(front_.authenticator, caller).accept(std::make_shared<const TokenUser>(user)));
+  EXPECT_THAT(caller->principal().groups, testing::ElementsAre("Group:staff"));
+  const auto may_read = [&] {
+    return front_.authorizer.may(*caller, metadata::Operation::kRead, metadata::Resource::kTopic, "orders");
+  };
+  world_.run_for(999ms);
+  EXPECT_TRUE(may_read());
+  world_.run_for(1ms);
+  EXPECT_FALSE(may_read());
+}
+
 TEST_F(LoginTest, SlowsDownWhoGuessesAndNobodyElse) {
   const auto guesser = stranger();
   io::Duration before{};

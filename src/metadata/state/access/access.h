@@ -15,6 +15,7 @@
 #include <map>
 #include <memory>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -44,6 +45,8 @@ inline constexpr std::string_view kClusterName = "kafka-cluster";
 inline constexpr std::string_view kAny = "*";
 /// The user of an unauthenticated client.
 inline constexpr std::string_view kAnonymous = "ANONYMOUS";
+/// An ACL for the user "Group:sales" applies to every token with the group "sales".
+inline constexpr std::string_view kGroupPrefix = "Group:";
 
 struct Acl {
   Resource resource = Resource::kTopic;
@@ -71,8 +74,9 @@ class Access {
 
   struct Client {
     std::string_view user;
-    std::string_view address;       ///< as canonical_address() spells it
-    std::string_view subject = {};  ///< of its certificate: a second name of the user
+    std::string_view address;                  ///< as canonical_address() spells it
+    std::string_view subject = {};             ///< of its certificate: a second name of the user
+    std::span<const std::string> groups = {};  ///< of its token, each with kGroupPrefix; sorted
   };
   bool allows(const Client& client, Operation operation, Resource resource, std::string_view name) const;
   /// An ACL denies it, whatever others allow.

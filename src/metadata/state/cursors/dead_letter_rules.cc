@@ -11,7 +11,8 @@ namespace walrus::metadata {
 namespace {
 
 Access::Client client_of(const Principal& principal) {
-  return {.user = principal.user, .address = principal.address, .subject = principal.subject};
+  return {
+      .user = principal.user, .address = principal.address, .subject = principal.subject, .groups = principal.groups};
 }
 
 /// Whoever can both fill a topic and bring it into the group decides what the group's dead letters contain.

@@ -1,5 +1,7 @@
 #include "metadata/state/cursors/queue_message.h"
 
+#include <algorithm>
+
 namespace walrus::metadata {
 namespace {
 constexpr std::size_t kMaxAddressBytes = 64;
@@ -11,6 +13,7 @@ PrincipalMessage to_message(const Principal& principal) {
   message.set_address(principal.address);
   message.set_subject(principal.subject);
   message.set_by_password(principal.by_password);
+  message.mutable_groups()->Add(principal.groups.begin(), principal.groups.end());
   return message;
 }
 
@@ -19,7 +22,9 @@ std::optional<Principal> principal_from(const PrincipalMessage& message) {
   return Principal{.user = message.user().substr(0, Principal::kMaxNameBytes),
                    .address = message.address().substr(0, kMaxAddressBytes),
                    .subject = message.subject().substr(0, Principal::kMaxNameBytes),
-                   .by_password = message.by_password()};
+                   .by_password = message.by_password(),
+                   .groups = {message.groups().begin(),
+                              message.groups().begin() + std::min<int>(message.groups_size(), Principal::kMaxGroups)}};
 }
 
 QueueState to_message(const QueueInfo& queue) {
