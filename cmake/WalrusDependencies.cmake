@@ -31,6 +31,7 @@ if(server IN_LIST WALRUS_COMPONENTS)
   find_path(TOMLPLUSPLUS_INCLUDE_DIR toml++/toml.h REQUIRED)  # its headers alone; Debian's CMake target links a library
   pkg_check_modules(CODECS REQUIRED IMPORTED_TARGET zlib snappy liblz4 libzstd)
   pkg_check_modules(CURL REQUIRED libcurl)  # its headers alone: src/http_client/libcurl.h
+  pkg_check_modules(CJOSE REQUIRED IMPORTED_TARGET cjose)
   pkg_check_modules(RE2 REQUIRED re2)
   pkg_check_modules(JEMALLOC REQUIRED IMPORTED_TARGET jemalloc)
   pkg_check_modules(EDIT REQUIRED IMPORTED_TARGET libedit)

@@ -1,0 +1,34 @@
+// The parts of a signed JSON Web Token (RFC 7519, RFC 7515). Nothing in them is true before a KeySet has verified it.
+//
+// Failure: kLoginFailed, with nothing of the token in the message. Safe with any bytes. Pure.
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "oidc/json.h"
+
+namespace walrus::oidc {
+
+struct Algorithm {
+  std::string_view name;
+  std::string_view curve = {};      ///< empty: RSA
+  std::size_t signature_bytes = 0;  ///< with a curve
+};
+
+struct Jwt {
+  std::string text;
+  Algorithm algorithm;
+  Json header;
+  Json claims;
+};
+
+/// Accepts only the algorithms with public keys. Keys and URLs in the header are never used.
+Result<Jwt> parse_jwt(std::string_view text);
+
+/// "the token " and `why`.
+std::unexpected<Error> bad_token(std::string_view why);
+
+}  // namespace walrus::oidc

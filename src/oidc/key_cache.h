@@ -1,0 +1,52 @@
+// Keeps what the provider publishes, and reads it again on a thread of its own: regularly, and when asked.
+//
+// Failure: the last keys stay for limits::kOidcKeysLife, and the log has the cause. Any thread.
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <stop_token>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "oidc/requests.h"
+
+namespace walrus::oidc {
+
+class KeyCache {
+ public:
+  using Clock = std::chrono::steady_clock;
+  using Read = std::function<Result<Published>(const std::stop_token&)>;
+  using Refreshed = std::move_only_function<void(bool succeeded)>;
+
+  /// Begins the first read. `pause`: the least time between two reads.
+  KeyCache(Read read, Clock::duration interval, Clock::duration pause);
+
+  /// Null before the first read has succeeded, and when the last one that has is too old.
+  std::shared_ptr<const Published> current(Clock::time_point now = Clock::now()) const;
+  /// Why the last read has failed; empty if it has not.
+  std::string error() const;
+  /// Calls back on the cache's thread, after a read that begins after this call. kOverloaded if too many wait.
+  Status refresh(Refreshed done);
+
+ private:
+  void run(const std::stop_token& stop);
+  bool keep(Result<Published> published);
+
+  const Read read_;
+  const Clock::duration interval_;
+  const Clock::duration pause_;
+  mutable std::mutex mutex_;
+  std::condition_variable_any asked_;
+  std::shared_ptr<const Published> published_;
+  Clock::time_point read_at_;
+  std::string error_;
+  std::vector<Refreshed> waiting_;
+  std::jthread thread_;
+};
+
+}  // namespace walrus::oidc

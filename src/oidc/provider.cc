@@ -1,0 +1,125 @@
+#include "oidc/provider.h"
+
+#include <chrono>
+#include <optional>
+#include <stop_token>
+#include <utility>
+
+#include "base/limits.h"
+#include "base/refusal_log.h"
+#include "oidc/claims.h"
+#include "oidc/key_cache.h"
+#include "security/fair_worker.h"
+
+namespace walrus::oidc {
+namespace {
+
+/// Clients that have not logged in learn nothing about the network behind the node.
+std::unexpected<Error> provider_unavailable() {
+  return fail(ErrorCode::kUnavailable, "the node cannot use the identity provider; its log has the cause");
+}
+
+}  // namespace
+
+struct Provider::Check {
+  std::string address;
+  Done done;
+  std::string token = {};
+  std::optional<std::string> nonce = {};  // of an ID token
+  bool has_waited_for_keys = false;
+};
+
+struct Provider::Threads {
+  std::stop_source stopping;
+  security::FairWorker checks{limits::kMaxOidcWaiting, limits::kMaxOidcWaiting / 2};
+  security::FairWorker sign_ins{limits::kMaxOidcSignIns, limits::kMaxOidcSignIns / 2};
+  std::optional<KeyCache> keys;
+};
+
+Provider::Provider(Settings settings) : settings_(std::move(settings)), threads_(std::make_unique<Threads>()) {
+  threads_->keys.emplace([this](const std::stop_token& stop) { return read_published(settings_, stop); },
+                         settings_.keys_file.empty() ? limits::kOidcKeysRefresh : limits::kOidcKeysRetry,
+                         limits::kOidcKeysPause);
+}
+
+/// The threads hand work to each other, so all end before any queue does.
+Provider::~Provider() {
+  threads_->stopping.request_stop();
+  threads_->sign_ins.stop();
+  threads_->checks.stop();
+  threads_->keys.reset();
+}
+
+std::string Provider::error() const { return threads_->keys->error(); }
+
+void Provider::check(const std::string& address, std::string token, Done done) {
+  // The queue holds no more of a token than it takes to see that it is too long.
+  enqueue(std::make_shared<Check>(
+      Check{.address = address, .done = std::move(done), .token = token.substr(0, limits::kMaxOidcTokenBytes + 1)}));
+}
+
+void Provider::enqueue(const std::shared_ptr<Check>& check) {
+  const Status posted = threads_->checks.post(check->address, [this, check] { verify(check); });
+  if (!posted) check->done(fail(posted.error()));
+}
+
+void Provider::verify(const std::shared_ptr<Check>& check) {
+  const Result<Jwt> token = parse_jwt(check->token);
+  if (!token) return check->done(fail(token.error()));
+  const std::int64_t now_ms = std::chrono::system_clock::now().time_since_epoch() / std::chrono::milliseconds(1);
+  // The claims come first: the token of another issuer gets an error that says so, and costs the provider nothing.
+  auto user = check->nonce ? user_of_id_token(*token, settings_, now_ms, *check->nonce)
+                           : user_of_access_token(*token, settings_, now_ms);
+  if (!user) return check->done(fail(user.error()));
+  if (const auto published = threads_->keys->current(); published && published->keys.verifies(*token)) {
+    return check->done(std::move(user));
+  }
+  if (std::exchange(check->has_waited_for_keys, true))
+    return check->done(bad_token("is not signed by a key of the identity provider"));
+  const Status waits = threads_->keys->refresh(
+      [this, check](bool succeeded) { succeeded ? enqueue(check) : check->done(provider_unavailable()); });
+  if (!waits) check->done(fail(waits.error()));
+}
+
+Result<std::string> Provider::sign_in_url() const {
+  if (settings_.client_id.empty()) return fail(ErrorCode::kUnsupported, "single sign-on needs --oidc-client-id");
+  const auto published = threads_->keys->current();
+  if (!published) return provider_unavailable();
+  const std::string& url = published->discovery.authorization.url;
+  return url + (url.contains('?') ? '&' : '?') +
+         http_client::query_text({{"response_type", "code"},
+                                  {"client_id", settings_.client_id},
+                                  {"redirect_uri", settings_.console_url},
+                                  {"scope", settings_.scopes}});
+}
+
+Result<std::string> Provider::id_token_for(const SignIn& sign_in) const {
+  const auto published = threads_->keys->current();
+  if (!published) return provider_unavailable();
+  auto token = exchange_code(settings_, published->discovery, sign_in, threads_->stopping.get_token());
+  if (token || token.error().code == ErrorCode::kLoginFailed) return token;
+  log_refusal("single sign-on has failed: " + token.error().detail);
+  return provider_unavailable();
+}
+
+void Provider::sign_in(const std::string& address, SignIn sign_in, Done done) {
+  if (const auto offered = sign_in_url(); !offered) return done(fail(offered.error()));
+  const auto check =
+      std::make_shared<Check>(Check{.address = address, .done = std::move(done), .nonce = sign_in.nonce});
+  const Status posted = threads_->sign_ins.post(address, [this, check, sign_in = std::move(sign_in)] {
+    auto token = id_token_for(sign_in);
+    if (!token) return check->done(fail(token.error()));
+    check->token = *std::move(token);
+    enqueue(check);
+  });
+  if (!posted) check->done(fail(posted.error()));
+}
+
+Status try_provider(const Settings& settings) {
+  if (settings.issuer.empty()) return {};
+  const auto published = read_published(settings, {});
+  const Status usable = published ? check_has_keys(*published) : fail(published.error());
+  return usable ? Status() : fail(usable.error().code, "--oidc-issuer: " + usable.error().detail);
+}
+
+}  // namespace walrus::oidc

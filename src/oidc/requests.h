@@ -1,0 +1,31 @@
+// What a node asks of the provider. Files are read for each request, so they may be replaced at any time.
+//
+// Each request blocks for up to limits::kOidcRequestTimeout, or until `stop`. No error has a secret. Any thread.
+#pragma once
+
+#include <stop_token>
+#include <string>
+
+#include "access/token.h"
+#include "oidc/discovery.h"
+#include "oidc/key_set.h"
+#include "oidc/settings.h"
+
+namespace walrus::oidc {
+
+/// What the provider publishes.
+struct Published {
+  Discovery discovery;  ///< empty with --oidc-keys-file
+  KeySet keys;
+};
+Result<Published> read_published(const Settings& settings, const std::stop_token& stop);
+/// A provider may have withdrawn all of them.
+Status check_has_keys(const Published& published);
+
+Result<std::string> read_client_secret(const Settings& settings);
+
+/// Returns the ID token, unchecked. kLoginFailed if the provider refuses.
+Result<std::string> exchange_code(const Settings& settings, const Discovery& discovery,
+                                  const access::IdentityProvider::SignIn& sign_in, const std::stop_token& stop);
+
+}  // namespace walrus::oidc

@@ -1,0 +1,64 @@
+#include "oidc/settings.h"
+
+#include <utility>
+
+#include "metadata/state/access/access.h"
+#include "oidc/discovery.h"
+#include "oidc/requests.h"
+#include "security/tls_context.h"
+
+namespace walrus::oidc {
+namespace {
+
+Status wrong_setting(std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); }
+
+Status of_setting(const std::string& flag, const auto& result) {
+  return result ? Status() : wrong_setting(flag + ": " + result.error().detail);
+}
+
+Status check_sign_on(const Settings& settings) {
+  if (settings.client_id.empty()) {
+    if (!settings.console_url.empty()) return wrong_setting("--oidc-console-url needs --oidc-client-id");
+    if (!settings.client_secret_file.empty()) return wrong_setting("--oidc-client-secret-file needs --oidc-client-id");
+    return settings.scopes == Settings().scopes ? Status() : wrong_setting("--oidc-scopes needs --oidc-client-id");
+  }
+  if (settings.console_url.empty()) return wrong_setting("--oidc-client-id needs --oidc-console-url");
+  if (settings.client_id == settings.audience) {
+    return wrong_setting(
+        "--oidc-client-id and --oidc-audience must differ, so that no ID token passes for an access token");
+  }
+  if (!settings.keys_file.empty())
+    return wrong_setting("--oidc-client-id needs the provider itself, not --oidc-keys-file");
+  if (!(' ' + settings.scopes + ' ').contains(" openid ")) {
+    return wrong_setting("--oidc-scopes: they are separated by blanks, and one is openid");
+  }
+  WALRUS_TRY(of_setting("--oidc-console-url", parse_endpoint(settings.console_url)));
+  if (settings.client_secret_file.empty()) return {};
+  return of_setting("--oidc-client-secret-file", read_client_secret(settings));
+}
+
+}  // namespace
+
+Status check_settings(const Settings& settings) {
+  if (settings.issuer.empty()) {
+    return settings == Settings() ? Status() : wrong_setting("the settings --oidc-* need --oidc-issuer");
+  }
+  if (settings.audience.empty()) {
+    return wrong_setting("--oidc-issuer needs --oidc-audience, or tokens for other services would be accepted");
+  }
+  if (settings.user_claim.empty()) return wrong_setting("--oidc-user-claim is empty");
+  if (settings.user_prefix.starts_with(metadata::kGroupPrefix))
+    return wrong_setting("--oidc-user-prefix: ACLs name groups so");
+  WALRUS_TRY(check_sign_on(settings));
+  if (!settings.keys_file.empty()) {
+    if (!settings.ca_file.empty()) return wrong_setting("--oidc-ca has no effect with --oidc-keys-file");
+    return of_setting("--oidc-keys-file", read_published(settings, {}));
+  }
+  if (settings.issuer.ends_with(kDiscoveryPath))
+    return wrong_setting("--oidc-issuer: leave out " + std::string(kDiscoveryPath));
+  WALRUS_TRY(of_setting("--oidc-issuer", parse_endpoint(settings.issuer)));
+  if (settings.ca_file.empty()) return {};
+  return of_setting("--oidc-ca", security::TlsContext::for_client({.ca = settings.ca_file}));
+}
+
+}  // namespace walrus::oidc

@@ -1,0 +1,31 @@
+// The input as a token, of which only the signed claims may verify; and as the claims of one.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "base/assert.h"
+#include "base/text_file.h"
+#include "oidc/claims.h"
+#include "oidc/key_set.h"
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace walrus;
+  const std::string_view text(reinterpret_cast<const char*>(data), size);
+  static const auto keys = oidc::KeySet::parse(read_text_file(WALRUS_CORPUS_DIR "/documents/keys").value()).value();
+  static const auto genuine = oidc::parse_jwt(read_text_file(WALRUS_CORPUS_DIR "/token/RS256").value()).value();
+  if (const auto token = oidc::parse_jwt(text)) {
+    WALRUS_ASSERT(keys.verifies(*token) ? token->claims == genuine.claims : text != genuine.text);
+  }
+  const oidc::Settings settings{.issuer = "https://login.example",
+                                .audience = "walrus",
+                                .user_claim = "email",
+                                .groups_claim = "realm.roles",
+                                .client_id = "console"};
+  const oidc::Jwt token{.claims = oidc::parse_json(text)};
+  for (const auto& user :
+       {user_of_access_token(token, settings, 1'000), user_of_id_token(token, settings, 1'000, "n")}) {
+    if (user) WALRUS_ASSERT(user->expires_ms > 1'000 && user->name > "oidc:" && std::ranges::is_sorted(user->groups));
+  }
+  return 0;
+}

@@ -1,0 +1,69 @@
+// The tokens were signed by PyJWT.
+#include <gtest/gtest.h>
+
+#include <atomic>
+#include <future>
+#include <string>
+
+#include "base/limits.h"
+#include "base/text_file.h"
+#include "oidc/key_cache.h"
+
+namespace walrus::oidc {
+namespace {
+
+std::string sample(const std::string& name) { return read_text_file(WALRUS_CORPUS_DIR "/" + name).value(); }
+
+bool verifies(const KeySet& keys, const std::string& text) {
+  const auto token = parse_jwt(text);
+  return token && keys.verifies(*token);
+}
+
+TEST(KeySet, VerifiesNoTokenWithAChangedCharacter) {
+  const KeySet keys = KeySet::parse(sample("documents/keys")).value();
+  for (const char* name : {"token/RS256", "token/PS384", "token/ES256"}) {
+    const std::string token = sample(name);
+    EXPECT_TRUE(verifies(keys, token));
+    for (std::size_t at = 0; at + 1 < token.size(); ++at) {  // the last one has unused bits
+      EXPECT_FALSE(verifies(keys, std::string(token).replace(at, 1, token[at] == 'A' ? "B" : "A"))) << name << at;
+    }
+  }
+}
+
+TEST(KeySet, UsesAKeyOnlyAsItIsMeant) {
+  for (const char* change :
+       {R"({"use": "enc"})", R"({"key_ops": ["encrypt"]})", R"({"alg": "PS256"})", R"({"kid": "x"})", R"({"e": 3})"}) {
+    Json set = parse_json(sample("documents/keys"));
+    for (Json& key : set["keys"]) key.update(parse_json(change));
+    EXPECT_FALSE(verifies(KeySet::parse(set.dump()).value(), sample("token/RS256"))) << change;
+  }
+}
+
+TEST(KeyCache, KeepsKeysForADayOfFailuresButNotThoseThatWereWithdrawn) {
+  const std::string keys = sample("documents/keys");
+  std::atomic<const char*> served = keys.c_str();
+  const auto read = [&](const std::stop_token&) -> Result<Published> {
+    WALRUS_ASSIGN(const KeySet set, KeySet::parse(served.load()));
+    return Published{.keys = set};
+  };
+  KeyCache cache(read, limits::kOidcKeysRefresh, {});
+  const auto refresh = [&] {
+    std::promise<bool> promise;
+    auto succeeded = promise.get_future();
+    EXPECT_TRUE(cache.refresh([promise = std::move(promise)](bool outcome) mutable { promise.set_value(outcome); }));
+    return succeeded.get();
+  };
+  EXPECT_TRUE(refresh());
+  const auto end = KeyCache::Clock::now() + limits::kOidcKeysLife;
+  served = "<html>";
+  EXPECT_FALSE(refresh());
+  EXPECT_NE(cache.error(), "");
+  EXPECT_FALSE(cache.current(end - std::chrono::hours(1))->keys.empty());
+  EXPECT_EQ(cache.current(end), nullptr);
+  served = R"({"keys": []})";
+  EXPECT_FALSE(refresh());
+  EXPECT_TRUE(cache.current()->keys.empty());
+}
+
+}  // namespace
+}  // namespace walrus::oidc
