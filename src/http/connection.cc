@@ -94,7 +94,7 @@ Connection::Taken Connection::take(std::string_view& input) {
 Connection::Taken Connection::take_head(std::string_view& input) {
   if (state_ == State::kIdle) {
     state_ = State::kHead;
-    parser_.emplace();
+    parser_.emplace(identity_.max_head_bytes());
     close_after(limits::kHttpHeadTimeout);
   }
   Result<std::optional<Request>> request = parser_->take_head(input);
@@ -259,6 +259,10 @@ io::Flow<Status> Connection::stream(std::string events) {
 
 io::Flow<Status> Connection::log_in(std::string user, std::string password) {
   return identity_.log_in(exchange_->request, std::move(user), std::move(password));
+}
+
+io::Flow<Status> Connection::sign_in(access::IdentityProvider::SignIn sign_in) {
+  return identity_.sign_in(exchange_->request, std::move(sign_in));
 }
 
 net::MakeProtocol protocol_for(Context& context) {

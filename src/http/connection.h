@@ -46,6 +46,7 @@ class Connection final : public net::ClientProtocol, public Channel {
   io::Flow<Status> stream(std::string events) override;
   Status check_private() const override { return identity_.check_private(exchange_->request); }
   io::Flow<Status> log_in(std::string user, std::string password) override;
+  io::Flow<Status> sign_in(access::IdentityProvider::SignIn sign_in) override;
 
  private:
   enum class State : std::uint8_t { kIdle, kHead, kBody, kBusy };

@@ -69,6 +69,8 @@ class Channel {
   virtual Status check_private() const = 0;
   /// The caller is this user afterwards.
   virtual io::Flow<Status> log_in(std::string user, std::string password) = 0;
+  /// Likewise, by single sign-on.
+  virtual io::Flow<Status> sign_in(access::IdentityProvider::SignIn sign_in) = 0;
 };
 
 struct Exchange {

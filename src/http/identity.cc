@@ -23,6 +23,10 @@ void Identity::introduce(const net::Introduction& introduction) {
   of_connection_ = *caller();
 }
 
+std::size_t Identity::max_head_bytes() const {
+  return limits::kMaxHttpHeadBytes + (user_.login()->takes_tokens() ? limits::kMaxOidcTokenBytes : 0);
+}
+
 Status Identity::check_private(const Request& request) const {
   const bool local = of_connection_.address.starts_with("127.") || of_connection_.address == "::1";
   const bool proxy_has_tls = request.header("x-forwarded-proto") == "https";
@@ -43,15 +47,13 @@ io::Flow<Status> Identity::identify(const Request& request) {
   }
   if (const std::string token = bearer_token(request); !token.empty()) {
     WALRUS_CO_TRY(check_private(request));
-    WALRUS_CO_ASSIGN(Tokens::Owner owner, co_await context_.tokens.find(token));
-    access::Caller by_token{.address = of_connection_.address,
-                            .user = std::move(owner.user),
-                            .stored_key = std::move(owner.stored_key),
-                            .encrypted = uses_tls()};
-    if (authorizer.lacks_login(by_token)) {
-      co_return fail(ErrorCode::kLoginFailed, "the token has ended with its password");
+    if (Tokens::issuer_of(token) || !user_.login()->takes_tokens()) {
+      WALRUS_CO_TRY(co_await log_in_by_own_token(token));
+    } else {
+      WALRUS_CO_TRY(co_await io::completion<Result<access::Login::Response>>(
+          [&](auto done) { user_.login()->on_token({.token = token}, done); }));
+      verified_ = header;
     }
-    *caller() = std::move(by_token);
     user_.on_logged_in();
     co_return Status();
   }
@@ -66,10 +68,36 @@ io::Flow<Status> Identity::identify(const Request& request) {
   co_return Status();
 }
 
+io::Flow<Status> Identity::log_in_by_own_token(std::string token) {
+  WALRUS_CO_ASSIGN(Tokens::Owner owner, co_await context_.tokens.find(std::move(token)));
+  if (owner.signed_in) co_return user_.login()->accept(std::move(owner.signed_in));
+  access::Caller by_token{.address = of_connection_.address,
+                          .user = std::move(owner.user),
+                          .stored_key = std::move(owner.stored_key),
+                          .encrypted = uses_tls()};
+  if (context_.access.authorizer.lacks_login(by_token)) {
+    co_return fail(ErrorCode::kLoginFailed, "the token has ended with its password");
+  }
+  *caller() = std::move(by_token);
+  co_return Status();
+}
+
+io::Flow<Status> Identity::sign_in(const Request& request, access::IdentityProvider::SignIn sign_in) {
+  WALRUS_CO_TRY(check_private(request));
+  if (!user_.login()->takes_tokens()) co_return fail(ErrorCode::kUnsupported, "single sign-on needs --oidc-issuer");
+  verified_.clear();
+  *caller() = of_connection_;
+  WALRUS_CO_TRY(co_await io::completion<Result<access::Login::Response>>(
+      [&](auto done) { user_.login()->on_sign_in(std::move(sign_in), done); }));
+  user_.on_logged_in();
+  co_return Status();
+}
+
 io::Flow<Status> Identity::log_in(const Request& request, std::string user, std::string password) {
   WALRUS_CO_TRY(check_private(request));
   if (user.contains('\0')) co_return fail(ErrorCode::kLoginFailed, "wrong user or password");
   verified_.clear();
+  if (caller()->token) *caller() = of_connection_;
   caller()->encrypted = true;  // or as good as that
   WALRUS_CO_TRY(user_.login()->choose(access::kPlain));
   WALRUS_CO_TRY(co_await io::completion<Result<access::Login::Response>>(

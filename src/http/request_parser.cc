@@ -8,7 +8,6 @@
 #include <limits>
 #include <utility>
 
-#include "base/limits.h"
 #include "base/text_encoding.h"
 
 namespace walrus::http {
@@ -33,8 +32,9 @@ struct RequestParser::Beast {
   }
 };
 
-RequestParser::RequestParser() : beast_(std::make_unique<Beast>()) {
-  beast_->parser.header_limit(limits::kMaxHttpHeadBytes);
+RequestParser::RequestParser(std::size_t max_head_bytes)
+    : beast_(std::make_unique<Beast>()), max_head_bytes_(max_head_bytes) {
+  beast_->parser.header_limit(static_cast<std::uint32_t>(max_head_bytes));
   beast_->parser.body_limit(std::numeric_limits<std::uint64_t>::max());
 }
 
@@ -43,7 +43,7 @@ RequestParser::~RequestParser() = default;
 Result<std::optional<Request>> RequestParser::take_head(std::string_view& input) {
   if (input.starts_with("\x16\x03")) return fail(ErrorCode::kInvalidArgument, "this port speaks HTTP without TLS");
   auto& parser = beast_->parser;
-  WALRUS_ASSIGN(const std::size_t size, beast_->put(input.substr(parsed_), limits::kMaxHttpHeadBytes, "head"));
+  WALRUS_ASSIGN(const std::size_t size, beast_->put(input.substr(parsed_), max_head_bytes_, "head"));
   parsed_ += size;
   if (!parser.is_header_done()) return std::nullopt;
   input.remove_prefix(std::exchange(parsed_, 0));

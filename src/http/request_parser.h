@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include "base/limits.h"
 #include "base/result.h"
 #include "http/message.h"
 
@@ -17,7 +18,7 @@ namespace walrus::http {
 
 class RequestParser {
  public:
-  RequestParser();
+  explicit RequestParser(std::size_t max_head_bytes = limits::kMaxHttpHeadBytes);
   ~RequestParser();
 
   /// Nothing while more bytes are needed.
@@ -30,6 +31,7 @@ class RequestParser {
  private:
   struct Beast;
   std::unique_ptr<Beast> beast_;
+  std::size_t max_head_bytes_;
   std::size_t parsed_ = 0;  // of the input
 };
 

@@ -72,6 +72,7 @@ constexpr Route kRoutes[] = {
     {"GET", "/v1/mirrors", list_mirrors, kStatus, Action::kDescribeCluster},
     {"GET", "/v1/login", get_login, kStatus, Action::kNone},
     {"POST", "/v1/login", log_in, kStatus, Action::kNone, "user password"},
+    {"POST", "/v1/login/oidc", sign_in, kStatus, Action::kNone, "code code_verifier nonce"},
     {"DELETE", "/v1/login", log_out, kStatus, Action::kNone},
     {"GET", "/v1/users", list_users, kStatus, Action::kDescribeCluster},
     {"PUT", "/v1/users/{user}", set_user, kFull, kLoginOnly, "password administrator bytes_per_second"},

@@ -34,6 +34,11 @@ void Tokens::add(Table& table, std::string hash, Entry entry) {
   table.insert_or_assign(std::move(hash), std::move(entry));
 }
 
+std::optional<NodeId> Tokens::issuer_of(std::string_view token) {
+  const auto number = protocol::parse_number(token.substr(0, token.find('.')));
+  return number ? std::optional(NodeId(*number)) : std::nullopt;
+}
+
 std::string Tokens::issue(Owner owner) {
   std::string token = fmt::format("{}.{}", self_, security::to_base64(security::random_bytes(kTokenBytes)));
   add(issued_, hash_of(token), {.owner = std::move(owner), .expires = loop_.now() + limits::kTokenLife});
@@ -47,12 +52,16 @@ Result<io::Message> Tokens::handle(const io::Message& message) {
   peer::TokenReply reply;
   reply.set_user(found->second.owner.user);
   reply.set_stored_key(found->second.owner.stored_key);
+  if (const access::TokenUserPtr& user = found->second.owner.signed_in) {
+    reply.mutable_groups()->Add(user->groups.begin(), user->groups.end());
+    reply.set_expires_ms(user->expires_ms);
+  }
   if (question.end()) issued_.erase(found);
   return io::make_message(peer::TOKEN_REPLY, reply);
 }
 
 io::Flow<Result<Tokens::Owner>> Tokens::ask(std::string token, bool ends) {
-  const auto issuer = protocol::parse_number(std::string_view(token).substr(0, token.find('.')));
+  const auto issuer = issuer_of(token);
   if (!issuer) co_return ended_token();
   peer::Token question;
   question.set_hash(hash_of(token));
@@ -62,7 +71,7 @@ io::Flow<Result<Tokens::Owner>> Tokens::ask(std::string token, bool ends) {
     remembered_.erase(known);
   }
   const auto reply = co_await io::completion<Result<io::Message>>(
-      [&](auto done) { call_(NodeId(*issuer), io::make_message(peer::TOKEN, question), done); });
+      [&](auto done) { call_(*issuer, io::make_message(peer::TOKEN, question), done); });
   if (!reply && reply.error().code == ErrorCode::kNotFound) co_return ended_token();
   if (!reply) {
     co_return fail(ErrorCode::kLoginFailed,
@@ -70,7 +79,13 @@ io::Flow<Result<Tokens::Owner>> Tokens::ask(std::string token, bool ends) {
   }
   WALRUS_CO_ASSIGN(const auto answer, io::parse_header<peer::TokenReply>(*reply, peer::TOKEN_REPLY));
   Owner owner{.user = answer.user(), .stored_key = answer.stored_key()};
-  if (!ends && NodeId(*issuer) != self_) {
+  if (owner.stored_key.empty()) {
+    owner.signed_in = std::make_shared<const access::TokenUser>(
+        access::TokenUser{.name = owner.user,
+                          .groups = {answer.groups().begin(), answer.groups().end()},
+                          .expires_ms = answer.expires_ms()});
+  }
+  if (!ends && *issuer != self_) {
     add(remembered_, question.hash(), {.owner = owner, .expires = loop_.now() + limits::kTokenCacheTime});
   }
   co_return owner;

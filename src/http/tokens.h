@@ -2,15 +2,18 @@
 //
 // A token is its issuer's node id and 256 random bits. The issuer keeps its hash in memory; other nodes ask the issuer,
 // and remember the answer for a short time. A token carries the key of the password that it was issued for, so the
-// authorizer ends it with that password. Failure: kLoginFailed, also while the issuer does not answer. Loop
-// thread only.
+// authorizer ends it with that password; after a single sign-on it carries the expiry of the ID token.
+//
+// Failure: kLoginFailed, also while the issuer does not answer. Loop thread only.
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 
+#include "access/token.h"
 #include "io/flow.h"
 #include "io/transport.h"
 #include "stats/service.h"
@@ -22,9 +25,13 @@ class Tokens {
   struct Owner {
     std::string user;
     std::string stored_key;
+    access::TokenUserPtr signed_in = {};  ///< after a single sign-on, in place of the key
   };
 
   Tokens(io::Loop& loop, NodeId self, stats::CallNode call) : loop_(loop), self_(self), call_(std::move(call)) {}
+
+  /// Nothing for a token of another kind.
+  static std::optional<NodeId> issuer_of(std::string_view token);
 
   std::string issue(Owner owner);
   io::Flow<Result<Owner>> find(std::string token) { return ask(std::move(token), false); }

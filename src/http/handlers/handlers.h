@@ -25,7 +25,10 @@ Handler read_in_group, commit_position, lease_records, acknowledge, give_up_leas
 Handler list_mirrors;
 // transactions.cc
 Handler list_transactions, abort_transaction;
+// logins.cc
+Handler get_login, log_in, sign_in, log_out;
+
 // users.cc
-Handler get_login, log_in, log_out, list_users, set_user, delete_user, list_acls, change_acls, check_access;
+Handler list_users, set_user, delete_user, list_acls, change_acls, check_access;
 
 }  // namespace walrus::http

@@ -1,10 +1,9 @@
-// Logins, users and ACLs (docs/operating/security.md).
+// Users and ACLs (docs/operating/security.md).
 #include "admin/users.h"
 
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
@@ -12,7 +11,6 @@
 #include "base/limits.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
-#include "http/identity.h"
 #include "metadata/state/access/access_changes.h"
 #include "protocol/name_word.h"
 #include "protocol/words.h"
@@ -56,41 +54,6 @@ Status add_credentials(const Exchange& exchange, const std::string& password, me
 }
 
 }  // namespace
-
-Handled get_login(Exchange& exchange) {
-  const access::Authorizer& authorizer = exchange.authorizer();
-  const auto may = [&](Operation operation) {
-    return authorizer.may(*exchange.caller, operation, Resource::kCluster, metadata::kClusterName);
-  };
-  co_return json_response(
-      {{"user", exchange.caller->user},
-       {"logged_in", exchange.caller->logged_in()},
-       {"needs_login", authorizer.needs_authentication(*exchange.caller)},
-       {"has_users", authorizer.access() && !authorizer.access()->users.empty()},
-       {"full_api", check_full_api(exchange.request, exchange.context.port, exchange.open_to_all()).has_value()},
-       {"may_describe_cluster", may(Operation::kDescribe)},
-       {"may_alter_cluster", may(Operation::kAlter)},
-       {"node_id", exchange.context.self.value()}});
-}
-
-Handled log_in(Exchange& exchange) {
-  WALRUS_CO_ASSIGN(const std::string user, exchange.parameters.required("user"));
-  WALRUS_CO_ASSIGN(const std::string password, exchange.parameters.required("password"));
-  WALRUS_CO_TRY(co_await exchange.channel.log_in(user, password));
-  const access::Caller& caller = *exchange.caller;
-  if (!caller.by_password()) co_return fail(ErrorCode::kLoginFailed, "the cluster has no users");
-  co_return json_response(
-      {{"user", caller.user},
-       {"token", exchange.context.tokens.issue({.user = caller.user, .stored_key = caller.stored_key})},
-       {"expires_in_seconds", std::chrono::seconds(limits::kTokenLife).count()}});
-}
-
-Handled log_out(Exchange& exchange) {
-  const std::string token = bearer_token(exchange.request);
-  if (token.empty()) co_return fail(ErrorCode::kInvalidArgument, "the request has no Bearer token to end");
-  WALRUS_CO_TRY(co_await exchange.context.tokens.end(token));
-  co_return no_content();
-}
 
 Handled list_users(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await described_cluster(exchange));

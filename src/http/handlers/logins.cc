@@ -1,0 +1,81 @@
+// Logging in and out (docs/operating/security.md, docs/operating/oauth.md).
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/limits.h"
+#include "http/handlers/handlers.h"
+#include "http/handlers/support.h"
+#include "http/identity.h"
+
+namespace walrus::http {
+namespace {
+
+Json single_sign_on_json(const access::IdentityProvider* provider) {
+  if (provider == nullptr) return nullptr;
+  const Result<std::string> url = provider->sign_in_url();
+  if (url) return {{"url", *url}};
+  return url.error().code == ErrorCode::kUnsupported ? Json() : Json{{"error", url.error().detail}};
+}
+
+Response issue_token(Exchange& exchange) {
+  const access::Caller& caller = *exchange.caller;
+  std::int64_t seconds = std::chrono::seconds(limits::kTokenLife).count();
+  if (caller.token) seconds = std::min(seconds, (caller.token->expires_ms - exchange.context.loop.wall_ms()) / 1'000);
+  const std::string token =
+      exchange.context.tokens.issue({.user = caller.user, .stored_key = caller.stored_key, .signed_in = caller.token});
+  return json_response({{"user", caller.user}, {"token", token}, {"expires_in_seconds", seconds}});
+}
+
+}  // namespace
+
+Handled get_login(Exchange& exchange) {
+  using metadata::Operation;
+  const access::Authorizer& authorizer = exchange.authorizer();
+  const auto may = [&](Operation operation) {
+    return authorizer.may(*exchange.caller, operation, metadata::Resource::kCluster, metadata::kClusterName);
+  };
+  co_return json_response(
+      {{"user", exchange.caller->user},
+       {"groups", exchange.caller->token ? Json(exchange.caller->token->groups) : Json::array()},
+       {"logged_in", exchange.caller->logged_in()},
+       {"needs_login", authorizer.needs_authentication(*exchange.caller)},
+       {"has_users", authorizer.access() && !authorizer.access()->users.empty()},
+       {"full_api", check_full_api(exchange.request, exchange.context.port, exchange.open_to_all()).has_value()},
+       {"may_describe_cluster", may(Operation::kDescribe)},
+       {"may_alter_cluster", may(Operation::kAlter)},
+       {"single_sign_on", single_sign_on_json(exchange.context.access.authenticator.provider)},
+       {"node_id", exchange.context.self.value()}});
+}
+
+Handled log_in(Exchange& exchange) {
+  WALRUS_CO_ASSIGN(const std::string user, exchange.parameters.required("user"));
+  WALRUS_CO_ASSIGN(const std::string password, exchange.parameters.required("password"));
+  WALRUS_CO_TRY(co_await exchange.channel.log_in(user, password));
+  if (!exchange.caller->by_password()) co_return fail(ErrorCode::kLoginFailed, "the cluster has no users");
+  co_return issue_token(exchange);
+}
+
+Handled sign_in(Exchange& exchange) {
+  if (!exchange.request.query().empty())
+    co_return fail(ErrorCode::kInvalidArgument, "a code belongs in the body, since URLs are logged");
+  access::IdentityProvider::SignIn given;
+  WALRUS_CO_ASSIGN(given.code, exchange.parameters.required("code"));
+  WALRUS_CO_ASSIGN(given.verifier, exchange.parameters.required("code_verifier"));
+  WALRUS_CO_ASSIGN(given.nonce, exchange.parameters.required("nonce"));
+  WALRUS_CO_TRY(co_await exchange.channel.sign_in(std::move(given)));
+  co_return issue_token(exchange);
+}
+
+Handled log_out(Exchange& exchange) {
+  const std::string token = bearer_token(exchange.request);
+  if (token.empty()) co_return fail(ErrorCode::kInvalidArgument, "the request has no Bearer token to end");
+  if (exchange.caller->token && !Tokens::issuer_of(token)) {
+    co_return fail(ErrorCode::kInvalidArgument, "a token of the identity provider ends only when it expires");
+  }
+  WALRUS_CO_TRY(co_await exchange.context.tokens.end(token));
+  co_return no_content();
+}
+
+}  // namespace walrus::http
