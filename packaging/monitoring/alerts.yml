@@ -221,10 +221,17 @@ groups:
         annotations:
           summary: "The certificate of {{ $labels.instance }} has less than 30 days left."
           description: "Replace its files."
+      - alert: WalrusOidcKeysFailing
+        expr: walrus_oidc_keys_failing > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read the keys of the identity provider."
+          description: "Its log has the cause. The keys that it has work for a day, unless it restarts."
       - alert: WalrusFailedLogins
         expr: sum by (job) (rate(walrus_failed_logins_total[5m])) > 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "{{ $value | humanize }} logins a second fail in {{ $labels.job }}."
-          description: "A client has a wrong password, or somebody is guessing. The audit log has the addresses."
+          description: "A client has a wrong password or token, or somebody is guessing. The audit log has the addresses."

@@ -78,7 +78,7 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
   app.add_flag("--dev", line.dev,
                "the defaults of a throw-away broker: Kafka on port 9092, the console on 9190, temporary data");
   app.add_flag("--check-config", line.check_only,
-               "print each setting with its source, check the files and the bucket that they name, and exit");
+               "print each setting with its source, check the files and the servers that they name, and exit");
   app.add_flag("--force-new-cluster", line.force_new_cluster,
                "when the disks of a majority are lost: permanently remove all other nodes, report data loss, and exit");
   const auto restore_from = [&line](const std::string& text) { line.restore_from = text; };
@@ -270,7 +270,13 @@ Status check_security(const Config& config) {
   }
   const bool names_admin = !config.admin_user_file.empty() || !config.admin_user.empty();
   if (config.reset_admin && !names_admin) return needs("--reset-admin", "--admin-user-file");
-  return {};
+  if (config.oidc.user_prefix.empty() && !config.tls_client_ca.empty()) {
+    return needs("--tls-client-ca", "an --oidc-user-prefix, or a token could have the name of a certificate");
+  }
+  if (!config.oidc.issuer.empty() && config.tls_certificate.empty() && config.admin_port == 0) {
+    return needs("--oidc-issuer", "--tls-cert, since tokens are accepted only over TLS");
+  }
+  return oidc::check_settings(config.oidc);
 }
 
 }  // namespace

@@ -23,6 +23,7 @@
 #include "metadata/retention_times.h"
 #include "metadata/state/feature_level.h"
 #include "object_store/open.h"
+#include "oidc/settings.h"
 
 namespace walrus::server {
 
@@ -116,6 +117,7 @@ struct Config {
   bool require_login = false;
   std::string audit_file;
   std::string mirror_credentials_dir;
+  oidc::Settings oidc;
   object_store::Settings bucket;
   std::chrono::seconds backup_interval{300};
   std::chrono::seconds bucket_keep = std::chrono::hours(72);

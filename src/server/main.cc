@@ -12,6 +12,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/standard_streams.h"
+#include "oidc/provider.h"
 #include "server/config.h"
 #include "server/early_signal.h"
 #include "server/force_new_cluster.h"
@@ -81,7 +82,8 @@ int main(int argc, char** argv) {
     const int printed =
         print(usable ? Result<std::string>(describe_origins(config)) : fail(usable.error()), ExitCode::kUsage);
     if (printed != 0) return printed;
-    const Status reached = server::try_bucket(config);
+    Status reached = server::try_bucket(config);
+    if (reached) reached = oidc::try_provider(config.oidc);
     return reached ? 0 : refuse(ExitCode::kEnvironment, reached.error().detail);
   }
   if (config.force_new_cluster) return print(server::force_new_cluster(config), ExitCode::kEnvironment);

@@ -68,6 +68,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) con
       .logins = context_.security.logins().succeeded,
       .failed_logins = context_.security.logins().failed,
       .certificate_expires = context_.security.certificates().expires(),
+      .oidc_error = context_.security.provider() != nullptr ? context_.security.provider()->error() : "",
       .io_uring = disk_.uses_io_uring(),
       .lost_segments = view->lost_segments(),
       .repair = {.copies_made = repair.copies_made,

@@ -47,6 +47,8 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::open(const Config& config) {
     WALRUS_ASSIGN(self->first_user_, make_first_user(config.admin_user, kAdminUserVariable, config.reset_admin));
   }
   WALRUS_TRY(self->certificates_.open());
+  if (!config.oidc.issuer.empty() && !config.check_only)
+    self->provider_ = std::make_unique<oidc::Provider>(config.oidc);
   return self;
 }
 
@@ -54,6 +56,9 @@ void warn_of_access(const Config& config, const metadata::AccessPtr& access, con
                     const std::vector<KafkaListener>& kafka_listeners) {
   if (config.require_login && (!access || access->users.empty()) && config.tls_client_ca.empty()) {
     log::warn("--require-login, but the cluster has no users: make one with --admin-user-file and --reset-admin");
+  }
+  if (!config.oidc.issuer.empty() && !access) {
+    log::warn("--oidc-issuer, but the cluster has no users: tokens are refused until it has an administrator");
   }
   if (config.require_login || !metadata::is_open_to_all(access)) return;
   std::string ports = is_loopback(config.listening_client_host()) ? "" : client_address;

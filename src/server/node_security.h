@@ -12,6 +12,7 @@
 #include "base/result.h"
 #include "metadata.pb.h"
 #include "net/client/user_rates.h"
+#include "oidc/provider.h"
 #include "security/password_checker.h"
 #include "server/config.h"
 #include "server/node_certificates.h"
@@ -25,6 +26,8 @@ class NodeSecurity {
 
   NodeCertificates& certificates() { return certificates_; }
   security::PasswordChecker& passwords() { return passwords_; }
+  /// Null without --oidc-issuer.
+  oidc::Provider* provider() { return provider_.get(); }
   access::LoginCounters& logins() { return logins_; }
   net::UserRates& user_rates() { return user_rates_; }
 
@@ -36,6 +39,7 @@ class NodeSecurity {
 
   NodeCertificates certificates_;
   security::PasswordChecker passwords_;
+  std::unique_ptr<oidc::Provider> provider_;
   access::LoginCounters logins_;
   net::UserRates user_rates_;
   std::optional<metadata::Command> first_user_;

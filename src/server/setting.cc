@@ -214,6 +214,31 @@ std::vector<Setting> bucket_settings() {
   };
 }
 
+std::vector<Setting> oidc_settings() {
+  using oidc::Settings;
+  const auto setting = [](const char* name, const char* kind, std::string Settings::* member, const char* help) {
+    const Assign assign = [member](Config& config, const std::string& value) {
+      config.oidc.*member = value;
+      return Status();
+    };
+    return Setting{name, "", kind, Settings().*member, help, assign};
+  };
+  return {
+      setting("oidc-issuer", "URL", &Settings::issuer, "the identity provider whose OAuth tokens are logins"),
+      setting("oidc-audience", "NAME", &Settings::audience, "what a token must have in its claim aud"),
+      setting("oidc-user-claim", "CLAIM", &Settings::user_claim, "the claim with the name of a token's user"),
+      setting("oidc-user-prefix", "TEXT", &Settings::user_prefix, "what ACLs have in front of that name"),
+      setting("oidc-groups-claim", "CLAIM", &Settings::groups_claim, "the claim with the user's groups"),
+      setting("oidc-ca", "FILE", &Settings::ca_file, "the CA of the provider's certificate, in place of the system's"),
+      setting("oidc-keys-file", "FILE", &Settings::keys_file,
+              "the provider's keys as a JWK Set; it is never asked then"),
+      setting("oidc-client-id", "ID", &Settings::client_id, "the console's client at the provider, for single sign-on"),
+      setting("oidc-client-secret-file", "FILE", &Settings::client_secret_file, "its secret, if it has one"),
+      setting("oidc-console-url", "URL", &Settings::console_url, "where browsers open the console: its redirect URI"),
+      setting("oidc-scopes", "WORDS", &Settings::scopes, "what the console asks the provider for"),
+  };
+}
+
 std::vector<Setting> make_settings() {
   using http::ApiMode;
   using std::to_string;
@@ -286,6 +311,7 @@ std::vector<Setting> make_settings() {
   std::ranges::move(bucket_settings(), std::back_inserter(all));
   std::ranges::move(kafka_settings(), std::back_inserter(all));
   std::ranges::move(security_settings(), std::back_inserter(all));
+  std::ranges::move(oidc_settings(), std::back_inserter(all));
   for (Setting& setting : all) {
     if (!setting.variable.empty()) continue;
     setting.variable = "WALRUS_" + upper_case(setting.name);

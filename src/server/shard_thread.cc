@@ -48,8 +48,9 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
 /// What stands between a client and the shard: connections and logins.
 void ShardThread::open_client_side(ThreadContext& context) {
   const Config& config = context.config;
-  access_ = std::make_unique<access::AuthContext>(loop_, *metadata_, context.security.passwords(),
-                                                  context.security.logins(), context.access_at_start);
+  access_ =
+      std::make_unique<access::AuthContext>(loop_, *metadata_, context.security.passwords(), context.security.logins(),
+                                            context.access_at_start, context.security.provider());
   bare_json_ = config.bare_json;
   kafka_ = [&kafka = shard_->kafka()](const auto& caller, const auto& header, std::string_view body, auto done,
                                       auto wait) {

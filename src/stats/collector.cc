@@ -203,6 +203,7 @@ Report Collector::report() const {
   report.set_disk_size_bytes(node_.disk_size_bytes);
   report.set_connections(node_.connections);
   report.set_certificate_expires(node_.certificate_expires);
+  report.set_oidc_error(node_.oidc_error);
   report.set_copies_made(node_.repair.copies_made);
   report.set_copies_failed(node_.repair.copies_failed);
   report.set_damage_found(node_.repair.damage_found);

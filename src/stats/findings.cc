@@ -36,6 +36,11 @@ void check_report(NodeId id, const Report& report, const ClusterFigures& figures
         {.text = fmt::format("The clock of node {} differs from this node's by {} s.", id, off_ms / 1'000),
          .advice = "Synchronize the clocks: records get their timestamps from them."});
   }
+  if (!report.oidc_error().empty()) {
+    findings.push_back(
+        {.text = fmt::format("Node {} cannot read the keys of the identity provider: {}.", id, report.oidc_error()),
+         .advice = "Passwords work, and for a day the keys that it has. A restart forgets those."});
+  }
   const std::int64_t seconds_left = report.certificate_expires() - figures.answered_ms / 1'000;
   if (report.certificate_expires() != 0 && seconds_left < kCertificateWarningDays * kSecondsPerDay) {
     findings.push_back({.critical = seconds_left < 0,

@@ -39,6 +39,7 @@ struct NodeMetrics {
   std::uint64_t logins = 0;              ///< since the start
   std::uint64_t failed_logins = 0;       ///< likewise
   std::int64_t certificate_expires = 0;  ///< seconds since 1970; 0: the node has none
+  std::string oidc_error = {};           ///< why the identity provider's keys cannot be read
   bool io_uring = false;
   std::uint64_t lost_segments = 0;  ///< sealed segments of the cluster with no replica left
   struct Repair {

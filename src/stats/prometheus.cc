@@ -181,7 +181,9 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   out.counter("cleaner_seconds_total", "time that they took", static_cast<double>(cleaner.microseconds) / 1e6);
   out.gauge("open_to_all", "1 while clients may use the cluster without a login", metrics.open_to_all ? 1 : 0);
   out.counter("logins_total", "logins of clients", metrics.logins);
-  out.counter("failed_logins_total", "logins with a wrong user or password", metrics.failed_logins);
+  out.counter("failed_logins_total", "logins with a wrong user, password or token", metrics.failed_logins);
+  out.gauge("oidc_keys_failing", "1 while the identity provider's keys cannot be read",
+            std::uint64_t{metrics.oidc_error.empty() ? 0U : 1U});
   if (metrics.certificate_expires != 0) {
     out.gauge("certificate_expires_timestamp_seconds", "when the node's certificate ends",
               static_cast<std::uint64_t>(metrics.certificate_expires));

@@ -22,7 +22,7 @@ HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable"
            "walrus_metadata_budget_bytes": 1000, IDS: 400, 'walrus_metadata_bytes{table="offsets"}': 390,
            "walrus_backup_late": 0, "walrus_backup_failing": 0, "walrus_backup_successors": 0, "walrus_backup_held": 0,
            "walrus_oldest_transaction_age_seconds": 200, "walrus_cleaner_failed_passes_total": 3, "walrus_cleaner_paused": 0,
-           "walrus_certificate_expires_timestamp_seconds": 40 * 86400}
+           "walrus_certificate_expires_timestamp_seconds": 40 * 86400, "walrus_oidc_keys_failing": 0}
 # The alerts that fire, and how the first of two nodes differs from a healthy one; with BOTH, so does the second.
 BOTH = True
 CASES = [("", {}, BOTH),
@@ -62,6 +62,7 @@ CASES = [("", {}, BOTH),
          ("SlowWrites", {WRITES.format("0.5"): (0, 900)}, not BOTH),
          ("ServerErrors", {'walrus_request_errors_total{fault="server"}': (0, 20)}, not BOTH),
          ("CertificateExpires", {"walrus_certificate_expires_timestamp_seconds": 20 * 86400}, not BOTH),
+         ("OidcKeysFailing", {"walrus_oidc_keys_failing": 1}, not BOTH),
          ("FailedLogins", {"walrus_failed_logins_total": (0, 90)}, not BOTH)]
 
 

@@ -44,6 +44,7 @@ monitoring:
   secret: ""               # with username and password of the user that scrapes
 
 mirrorSecret: ""           # a Secret whose keys are the credentials files of mirrors
+oidcSecret: ""             # a Secret that is mounted at /etc/walrus/oidc, for the files that settings oidc-* name
 
 settings: {}               # any other setting of walrusd, such as default-partitions: 6
 extraEnv: []

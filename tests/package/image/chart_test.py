@@ -22,7 +22,7 @@ MONITORING = {"monitoring": {"podMonitor": True, "rules": True, "dashboard": Tru
 CHOICES = [
     [{}, TLS, {"tls": {"secret": "tls", "clientCaSecret": "clients"}}],
     [{}, USERS],
-    [{}, {"bucket": BUCKET | {"caSecret": "s3", "region": "eu-west-1"}, "mirrorSecret": "s3"}],
+    [{}, {"bucket": BUCKET | {"caSecret": "s3", "region": "eu-west-1"}, "mirrorSecret": "s3", "oidcSecret": "s3"}],
     [{}, {"external": {"type": "NodePort", "allowAnonymous": True}},
      {"external": {"type": "LoadBalancer", "domain": "shop.example", "sourceRanges": ["192.0.2.0/24"], "allowAnonymous": True}}],
     [{}, MONITORING],

@@ -1,4 +1,4 @@
-{{- $secrets := dict "tls" .Values.tls.secret "client-ca" .Values.tls.clientCaSecret "bucket-ca" .Values.bucket.caSecret "mirrors" .Values.mirrorSecret -}}
+{{- $secrets := dict "tls" .Values.tls.secret "client-ca" .Values.tls.clientCaSecret "bucket-ca" .Values.bucket.caSecret "mirrors" .Values.mirrorSecret "oidc" .Values.oidcSecret -}}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
