@@ -12,6 +12,7 @@
 #include "cli/address_variable.h"
 #include "cli/console.h"
 #include "cli/password.h"
+#include "cli/token_file.h"
 #include "client/answer.h"
 
 namespace walrus::cli {
@@ -72,6 +73,8 @@ void add_connection_flags(CLI::App& app, ConnectionFlags& flags) {
   add("--user", flags.given.user, "log in; asks for the password")->envname("WALRUS_USER");
   add("--password-file", flags.given.password_file, "a file whose first line is the password (or set WALRUS_PASSWORD)");
   add("--mechanism", flags.given.mechanism, "SCRAM-SHA-256 (default) or SCRAM-SHA-512");
+  add("--token-file", flags.given.token_file, "log in with the OAuth token in this file; turns TLS on")
+      ->envname("WALRUS_TOKEN_FILE");
   app.add_option("--timeout", flags.timeout_seconds, "seconds to wait for a reply")
       ->check(CLI::Range(0.001, 86'400.0))
       ->capture_default_str();
@@ -90,7 +93,13 @@ client::Result<void> apply_connection_flags(const ConnectionFlags& flags, client
   security.ca = config.ca.value_or("");
   security.certificate = config.certificate.value_or("");
   security.key = config.key.value_or("");
-  security.tls = config.tls.value_or(!security.ca.empty() || !security.certificate.empty());
+  if (config.token_file && !config.token_file->empty()) {
+    if (config.user && !config.user->empty()) return client::invalid_request("say --user or --token-file, not both");
+    auto token = open_token_file(*config.token_file);
+    if (!token) return std::unexpected(token.error());
+    security.token = *std::move(token);
+  }
+  security.tls = config.tls.value_or(!security.ca.empty() || !security.certificate.empty() || security.token);
   if (config.mechanism) security.mechanism = *config.mechanism;
   if (config.user && !config.user->empty()) {
     auto password = password_of(config);

@@ -28,7 +28,8 @@ constexpr ProfileKey kProfileKeys[] = {{"addr", &ConnectionConfig::addresses},
                                        {"user", &ConnectionConfig::user},
                                        {"password", &ConnectionConfig::password},
                                        {"password-file", &ConnectionConfig::password_file},
-                                       {"mechanism", &ConnectionConfig::mechanism}};
+                                       {"mechanism", &ConnectionConfig::mechanism},
+                                       {"token-file", &ConnectionConfig::token_file}};
 
 std::string folder() {
   const char* const configuration = std::getenv("XDG_CONFIG_HOME");
@@ -79,6 +80,9 @@ client::Result<ConnectionConfig> read_profile(const std::string& name) {
 }
 
 void complete(ConnectionConfig& config, const ConnectionConfig& from) {
+  // One kind of login replaces the profile's other kind.
+  if (config.user && !config.token_file) config.token_file = "";
+  if (!config.user && !config.token_file.value_or("").empty()) config.user = "";
   // A profile's password is used only for the profile's own user.
   const bool same_user = !config.user || config.user == from.user;
   const bool has_password = config.password || config.password_file;

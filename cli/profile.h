@@ -27,6 +27,7 @@ struct ConnectionConfig {
   std::optional<std::string> password{};
   std::optional<std::string> password_file{};
   std::optional<std::string> mechanism{};
+  std::optional<std::string> token_file{};
 };
 
 /// Parses the text of a profile. kInvalidRequest names the line that is not understood.

@@ -63,8 +63,12 @@ Result<void> receive(Stream& stream, std::string& to, Deadline deadline) {
 Result<std::string> round_trip(Stream& stream, std::string_view text, Deadline deadline) {
   std::string request;
   protocol::append_frame(request, text);
-  // The first bytes on a connection always fit into the socket's buffer.
-  if (stream.send(request).bytes != request.size()) return broke_off(stream);
+  for (std::string_view unsent = request; !unsent.empty();) {
+    const Stream::Moved sent = stream.send(unsent);
+    if (sent.end == Stream::End::kBroken) return broke_off(stream);
+    unsent.remove_prefix(sent.bytes);
+    if (sent.bytes == 0 && !wait_for(stream.descriptor(), POLLOUT, deadline)) return refuse("no answer in time");
+  }
   std::string bytes;
   protocol::FrameDecoder decoder(kMaxGreetingBytes);
   for (;;) {
@@ -82,6 +86,7 @@ Result<std::string> round_trip(Stream& stream, std::string_view text, Deadline d
 /// What follows "OK " in a reply to AUTH.
 Result<std::string> accepted(const Result<std::string>& reply) {
   if (!reply) return std::unexpected(reply.error());
+  if (*reply == "OK") return std::string();
   if (reply->starts_with("OK ")) return reply->substr(3);
   const std::string_view text = reply->starts_with("ERR ") ? std::string_view(*reply).substr(4) : *reply;
   if (is_transient(text)) return refuse(std::string(text));
@@ -109,9 +114,12 @@ Result<void> log_in(Stream& stream, const Security& security, Deadline deadline)
 
 }  // namespace
 
-Result<void> greet(Stream& stream, const Options& options) {
+Result<void> greet(Stream& stream, const Options& options, std::string_view token) {
   const Deadline deadline = std::chrono::steady_clock::now() + options.connect_timeout;
-  if (!options.security.user.empty()) {
+  if (!token.empty()) {
+    const auto logged_in = accepted(round_trip(stream, std::string(kAuthByToken).append(token), deadline));
+    if (!logged_in) return std::unexpected(logged_in.error());
+  } else if (!options.security.user.empty()) {
     if (auto logged_in = log_in(stream, options.security, deadline); !logged_in) return logged_in;
   }
   const auto reply = round_trip(stream, fmt::format("HELLO max_frame={}", options.max_frame_bytes), deadline);

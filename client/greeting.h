@@ -4,16 +4,21 @@
 // has TLS, where the server may reject a certificate only at the first request.
 #pragma once
 
+#include <string_view>
+
 #include "stream.h"
 #include "walrus/client/connection.h"
 #include "walrus/client/result.h"
 
 namespace walrus::client {
 
+/// The token follows.
+inline constexpr std::string_view kAuthByToken = "AUTH OAUTHBEARER ";
+
 /// Logs in and negotiates options.max_frame_bytes and options.nulls on a new connection, within connect_timeout. A
 /// server that does not know HELLO is assumed to accept such frames; one that does not know nulls has none. Fails if
 /// the server cannot serve at the moment. Errors are kCannotConnect, or kDenied when a retry cannot help; their text is
-/// only the reason.
-Result<void> greet(Stream& stream, const Options& options);
+/// only the reason. `token`: empty unless the client logs in with one.
+Result<void> greet(Stream& stream, const Options& options, std::string_view token);
 
 }  // namespace walrus::client

@@ -20,6 +20,8 @@ namespace {
 constexpr std::size_t kReceiveBytes = 256 * limits::kKiB;
 constexpr std::size_t kMaxReplyBytes = 64 * limits::kMiB;  // STATE of a topic with very many segments is long
 
+bool is_usable_token(std::string_view token) { return !token.empty() && token.size() <= limits::kMaxOidcTokenBytes; }
+
 Reply::Kind kind_of(protocol::Reply::Kind kind) {
   switch (kind) {
     case protocol::Reply::Kind::kOk:
@@ -52,6 +54,7 @@ void Connection::Wire::close() {
   out_sent_ = out_complete_ = in_taken_ = 0;
   queued_ = sent_ = answered_ = 0;
   decoder_ = protocol::FrameDecoder(kMaxReplyBytes);
+  renewal_.reset();
   broken_.reset();
   silent_ = false;
 }
@@ -62,12 +65,24 @@ void Connection::Wire::leave() {
   endpoint_ = (endpoint_ + 1) % options_.endpoints.size();
 }
 
+void Connection::Wire::renew_login() {
+  const auto now = std::chrono::steady_clock::now();
+  if (!stream_ || renewal_ || now - token_asked_ < std::chrono::seconds(1)) return;
+  token_asked_ = now;
+  std::string token = options_.security.token();
+  if (token == token_ || !is_usable_token(token)) return;
+  token_ = std::move(token);
+  protocol::append_frame(out_, kAuthByToken, token_);
+  renewal_ = queued_++;
+}
+
 void Connection::Wire::enqueue(std::string_view head, std::string_view tail, std::chrono::milliseconds wait) {
   if (in_flight() == 0) {
     last_progress_ = std::chrono::steady_clock::now();
     wait_ = {};
   }
   wait_ = std::max(wait_, wait);
+  if (options_.security.token) renew_login();
   protocol::append_frame(out_, head, tail);
   ++queued_;
 }
@@ -75,6 +90,13 @@ void Connection::Wire::enqueue(std::string_view head, std::string_view tail, std
 Result<std::unique_ptr<Stream>> Connection::Wire::open(const Endpoint& endpoint) {
   const Security& security = options_.security;
   const bool with_tls = security.tls || endpoint.tls;
+  if (security.token) {
+    if (!with_tls) return invalid_request("a token is sent only over TLS");
+    if (!security.user.empty()) return invalid_request("a login has a token or a user, not both");
+    token_ = security.token();
+    if (!is_usable_token(token_))
+      return invalid_request(fmt::format("a token has 1 to {} bytes", limits::kMaxOidcTokenBytes));
+  }
   if (with_tls && !tls_) {
     auto context =
         security::TlsContext::for_client({.certificate = security.certificate, .key = security.key, .ca = security.ca});
@@ -85,7 +107,7 @@ Result<std::unique_ptr<Stream>> Connection::Wire::open(const Endpoint& endpoint)
   const bool greets = with_tls || !security.user.empty() || options_.endpoints.size() > 1 ||
                       options_.max_frame_bytes > limits::kMaxFrameBytes || options_.nulls;
   if (!stream || !greets) return stream;
-  if (auto greeted = greet(**stream, options_); !greeted) return std::unexpected(std::move(greeted.error()));
+  if (auto greeted = greet(**stream, options_, token_); !greeted) return std::unexpected(std::move(greeted.error()));
   return stream;
 }
 
@@ -173,7 +195,11 @@ std::optional<Reply> Connection::Wire::take_received() {
     return std::nullopt;
   }
   in_taken_ = in_.size() - rest.size();
-  ++answered_;
+  if (renewal_ == answered_++) {
+    renewal_.reset();
+    if (reply->kind == protocol::Reply::Kind::kError) token_.clear();  // the old login lasts until it expires
+    return take_received();
+  }
   return Reply{.kind = kind_of(reply->kind), .payload = reply->payload, .text = step.text};
 }
 
@@ -195,6 +221,7 @@ Error Connection::Wire::end_of_connection() {
   Error error = std::move(*broken_);
   error.unanswered = {.unknown = static_cast<std::size_t>(sent_ - answered_),
                       .not_sent = static_cast<std::size_t>(queued_ - sent_)};
+  if (renewal_) --(*renewal_ < sent_ ? error.unanswered.unknown : error.unanswered.not_sent);
   if (error.kind == ErrorKind::kOutcomeUnknown && error.unanswered.unknown == 0) error.kind = ErrorKind::kNotSent;
   error.text = "connection to " + address() + " broke: " + error.text;
   // Otherwise the system would still deliver these requests after another node was asked.

@@ -32,7 +32,7 @@ class Connection::Wire {
   Result<void> check_not_forked() const;
   const Options& options() const { return options_; }
   std::string address() const { return options_.endpoints[endpoint_].text(); }
-  std::size_t in_flight() const { return queued_ - answered_; }
+  std::size_t in_flight() const { return queued_ - answered_ - (renewal_ ? 1 : 0); }
   std::size_t unsent_bytes() const { return out_.size() - out_sent_; }
 
   void enqueue(std::string_view head, std::string_view tail, std::chrono::milliseconds wait = {});
@@ -47,6 +47,8 @@ class Connection::Wire {
   void leave();
 
  private:
+  /// Queues an AUTH if the token has changed. Its reply is not handed out.
+  void renew_login();
   void send_some();
   /// True when something came.
   bool receive_some();
@@ -78,6 +80,10 @@ class Connection::Wire {
   std::chrono::steady_clock::time_point last_progress_;  // a byte was received, or was sent while nothing was in flight
 
   std::chrono::milliseconds wait_{0};  // the longest wait that the requests in flight ask of the server
+
+  std::string token_;  // of the last AUTH; empty if that has failed
+  std::chrono::steady_clock::time_point token_asked_;
+  std::optional<std::uint64_t> renewal_;  // the number of requests before an AUTH in flight
 
   std::optional<Error> broken_;
   bool silent_ = false;  // we closed the connection because the server was silent: the next address is tried first

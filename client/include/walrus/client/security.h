@@ -1,6 +1,7 @@
 // TLS and authentication settings of a client (docs/operating/security.md).
 #pragma once
 
+#include <functional>
 #include <string>
 
 namespace walrus::client {
@@ -13,6 +14,10 @@ struct Security {
   std::string user{};         ///< empty: no login
   std::string password{};     ///< never leaves this program
   std::string mechanism = "SCRAM-SHA-256";  ///< or SCRAM-SHA-512, for a user who has only that
+  /// Returns the current OAuth token, in place of a user; needs TLS. Each connection calls it when it opens, and before
+  /// a request at most once a second; it logs in again when the token has changed. Called from any thread; must not
+  /// throw.
+  std::function<std::string()> token{};
 };
 
 }  // namespace walrus::client
