@@ -1,6 +1,7 @@
 // The frame of every page: the top bar, the login, and which page the URL names.
 import { Component, FormEvent, ReactNode, useEffect, useMemo, useState } from "react";
 import { api, hasToken, send, setToken } from "./api/client";
+import { takeExpiry } from "./api/sign_on";
 import { SessionContext } from "./api/session";
 import type { Cluster, Login } from "./api/types";
 import { POLL_MS, Resource, useResource } from "./api/use_resource";
@@ -69,12 +70,12 @@ function Search() {
 }
 
 function User({ login }: { login: Login }) {
-  const logOut = () => send({ method: "DELETE", url: api(["login"]) }).catch(() => undefined).then(() => setToken(null));
+  const logOut = () => send({ method: "DELETE", url: api(["login"]) }).catch(() => undefined).then(takeExpiry).then(() => setToken(null));
   if (!login.logged_in) return login.has_users ? <a href="#/login">Log in</a> : null;
   return <><UserText text={login.user} />{hasToken() && <button className="plain" onClick={logOut}>Log out</button>}</>;
 }
 
-export function App() {
+export function App({ signOnError }: { signOnError?: Error }) {
   const { path } = useRoute();
   const { data: login, error, loadedMs } = useResource<Login>(api(["login"]));
   const needsLogin = login?.needs_login ?? error?.status === 401;
@@ -90,7 +91,9 @@ export function App() {
     document.addEventListener("keydown", focusSearch);
     return () => document.removeEventListener("keydown", focusSearch);
   }, []);
-  if (needsLogin || path[0] === "login") return <LoginPage done={() => path[0] === "login" && go("#/")} />;
+  if (needsLogin || path[0] === "login") {
+    return <LoginPage signOn={login?.single_sign_on} signOnError={signOnError} done={() => path[0] === "login" && go("#/")} />;
+  }
   const silence = login && loadedMs && `Node ${login.node_id} has not answered for ${plain(seconds(Math.round((Date.now() - loadedMs) / 1000)))}.`;
   return (
     <SessionContext.Provider value={session}>

@@ -1,11 +1,22 @@
-import { FormEvent, useState } from "react";
+import { FormEvent, useEffect, useState } from "react";
 import { api, send, setToken } from "../api/client";
+import { beginSignOn, otherConsole, takeExpiry } from "../api/sign_on";
+import { Login } from "../api/types";
 import { Field, useFields } from "../ui/action";
 import { Failure } from "../ui/text";
 
-export function LoginPage({ done }: { done: () => void }) {
+function SingleSignOn({ url, failed }: { url: string; failed: (error: Error) => void }) {
+  useEffect(() => {
+    if (takeExpiry()) beginSignOn(url).catch(failed);
+  }, [url, failed]);
+  const other = otherConsole(url);
+  if (other) return <p>Single sign-on is at <a href={other + location.hash}>{other}</a></p>;
+  return <p><button type="button" className="primary" onClick={() => beginSignOn(url).catch(failed)}>Log in with single sign-on</button></p>;
+}
+
+export function LoginPage({ signOn, signOnError, done }: { signOn?: Login["single_sign_on"]; signOnError?: Error; done: () => void }) {
   const [body, bind] = useFields({ user: "", password: "" });
-  const [error, setError] = useState<Error>();
+  const [error, setError] = useState(signOnError);
   const submit = async (event: FormEvent) => {
     event.preventDefault();
     try {
@@ -29,9 +40,11 @@ export function LoginPage({ done }: { done: () => void }) {
       <form className="login" onSubmit={submit}>
         <img src="console/icon.svg" alt="" width={32} height={32} />
         <h1>Log in to Walrus</h1>
+        {signOn?.url && <SingleSignOn url={signOn.url} failed={setError} />}
+        {signOn?.error && <p>No single sign-on now: {signOn.error}.</p>}
         <Field label="User"><input {...bind("user")} autoComplete="username" autoCapitalize="none" autoFocus required /></Field>
         <Field label="Password"><input {...bind("password")} type="password" autoComplete="current-password" required /></Field>
-        <button className="primary">Log in</button>
+        <button className={signOn?.url ? undefined : "primary"}>Log in</button>
         <Failure error={error} />
       </form>
     </main>
