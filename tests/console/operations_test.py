@@ -5,6 +5,7 @@ import socket
 import recording
 from connection import Connection
 from console_case import ConsoleCase, call
+from issuer import Issuer
 from node_case import ROOT_PASSWORD
 from nodes import until
 from transactional import Transactional
@@ -139,6 +140,23 @@ class Operations(ConsoleCase):
         nodes[0].process.kill()
         page.see("Node 1 has not answered for", ".banner")
         page.see("Node 2", "main.stale")
+
+    def test_single_sign_on_works_behind_a_proxy(self):
+        node, page, issuer = self.node(1), self.page, self.enterContext(Issuer())
+        console = self.start_proxy(node) + "/walrus/"
+        page.origins.add(console)
+        (self.folder / "first").write_text(f"root:{ROOT_PASSWORD}")
+        self.launch(node, "--admin-user-file", self.folder / "first", "--http-names", "walrus.example.com", *issuer.flags,
+                    "--oidc-client-id", "console", "--oidc-console-url", console)
+        self.await_log(node, "Kafka clients can connect")
+        page.driver.get(console + "#/groups")
+        page.click("Log in with single sign-on")
+        page.see("oidc:reader", "header")
+        self.assertEqual(page.driver.current_url, console + "#/groups")
+        page.click("Log out")
+        page.see("Log in to Walrus")
+        page.driver.get(console + "?code=of-another-browser&state=x")
+        page.see("has not begun in this tab", "[role=alert]")
 
     def test_users_log_in_and_have_only_their_rights(self):
         node, page = self.start_secured(), self.page

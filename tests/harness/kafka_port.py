@@ -79,6 +79,22 @@ class KafkaPort:
         self.choose_plain().send_password(user, password)
         return self.receive().error_code
 
+    def send_token(self, token, header="n,,"):
+        assert self.call(SaslHandShakeRequest[1]("OAUTHBEARER")).error_code == 0
+        self.send(SaslAuthenticateRequest[1](f"{header}\1auth=Bearer {token}\1\1".encode()))
+
+    def token_outcome(self):
+        """The last response; a refusal takes two steps. None if the connection is closed."""
+        first = self.receive()
+        if first is None or first.error_code or not first.sasl_auth_bytes:
+            return first
+        assert b'"status":"invalid_token"' in first.sasl_auth_bytes, first
+        return self.call(SaslAuthenticateRequest[1](b"\1"))
+
+    def log_in_by_token(self, *token):
+        self.send_token(*token)
+        return self.token_outcome()
+
     def create(self, topic, partitions=1, replicas=1, configs=()):
         return self.call(CreateTopicsRequest[2]([(topic, partitions, replicas, [], list(configs))], 30000, False)).topic_errors[0][1]
 

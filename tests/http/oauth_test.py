@@ -1,0 +1,173 @@
+"""The tokens of an identity provider, on every port (docs/operating/oauth.md)."""
+
+import json
+import ssl
+import subprocess
+import time
+
+from api_case import Api, ApiCase, basic
+from issuer import Issuer, challenge_of
+from kafka.protocol.fetch import FetchRequest
+from kafka.protocol.metadata import MetadataRequest
+from kafka_port import batch
+from node_case import ROOT_PASSWORD, WALRUS_CLI, WALRUSD
+from nodes import Client, until
+
+TOPIC_AUTHORIZATION_FAILED, SASL_AUTHENTICATION_FAILED = 29, 58
+
+
+class OauthTest(ApiCase):
+    def setUp(self):
+        super().setUp()
+        self.issuer = self.enterContext(Issuer())
+        self.ca = self.authority("ca")
+        self.certificate("node", "ca")
+        self.tls = ssl.create_default_context(cafile=self.ca)
+        self.flags = [*self.own("node"), "--tls-clients", "optional", "--log-level", "trace", *self.issuer.flags]
+
+    def tearDown(self):
+        logs = "".join(path.read_text(errors="replace") for path in self.folder.glob("log*"))
+        self.assertEqual([part for token in self.issuer.signed for part in token.split(".")[1:] if part[:40] in logs], [])
+
+    def secure(self, *flags):
+        self.first = self.start_secured(*self.flags, *flags)
+        self.cli(self.first, "register", "orders")
+        self.cli(self.first, "acl", "add", "oidc:shop", "read,write", "topic", "orders")
+        self.cli(self.first, "acl", "add", "Group:staff", "read", "topic", "orders")
+
+    def http(self, token, node=None):
+        return Api(node or self.first, {"Authorization": f"Bearer {token}"}, self.tls)
+
+    def port(self):
+        return self.kafka(self.first, self.tls)
+
+    def test_good_and_bad_tokens(self):
+        self.secure()
+        begun = []
+        for name, (token, words) in self.issuer.cases().items():
+            begun.append((name, words, self.http(token).begin("GET /login"), port := self.port()))
+            port.send_token(token)
+        for name, words, finish, port in begun:
+            with self.subTest(name):
+                outcome = port.token_outcome()
+                self.assertEqual(outcome.error_code, SASL_AUTHENTICATION_FAILED if words else 0, outcome)
+                if words:
+                    self.assertIn(words, outcome.error_message)
+                    self.refused(finish(), 401, words)
+                else:
+                    self.assertEqual(finish().body["user"], "oidc:shop")
+                    self.assertEqual(port.produce("orders", batch([b"x"]))[0], 0)
+        self.assertIn(b"use TLS", Client([self.first]).once(f"AUTH OAUTHBEARER {self.issuer.token()}"))
+
+    def test_acls_name_users_and_groups(self):
+        self.secure()
+        clerk = self.http(self.issuer.token(sub="clerk", groups=["staff", "Außendienst Nord"]))
+        self.assertEqual(clerk("GET /login")["groups"], ["Group:Außendienst Nord", "Group:staff"])
+        clerk("GET /topics/orders/records")
+        self.refused(clerk.send("POST /topics/orders/records", "x"), 403, "oidc:clerk")
+        self.refused(clerk.send("DELETE /login"), 400, "expires")
+        self.refused(self.http(self.issuer.token(sub="root")).send("GET /users"), 403, "oidc:root")
+        port = self.port()
+        port.log_in_by_token(self.issuer.token(groups=["Außendienst Nord"]))
+        self.assertEqual(port.produce("orders", batch([b"x"]))[0], 0)
+        self.cli(self.first, "acl", "add", "Group:Außendienst Nord", "all", "topic", "orders", "--deny")
+        until(lambda: port.produce("orders", batch([b"x"]))[0] == TOPIC_AUTHORIZATION_FAILED, "the denial applies")
+        port.log_in_by_token(self.issuer.token())
+        self.assertEqual(port.produce("orders", batch([b"x"]))[0], 0)
+        self.assertIn("cannot change", port.log_in_by_token(self.issuer.token(sub="clerk")).error_message)
+
+    def test_without_a_prefix_no_token_is_a_local_user(self):
+        keys = self.folder / "keys.json"
+        keys.write_text(json.dumps(self.issuer.key_set()), encoding="utf-16")
+        self.secure("--oidc-user-prefix", "", "--oidc-keys-file", keys)
+        for name in ("root", "ANONYMOUS", "*", "Group:staff", "CN=node"):
+            self.refused(self.http(self.issuer.token(sub=name)).send("GET /login"), 401, "local user")
+        port = self.port()
+        self.assertEqual(port.log_in_by_token(self.issuer.token()).error_code, 0)
+        self.cli(self.first, "user", "add", "shop", "--admin", stdin="secret")
+        until(lambda: port.call(MetadataRequest[1]([])) is None, "the connection is closed")
+        self.assertEqual(self.issuer.asked, [])
+
+    def test_a_login_ends_with_its_token_unless_it_is_renewed(self):
+        self.secure()
+        expires = time.time() + 6
+        token, file = self.issuer.token(exp=expires), self.folder / "token"
+        file.write_text(json.dumps({"access_token": token}))
+        shell = self.enterContext(subprocess.Popen(
+            [WALRUS_CLI, "--addr", f"127.0.0.1:{self.first.port}", "--tls-ca", self.ca, "--token-file", file],
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, env={"HOME": self.folder}))
+
+        def put():
+            print("PUT orders x", file=shell.stdin, flush=True)
+            return shell.stdout.readline()
+
+        self.assertEqual(put(), "OK\n")
+        stale, renewed, waiting = self.port(), self.port(), self.port()
+        for port in (stale, renewed, waiting):
+            self.assertTrue(0 < port.log_in_by_token(token).session_lifetime_ms <= 6000)
+            self.assertEqual(port.produce("orders", batch([b"x"]))[0], 0)
+        waiting.send(FetchRequest[4](-1, 60000, 1, 1 << 20, 0, [("orders", [(0, 4, 1 << 20)])]))
+        events = self.tail(Api(self.first, {"Authorization": f"Bearer {token}"}), "/topics/orders/records?from=latest")
+        time.sleep(max(0, expires - time.time()) + 0.01)
+        self.assertIsNone(stale.call(MetadataRequest[1](["orders"])))
+        self.assertIn("has expired", put())
+        self.assertEqual(renewed.log_in_by_token(self.issuer.token()).error_code, 0)
+        self.assertEqual(renewed.produce("orders", batch([b"x"])), (0, 4))
+        self.assertIsNone(waiting.receive())
+        self.assertEqual(next(events)["event"], "problem")
+        file.write_text(f"Bearer {self.issuer.cases()['many groups'][0]}\r\n", encoding="utf-8-sig")
+        until(lambda: put() == "OK\n", "the shell reads the new token")
+        self.assertEqual(self.cli(self.first, "get", "orders", login=["--tls-ca", self.ca, "--token-file", file]), "x\n")
+
+    def test_keys_rotate_and_outlast_the_provider(self):
+        self.secure()
+        old, new = self.http(self.issuer.token()), self.http(self.issuer.token("next"))
+        old("GET /topics")
+        self.issuer.is_down, self.issuer.published = True, {"next"}
+        (port := self.port()).send_token(self.issuer.token("next"))
+        self.refused(new.send("GET /topics"), 503, "identity provider")
+        self.assertIsNone(port.token_outcome())
+        old("GET /topics")
+        root = Api(self.first, basic("root", ROOT_PASSWORD))
+        until(lambda: "status 503" in str(root("GET /cluster")["findings"]), "the console says so")
+        self.issuer.is_down = False
+        self.assertEqual(new.send("GET /topics").status, 200)
+        self.refused(old.send("GET /topics"), 401, "not signed by a key")
+
+    def test_a_node_starts_and_stops_while_the_provider_hangs(self):
+        self.issuer.may_answer.clear()
+        self.secure()
+        (port := self.port()).send_token(self.issuer.token())
+        self.cli(self.first, "user", "list")
+        port.close()
+        self.first.process.terminate()
+        self.assertEqual(self.first.process.wait(), 0)
+
+    def test_a_code_gives_a_token_for_every_node(self):
+        self.secure("--oidc-client-id", "console", "--oidc-console-url", "https://127.0.0.1/")
+        second = self.start(*self.flags, number=2, first=self.first)
+        api = Api(self.first)
+        self.assertIn("client_id=console", until(lambda: api("GET /login")["single_sign_on"].get("url"), "the URL"))
+
+        def body(**claims):
+            return {"code": self.issuer.code(challenge_of("v"), **{"nonce": "n", **claims}), "code_verifier": "v", "nonce": "n"}
+
+        issued = api("POST /login/oidc", used := body())
+        self.assertLessEqual(issued["expires_in_seconds"], 3600)
+        self.http(issued["token"], second)("GET /topics/orders/records")
+        for wrong, words in ((used, "invalid_grant"), (body(nonce="m"), "nonce"), (body(aud="walrus"), "client"), (body(azp="x"), "client"),
+                             (body(exp=1), "expired"), (body(key="next"), "not signed")):
+            self.refused(api.send("POST /login/oidc", wrong), 401, words)
+        self.http(issued["token"])("DELETE /login")
+        self.refused(self.http(issued["token"]).send("GET /topics"), 401, "ended")
+
+    def test_a_cluster_without_users_takes_no_token(self):
+        self.first = self.start(*self.flags)
+        self.assertIn("no users", until(lambda: self.port().log_in_by_token(self.issuer.token()), "an answer").error_message)
+
+    def test_check_config_asks_the_provider(self):
+        for issuer, words in ((self.issuer.url, ""), (self.issuer.url + "/", f"calls itself '{self.issuer.url}'")):
+            done = subprocess.run([WALRUSD, "--check-config", *self.own("node"), "--oidc-issuer", issuer, "--oidc-audience", "walrus"],
+                                  capture_output=True, text=True)
+            self.assertEqual(done.returncode != 0, bool(words), done.stderr)
+            self.assertIn(words, done.stderr)
