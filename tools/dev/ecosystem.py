@@ -70,6 +70,8 @@ LANGUAGES = {
     "franz-go-suite": Language(("go",), folder="go", fetch=("go mod tidy",),
                                build="go test -c -vet=off -o bin/kgo.test github.com/twmb/franz-go/pkg/kgo"),
     "node": Language(("node", "npm"), fetch=("npm install --no-audit --no-fund --ignore-scripts",)),
+    "oauth": Language(("node", "npm", "chromedriver", "jq"), uses=("tools", "python", "go"), build="go build -C ../go -o bin/ ./oauth",
+                      fetch=("npm install --no-audit --no-fund --ignore-scripts",)),
     "kafka-go-suite": Language(("go", "unshare", "ip"), folder="go", fetch=("go mod tidy",),
                                build="go test -c -vet=off -o bin/kafka-go.test github.com/segmentio/kafka-go"),
     "python": Language((), fetch=PIP),
@@ -130,6 +132,7 @@ CLIENTS = {
                                       settings=Settings(partitions=4, creates_topics=False)),
     "tools": Client("tools", "python3 commands.py", alone=True),
     "from-kafka": Client("from-kafka", f"{PYTHON} from_kafka.py", alone=True, patience=1800),
+    "oauth": Client("oauth", "/usr/bin/python3 -B run.py", variants=("provider", "kafka")),
     "mirror-maker": Client("mirror", "python3 move.py", alone=True, beside_kafka=True),
 }
 
