@@ -82,6 +82,7 @@ export function App({ signOnError }: { signOnError?: Error }) {
   const cluster = useResource<Cluster>(login && !needsLogin ? api(["cluster"]) : null, login?.may_describe_cluster ? POLL_MS : 0);
   const session = useMemo(() => ({
     user: login?.logged_in ? login.user : null,
+    byOauth: login?.by_oauth ?? false,
     mayChange: login?.full_api ?? false,
     lacksAlterCluster: !login?.may_alter_cluster && "alter cluster",
   }), [login]);

@@ -4,10 +4,11 @@ import { createContext, useContext } from "react";
 export interface Session {
   /** Null without a login. */
   user: string | null;
+  byOauth: boolean;
   /** False on a port that serves only the status: no records, no changes. */
   mayChange: boolean;
   lacksAlterCluster: string | false;
 }
 
-export const SessionContext = createContext<Session>({ user: null, mayChange: false, lacksAlterCluster: false });
+export const SessionContext = createContext<Session>({ user: null, byOauth: false, mayChange: false, lacksAlterCluster: false });
 export const useSession = (): Session => useContext(SessionContext);

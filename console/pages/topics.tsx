@@ -18,11 +18,11 @@ export function Health({ health }: { health: TopicRow["health"] }) {
 }
 
 export function NoTopics() {
-  const { user } = useSession();
+  const session = useSession();
   return (
     <>
       There are no topics yet. <Action label="Create the first" dialog={(close) => <CreateTopic close={close} />} />
-      <Command line={curlLine({ method: "PUT", url: api(["topics", "logs"]) }, user)} />
+      <Command line={curlLine({ method: "PUT", url: api(["topics", "logs"]) }, session)} />
     </>
   );
 }

@@ -2,15 +2,20 @@
 import { ChangeEvent, FormEvent, ReactNode, useEffect, useRef, useState } from "react";
 import { createPortal } from "react-dom";
 import { Call, contentType, refresh, send } from "../api/client";
-import { useSession } from "../api/session";
+import { Session, useSession } from "../api/session";
 import { quoted } from "./format";
 import { Command, Failure, UserText } from "./text";
 
-export function curlLine({ method, url, body }: Call, user: string | null): string {
+export function curlLogin({ user, byOauth }: Session): string[] {
+  if (byOauth) return ["--oauth2-bearer", "TOKEN"];
+  return user ? ["-u", user] : [];
+}
+
+export function curlLine({ method, url, body }: Call, session: Session): string {
   const hidden = (name: string, value: unknown) => (name === "password" ? "PASSWORD" : value);
   const text = typeof body === "object" ? JSON.stringify(body, hidden) : body;
   const data = text === undefined ? [] : ["-H", `Content-Type: ${contentType(body)}`, "--data-raw", text];
-  return ["curl", ...(user ? ["-u", user] : []), "-X", method, new URL(url, location.href).href, ...data].map(quoted).join(" ");
+  return ["curl", ...curlLogin(session), "-X", method, new URL(url, location.href).href, ...data].map(quoted).join(" ");
 }
 
 const MAX_COMMAND_CHARACTERS = 4096;
@@ -30,7 +35,7 @@ export interface DialogProps<Answer> {
 }
 
 export function Dialog<Answer>({ title, verb, call, cli, confirm, disabled, done, close, children }: DialogProps<Answer>) {
-  const { user } = useSession();
+  const session = useSession();
   const ref = useRef<HTMLDialogElement>(null);
   const [typed, setTyped] = useState("");
   const [isBusy, setBusy] = useState(false);
@@ -54,7 +59,7 @@ export function Dialog<Answer>({ title, verb, call, cli, confirm, disabled, done
     setBusy(false);
     refresh();
   };
-  const curl = curlLine(call, user);
+  const curl = curlLine(call, session);
   // Outside its row: a table that sorts itself again would move the dialog, which closes it.
   return createPortal(
     <dialog ref={ref} aria-labelledby="dialog-title" onKeyDown={(event) => event.stopPropagation()} onClick={(event) => event.stopPropagation()}>

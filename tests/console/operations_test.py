@@ -153,6 +153,8 @@ class Operations(ConsoleCase):
         page.click("Log in with single sign-on")
         page.see("oidc:reader", "header")
         self.assertEqual(page.driver.current_url, console + "#/groups")
+        page.click("Topics")
+        page.see("curl --oauth2-bearer TOKEN")
         page.click("Log out")
         page.see("Log in to Walrus")
         page.driver.get(console + "?code=of-another-browser&state=x")

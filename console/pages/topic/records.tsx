@@ -4,7 +4,7 @@ import { api, refresh } from "../../api/client";
 import { useSession } from "../../api/session";
 import type { RecordPage, Topic } from "../../api/types";
 import { useResource } from "../../api/use_resource";
-import { useFields } from "../../ui/action";
+import { curlLogin, useFields } from "../../ui/action";
 import { counted, quoted } from "../../ui/format";
 import { go, Query, Route, setQuery, topicHref, useRoute } from "../../ui/route";
 import { PAGE_ROWS } from "../../ui/table";
@@ -50,9 +50,9 @@ function Filters({ topic, query, partition }: { topic: Topic; query: Route["quer
 }
 
 function NoRecords({ topic, query }: { topic: string; query: Route["query"] }) {
-  const { user } = useSession();
+  const session = useSession();
   if (query.from || query.until) return <>There is no record from here on.</>;
-  const words = ["curl", ...(user ? ["-u", user] : []), "-d", "hello", new URL(api(["topics", topic, "records"]), location.href).href];
+  const words = ["curl", ...curlLogin(session), "-d", "hello", new URL(api(["topics", topic, "records"]), location.href).href];
   return <>This topic has no records yet. Write one:<Command line={words.map(quoted).join(" ")} /></>;
 }
 

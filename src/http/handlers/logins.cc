@@ -40,6 +40,7 @@ Handled get_login(Exchange& exchange) {
       {{"user", exchange.caller->user},
        {"groups", exchange.caller->token ? Json(exchange.caller->token->groups) : Json::array()},
        {"logged_in", exchange.caller->logged_in()},
+       {"by_oauth", exchange.caller->token != nullptr},
        {"needs_login", authorizer.needs_authentication(*exchange.caller)},
        {"has_users", authorizer.access() && !authorizer.access()->users.empty()},
        {"full_api", check_full_api(exchange.request, exchange.context.port, exchange.open_to_all()).has_value()},
@@ -58,8 +59,9 @@ Handled log_in(Exchange& exchange) {
 }
 
 Handled sign_in(Exchange& exchange) {
-  if (!exchange.request.query().empty())
+  if (!exchange.request.query().empty()) {
     co_return fail(ErrorCode::kInvalidArgument, "a code belongs in the body, since URLs are logged");
+  }
   access::IdentityProvider::SignIn given;
   WALRUS_CO_ASSIGN(given.code, exchange.parameters.required("code"));
   WALRUS_CO_ASSIGN(given.verifier, exchange.parameters.required("code_verifier"));
