@@ -100,6 +100,20 @@ void add_count(OrderedJson& problems, const OrderedJson& cluster, const char* fi
   if (count > 0) problems.push_back(fmt::format("{}: {}", what, count));
 }
 
+void add_problems_of_node(OrderedJson& problems, const NodeReply& reply, const OrderedJson& node) {
+  const auto id = node.value("node_id", std::uint64_t{0});
+  const bool has_leader = !node.value("leader_id", OrderedJson()).is_null();
+  if (!has_leader) problems.push_back(fmt::format("node {} knows no Raft leader", id));
+  if (std::abs(reply.ahead_ms) > kClockToleranceMs) {
+    problems.push_back(fmt::format("the clock of node {} is {:.1f} s {} that of this machine", id,
+                                   static_cast<double>(std::abs(reply.ahead_ms)) / 1'000,
+                                   reply.ahead_ms > 0 ? "ahead of" : "behind"));
+  }
+  if (const std::string error = node.value("oidc_error", ""); !error.empty()) {
+    problems.push_back(fmt::format("node {} cannot read the keys of the identity provider: {}", id, error));
+  }
+}
+
 /// A warning about the racks, if any node has one. Not listed as a problem: the cluster does the best it can.
 std::string rack_warning(const OrderedJson& nodes) {
   std::set<std::string> racks;
@@ -159,13 +173,7 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
       continue;
     }
     const auto id = node.value("node_id", std::uint64_t{0});
-    const bool has_leader = !node.value("leader_id", OrderedJson()).is_null();
-    if (!has_leader) problems.push_back(fmt::format("node {} knows no Raft leader", id));
-    if (std::abs(reply.ahead_ms) > kClockToleranceMs) {
-      problems.push_back(fmt::format("the clock of node {} is {:.1f} s {} that of this machine", id,
-                                     static_cast<double>(std::abs(reply.ahead_ms)) / 1'000,
-                                     reply.ahead_ms > 0 ? "ahead of" : "behind"));
-    }
+    add_problems_of_node(problems, reply, node);
     versions.insert(node.value("version", std::string()));
     rows.push_back({{"node_id", id},
                     {"address", reply.address},

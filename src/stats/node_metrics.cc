@@ -125,6 +125,7 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"groups_behind", metrics.health.groups_behind},
                {"disk_free_bytes", metrics.disk_free_bytes},
                {"clock_ms", metrics.clock_ms},
+               {"oidc_error", metrics.oidc_error},
                {"nodes", nodes_json(metrics.members)},
                {"repair",
                 {{"copies_made", metrics.repair.copies_made},

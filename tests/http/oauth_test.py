@@ -130,6 +130,7 @@ class OauthTest(ApiCase):
         old("GET /topics")
         root = Api(self.first, basic("root", ROOT_PASSWORD))
         until(lambda: "status 503" in str(root("GET /cluster")["findings"]), "the console says so")
+        until(lambda: "status 503" in self.try_cli(self.first, "status").stdout, "so does the CLI")
         self.issuer.is_down = False
         self.assertEqual(new.send("GET /topics").status, 200)
         self.refused(old.send("GET /topics"), 401, "not signed by a key")
