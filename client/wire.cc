@@ -94,8 +94,9 @@ Result<std::unique_ptr<Stream>> Connection::Wire::open(const Endpoint& endpoint)
     if (!with_tls) return invalid_request("a token is sent only over TLS");
     if (!security.user.empty()) return invalid_request("a login has a token or a user, not both");
     token_ = security.token();
-    if (!is_usable_token(token_))
+    if (!is_usable_token(token_)) {
       return invalid_request(fmt::format("a token has 1 to {} bytes", limits::kMaxOidcTokenBytes));
+    }
   }
   if (with_tls && !tls_) {
     auto context =

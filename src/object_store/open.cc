@@ -43,8 +43,9 @@ Result<std::string> canonical_location(std::string text) {
   text = (is_s3 ? std::filesystem::path(text) : std::filesystem::absolute(text, error)).lexically_normal().string();
   while (text.ends_with('/')) text.pop_back();
   const std::string name = text.substr(0, text.find('/'));
-  if (text.empty() || (is_s3 && (name.empty() || name.starts_with('.') || http_client::url_encoded(name) != name)))
+  if (text.empty() || (is_s3 && (name.empty() || name.starts_with('.') || http_client::url_encoded(name) != name))) {
     return wrong;
+  }
   return is_s3 ? std::string(kS3Scheme) + text : text;
 }
 

@@ -42,8 +42,9 @@ Result<std::vector<std::string>> groups_claimed(const Json& claims, const std::s
   const std::string prefix(metadata::kGroupPrefix);
   std::set<std::string> groups;
   for (const Json& one : claim) {  // a string is a list of one, and null of none
-    if (claim.is_object() || !one.is_string())
+    if (claim.is_object() || !one.is_string()) {
       return bad_token(fmt::format("has no list of names in its claim {}", name));
+    }
     const auto& text = one.get_ref<const std::string&>();
     if (name != "scope" && name != "scp") {
       groups.insert(prefix + text);
@@ -51,8 +52,9 @@ Result<std::vector<std::string>> groups_claimed(const Json& claims, const std::s
     }
     for (const auto word : std::views::split(text, ' ')) groups.insert(prefix + std::string(word.begin(), word.end()));
   }
-  if (groups.size() > limits::kMaxOidcGroups)
+  if (groups.size() > limits::kMaxOidcGroups) {
     return bad_token(fmt::format("has more than {} groups", limits::kMaxOidcGroups));
+  }
   return std::vector(groups.begin(), groups.end());
 }
 
@@ -63,8 +65,9 @@ Result<access::TokenUser> user_claimed(const Json& claims, const Settings& setti
   if (now_ms >= user.expires_ms) return bad_token("has expired");
   if (claims.contains("nbf")) {
     WALRUS_ASSIGN(const std::int64_t begins_ms, time_claim_ms(claims, "nbf"));
-    if (std::chrono::milliseconds(begins_ms - now_ms) > limits::kOidcClockSkew)
+    if (std::chrono::milliseconds(begins_ms - now_ms) > limits::kOidcClockSkew) {
       return bad_token("is not valid yet (nbf)");
+    }
   }
   if (const Json& name = claim_at(claims, settings.user_claim); name.is_string()) user.claim = name.get<std::string>();
   user.name = settings.user_prefix + user.claim;
@@ -95,8 +98,9 @@ bool is_id_token(const Jwt& token) {
 
 Result<access::TokenUser> user_of_access_token(const Jwt& token, const Settings& settings, std::int64_t now_ms) {
   if (is_id_token(token)) return bad_token("is an ID token; send the access token");
-  if (!includes(member(token.claims, "aud"), settings.audience))
+  if (!includes(member(token.claims, "aud"), settings.audience)) {
     return bad_token("has another audience (aud) than --oidc-audience");
+  }
   return user_claimed(token.claims, settings, now_ms);
 }
 

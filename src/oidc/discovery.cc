@@ -37,8 +37,9 @@ Result<Discovery> parse_discovery(std::string_view text, const Settings& setting
   const auto endpoint = [&](const std::string& name) -> Result<Endpoint> {
     auto parsed = parse_endpoint(string_member(json, name));
     if (!parsed) return fail(ErrorCode::kInvalidArgument, name + ": " + parsed.error().detail);
-    if (!parsed->server.tls && lower_case(issuer).starts_with("https:"))
+    if (!parsed->server.tls && lower_case(issuer).starts_with("https:")) {
       return fail(ErrorCode::kInvalidArgument, name + ": it needs https://");
+    }
     return parsed;
   };
   Discovery discovery;

@@ -31,8 +31,9 @@ Result<Jwt> parse_jwt(std::string_view text) {
   if (text.size() > limits::kMaxOidcTokenBytes) {
     return bad_token(fmt::format("has more than {} bytes", limits::kMaxOidcTokenBytes));
   }
-  if (std::ranges::count(text, '.') != 2)
+  if (std::ranges::count(text, '.') != 2) {
     return bad_token("is no signed JWT; opaque and encrypted ones are not accepted");
+  }
   const std::size_t first = text.find('.');
   const std::size_t second = text.rfind('.');
   const auto decoded = [](std::string_view part) { return security::from_base64url(part).value_or(""); };
@@ -40,8 +41,9 @@ Result<Jwt> parse_jwt(std::string_view text) {
   Json claims = parse_json(decoded(text.substr(first + 1, second - first - 1)));
   if (!header.is_object() || !claims.is_object()) return bad_token("is malformed");
   const auto* const algorithm = std::ranges::find(kAlgorithms, string_member(header, "alg"), &Algorithm::name);
-  if (algorithm == std::end(kAlgorithms))
+  if (algorithm == std::end(kAlgorithms)) {
     return bad_token("is not signed with RS256, PS256, ES256 or a longer variant");
+  }
   if (header.contains("crit")) return bad_token("needs an extension (crit)");
   const std::size_t signature_bytes = decoded(text.substr(second + 1)).size();
   if (signature_bytes == 0 || (!algorithm->curve.empty() && signature_bytes != algorithm->signature_bytes)) {

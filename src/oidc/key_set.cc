@@ -53,8 +53,9 @@ struct KeySet::Key {
 Result<KeySet> KeySet::parse(std::string_view text) {
   const Json json = parse_json(text);
   const Json& keys = member(json, "keys");
-  if (!keys.is_array())
+  if (!keys.is_array()) {
     return fail(ErrorCode::kInvalidArgument, R"(it is no JWK Set, which is JSON with a list "keys")");
+  }
   if (keys.size() > limits::kMaxOidcKeys) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("it has more than {} keys", limits::kMaxOidcKeys));
   }

@@ -74,8 +74,9 @@ void Provider::verify(const std::shared_ptr<Check>& check) {
   if (const auto published = threads_->keys->current(); published && published->keys.verifies(*token)) {
     return check->done(std::move(user));
   }
-  if (std::exchange(check->has_waited_for_keys, true))
+  if (std::exchange(check->has_waited_for_keys, true)) {
     return check->done(bad_token("is not signed by a key of the identity provider"));
+  }
   const Status waits = threads_->keys->refresh(
       [this, check](bool succeeded) { succeeded ? enqueue(check) : check->done(provider_unavailable()); });
   if (!waits) check->done(fail(waits.error()));

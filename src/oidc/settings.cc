@@ -27,8 +27,9 @@ Status check_sign_on(const Settings& settings) {
     return wrong_setting(
         "--oidc-client-id and --oidc-audience must differ, so that no ID token passes for an access token");
   }
-  if (!settings.keys_file.empty())
+  if (!settings.keys_file.empty()) {
     return wrong_setting("--oidc-client-id needs the provider itself, not --oidc-keys-file");
+  }
   if (!(' ' + settings.scopes + ' ').contains(" openid ")) {
     return wrong_setting("--oidc-scopes: they are separated by blanks, and one is openid");
   }
@@ -47,15 +48,17 @@ Status check_settings(const Settings& settings) {
     return wrong_setting("--oidc-issuer needs --oidc-audience, or tokens for other services would be accepted");
   }
   if (settings.user_claim.empty()) return wrong_setting("--oidc-user-claim is empty");
-  if (settings.user_prefix.starts_with(metadata::kGroupPrefix))
+  if (settings.user_prefix.starts_with(metadata::kGroupPrefix)) {
     return wrong_setting("--oidc-user-prefix: ACLs name groups so");
+  }
   WALRUS_TRY(check_sign_on(settings));
   if (!settings.keys_file.empty()) {
     if (!settings.ca_file.empty()) return wrong_setting("--oidc-ca has no effect with --oidc-keys-file");
     return of_setting("--oidc-keys-file", read_published(settings, {}));
   }
-  if (settings.issuer.ends_with(kDiscoveryPath))
+  if (settings.issuer.ends_with(kDiscoveryPath)) {
     return wrong_setting("--oidc-issuer: leave out " + std::string(kDiscoveryPath));
+  }
   WALRUS_TRY(of_setting("--oidc-issuer", parse_endpoint(settings.issuer)));
   if (settings.ca_file.empty()) return {};
   return of_setting("--oidc-ca", security::TlsContext::for_client({.ca = settings.ca_file}));

@@ -47,8 +47,9 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::open(const Config& config) {
     WALRUS_ASSIGN(self->first_user_, make_first_user(config.admin_user, kAdminUserVariable, config.reset_admin));
   }
   WALRUS_TRY(self->certificates_.open());
-  if (!config.oidc.issuer.empty() && !config.check_only)
+  if (!config.oidc.issuer.empty() && !config.check_only) {
     self->provider_ = std::make_unique<oidc::Provider>(config.oidc);
+  }
   return self;
 }
 
