@@ -30,7 +30,7 @@ class Access(ApiCase):
         self.root("PUT /topics/1")
         filtered = {("GET", "/v1/transactions"), ("GET", "/v1/topics"), ("GET", "/v1/groups")}
         for method, path in OPERATIONS:
-            if path in ("/v1/login", "/v1/openapi.json"):
+            if path in ("/v1/login", "/v1/login/oidc", "/v1/openapi.json"):
                 continue
             with self.subTest(method=method, path=path):
                 request = method + " " + re.sub(r"{\w+}", "1", path.removeprefix("/v1")) + ("?partitions=2" if method == "PATCH" else "")

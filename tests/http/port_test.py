@@ -120,6 +120,6 @@ class Guards(ApiCase):
         api = self.serve("--http-api", "status")
         self.cli(api.node, "topic", "create", "1")
         for method, path in OPERATIONS:
-            if (method != "GET" or "/records" in path) and path != "/v1/login":
+            if (method != "GET" or "/records" in path) and path not in ("/v1/login", "/v1/login/oidc"):
                 self.refused(api.send(method + " " + re.sub(r"{\w+}", "1", path.removeprefix("/v1"))), 403, "--http-api status")
         api("GET /topics/1")
