@@ -43,7 +43,8 @@ TEST_F(LoginTest, GivesAConnectionItsUser) {
 }
 
 TEST_F(LoginTest, ARememberedPermissionEndsWithTheToken) {
-  grant("Group:staff", "read topic orders");
+  metadata_.raise_level();
+  grant("Group:staff", "read topic=orders");
   const auto caller = stranger();
   const TokenUser user{
       .name = "oidc:a", .groups = {"Group:other", "Group:staff"}, .expires_ms = loop_.wall_ms() + 1'000};
