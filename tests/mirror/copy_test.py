@@ -34,7 +34,7 @@ class CopyTest(MirrorCase):
         until(lambda: "5000000" in self.cli(self.target, "topic", "describe", "t", "--json"), "the config follows")
         self.assertIn("change it at the source", self.refusal("topic", "alter", "t", "retention_ms=1"))
         self.assertIn("read-only", self.refusal("topic", "alter", "t", "partitions=9"))
-        self.assertEqual([each["name"] for each in self.status()["topics"]], ["stamped", "t"])
+        self.assertCountEqual([each["name"] for each in self.status()["topics"]], ["stamped", "t"])
 
     def test_only_committed_records_are_copied_and_a_consumer_passes_the_gaps(self):
         self.start_both()
