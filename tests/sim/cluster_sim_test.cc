@@ -73,7 +73,9 @@ TEST(ClusterSim, TheSameSeedGivesTheSameTraceByteForByte) {
   EXPECT_EQ(one.fingerprint, two.fingerprint);
   EXPECT_EQ(one.acknowledged, two.acknowledged);
   EXPECT_GT(first.size(), 100'000u);
-  EXPECT_TRUE(first == second) << "they part after " << std::ranges::mismatch(first, second).in1 - first.begin();
+  const auto same = static_cast<std::size_t>(std::ranges::mismatch(first, second).in1 - first.begin());
+  const std::size_t from = same - std::min<std::size_t>(same, 400);
+  EXPECT_EQ(first.substr(from, 800), second.substr(from, 800)) << "they part after " << same << " bytes";
 }
 
 TEST(ClusterSim, AnotherSeedGivesAnotherTrace) {
