@@ -43,6 +43,7 @@ TEST_F(LoginTest, GivesAConnectionItsUser) {
 }
 
 TEST_F(LoginTest, ARememberedPermissionEndsWithTheToken) {
+  metadata_.add_node(NodeId(1));
   metadata_.raise_level();
   grant("Group:staff", "read topic=orders");
   const auto caller = stranger();
