@@ -55,7 +55,9 @@ class CompactionAndSpace(NodeCase):
             latest[key], number = number, number + 1
         for node in nodes if ballast else []:
             with open(f"/proc/{node.process.pid}/root{node.folder}/ballast", "wb") as file:
-                os.posix_fallocate(file.fileno(), 0, node.metrics()["disk_free_bytes"] - 9_000_000)
+                # In steps, because the node still writes in the background.
+                while (excess := node.metrics()["disk_free_bytes"] - 9_000_000) > 0:
+                    os.posix_fallocate(file.fileno(), file.seek(0, os.SEEK_END), min(excess, 1 << 20))
         until(lambda: any(each["trouble"] == "disk full" for each in nodes[0].metrics()["nodes"]), "a node is degraded")
 
         client.ask("ALTER t min.compaction.lag.ms=0")
