@@ -43,7 +43,10 @@ void Promises::on_sent(const io::SimSent& sent) {
   } else if (const auto batch = io::parse_header<peer::Replicate>(*sent.frame.content, peer::REPLICATE)) {
     asked_[call] = {{segment_of(*batch), Epoch(batch->epoch())}};
   } else if (const auto bundle = io::parse_header<peer::Bundle>(*sent.frame.content, peer::BUNDLE)) {
-    for (const peer::Replicate& part : bundle->parts()) asked_[call].push_back({segment_of(part), Epoch(part.epoch())});
+    for (const peer::Replicate& part : bundle->parts()) {
+      const Offset acknowledged = promises_[key_of(sent.to, segment_of(part))].acknowledged;
+      asked_[call].push_back({segment_of(part), Epoch(part.epoch()), acknowledged});
+    }
   }
 }
 
@@ -80,9 +83,10 @@ void Promises::on_replicate_reply(NodeId node, const Question& question, const p
                         node, promise.promise, question.segment.partition, question.segment.segment, end,
                         question.epoch));
   }
-  if (end < promise.acknowledged && !sealed(question.segment)) {
+  const Offset before = question.acknowledged_when_asked.value_or(promise.acknowledged);
+  if (end < before && !sealed(question.segment)) {
     broken_(fmt::format("I9: node {} has acknowledged topic {} segment {} up to {}, and now only up to {}", node,
-                        question.segment.partition, question.segment.segment, promise.acknowledged, end));
+                        question.segment.partition, question.segment.segment, before, end));
   }
   promise.acknowledged = std::max(promise.acknowledged, end);
 }

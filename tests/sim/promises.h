@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -41,6 +42,8 @@ class Promises {
   struct Question {
     storage::SegmentKey segment;
     Epoch epoch;
+    // Of a part of a bundle. Its answer waits for those of the other parts, and later answers can overtake it.
+    std::optional<Offset> acknowledged_when_asked = {};
   };
 
   Key key_of(NodeId node, storage::SegmentKey segment) const;
