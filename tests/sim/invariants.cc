@@ -93,7 +93,13 @@ void Invariants::check_leader(const Disk& disk, const leader::PartitionLeader& l
   const auto replicas = replicas_.find(key);
   const metadata::PartitionPtr topic = newest_->find_partition(key.partition);
   const metadata::SegmentInfo* segment = topic ? topic->find(key.segment) : nullptr;
-  if (replicas == replicas_.end() || segment == nullptr || leader.high_watermark() == segment->base) return;
+  if (replicas == replicas_.end() || segment == nullptr) return;
+  // After a pause a deposed leader can append to a segment that is not among the recent ones.
+  if (segment->sealed() && !segment->cleaned()) {
+    storage::Segment* replica = cluster_.node(disk.node)->replica(*topic, key.segment);
+    if (replica != nullptr) check_replica(disk, *topic, *segment, *replica);
+  }
+  if (leader.high_watermark() == segment->base) return;
   Offset& last = commits_[{disk.node, key}];
   if (std::exchange(last, leader.high_watermark()) == leader.high_watermark()) return;
   const auto place = history_.at(key, seen_[key][disk].head, leader.high_watermark());
