@@ -86,6 +86,7 @@ bool SimCluster::form() {
 
 Status SimCluster::try_restart(NodeId id) {
   WALRUS_ASSERT(!is_up(id));
+  if (nodes_.contains(id)) kill_process(id);  // it has exited by itself, and still has its ports
   auto started = SimNode::start(world_, network_, *disks_.at(id), options_for(id), clocks_);
   if (!started) {
     disks_.at(id)->kill_process();  // what it has begun to write is in flight all the same
