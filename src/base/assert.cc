@@ -14,6 +14,7 @@ void fatal(ExitCode code, std::string_view reason) {
 }
 
 void assert_failed(const char* expression, const char* file, int line, std::string_view note) {
+  log::set_level(log::Level::kError);  // also if the log is off
   log::error("assertion failed: {} at {}:{} {}", expression, file, line, note);
   log::flush();
   std::abort();

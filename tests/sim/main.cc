@@ -59,6 +59,11 @@ int run(std::uint64_t seeds, const ChaosOptions& base, std::size_t shrink_runs) 
   for (std::uint64_t i = 0; i < seeds; ++i) {
     ChaosOptions options = base;
     options.seed = base.seed + i;
+    if (!options.verbose) {  // then only a failed assertion is logged
+      walrus::log::redirect([seed = options.seed](walrus::log::Level, std::string_view message) {
+        fmt::print(stderr, "seed {}: {}\n", seed, message);
+      });
+    }
     const auto report = walrus::sim::run_chaos(options);
     hours += std::chrono::duration<double, std::ratio<3600>>(report.virtual_time).count();
     faults += report.faults;
