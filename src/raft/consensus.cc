@@ -310,6 +310,8 @@ void Consensus::announce_commit() {
 
 void Consensus::update_ready() {
   if (ready_ || !core_) return;
+  // A delayed message has an old commit index. Any entry of the log may have been applied before the restart.
+  if (applied_.index() < std::min(last_index_at_start_, last_index())) return;
   if (!leads() && leader_commit_.term != core_->term()) return;
   const std::uint64_t commit = leads() ? core_->commit_index() : leader_commit_.index;
   // A leader knows what is committed from the first entry of its own term on.

@@ -107,7 +107,8 @@ class Consensus {
   Status transfer(std::optional<RaftId> to);
   void receive(NodeId from, Message message);
 
-  /// A leader has announced its commit index, and all entries up to it are applied here.
+  /// A leader has announced its commit index, and all entries up to it are applied here. So is all that was applied
+  /// before a restart.
   bool ready() const { return ready_; }
   State state() const;
   bool leads() const { return state() == State::kLeader; }
@@ -183,6 +184,7 @@ class Consensus {
     std::uint64_t index = 0;
   };
   LeaderCommit leader_commit_;  // by the leader of that term
+  std::uint64_t last_index_at_start_ = 0;
   bool ready_ = false;
   io::Timer timer_;
 };

@@ -51,6 +51,7 @@ void Consensus::start() {
   auto update = core_->start(loop_.now(), *stored_.vote(), snapshot.index > 0 ? &snapshot : nullptr,
                              stored_.log().first_index(), stored_.log().entries());
   members_ = core_->members();
+  last_index_at_start_ = last_index();
   process(std::move(update));
 }
 

@@ -83,6 +83,7 @@ void Invariants::check_node(const SimNode& node) {
   const Uuid disk_id = cluster_.disk_id(node.id());
   if (known == nullptr || known->disk_id != disk_id) return;
   const Disk disk{node.id(), disk_id.high(), disk_id.low()};
+  check_version(disk, node.view()->version());
   for (const metadata::PartitionPtr& topic : topics_) check_replicas(node, disk, *topic, recent);
   node.for_each_leader([&](const leader::PartitionLeader& leader) { check_leader(disk, leader); });
 }
@@ -140,6 +141,12 @@ bool Invariants::note_view(NodeId node, const metadata::ViewPtr& view) {
     }
   }
   return true;
+}
+
+void Invariants::check_version(const Disk& disk, metadata::Version version) {
+  if (version == 0) return;  // it has no view yet
+  const metadata::Version before = std::exchange(versions_[disk], version);
+  if (version < before) found(fmt::format("I12: node {} sees version {} after {}", disk.node, version, before));
 }
 
 void Invariants::check_view(const metadata::View& view) {

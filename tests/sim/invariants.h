@@ -76,6 +76,7 @@ class Invariants {
   void check_leader(const Disk& disk, const leader::PartitionLeader& leader);
   std::size_t holders(storage::SegmentKey segment, History::Place place) const;
   bool note_view(NodeId node, const metadata::ViewPtr& view);
+  void check_version(const Disk& disk, metadata::Version version);
   void check_view(const metadata::View& view);
   void check_topic(const metadata::View& view, const metadata::PartitionInfo& topic);
   void check_sealed(const metadata::View& view, const metadata::PartitionInfo& topic,
@@ -104,7 +105,8 @@ class Invariants {
   std::map<std::pair<NodeId, storage::SegmentKey>, Offset> commits_;
   Promises promises_;
   History history_;
-  std::map<NodeId, metadata::ViewPtr> views_;  // that each node had when it was looked at last
+  std::map<NodeId, metadata::ViewPtr> views_;   // that each node had when it was looked at last
+  std::map<Disk, metadata::Version> versions_;  // the highest of its views
   metadata::ViewPtr newest_ = metadata::View::empty();
   std::vector<metadata::PartitionPtr> topics_;  // of that
 };
