@@ -465,8 +465,11 @@ TEST(Consensus, ADelayedMessageDoesNotMakeARestartedMemberReadyWithAnOlderState)
   const NodeId leader = group.await_leader()->id;
   GroupNode& follower = group.node(leader.value() % 3 + 1);
   Message delayed;
+  const auto commits = [](const Message& message) {
+    return std::min<std::uint64_t>(message.commit, message.index + message.entries.size());
+  };
   group.tamper = [&](NodeId to, Message& message) {
-    if (to == follower.id && message.type == Message::Type::kAppendEntries) delayed = message;
+    if (to == follower.id && commits(message) > commits(delayed)) delayed = message;
     return true;
   };
   group.propose_and_wait();
