@@ -13,7 +13,7 @@
 // A flow resumes inside the callback that ends its step, so the order of events is the one that callbacks give, in the
 // simulator, too. It ends with its RunningFlow: no later step runs, and a callback that still comes is ignored. So a
 // flow may use `this` as long as the RunningFlow is a member. Should a step destroy the owner, the flow must not touch
-// it before its next co_await.
+// it before its next co_await or co_return, where it ends.
 //
 // Each flow allocates a frame, and each step a little: right for what happens once a segment, not once a record. A flow
 // throws nothing. Loop thread only.
@@ -51,6 +51,9 @@ struct PromiseBase {
   Run* run = nullptr;
   std::coroutine_handle<> caller = std::noop_coroutine();
 
+  /// Gives `frame`, unless the flow has been cancelled: then no frame of it runs again.
+  std::coroutine_handle<> unless_cancelled(std::coroutine_handle<> frame) const noexcept;
+
   std::suspend_always initial_suspend() noexcept { return {}; }
   auto final_suspend() noexcept {
     struct ToCaller {
@@ -59,7 +62,7 @@ struct PromiseBase {
       std::coroutine_handle<> await_suspend(std::coroutine_handle<>) noexcept { return caller; }
       void await_resume() noexcept {}
     };
-    return ToCaller{caller};
+    return ToCaller{unless_cancelled(caller)};
   }
   [[noreturn]] void unhandled_exception() noexcept { std::terminate(); }
 };
@@ -106,7 +109,7 @@ class [[nodiscard]] Flow {
   std::coroutine_handle<> await_suspend(std::coroutine_handle<Caller> caller) {
     frame_.promise().run = caller.promise().run;
     frame_.promise().caller = caller;
-    return frame_;
+    return frame_.promise().unless_cancelled(frame_);
   }
   T await_resume() { return frame_.promise().take_result(); }
 
@@ -144,6 +147,11 @@ class Run : public std::enable_shared_from_this<Run> {
   Flow<> flow_;
   bool abandoned_ = false;
 };
+
+inline std::coroutine_handle<> PromiseBase::unless_cancelled(std::coroutine_handle<> frame) const noexcept {
+  if (run->abandoned()) return std::noop_coroutine();
+  return frame;
+}
 
 template <class T, class Start>
 class Completion {

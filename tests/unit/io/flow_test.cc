@@ -149,6 +149,47 @@ TEST(Flow, MayDestroyItsOwner) {
   EXPECT_FALSE(went_on);
 }
 
+Flow<> note_start(bool& started) {
+  started = true;
+  co_return;
+}
+
+Flow<> cancel_and_await_another(RunningFlow& flow, bool& started) {
+  flow.cancel();
+  co_await note_start(started);
+}
+
+TEST(Flow, StartsNoOtherFlowOnceItIsCancelled) {
+  ManualSteps steps;
+  bool started = false;
+  RunningFlow flow;
+  const auto both = [&]() -> Flow<> {
+    co_await steps.step();
+    co_await cancel_and_await_another(flow, started);
+  };
+  flow.start(both());
+  steps.waiting[0](0);
+  EXPECT_FALSE(started);
+}
+
+Flow<> cancel_and_return(RunningFlow& flow, ManualSteps& steps) {
+  co_await steps.step();
+  flow.cancel();
+}
+
+TEST(Flow, DoesNotReturnToItsCallerOnceItIsCancelled) {
+  ManualSteps steps;
+  bool went_on = false;
+  RunningFlow flow;
+  const auto caller = [&]() -> Flow<> {
+    co_await cancel_and_return(flow, steps);
+    went_on = true;
+  };
+  flow.start(caller());
+  steps.waiting[0](0);
+  EXPECT_FALSE(went_on);
+}
+
 TEST(Flow, WaitsForATimeAndForASignal) {
   SimWorld world(1);
   SimLoop& loop = world.make_loop("node");
