@@ -7,16 +7,23 @@
 
 namespace walrus {
 
-void fatal(ExitCode code, std::string_view reason) {
-  log::error("fatal: {}", reason);
+namespace {
+
+/// The reason for which the process ends is logged at every level, also with the log off.
+void log_last_line(std::string_view line) {
+  log::write(log::Level::kError, line);
   log::flush();
+}
+
+}  // namespace
+
+void fatal(ExitCode code, std::string_view reason) {
+  log_last_line(fmt::format("fatal: {}", reason));
   std::_Exit(static_cast<int>(code));
 }
 
 void assert_failed(const char* expression, const char* file, int line, std::string_view note) {
-  log::set_level(log::Level::kError);  // also if the log is off
-  log::error("assertion failed: {} at {}:{} {}", expression, file, line, note);
-  log::flush();
+  log_last_line(fmt::format("assertion failed: {} at {}:{} {}", expression, file, line, note));
   std::abort();
 }
 

@@ -57,5 +57,13 @@ TEST(AssertDeathTest, AFatalErrorEndsTheProcessWithItsOwnStatus) {
   EXPECT_EXIT(fatal(ExitCode::kStorage, "the disk is gone"), testing::ExitedWithCode(5), "the disk is gone");
 }
 
+TEST(AssertDeathTest, AFatalErrorIsPrintedWithTheLogOff) {
+  const auto fail_with_the_log_off = [] {
+    log::set_level(log::Level::kOff);
+    fatal(ExitCode::kStorage, "the disk is gone");
+  };
+  EXPECT_EXIT(fail_with_the_log_off(), testing::ExitedWithCode(5), "the disk is gone");
+}
+
 }  // namespace
 }  // namespace walrus
