@@ -1,7 +1,8 @@
 // What a member shows after a restart.
 #include <fmt/format.h>
-#include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include <algorithm>
 
 #include "raft/consensus.h"
 #include "tests/fakes/test_seed.h"
