@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(walrus VERSION 0.2.0 LANGUAGES CXX)
+project(walrus VERSION 0.3.0 LANGUAGES CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -11,6 +11,11 @@ option(WALRUS_WERROR "Treat warnings as errors" OFF)
 option(WALRUS_FUZZ "Build the libFuzzer targets' fuzzing binaries" OFF)
 set(WALRUS_SANITIZE "" CACHE STRING "Sanitizers for -fsanitize=, e.g. address,undefined or thread")
 option(WALRUS_PORTABLE "For packages: link statically what differs between releases of Debian" OFF)
+option(WALRUS_RELEASE "This build is the release of its version; any other has the suffix -dev" OFF)
+set(WALRUS_VERSION ${PROJECT_VERSION})
+if(NOT WALRUS_RELEASE)
+  string(APPEND WALRUS_VERSION -dev)
+endif()
 if(PROJECT_IS_TOP_LEVEL)
   set(WALRUS_COMPONENTS client store server tests CACHE STRING "What is built")
 elseif(NOT DEFINED WALRUS_COMPONENTS)  # as part of another project (FetchContent), which may name one of the two
