@@ -41,22 +41,31 @@ class OauthTest(ApiCase):
     def port(self):
         return self.kafka(self.first, self.tls)
 
+    def expect_outcomes(self, cases):
+        """The logins run side by side. A node closes a connection whose login takes 10 s, so nothing else is done meanwhile."""
+        requests = {name: self.http(token).begin("GET /login") for name, (token, _) in cases.items()}
+        ports = {name: self.port() for name in cases}
+        for name, (token, _) in cases.items():
+            ports[name].send_token(token)
+        outcomes = {name: port.token_outcome() for name, port in ports.items()}
+        for name, (_, words) in cases.items():
+            with self.subTest(name):
+                self.assertIsNotNone(outcomes[name], self.log(self.first)[-2000:])
+                self.assertEqual(outcomes[name].error_code, SASL_AUTHENTICATION_FAILED if words else 0, outcomes[name])
+                if words:
+                    self.assertIn(words, outcomes[name].error_message)
+                    self.refused(requests[name](), 401, words)
+                else:
+                    self.assertEqual(requests[name]().body["user"], "oidc:shop")
+                    self.assertEqual(ports[name].produce("orders", batch([b"x"]))[0], 0)
+
     def test_good_and_bad_tokens(self):
         self.secure()
-        begun = []
-        for name, (token, words) in self.issuer.cases().items():
-            begun.append((name, words, self.http(token).begin("GET /login"), port := self.port()))
-            port.send_token(token)
-        for name, words, finish, port in begun:
-            with self.subTest(name):
-                outcome = port.token_outcome()
-                self.assertEqual(outcome.error_code, SASL_AUTHENTICATION_FAILED if words else 0, outcome)
-                if words:
-                    self.assertIn(words, outcome.error_message)
-                    self.refused(finish(), 401, words)
-                else:
-                    self.assertEqual(finish().body["user"], "oidc:shop")
-                    self.assertEqual(port.produce("orders", batch([b"x"]))[0], 0)
+        cases = self.issuer.cases()
+        waiting_for_keys = [name for name, (_, words) in cases.items() if "by a key" in words]
+        self.expect_outcomes({name: cases.pop(name) for name in waiting_for_keys})
+        for name, case in cases.items():
+            self.expect_outcomes({name: case})
         self.assertIn(b"use TLS", Client([self.first]).once(f"AUTH OAUTHBEARER {self.issuer.token()}"))
 
     def test_acls_name_users_and_groups(self):
