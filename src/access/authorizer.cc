@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/refusal_log.h"
+#include "metadata/state/access/unknown_groups.h"
 
 namespace walrus::access {
 
@@ -20,6 +21,18 @@ std::string describe(Operation operation, Resource resource, std::string_view na
     return operation == Operation::kDescribe ? "see the cluster" : "administer the cluster";
   }
   return fmt::format("{} {} {}", word_for(operation), word_for(resource), name.substr(0, limits::kMaxTopicNameBytes));
+}
+
+/// For a refusal. Empty unless the only DENY is that of a group which the token does not list.
+std::string note_on_groups(const metadata::AccessPtr& access, const Caller& caller, Operation operation,
+                           Resource resource, std::string_view name) {
+  metadata::Access::Client client = caller.client();
+  if (!access || !metadata::has_unknown_groups(client.groups)) return "";
+  if (!access->denies(client, operation, resource, name)) return "";
+  client.groups = metadata::known_groups(client.groups);
+  if (access->denies(client, operation, resource, name)) return "";
+  return ": the token does not list the user's groups, so the DENY of every group applies; have the provider send a "
+         "list in the claim of --oidc-groups-claim";
 }
 
 }  // namespace
@@ -155,7 +168,8 @@ bool Authorizer::may(Caller& caller, Operation operation, Resource resource, std
 
 Status Authorizer::check(Caller& caller, Operation operation, Resource resource, std::string_view name) const {
   if (may(caller, operation, resource, name)) return {};
-  return refuse(caller, describe(operation, resource, name));
+  return refuse(caller,
+                describe(operation, resource, name) + note_on_groups(access_, caller, operation, resource, name));
 }
 
 Status Authorizer::refuse(const Caller& caller, std::string_view what) const {
@@ -185,7 +199,8 @@ Status Authorizer::check_writer(Caller& caller) const {
   const bool writes = !access_ || access_->allows_any(caller.client(), Operation::kWrite, Resource::kTopic) ||
                       access_->allows_any(caller.client(), Operation::kIdempotentWrite, Resource::kCluster);
   if (writes && !lacks_login(caller)) return {};
-  return refuse(caller, "write any topic");
+  return refuse(
+      caller, "write any topic" + note_on_groups(access_, caller, Operation::kWrite, Resource::kTopic, metadata::kAny));
 }
 
 bool Authorizer::may_see_topic(Caller& caller, std::string_view name) const {
@@ -200,7 +215,9 @@ bool Authorizer::may_see_group(Caller& caller, std::string_view name) const {
 
 Status Authorizer::check_topic(Caller& caller, Operation operation, std::string_view name) const {
   if (may_use_topic(caller, operation, name)) return {};
-  return refuse(caller, describe(operation, Resource::kTopic, metadata::topic_of_partition_name(name).value_or(name)));
+  const std::string_view topic = metadata::topic_of_partition_name(name).value_or(name);
+  return refuse(caller, describe(operation, Resource::kTopic, topic) +
+                            note_on_groups(access_, caller, operation, Resource::kTopic, topic));
 }
 
 bool Authorizer::may_use_topic(Caller& caller, Operation operation, std::string_view name) const {

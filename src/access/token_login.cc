@@ -2,31 +2,37 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "access/login.h"
 #include "base/refusal_log.h"
 #include "io/shard_directory.h"
+#include "metadata/state/access/unknown_groups.h"
 
 namespace walrus::access {
 namespace {
 
 constexpr std::int64_t kMaxLifetimeMs = 86'400'000;  // clients overflow at the lifetime of a token for centuries
 
-/// Those with a denial come first.
-std::vector<std::string> groups_in_acls(const metadata::Access& access, const TokenUser& user) {
-  std::vector<std::string> named;
-  if (user.groups.empty()) return named;
-  for (const bool deny : {true, false}) {
-    for (const metadata::Acl& acl : access.acls) {
-      if (acl.deny != deny || acl.resource != metadata::Resource::kTopic) continue;
-      if (!std::ranges::binary_search(user.groups, acl.user) || std::ranges::count(named, acl.user) > 0) continue;
-      if (named.size() == Principal::kMaxGroups) break;
-      named.push_back(acl.user);
-    }
+/// For Principal::groups: all of them if they fit, since an ACL may name any later. Otherwise the mark of unknown
+/// groups, then those that ACLs of topics name, then others.
+std::vector<std::string> groups_to_store(const metadata::Access& access, const TokenUser& user) {
+  std::vector<std::string> groups = user.groups;
+  std::erase_if(groups,
+                [](const std::string& group) { return group.size() >= Principal::kMaxNameBytes; });  // in no ACL
+  if (groups.size() <= Principal::kMaxGroups) return groups;
+  std::set<std::string> stored = {std::string(metadata::kUnknownGroups)};
+  const auto store = [&stored](const std::string& group) {
+    if (stored.size() < Principal::kMaxGroups) stored.insert(group);
+  };
+  for (const metadata::Acl& acl : access.acls) {
+    if (acl.resource == metadata::Resource::kTopic && std::ranges::binary_search(groups, acl.user)) store(acl.user);
   }
-  std::ranges::sort(named);
-  return named;
+  std::ranges::for_each(groups, store);
+  return {stored.begin(), stored.end()};
 }
 
 }  // namespace
@@ -85,7 +91,7 @@ Status Login::accept(TokenUserPtr user) {
   caller_->subject.clear();
   caller_->known = {};
   caller_->stored_key.clear();
-  caller_->groups_in_acls = groups_in_acls(*authenticator_.authorizer.access(), *user);
+  caller_->groups_in_acls = groups_to_store(*authenticator_.authorizer.access(), *user);
   caller_->token = std::move(user);
   return {};
 }

@@ -3,11 +3,13 @@
 #include <chrono>
 #include <optional>
 #include <stop_token>
+#include <string>
 #include <utility>
 
 #include "base/limits.h"
 #include "base/refusal_log.h"
 #include "oidc/claims.h"
+#include "oidc/groups.h"
 #include "oidc/key_cache.h"
 #include "security/fair_worker.h"
 
@@ -19,6 +21,20 @@ std::unexpected<Error> provider_unavailable() {
   return fail(ErrorCode::kUnavailable, "the node cannot use the identity provider; its log has the cause");
 }
 
+/// A queue holds no more of a token than it takes to see that it is too long.
+std::string bounded_token(const std::string& token) { return token.substr(0, limits::kMaxOidcTokenBytes + 1); }
+
+/// Adds the groups of an access token with which the same user could log in: some providers list them only there.
+Result<access::TokenUser> with_groups_of(const std::string& access_token, access::TokenUser user, const KeySet& keys,
+                                         const Settings& settings, std::int64_t now_ms) {
+  const Result<Jwt> token = parse_jwt(access_token);
+  if (!token) return user;
+  const auto same = user_of_access_token(*token, settings, now_ms);
+  if (!same || same->name != user.name || !keys.verifies(*token)) return user;
+  WALRUS_ASSIGN(user.groups, united_groups(user.groups, same->groups));
+  return user;
+}
+
 }  // namespace
 
 struct Provider::Check {
@@ -26,6 +42,7 @@ struct Provider::Check {
   Done done;
   std::string token = {};
   std::optional<std::string> nonce = {};  // of an ID token
+  std::string access_token = {};          // that has come with an ID token
   bool has_waited_for_keys = false;
 };
 
@@ -53,9 +70,7 @@ Provider::~Provider() {
 std::string Provider::error() const { return threads_->keys->error(); }
 
 void Provider::check(const std::string& address, std::string token, Done done) {
-  // The queue holds no more of a token than it takes to see that it is too long.
-  enqueue(std::make_shared<Check>(
-      Check{.address = address, .done = std::move(done), .token = token.substr(0, limits::kMaxOidcTokenBytes + 1)}));
+  enqueue(std::make_shared<Check>(Check{.address = address, .done = std::move(done), .token = bounded_token(token)}));
 }
 
 void Provider::enqueue(const std::shared_ptr<Check>& check) {
@@ -72,7 +87,7 @@ void Provider::verify(const std::shared_ptr<Check>& check) {
                            : user_of_access_token(*token, settings_, now_ms);
   if (!user) return check->done(fail(user.error()));
   if (const auto published = threads_->keys->current(); published && published->keys.verifies(*token)) {
-    return check->done(std::move(user));
+    return check->done(with_groups_of(check->access_token, *std::move(user), published->keys, settings_, now_ms));
   }
   if (std::exchange(check->has_waited_for_keys, true)) {
     return check->done(bad_token("is not signed by a key of the identity provider"));
@@ -94,13 +109,18 @@ Result<std::string> Provider::sign_in_url() const {
                                   {"scope", settings_.scopes}});
 }
 
-Result<std::string> Provider::id_token_for(const SignIn& sign_in) const {
+Status Provider::redeem(const SignIn& sign_in, Check& check) const {
   const auto published = threads_->keys->current();
   if (!published) return provider_unavailable();
-  auto token = exchange_code(settings_, published->discovery, sign_in, threads_->stopping.get_token());
-  if (token || token.error().code == ErrorCode::kLoginFailed) return token;
-  log_refusal("single sign-on has failed: " + token.error().detail);
-  return provider_unavailable();
+  auto granted = exchange_code(settings_, published->discovery, sign_in, threads_->stopping.get_token());
+  if (!granted) {
+    if (granted.error().code == ErrorCode::kLoginFailed) return fail(granted.error());
+    log_refusal("single sign-on has failed: " + granted.error().detail);
+    return provider_unavailable();
+  }
+  check.token = bounded_token(granted->id_token);
+  check.access_token = bounded_token(granted->access_token);
+  return {};
 }
 
 void Provider::sign_in(const std::string& address, SignIn sign_in, Done done) {
@@ -108,9 +128,7 @@ void Provider::sign_in(const std::string& address, SignIn sign_in, Done done) {
   const auto check =
       std::make_shared<Check>(Check{.address = address, .done = std::move(done), .nonce = sign_in.nonce});
   const Status posted = threads_->sign_ins.post(address, [this, check, sign_in = std::move(sign_in)] {
-    auto token = id_token_for(sign_in);
-    if (!token) return check->done(fail(token.error()));
-    check->token = *std::move(token);
+    if (const Status redeemed = redeem(sign_in, *check); !redeemed) return check->done(fail(redeemed.error()));
     enqueue(check);
   });
   if (!posted) check->done(fail(posted.error()));

@@ -33,7 +33,8 @@ class Provider final : public access::IdentityProvider {
   struct Threads;
   void enqueue(const std::shared_ptr<Check>& check);
   void verify(const std::shared_ptr<Check>& check);
-  Result<std::string> id_token_for(const SignIn& sign_in) const;
+  /// Exchanges the code for the tokens of `check`.
+  Status redeem(const SignIn& sign_in, Check& check) const;
 
   const Settings settings_;
   const std::unique_ptr<Threads> threads_;

@@ -85,8 +85,8 @@ Result<std::string> read_client_secret(const Settings& settings) {
   return secret;
 }
 
-Result<std::string> exchange_code(const Settings& settings, const Discovery& discovery,
-                                  const access::IdentityProvider::SignIn& sign_in, const std::stop_token& stop) {
+Result<Granted> exchange_code(const Settings& settings, const Discovery& discovery,
+                              const access::IdentityProvider::SignIn& sign_in, const std::stop_token& stop) {
   using http_client::url_encoded;
   http_client::Request request{.method = "POST", .headers = {{"content-type", "application/x-www-form-urlencoded"}}};
   http_client::Fields form = {{"grant_type", "authorization_code"},
@@ -114,7 +114,7 @@ Result<std::string> exchange_code(const Settings& settings, const Discovery& dis
   }
   if (response.status != 200) return unexpected_status(discovery.token, response.status);
   if (!json.contains("id_token")) return fail(ErrorCode::kLoginFailed, "the identity provider has sent no ID token");
-  return string_member(json, "id_token");
+  return Granted{.id_token = string_member(json, "id_token"), .access_token = string_member(json, "access_token")};
 }
 
 }  // namespace walrus::oidc

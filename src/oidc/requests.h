@@ -24,8 +24,13 @@ Status check_has_keys(const Published& published);
 
 Result<std::string> read_client_secret(const Settings& settings);
 
-/// Returns the ID token, unchecked. kLoginFailed if the provider refuses.
-Result<std::string> exchange_code(const Settings& settings, const Discovery& discovery,
-                                  const access::IdentityProvider::SignIn& sign_in, const std::stop_token& stop);
+/// What a provider gives for a code, unchecked.
+struct Granted {
+  std::string id_token;
+  std::string access_token;  ///< may be empty, opaque, or for another audience
+};
+/// kLoginFailed if the provider refuses.
+Result<Granted> exchange_code(const Settings& settings, const Discovery& discovery,
+                              const access::IdentityProvider::SignIn& sign_in, const std::stop_token& stop);
 
 }  // namespace walrus::oidc

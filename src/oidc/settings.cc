@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/text_encoding.h"
 #include "metadata/state/access/access.h"
 #include "oidc/discovery.h"
 #include "oidc/requests.h"
@@ -48,8 +49,11 @@ Status check_settings(const Settings& settings) {
     return wrong_setting("--oidc-issuer needs --oidc-audience, or tokens for other services would be accepted");
   }
   if (settings.user_claim.empty()) return wrong_setting("--oidc-user-claim is empty");
-  if (settings.user_prefix.starts_with(metadata::kGroupPrefix)) {
+  if (lower_case(settings.user_prefix).starts_with(lower_case(metadata::kGroupPrefix))) {
     return wrong_setting("--oidc-user-prefix: ACLs name groups so");
+  }
+  if (settings.user_prefix.starts_with("User:")) {
+    return wrong_setting("--oidc-user-prefix: leave out User:, which Kafka's tools put before every user");
   }
   WALRUS_TRY(check_sign_on(settings));
   if (!settings.keys_file.empty()) {

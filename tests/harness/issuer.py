@@ -63,8 +63,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
-        token = self.server.codes.pop((form["code"], challenge_of(form["code_verifier"])), None)
-        self.reply(*((200, {"id_token": token}) if token else (400, {"error": "invalid_grant"})))
+        tokens = self.server.codes.pop((form["code"], challenge_of(form["code_verifier"])), None)
+        self.reply(*((200, tokens) if tokens else (400, {"error": "invalid_grant"})))
 
 
 def challenge_of(verifier):
@@ -101,9 +101,10 @@ class Issuer(http.server.ThreadingHTTPServer):
         self.signed.append(f"{text}.{encoded(jwt.algorithms.get_default_algorithms()[algorithm].sign(text.encode(), self.keys[key]))}")
         return self.signed[-1]
 
-    def code(self, challenge, **claims):
+    def code(self, challenge, access_token="opaque", **claims):
         code = f"code-{len(self.signed)}"
-        self.codes[code, challenge] = self.token(**{"aud": "console", "sub": "reader", "groups": ["staff"], **claims})
+        id_token = self.token(**{"aud": "console", "sub": "reader", "groups": ["staff"], **claims})
+        self.codes[code, challenge] = {"id_token": id_token, "access_token": access_token}
         return code
 
     def cases(self):

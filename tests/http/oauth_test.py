@@ -68,6 +68,62 @@ class OauthTest(ApiCase):
             self.expect_outcomes({name: case})
         self.assertIn(b"use TLS", Client([self.first]).once(f"AUTH OAUTHBEARER {self.issuer.token()}"))
 
+    def test_tokens_of_other_kinds_are_refused(self):
+        self.secure()
+        self.expect_outcomes({"logout": (self.issuer.token(header={"typ": "logout+jwt"}), "another kind"),
+                              "refresh": (self.issuer.token(typ="Refresh"), "another kind"),
+                              "access": (self.issuer.token(header={"typ": "at+jwt"}), "")})
+
+    def deny_contractors(self, *flags):
+        self.secure(*flags)
+        self.cli(self.first, "register", "payroll")
+        self.cli(self.first, "acl", "add", "oidc:shop", "read,write", "topic", "payroll")
+        self.cli(self.first, "acl", "add", "Group:contractor", "all", "topic", "payroll", "--deny")
+
+    def test_a_token_that_does_not_list_its_groups_escapes_no_denial(self):
+        self.deny_contractors()
+        unknown, none = self.http(self.issuer.token()), self.http(self.issuer.token(groups=[]))
+        for api, has_unknown_groups in (unknown, True), (none, False):
+            self.assertEqual((api("GET /login")["groups"], api("GET /login")["has_unknown_groups"]), ([], has_unknown_groups))
+            api("GET /topics/orders/records")
+        none("GET /topics/payroll/records")
+        self.refused(unknown.send("GET /topics/payroll/records"), 403, "the DENY of every group applies")
+        self.refused(self.http(self.issuer.token(sub="clerk")).send("GET /topics/orders/records"), 403, "oidc:clerk")
+        port = self.port()
+        for groups, error in ([], 0), (None, TOPIC_AUTHORIZATION_FAILED), (["staff"], 0):
+            self.assertEqual(port.log_in_by_token(self.issuer.token(groups=groups)).error_code, 0)
+            self.assertEqual(port.produce("payroll", batch([b"x"]))[0], error)
+        self.cli(self.first, "put", "payroll", "a user with a password is in no group")
+
+    def test_a_sign_in_escapes_no_denial_on_any_node(self):
+        self.deny_contractors("--oidc-client-id", "console", "--oidc-console-url", "https://127.0.0.1/")
+        second, token, api = self.start(*self.flags, number=2, first=self.first), self.issuer.token, Api(self.first)
+        for name, in_id_token, access_token, status in (
+                ("in neither token", None, "opaque", 403), ("none", [], "opaque", 200),
+                ("in the access token", None, token(groups=["contractor"]), 403), ("others there", None, token(groups=["staff"]), 200),
+                ("in both", ["staff"], token(groups=["contractor"]), 403), ("of another user", None, token(sub="clerk", groups=[]), 403),
+                ("for another audience", None, token(aud="account", groups=[]), 403),
+                ("by another key", None, token("next", groups=[]), 403)):
+            code = self.issuer.code(challenge_of("v"), access_token, nonce="n", sub="shop", groups=in_id_token)
+            issued = api("POST /login/oidc", {"code": code, "code_verifier": "v", "nonce": "n"})
+            for node in self.first, second:
+                with self.subTest(name, node=node.number):
+                    self.http(issued["token"], node)("GET /topics/orders/records")
+                    self.assertEqual(self.http(issued["token"], node).send("GET /topics/payroll/records").status, status)
+
+    def test_a_later_denial_holds_dead_letters_back(self):
+        self.secure()
+        self.cli(self.first, "register", "dead")
+        for acl in "read group mail", "write topic dead":
+            self.cli(self.first, "acl", "add", "oidc:shop", *acl.split())
+        self.http(self.issuer.token(groups=["contractor"]))("PUT /topics/orders/groups/mail", tries=1, dead="dead")
+        self.cli(self.first, "acl", "add", "Group:contractor", "write", "topic", "dead", "--deny")
+        self.cli(self.first, "put", "orders", "x")
+        root = Api(self.first, basic("root", ROOT_PASSWORD))
+        root("POST /topics/orders/groups/mail/lease")
+        root("POST /topics/orders/groups/mail/nack", offset=0)
+        self.await_log(self.first, "has no right to write topic dead")
+
     def test_acls_name_users_and_groups(self):
         self.secure()
         clerk = self.http(self.issuer.token(sub="clerk", groups=["staff", "Außendienst Nord"]))
@@ -81,7 +137,7 @@ class OauthTest(ApiCase):
         self.assertEqual(port.produce("orders", batch([b"x"]))[0], 0)
         self.cli(self.first, "acl", "add", "Group:Außendienst Nord", "all", "topic", "orders", "--deny")
         until(lambda: port.produce("orders", batch([b"x"]))[0] == TOPIC_AUTHORIZATION_FAILED, "the denial applies")
-        port.log_in_by_token(self.issuer.token())
+        port.log_in_by_token(self.issuer.token(groups=[]))
         self.assertEqual(port.produce("orders", batch([b"x"]))[0], 0)
         self.assertIn("cannot change", port.log_in_by_token(self.issuer.token(sub="clerk")).error_message)
 

@@ -1,13 +1,16 @@
 // Logging in and out (docs/operating/security.md, docs/operating/oauth.md).
 #include <algorithm>
 #include <chrono>
+#include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
 #include "http/identity.h"
+#include "metadata/state/access/unknown_groups.h"
 
 namespace walrus::http {
 namespace {
@@ -36,9 +39,12 @@ Handled get_login(Exchange& exchange) {
   const auto may = [&](Operation operation) {
     return authorizer.may(*exchange.caller, operation, metadata::Resource::kCluster, metadata::kClusterName);
   };
+  const std::span<const std::string> groups = exchange.caller->client().groups;
+  const std::span<const std::string> known = metadata::known_groups(groups);
   co_return json_response(
       {{"user", exchange.caller->user},
-       {"groups", exchange.caller->token ? Json(exchange.caller->token->groups) : Json::array()},
+       {"groups", std::vector(known.begin(), known.end())},
+       {"has_unknown_groups", metadata::has_unknown_groups(groups)},
        {"logged_in", exchange.caller->logged_in()},
        {"by_oauth", exchange.caller->token != nullptr},
        {"needs_login", authorizer.needs_authentication(*exchange.caller)},

@@ -2,6 +2,10 @@
 
 #include <gmock/gmock.h>
 
+#include <memory>
+#include <string>
+
+#include "metadata/state/cursors/dead_letter_rules.h"
 #include "tests/unit/access/access_fixture.h"
 
 namespace walrus::access {
@@ -50,13 +54,36 @@ TEST_F(LoginTest, ARememberedPermissionEndsWithTheToken) {
   const TokenUser user{
       .name = "oidc:a", .groups = {"Group:other", "Group:staff"}, .expires_ms = loop_.wall_ms() + 1'000};
   ASSERT_TRUE(Login(front_.authenticator, caller).accept(std::make_shared<const TokenUser>(user)));
-  EXPECT_THAT(caller->principal().groups, testing::ElementsAre("Group:staff"));
+  EXPECT_THAT(caller->principal().groups, testing::ElementsAre("Group:other", "Group:staff"));
   const auto may_read = [&] {
     return front_.authorizer.may(*caller, metadata::Operation::kRead, metadata::Resource::kTopic, "orders");
   };
   world_.run_for(999ms);
   EXPECT_TRUE(may_read());
   world_.run_for(1ms);
+  EXPECT_FALSE(may_read());
+}
+
+TEST_F(LoginTest, GroupsThatAreNotStoredAreNotTakenForHarmless) {
+  metadata_.add_node(NodeId(1));
+  metadata_.raise_level();
+  TokenUser user{.name = "oidc:a", .expires_ms = loop_.wall_ms() + 1'000};
+  for (int number = 10; number < 40; ++number) user.groups.push_back("Group:" + std::to_string(number));
+  grant("Group:39", "read topic=orders");
+  const auto caller = stranger();
+  ASSERT_TRUE(Login(front_.authenticator, caller).accept(std::make_shared<const TokenUser>(user)));
+  const Principal stored = caller->principal();
+  EXPECT_THAT(stored.groups, testing::SizeIs(Principal::kMaxGroups));
+  const auto may_read = [&] { return principal_may(*client_.view(), stored, metadata::Operation::kRead, "orders"); };
+  EXPECT_TRUE(may_read());
+
+  grant("Group:38", "write topic=orders");
+  const metadata::QueueSettings queue{
+      .dead_topic = "dead", .dead_topic_set_by = Principal{.user = "root"}, .subscriber = stored};
+  const Status moves = check_dead_letters(*client_.view(), "orders", queue);
+  EXPECT_THAT(moves ? "" : moves.error().detail, testing::HasSubstr("not all are stored"));
+
+  grant("Group:38", "deny=1 read topic=orders");
   EXPECT_FALSE(may_read());
 }
 

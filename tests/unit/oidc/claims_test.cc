@@ -3,7 +3,9 @@
 #include <fmt/ranges.h>
 #include <gmock/gmock.h>
 
+#include <cstdint>
 #include <string>
+#include <string_view>
 
 namespace walrus::oidc {
 namespace {
@@ -21,28 +23,51 @@ std::string claimed(std::string_view more, Settings settings = {}, std::int64_t 
 
 TEST(Claims, HaveGroupsInTheFormsOfProviders) {
   EXPECT_EQ(claimed(R"("g": ["b", "a", "b"])", {.groups_claim = "g"}), "oidc:s Group:a,Group:b");
-  EXPECT_EQ(claimed(R"("g": "a b")", {.groups_claim = "g"}), "oidc:s Group:a b");
+  EXPECT_EQ(claimed(R"("g": "a")", {.groups_claim = "g"}), "oidc:s Group:a");
+  EXPECT_EQ(claimed(R"("g": ["a b"])", {.groups_claim = "g"}), "oidc:s Group:a b");
+  EXPECT_EQ(claimed(R"("g": [])", {.groups_claim = "g"}), "oidc:s ");
   EXPECT_EQ(claimed(R"("scope": "b a")", {.groups_claim = "scope"}), "oidc:s Group:a,Group:b");
   EXPECT_EQ(claimed(R"("r": {"g": ["a"]})", {.groups_claim = "r.g"}), "oidc:s Group:a");
   EXPECT_EQ(claimed(R"("https://a.example/g": ["a"])", {.groups_claim = "https://a.example/g"}), "oidc:s Group:a");
-  EXPECT_EQ(claimed(R"("r": 1)", {.groups_claim = "r.g"}), "oidc:s ");
+}
+
+TEST(Claims, AreFoundByAPathWhoseNamesHaveDots) {
+  EXPECT_EQ(claimed(R"("k.io": {"n": "a"})", {.groups_claim = "k.io.n"}), "oidc:s Group:a");
+  EXPECT_EQ(claimed(R"("r": {"k": {}, "k.s.e": {"g": ["a"]}})", {.groups_claim = "r.k.s.e.g"}), "oidc:s Group:a");
+  EXPECT_EQ(claimed(R"("k.io": {"n": "u"})", {.user_claim = "k.io.n"}), "oidc:u *");
+  EXPECT_THAT(claimed(R"("r.g": [], "r": {"g": ["a"]})", {.groups_claim = "r.g"}), HasSubstr("several claims"));
+}
+
+TEST(Claims, LeaveGroupsUnknownUnlessTheyListThem) {
+  for (const char* more : {R"("x": 1)", R"("r": 1)", R"("r": [])", R"("r": {})", R"("r": {"g": null})"}) {
+    EXPECT_EQ(claimed(more, {.groups_claim = "r.g"}), "oidc:s *") << more;
+  }
+  EXPECT_EQ(claimed(R"("groups": ["a"])"), "oidc:s *");
+  EXPECT_EQ(claimed(R"("g": "a b")", {.groups_claim = "g"}), "oidc:s *,Group:a b");
+  EXPECT_EQ(claimed(R"("g": "a,b")", {.groups_claim = "g"}), "oidc:s *,Group:a,b");
+  EXPECT_EQ(claimed(R"("g": ["*"])", {.groups_claim = "g"}), "oidc:s Group:*");
 }
 
 TEST(Claims, NeverLoseAGroup) {
   EXPECT_THAT(claimed(R"("g": ["a", 1])", {.groups_claim = "g"}), HasSubstr("no list of names"));
   EXPECT_THAT(claimed(R"("g": {"a": "b"})", {.groups_claim = "g"}), HasSubstr("no list of names"));
   EXPECT_THAT(claimed(R"("_claim_names": {"g": "src1"})", {.groups_claim = "g"}), HasSubstr("does not list them"));
+  EXPECT_THAT(claimed(R"("_claim_names": {"r": "src1"})", {.groups_claim = "r.g"}), HasSubstr("does not list them"));
+  EXPECT_THAT(claimed(R"("hasgroups": true)", {.groups_claim = "groups"}), HasSubstr("does not list them"));
+  EXPECT_EQ(claimed(R"("hasgroups": true, "_claim_names": {"ro": "s"}, "roles": [])", {.groups_claim = "roles"}),
+            "oidc:s ");
 }
 
 TEST(Claims, AllowSkewOnlyAtTheBeginning) {
-  EXPECT_EQ(claimed(R"("nbf": 31)"), "oidc:s ");
+  EXPECT_EQ(claimed(R"("nbf": 31)"), "oidc:s *");
   EXPECT_THAT(claimed(R"("nbf": 32)"), HasSubstr("not valid yet"));
-  EXPECT_EQ(claimed(R"("nbf": -1e300)", {}, 59'999), "oidc:s ");
+  EXPECT_EQ(claimed(R"("nbf": -1e300)", {}, 59'999), "oidc:s *");
   EXPECT_THAT(claimed(R"("nbf": 0)", {}, 60'000), HasSubstr("expired"));
 }
 
 TEST(Claims, NameAUserWhoCanBeTrustedAndLogged) {
-  EXPECT_EQ(claimed(R"("email": "ü@x", "email_verified": true)", {.user_claim = "email"}), "oidc:ü@x ");
+  EXPECT_EQ(claimed(R"("email": "ü@x", "email_verified": true)", {.user_claim = "email"}), "oidc:ü@x *");
+  EXPECT_THAT(claimed(R"("email": "a@x")", {.user_claim = "email"}), HasSubstr("not verified"));
   EXPECT_THAT(claimed(R"("email": "a@x", "email_verified": "false")", {.user_claim = "email"}),
               HasSubstr("not verified"));
   EXPECT_THAT(claimed(R"("n": "a\nb")", {.user_claim = "n"}), HasSubstr("control characters"));
@@ -51,7 +76,32 @@ TEST(Claims, NameAUserWhoCanBeTrustedAndLogged) {
 TEST(Claims, TellIdTokensFromAccessTokens) {
   for (const char* more : {R"("typ": "ID")", R"("token_use": "id")", R"("nonce": "n")"})
     EXPECT_THAT(claimed(more), HasSubstr("ID token"));
-  EXPECT_EQ(claimed(R"("nonce": "n", "typ": "Bearer")"), "oidc:s ");
+  EXPECT_EQ(claimed(R"("nonce": "n", "typ": "Bearer")"), "oidc:s *");
+}
+
+TEST(Claims, OfAnotherKindOfTokenAreRefused) {
+  for (const char* more : {R"("typ": "Refresh")", R"("typ": "Offline")", R"("typ": ["Bearer"])",
+                           R"("token_use": "refresh")", R"("typ": "Bearer", "token_use": "id")", R"("events": {})"}) {
+    EXPECT_THAT(claimed(more), HasSubstr("another kind")) << more;
+  }
+  EXPECT_THAT(claimed(R"("typ": "DPoP", "cnf": {"jkt": "k"})"), HasSubstr("bound to a key"));
+}
+
+TEST(Claims, CountOnlyUnderAHeaderOfTheirKind) {
+  const Settings settings{.issuer = "i", .audience = "a", .client_id = "c"};
+  const struct {
+    const char* type;
+    bool is_access_token;
+    bool is_id_token;
+  } rows[] = {{"JWT", true, true},           {"at+jwt", true, false},      {"application/AT+JWT", true, false},
+              {"id_token+jwt", false, true}, {"logout+jwt", false, false}, {"eat+jwt", false, false}};
+  for (const auto& row : rows) {
+    Jwt token{.header = {{"typ", row.type}},
+              .claims = parse_json(R"({"iss": "i", "aud": ["a", "c"], "sub": "s", "exp": 60})")};
+    EXPECT_EQ(user_of_access_token(token, settings, 0).has_value(), row.is_access_token) << row.type;
+    token.claims["nonce"] = "n";
+    EXPECT_EQ(user_of_id_token(token, settings, 0, "n").has_value(), row.is_id_token) << row.type;
+  }
 }
 
 TEST(Claims, MayBeNestedDeeply) {

@@ -15,6 +15,8 @@ TEST(OidcSettings, NameWhatIsMissingOrWithoutEffect) {
   const std::pair<Settings, const char*> cases[] = {
       {{.groups_claim = "g"}, "need --oidc-issuer"},
       {{.issuer = url}, "needs --oidc-audience"},
+      {{.issuer = url, .audience = "a", .user_prefix = "group:"}, "name groups so"},
+      {{.issuer = url, .audience = "a", .user_prefix = "User:"}, "leave out User:"},
       {{.issuer = url + std::string(kDiscoveryPath), .audience = "a"}, "leave out"},
       {{.issuer = url, .audience = "a", .keys_file = "/missing"}, "--oidc-keys-file: /missing"},
       {{.issuer = url, .audience = "a", .console_url = url}, "needs --oidc-client-id"},

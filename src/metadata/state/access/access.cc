@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/ip_address.h"
+#include "metadata/state/access/unknown_groups.h"
 
 namespace walrus::metadata {
 namespace {
@@ -29,7 +30,8 @@ bool same_subject(std::string_view written, std::string_view subject) {
 bool applies_to(const Acl& acl, const Access::Client& client) {
   const bool by_subject =
       !client.subject.empty() && (acl.user == client.subject || same_subject(acl.user, client.subject));
-  const bool by_group = std::ranges::binary_search(client.groups, acl.user);
+  const bool by_group = std::ranges::binary_search(client.groups, acl.user) ||
+                        (acl.deny && has_unknown_groups(client.groups) && acl.user.starts_with(kGroupPrefix));
   if (acl.user != kAny && acl.user != client.user && !by_subject && !by_group) return false;
   if (acl.host == kAny || acl.host == client.address) return true;
   return acl.host.contains(':') && canonical_address(acl.host) == client.address;

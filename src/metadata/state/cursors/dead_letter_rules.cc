@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "metadata/state/access/unknown_groups.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/partitions/topic_settings.h"
 
@@ -15,10 +16,25 @@ Access::Client client_of(const Principal& principal) {
       .user = principal.user, .address = principal.address, .subject = principal.subject, .groups = principal.groups};
 }
 
+/// The user has more groups than are stored, and one of the others may have any ACL.
+bool lacks_stored_groups(const Principal& principal) {
+  return principal.groups.size() == Principal::kMaxGroups && has_unknown_groups(principal.groups);
+}
+
+/// For an error about the user's ACLs.
+std::string note_on_groups(const Principal& principal) {
+  if (lacks_stored_groups(principal)) {
+    return fmt::format(" (of more than {} groups not all are stored, so the user may be in any)",
+                       Principal::kMaxGroups);
+  }
+  return has_unknown_groups(principal.groups) ? " (the token has not listed all groups, so the DENY of each applies)"
+                                              : "";
+}
+
 /// Whoever can both fill a topic and bring it into the group decides what the group's dead letters contain.
 bool gains_write(const View& view, std::string_view topic, std::string_view dead_topic, const Principal& subscriber,
                  bool wrote) {
-  return (wrote || principal_may(view, subscriber, Operation::kWrite, topic)) &&
+  return (wrote || lacks_stored_groups(subscriber) || principal_may(view, subscriber, Operation::kWrite, topic)) &&
          !principal_may(view, subscriber, Operation::kWrite, dead_topic);
 }
 
@@ -44,10 +60,11 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
   if (dead.empty() || !settings.dead_topic_set_by) return {};
   const Principal& user = *settings.dead_topic_set_by;
   const auto lacks = [&](std::string_view operation, std::string_view name) {
-    return fail(ErrorCode::kNotAllowed,
-                fmt::format("user {}, who has set the dead-letter topic, has no right to {} topic {}: grant it, or set "
-                            "the dead-letter topic again as another user",
-                            user.user, operation, name));
+    return fail(
+        ErrorCode::kNotAllowed,
+        fmt::format("user {}, who has set the dead-letter topic, has no right to {} topic {}{}: grant it, or set "
+                    "the dead-letter topic again as another user",
+                    user.user, operation, name, note_on_groups(user)));
   };
   if (!principal_may(view, user, Operation::kRead, topic)) return lacks("read", topic);
   if (!principal_may(view, user, Operation::kWrite, dead)) return lacks("write", dead);
@@ -58,8 +75,8 @@ Status check_dead_letters(const View& view, std::string_view topic, const QueueS
   if (settings.subscriber && gains_write(view, topic, dead, *settings.subscriber, settings.subscriber_wrote)) {
     return fail(ErrorCode::kNotAllowed,
                 fmt::format("user {0} has brought topic {1} into the group and could write to it, but has no right to "
-                            "write topic {2}: grant it, or confirm dead={2} with QUEUE",
-                            settings.subscriber->user, topic, dead));
+                            "write topic {2}{3}: grant it, or confirm dead={2} with QUEUE",
+                            settings.subscriber->user, topic, dead, note_on_groups(*settings.subscriber)));
   }
   return check_takes_dead_letters(view, dead);
 }
