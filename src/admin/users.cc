@@ -2,10 +2,12 @@
 
 #include <fmt/core.h>
 
+#include <string_view>
 #include <utility>
 
 #include "base/ip_address.h"
 #include "base/limits.h"
+#include "base/text_encoding.h"
 #include "metadata/state/access/access_changes.h"
 #include "security/scram.h"
 
@@ -13,6 +15,22 @@ namespace walrus::admin {
 namespace {
 
 using access::Action;
+
+/// A DENY for `User:shop` or `group:staff` would be listed, and keep nobody out.
+Status check_denied_user(const metadata::Acl& acl, const metadata::View& view) {
+  constexpr std::string_view kUserType = "User:";
+  using metadata::kGroupPrefix;
+  if (!acl.deny || (view.access() && view.access()->users.contains(acl.user))) return {};
+  const auto misspelt = [&acl](std::string_view type, std::string_view meant) {
+    return fail(ErrorCode::kInvalidArgument, fmt::format("a DENY for the user {} would match nobody; name {}{}",
+                                                         acl.user, meant, acl.user.substr(type.size())));
+  };
+  if (acl.user.starts_with(kUserType)) return misspelt(kUserType, "");
+  if (lower_case(acl.user).starts_with(lower_case(kGroupPrefix)) && !acl.user.starts_with(kGroupPrefix)) {
+    return misspelt(kGroupPrefix, kGroupPrefix);
+  }
+  return {};
+}
 
 void change_acls_from(std::size_t first, const Call& call, AclChange change, std::vector<metadata::Acl> acls,
                       AclsDone done) {
@@ -108,7 +126,8 @@ void change_acls(const Call& call, AclChange change, std::vector<metadata::Acl> 
   auto begin = [call, change, acls = std::move(acls), done = std::move(done)](const auto& view) mutable {
     if (!view) return done(0, fail(view.error()));
     for (std::size_t i = 0; change == AclChange::kGrant && i < acls.size(); ++i) {
-      const Status valid = check_new_acl(acls[i]);
+      Status valid = check_new_acl(acls[i]);
+      if (valid) valid = check_denied_user(acls[i], **view);
       if (valid) continue;
       call.audit(valid);
       return done(0, valid);

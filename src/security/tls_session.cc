@@ -1,5 +1,8 @@
 #include "security/tls_session.h"
 
+#include <fmt/ranges.h>
+#include <openssl/evp.h>
+#include <openssl/sha.h>
 #include <openssl/x509v3.h>
 #include <sys/socket.h>
 
@@ -7,6 +10,7 @@
 #include <array>
 #include <cerrno>
 #include <limits>
+#include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -40,6 +44,13 @@ const char* explain_alert(int reason) {
     default:
       return nullptr;
   }
+}
+
+std::string fingerprint_of(const X509* certificate) {
+  std::array<unsigned char, SHA256_DIGEST_LENGTH> digest{};
+  const int hashed = X509_digest(certificate, EVP_sha256(), digest.data(), nullptr);
+  WALRUS_ASSERT(hashed == 1);
+  return fmt::format("{:02x}", fmt::join(digest, ""));
 }
 
 }  // namespace
@@ -285,6 +296,10 @@ Owner TlsSession::other_owner() const {
   if (!owner.name.empty()) return owner;
   std::vector<std::string> names = alternative_names(certificate);
   if (!names.empty()) owner.name = std::move(names.front());
+  // Without a name its client would be ANONYMOUS, whom no DENY can tell from others. A name with '=' is never used.
+  if (owner.subject.empty() && (owner.name.empty() || owner.name.contains('='))) {
+    owner.subject = "SHA256=" + fingerprint_of(certificate);
+  }
   return owner;
 }
 

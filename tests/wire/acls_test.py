@@ -1,6 +1,7 @@
 """A DENY denies, a revocation revokes, and the right password gets in."""
 
 import concurrent.futures
+import hashlib
 import signal
 import socket
 import ssl
@@ -65,6 +66,24 @@ class Rights(SecuredCase):
         self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0)
         self.grant(r"CN=app,OU=Sales,O=Shop\, Inc.,C=DE", WRITE, DENY)
         self.assertEqual(app.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED)
+
+    def test_a_certificate_without_a_name_is_not_anonymous(self):
+        self.secure()
+        certificate = self.certificate("app", "clients", "/", extensions=["subjectAltName=critical,URI:spiffe://example.org/app"])
+        self.tls.load_cert_chain(certificate, self.folder / "app.key")
+        app = self.kafka(self.one, self.tls)
+        self.grant("ANONYMOUS", WRITE)
+        self.assertEqual(app.produce("logs", batch([b"x"]))[0], TOPIC_AUTHORIZATION_FAILED)
+        self.grant("SHA256=" + hashlib.sha256(ssl.PEM_cert_to_DER_cert(certificate.read_text())).hexdigest(), WRITE)
+        self.assertEqual(app.produce("logs", batch([b"x"]))[0], 0)
+
+    def test_a_denial_that_would_match_nobody_is_refused(self):
+        self.secure()
+        for written, meant in ("User:shop", "shop"), ("group:staff", "Group:staff"):
+            done = self.try_cli(self.one, "acl", "add", written, "read", "topic", "logs", "--deny")
+            self.assertIn(f"would match nobody; name {meant}", done.stderr)
+        self.set_password("add", "User:shop", "secret")
+        self.cli(self.one, "acl", "add", "User:shop", "read", "topic", "logs", "--deny")
 
     def test_a_right_that_means_something_else_than_it_says_is_refused(self):
         self.secure()
