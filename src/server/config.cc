@@ -17,6 +17,7 @@
 #include "net/tcp_acceptor.h"
 #include "protocol/typed_position.h"
 #include "server/kafka_listeners.h"
+#include "server/security_checks.h"
 #include "server/setting.h"
 #include "server/setting_names.h"
 #include "settings/config_file.h"
@@ -25,6 +26,8 @@ namespace walrus::server {
 namespace {
 
 constexpr const char* kConfigVariable = "WALRUS_CONFIG";
+/// The variables that the image's entry point has set for lack of the user's own, with blanks between them.
+constexpr const char* kImageDefaultsVariable = "WALRUS_IMAGE_DEFAULTS";
 
 /// The values of one setting and where they come from.
 struct Given {
@@ -126,12 +129,24 @@ std::string unquoted(const std::string& text) {
   return quoted ? value.substr(1, value.size() - 2) : value;
 }
 
-GivenSettings read_environment(const Environment& environment) {
+/// A variable overrides the file. But the image's defaults do not, or a port for 127.0.0.1 would be open to all; and
+/// an empty one, as a template leaves it for a missing value, does not turn off what protects the node.
+Result<GivenSettings> read_environment(const Environment& environment, const GivenSettings& file,
+                                       const GivenSettings& flags) {
+  const std::string image_defaults = ' ' + environment(kImageDefaultsVariable).value_or("") + ' ';
   GivenSettings given;
   for (const Setting& setting : settings()) {
     const auto value = environment(setting.variable);
     if (!value) continue;
     const std::string meant = unquoted(*value);
+    if (const auto line = file.find(setting.name); line != file.end() && !flags.contains(setting.name)) {
+      if (image_defaults.contains(' ' + setting.variable + ' ')) continue;
+      if (meant.empty() && protects_node(setting.variable)) {
+        return fail(ErrorCode::kInvalidArgument,
+                    fmt::format("{} is empty, and would override {}; unset the variable, or remove the line",
+                                setting.variable, line->second.source));
+      }
+    }
     std::vector<std::string> values;
     if (!setting.many || !meant.empty()) values.push_back(meant);
     given[setting.name] = {std::move(values), setting.variable, meant == *value ? "" : *value};
@@ -253,32 +268,6 @@ Status read_restore_flags(const CommandLine& line, Config& config) {
   return {};
 }
 
-/// Rejects settings that have no effect without another one: they would leave a node unprotected by mistake.
-Status check_security(const Config& config) {
-  const auto needs = [](const char* setting, const char* other) {
-    return fail(ErrorCode::kInvalidArgument, fmt::format("{} needs {}", setting, other));
-  };
-  if (config.tls_certificate.empty()) {
-    if (!config.tls_key.empty()) return needs("--tls-key", "--tls-cert");
-    if (!config.tls_ca.empty()) return needs("--tls-ca", "--tls-cert");
-    if (!config.tls_client_ca.empty()) return needs("--tls-client-ca", "--tls-cert");
-    if (config.tls_clients != TlsClients::kRequired) return needs("--tls-clients", "--tls-cert");
-    if (config.tls_nodes_optional) return needs("--tls-nodes", "--tls-cert");
-  }
-  if (config.tls_clients == TlsClients::kCertificate && config.tls_client_ca.empty()) {
-    return needs("--tls-clients certificate", "--tls-client-ca");
-  }
-  const bool names_admin = !config.admin_user_file.empty() || !config.admin_user.empty();
-  if (config.reset_admin && !names_admin) return needs("--reset-admin", "--admin-user-file");
-  if (config.oidc.user_prefix.empty() && !config.tls_client_ca.empty()) {
-    return needs("--tls-client-ca", "an --oidc-user-prefix, or a token could have the name of a certificate");
-  }
-  if (!config.oidc.issuer.empty() && config.tls_certificate.empty() && config.admin_port == 0) {
-    return needs("--oidc-issuer", "--tls-cert, since tokens are accepted only over TLS");
-  }
-  return oidc::check_settings(config.oidc);
-}
-
 }  // namespace
 
 std::string Config::node_directory() const { return fmt::format("{}/node_{}", data_dir, node_id); }
@@ -331,7 +320,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   if (line.config_file) {
     WALRUS_ASSIGN(file, read_file(*line.config_file, config.warnings));
   }
-  const GivenSettings variables = read_environment(environment);
+  WALRUS_ASSIGN(const GivenSettings variables, read_environment(environment, file, line.flags));
   const auto is_given = [&](const char* name) {
     return line.flags.contains(name) || variables.contains(name) || file.contains(name);
   };
@@ -362,7 +351,7 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
     return fail(ErrorCode::kInvalidArgument, "--dev is a single node, without --join or --force-new-cluster");
   }
   WALRUS_TRY(check_kafka(config));
-  WALRUS_TRY(check_security(config));
+  WALRUS_TRY(check_security(config, environment));
   if (line.restore_from) WALRUS_TRY(read_restore_flags(line, config));
   WALRUS_TRY(object_store::open_backend(config.bucket));  // only checks the settings
   return config;

@@ -95,6 +95,26 @@ Status apply_only_advertised(const Config& config, KafkaListener& listener) {
       "--kafka-advertise {}://…: --kafka-port requires TLS; a port without it is one of --kafka-listeners", name));
 }
 
+/// Kafka's maps name listeners that a node does not have. Beside a listener without a protocol, such a name is taken
+/// for a misspelt one: that listener would be less secure than it was meant to be.
+Status check_unused_protocols(const Config& config, const std::vector<KafkaListener>& listeners) {
+  const auto lacking = std::ranges::find_if(listeners, [&](const KafkaListener& listener) {
+    const bool by_advertised = config.kafka_listeners.empty() && config.kafka_advertised.size() == 1;
+    const std::string& name = by_advertised ? config.kafka_advertised.front().first : listener.name;
+    return !is_security_protocol(value_for(config.kafka_protocols, name).value_or(name));
+  });
+  if (lacking == listeners.end()) return {};
+  for (const auto& [name, protocol] : config.kafka_protocols) {
+    const bool is_used = value_for(config.kafka_listeners, name) || value_for(config.kafka_advertised, name);
+    if (is_used || protocol == "PLAINTEXT" || protocol == name || name == "CONTROLLER") continue;
+    return wrong_listener(fmt::format(
+        "--kafka-listener-protocols {0}:{1}: there is no listener {0}, and {2} has no protocol; correct the name, or "
+        "leave it out",
+        name, protocol, lacking->name.empty() ? "--kafka-port" : lacking->name));
+  }
+  return {};
+}
+
 Status check_reachable(const std::vector<KafkaListener>& listeners) {
   std::set<std::string> advertised;
   for (const KafkaListener& listener : listeners) {
@@ -173,6 +193,7 @@ Result<std::vector<KafkaListener>> kafka_listeners(const Config& config) {
       return wrong_listener(fmt::format("--kafka-advertise {0}://{1}: --kafka-listeners has no {0}", name, address));
     }
   }
+  WALRUS_TRY(check_unused_protocols(config, listeners));
   WALRUS_TRY(check_reachable(listeners));
   return listeners;
 }

@@ -74,6 +74,9 @@ int main(int argc, char** argv) {
     return 0;
   }
   auto& config = std::get<server::Config>(*parsed);
+  if (const Status spelt = server::check_misspelt_protection(variable_names()); !spelt) {
+    return refuse(ExitCode::kUsage, spelt.error().detail);
+  }
   resolve_listen_hosts(config, server::system_names());
   for (const std::string& warning : server::misspelt_variables(variable_names())) config.warnings.push_back(warning);
   if (config.check_only) {

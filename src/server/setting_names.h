@@ -5,6 +5,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/result.h"
 #include "server/setting.h"
 
 namespace walrus::server {
@@ -19,5 +20,11 @@ std::string suggest_setting(std::string_view written);
 /// A warning for each environment variable in `names` whose name is similar to one of ours, and which has no effect
 /// therefore. Variables of other programs that begin with WALRUS_ get none.
 std::vector<std::string> misspelt_variables(const std::vector<std::string>& names);
+
+/// Whether a node is less secure without the setting of this variable.
+bool protects_node(std::string_view variable);
+
+/// kInvalidArgument if one of `names` is a misspelt variable that protects the node, and the right one is not there.
+Status check_misspelt_protection(const std::vector<std::string>& names);
 
 }  // namespace walrus::server

@@ -60,6 +60,15 @@ class ConfigFile : public testing::Test {
   std::string path_;
 };
 
+TEST_F(ConfigFile, KeepsItsProtectionAgainstAnEmptyVariable) {
+  write("require-login = true\n");
+  EXPECT_THAT(error({"--config", path_}, {{"WALRUS_REQUIRE_LOGIN", ""}}), HasSubstr("would override"));
+  EXPECT_FALSE(config({"--config", path_}, {{"WALRUS_REQUIRE_LOGIN", "false"}}).require_login);
+  EXPECT_FALSE(config({}, {{"WALRUS_REQUIRE_LOGIN", ""}}).require_login);
+  EXPECT_THAT(error({}, {{"WALRUS_ADMIN_USER_FILE", ""}}), HasSubstr("names no administrator"));
+  EXPECT_EQ(config({}, {{"WALRUS_ADMIN_USER_FILE", ""}, {"WALRUS_ADMIN_USER", "a:b"}}).admin_user, "a:b");
+}
+
 TEST(Config, HasTheDocumentedDefaults) {
   const Config defaults = config({});
   EXPECT_EQ(defaults.node_id, NodeId(1));

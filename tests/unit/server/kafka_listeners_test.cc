@@ -53,6 +53,8 @@ TEST(KafkaListeners, ThatCannotBeMeantSoAreRefusedWithTheReason) {
       {{"--kafka-listeners", "A://a:1", "--kafka-advertise", "b:1"}, "say its listener"},
       {{"--kafka-listeners", "A://a:1,B://a:2", "--kafka-advertise", "B://a:1"}, "two listeners tell"},
       {{"--kafka-listener-protocols", "A:TLS"}, "is not NAME:PROTOCOL"},
+      {{"--kafka-listeners", "OUT://a:1", "--kafka-listener-protocols", "OTU:SASL_PLAINTEXT"}, "no listener OTU"},
+      {{"--kafka-port", "9092", "--kafka-listener-protocols", "OUT:SASL_PLAINTEXT"}, "--kafka-port has no protocol"},
   };
   for (const auto& row : rows) {
     const auto listeners = listeners_of(row.flags);

@@ -28,6 +28,14 @@ TEST(MisspeltVariables, AreToldWithTheNameThatWasMeant) {
   }
 }
 
+TEST(MisspeltVariables, StopANodeThatWouldBeLessSecure) {
+  for (const char* name : {"WALRUS_ADMIN_USR", "WALRUS_REQUIRE_LOGINS", "walrus_tls_cert"}) {
+    EXPECT_FALSE(check_misspelt_protection({name})) << name;
+  }
+  EXPECT_TRUE(
+      check_misspelt_protection({"WALRUS_ADMIN_USR", "WALRUS_ADMIN_USER", "WALRUS_CLIENT_PROT", "WALRUS_USER"}));
+}
+
 TEST(MisspeltVariables, AreNoneOfThoseThatAreRightOrBelongToOthers) {
   std::vector<std::string> names = {"WALRUS_CONFIG", "PATH", "CLIENT_PORT", "RUST_LOG"};
   for (const Setting& setting : settings()) names.push_back(setting.variable);
