@@ -14,14 +14,27 @@ BROKER = {"KAFKA_PROCESS_ROLES": "broker,controller"}
 class KafkaVariablesTest(NodeCase):
     def setUp(self):
         super().setUp()
+        self.bin = self.folder / "opt/walrus/bin"  # so the folder is the image's root
+        self.bin.mkdir(parents=True)
         for name in "walrus-start", "walrus-as-kafka":  # without walrus-health, which would call a fixed port
-            shutil.copy(SOURCE / "packaging/container" / name, self.folder)
-        (self.folder / "walrusd").write_text(f'#!/bin/sh\nexec "{WALRUSD}" --check-config "$@"\n')
-        (self.folder / "walrusd").chmod(0o755)
+            shutil.copy(SOURCE / "packaging/container" / name, self.bin)
+        (self.bin / "walrusd").write_text(f'#!/bin/sh\nexec "{WALRUSD}" --check-config "$@"\n')
+        (self.bin / "walrusd").chmod(0o755)
 
     def enter(self, variables, *words):
-        return subprocess.run([self.folder / "walrus-start", *words], env={"PATH": "/usr/bin:/bin"} | variables, capture_output=True,
+        return subprocess.run([self.bin / "walrus-start", *words], env={"PATH": "/usr/bin:/bin"} | variables, capture_output=True,
                               text=True, timeout=60)
+
+    def mount(self, path, text):
+        file = self.folder / path
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_text(text)
+        return file
+
+    def expect_refusal(self, variables, words, *flags):
+        done = self.enter(variables, *flags)
+        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertIn(words, done.stderr)
 
     def expect(self, variables, wanted, unused=()):
         done = self.enter(variables)
@@ -55,7 +68,7 @@ class KafkaVariablesTest(NodeCase):
                     ["KAFKA_LOG_RETENTION_HOURS", "KAFKA_BROKER_RACK", "CLUSTER_ID", "KAFKA_LOG_CLEANUP_POLICY", "KAFKA_OPTS"])
 
     def test_each_number_reaches_a_setting_and_is_in_the_manual(self):
-        numbers = re.findall(r"^  translate_number (\w+) (\w+)", (self.folder / "walrus-as-kafka").read_text(), re.MULTILINE)
+        numbers = re.findall(r"^  translate_number (\w+) (\w+)", (self.bin / "walrus-as-kafka").read_text(), re.MULTILINE)
         self.assertGreater(len(numbers), 10)
         for theirs, ours in numbers:
             self.assertIn(f" WALRUS_{ours}\n", self.enter({f"KAFKA_{theirs}": "2" if "FACTOR" in theirs else "2000"}).stdout)
@@ -75,6 +88,35 @@ class KafkaVariablesTest(NodeCase):
                 self.assertEqual(done.returncode, 2)
                 self.assertIn(words, done.stderr)
                 self.assertNotIn("s3cret", done.stderr)
+
+    def test_no_mounted_file_of_a_broker_is_left_unread(self):
+        self.mount("etc/kafka/client.properties", "security.protocol=SASL_SSL")
+        self.expect({}, {"kafka-port": "9092"})
+        for path in ("mnt/shared/config/server", "opt/kafka/config/server", "opt/kafka/config/kraft/broker", "etc/kafka/kafka",
+                     "bitnami/kafka/config/server", "opt/bitnami/kafka/config/server", "kafka/config/controller"):
+            file = self.mount(f"{path}.properties", "listeners=SASL_PLAINTEXT://:9092")
+            for variables in {}, BROKER, {"WALRUS_SHARDS": "1"}:
+                self.expect_refusal(variables, f"{file} is not read")
+            file.unlink()
+        file = self.mount("elsewhere/server.properties", "")
+        self.expect_refusal({"KAFKA_MOUNTED_CONF_DIR": str(file.parent)}, f"{file} is not read")
+
+    def test_a_file_of_walrus_is_obeyed_or_refused(self):
+        file = str(self.mount("etc/walrus/walrusd.toml", 'client-host = "127.0.0.1"\n[admin]\nport = 0\n'))
+        self.expect_refusal({}, "name it in WALRUS_CONFIG")
+        self.assertEqual(self.enter({}, f"--config={file}").returncode, 0)
+        self.expect({"WALRUS_CONFIG": file}, {"client-host": "127.0.0.1", "admin-port": "0", "kafka-host": "0.0.0.0"})
+        self.expect({"WALRUS_CONFIG": file, "WALRUS_CLIENT_HOST": "0.0.0.0"}, {"client-host": "0.0.0.0"})
+
+    def test_no_variable_that_secures_a_broker_is_passed_over(self):
+        for name, value in (("KAFKA_CFG_LISTENERS", "SASL_PLAINTEXT://:9092"), ("KAFKA_CFG_ADVERTISED_LISTENERS", "SSL://a:1"),
+                            ("KAFKA_CFG_LISTENER_SECURITY_PROTOCOL_MAP", "A:SASL_SSL"), ("KAFKA_AUTHORIZER_CLASS_NAME", "a")):
+            for more in {}, {"WALRUS_SHARDS": "1"}:
+                self.expect_refusal({name: value} | more, f"cannot obey {name}")
+        self.expect_refusal({"KAFKA_LISTENERS": "OUTSIDE://:9092", "KAFKA_LISTENER_SECURITY_PROTOCOL_MAP": "OUTSDE:SASL_PLAINTEXT"},
+                            "secures OUTSDE, which is no listener")
+        self.expect_refusal({"WALRUS_ADMIN_USR": "root:secret"}, "did you mean WALRUS_ADMIN_USER?")
+        self.expect_refusal({"WALRUS_ADMIN_USER": ""}, "names no administrator")
 
     def test_a_throw_away_broker_obeys_and_refuses_them_too(self):
         self.assertRegex(self.enter({"KAFKA_NUM_PARTITIONS": "3"}, "--dev").stdout, "default-partitions +3 ")
