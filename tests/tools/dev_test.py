@@ -31,6 +31,24 @@ class Services(unittest.TestCase):
             self.assertEqual((done.returncode, "prometheus disable" in done.stdout, "prometheus stop" in done.stdout), (0, ends, ends))
 
 
+class Steps(unittest.TestCase):
+    def test_a_failed_step_hides_no_later_one_and_is_named_at_the_end(self):
+        done = shell("step first false; step second echo ran; step third fail why; require_steps_passed; echo passed")
+        self.assertEqual((done.returncode, done.stdout), (1, "ran\n"))
+        self.assertRegex(done.stderr, r"these steps failed.*\n    first\n    third\n\Z")
+
+    def test_a_step_ends_at_its_first_error(self):
+        done = shell("two() { false; echo ran; }; step both two; require_steps_passed")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+
+    def test_a_step_fails_with_a_step_inside_it(self):
+        done = shell("inner() { step a false; step b true; }; step outer inner; require_steps_passed")
+        self.assertRegex(done.stderr, r"these steps failed.*\n    outer\n\Z")
+
+    def test_steps_that_pass_leave_no_failure(self):
+        self.assertEqual(shell("step first true; step second true; require_steps_passed").returncode, 0)
+
+
 class InFolder(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))

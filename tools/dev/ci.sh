@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# ./dev ci [--quick | --readme-first] [--full]: what must hold before a change lands. Stops at the first step that fails.
+# ./dev ci [--quick | --readme-first] [--full]: what must hold before a change lands. All steps run, also after one has failed.
 
 # ci_sanitized <preset> <target> [ctest arguments…]. Only the build without sanitizers runs
 #   - tests labelled `slow`, which wait for clocks and repeat loops;
@@ -44,16 +44,20 @@ ci_gate() {
   "$ROOT/dev" bench budget >"$log" 2>&1 &
   budget=$!
   step "clang-tidy" lint_product
-  say "what a request costs"
   wait "$budget" || status=$?
-  cat "$log" >&2
-  return $status
+  step "what a request costs" ci_show_outcome "$log" $status
+}
+
+# ci_show_outcome <log> <exit status>: of a command that has run in the background.
+ci_show_outcome() {
+  cat "$1" >&2
+  return "$2"
 }
 
 ci_full() {
   step "planted bugs that the simulator must find" "$ROOT/dev" sim --planted-bugs
   step "200 seeds of simulated clusters, which must reach every probe" "$ROOT/dev" sim --probes 200 --time 20
-  step "a minute of real nodes under real faults" "$ROOT/dev" chaos
+  step "real nodes under real faults" "$ROOT/dev" chaos
   step "missing includes" lint_includes sources
   step "missing includes of tests" lint_includes tests
   step "ASan and UBSan" ci_sanitized asan all_tests
@@ -74,5 +78,6 @@ dev_ci() {
   for part in test lint; do source "$ROOT/tools/dev/$part.sh"; done
   export WALRUS_CMAKE_FLAGS=-DWALRUS_WERROR=ON
   for part in "${parts[@]}" "${full[@]}"; do "ci_$part"; done
+  require_steps_passed
   say "ci passed in $((SECONDS - started)) s"
 }

@@ -18,11 +18,32 @@ fail() {
   exit 1
 }
 
-# step <title> <command…>: runs the command and prints how long it took.
+FAILED_STEPS=()
+
+# step <title> <command…>: runs the command in a subshell and prints how long it took. After a failure the next steps still
+# run; require_steps_passed reports it. Not for a condition (if, ||), in which bash ignores the command's errors.
 step() {
-  local title=$1 started=$SECONDS
+  local title=$1 started=$SECONDS status
   shift
   say "$title"
-  "$@"
-  say "$title: $((SECONDS - started)) s"
+  set +e
+  (
+    set -e
+    FAILED_STEPS=()
+    "$@"
+    require_steps_passed
+  )
+  status=$?
+  set -e
+  [ $status -ne 130 ] || exit $status  # Ctrl-C
+  if [ $status -eq 0 ]; then
+    say "$title: $((SECONDS - started)) s"
+  else
+    say "$title: ${RED}FAILED${PLAIN} after $((SECONDS - started)) s"
+    FAILED_STEPS+=("$title")
+  fi
+}
+
+require_steps_passed() {
+  [ ${#FAILED_STEPS[@]} -eq 0 ] || fail "these steps failed; their output is above" "${FAILED_STEPS[@]}"
 }
