@@ -197,7 +197,6 @@ def main() -> int:
     parser.add_argument("--nodes", type=int, default=3, help="(default: 3)")
     parser.add_argument("--faults", help="only these kinds, separated by commas")
     parser.add_argument("--keep", action="store_true", help="keep the history and the logs of a good run, too")
-    parser.add_argument("--may-skip-all", action="store_true", help=argparse.SUPPRESS)
     parser.add_argument("--directory", type=pathlib.Path, required=True, help=argparse.SUPPRESS)
     parser.add_argument("--nemesis", required=True, help=argparse.SUPPRESS)
     chosen = parser.parse_args()
@@ -207,7 +206,9 @@ def main() -> int:
     clients = chosen.client or list(APPLICATIONS)
     try:
         programs = prepare(clients, chosen.directory)
-        passed = run_once(programs, chosen) if programs else chosen.may_skip_all
+        if not programs:
+            raise Trouble("every client is skipped, so nothing was tested; the lines above say what each one needs")
+        passed = run_once(programs, chosen)
     except Trouble as trouble:
         print(f"error: {trouble}", file=sys.stderr)
         return 1

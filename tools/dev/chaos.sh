@@ -34,6 +34,6 @@ dev_chaos() {
     return
   fi
   build dev walrusd walrus-cli walrus-chaos
-  "$(program dev walrus-chaos)" --folder "$BUILD_ROOT" "${length[@]}" "${arguments[@]}" || return
-  [ ${#arguments[@]} -gt 0 ] || chaos_histories "${length[@]}" --may-skip-all
+  step "the clients of walrus-chaos" "$(program dev walrus-chaos)" --folder "$BUILD_ROOT" "${length[@]}" "${arguments[@]}"
+  [ ${#arguments[@]} -gt 0 ] || step "applications of Kafka's current clients" chaos_histories "${length[@]}"
 }
