@@ -83,7 +83,7 @@ void Consensus::receive(NodeId from, Message message) {
     const io::Duration refusing = contacts_.record_response(message.from, stale, loop_.now());
     if (refusing > options_.timing.election_timeout) return step_down_to_resend(message.from);
   }
-  if (stale) return;
+  if (stale || is_late_vote(message, core_->state())) return;
   if (is_from_leader(message)) {
     if (message.term < core_->term()) return send(rejection_of_stale_leader(message, core_->term()));
     contacts_.heard_from_leader(loop_.now());

@@ -67,6 +67,10 @@ bool is_stale_rejection(const Message& message, std::uint64_t own_term, std::uin
          message.rejected <= match_index;
 }
 
+bool is_late_vote(const Message& message, State own_state) {
+  return message.type == Type::kRequestVoteResult && own_state != State::kCandidate;
+}
+
 bool libraft_may_decide(const Message& request, const Voter& voter) {
   return voter.is_voter_in_own_log || (voter.has_leader && !request.disrupt_leader);
 }

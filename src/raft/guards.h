@@ -55,6 +55,12 @@ bool is_stale_rejection(const Message& message, std::uint64_t own_term, std::uin
 
 // Votes.
 
+/// True for a response to a vote request that must be dropped, since the member is no candidate any more.
+/// Bug: libraft asks whether it is in a pre-vote before it asks whether it is a candidate, and in a follower that flag
+/// shares its memory with a pointer. Depending on an address, a late pre-vote then raises the term and deposes the
+/// leader.
+bool is_late_vote(const Message& message, State own_state);
+
 /// The facts by which a member votes.
 struct Voter {
   bool is_voter_in_own_log = false;  ///< its own log says that it is a voter

@@ -47,5 +47,30 @@ TEST(Consensus, ADelayedMessageDoesNotMakeARestartedMemberReadyWithAnOlderState)
   EXPECT_EQ(follower.machine.applied.size(), 2u);
 }
 
+TEST(Consensus, APreVoteFromBeforeARestartDoesNotRaiseTheTerm) {
+  const std::uint64_t seed = test_seed();
+  SCOPED_TRACE(fmt::format("seed {}", seed));
+  RaftGroup group(seed, {});
+  group.start_voters(3);
+  const GroupNode& leader = *group.await_leader();
+  GroupNode& follower = group.node(leader.id.value() % 3 + 1);
+  group.propose_and_wait();
+  ASSERT_TRUE(group.run_until([&] { return group.converged(); }));
+  follower.crash(io::CrashModel::kLoseUnsynced);
+  group.isolate(follower.id.value());
+  group.world.run_for(10ms);  // what is in flight gets lost
+  ASSERT_TRUE(follower.start());
+  group.world.run_for(1ms);
+
+  const std::uint64_t term = follower.member->vote().term;
+  follower.member->receive(leader.id, {.type = Message::Type::kRequestVoteResult,
+                                       .from = leader.raft_id,
+                                       .to = follower.raft_id,
+                                       .term = term + 1,
+                                       .granted = true,
+                                       .pre_vote = true});
+  EXPECT_EQ(follower.member->vote().term, term);
+}
+
 }  // namespace
 }  // namespace walrus::raft::test
