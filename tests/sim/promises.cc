@@ -44,14 +44,14 @@ void Promises::on_sent(const io::SimSent& sent) {
     asked_[call] = {{segment_of(*batch), Epoch(batch->epoch())}};
   } else if (const auto bundle = io::parse_header<peer::Bundle>(*sent.frame.content, peer::BUNDLE)) {
     for (const peer::Replicate& part : bundle->parts()) {
-      const Offset acknowledged = promises_[key_of(sent.to, segment_of(part))].acknowledged;
-      asked_[call].push_back({segment_of(part), Epoch(part.epoch()), acknowledged});
+      const Promise& so_far = promises_[key_of(sent.to, segment_of(part))];
+      asked_[call].push_back(
+          {segment_of(part), Epoch(part.epoch()), BeforeBundle{so_far.acknowledged, so_far.fences.size()}});
     }
   }
 }
 
 void Promises::on_answer(NodeId node, const std::vector<Question>& questions, const io::Message& answer) {
-  ++heard_;
   const Question& question = questions.front();
   if (const auto fenced = io::parse_header<peer::FenceReply>(answer, peer::FENCE_REPLY)) {
     if (!fenced->suspect()) on_fence_reply(node, question, *fenced);
@@ -73,17 +73,22 @@ void Promises::on_fence_reply(NodeId node, const Question& question, const peer:
                         question.segment.partition, question.segment.segment, promise.acknowledged, end));
   }
   promise.promise = std::max(promise.promise, question.epoch);
+  promise.fences.push_back({question.epoch, end});
+  ++fences_answered_;
 }
 
 void Promises::on_replicate_reply(NodeId node, const Question& question, const peer::ReplicateReply& reply) {
   Promise& promise = promises_[key_of(node, question.segment)];
   const Offset end(reply.durable_end());
-  if (question.epoch < promise.promise) {
+  for (std::size_t i = 0; i < promise.fences.size(); ++i) {
+    const FenceAnswer& fence = promise.fences[i];
+    // A fence that has overtaken this answer does no harm if its recoverer was told of these records.
+    const bool overtook = question.before_bundle && i >= question.before_bundle->fences;
+    if (question.epoch >= fence.epoch || (overtook && end <= fence.end)) continue;
     broken_(fmt::format("I3: node {} has promised epoch {} for topic {} segment {} and acknowledges {} of epoch {}",
-                        node, promise.promise, question.segment.partition, question.segment.segment, end,
-                        question.epoch));
+                        node, fence.epoch, question.segment.partition, question.segment.segment, end, question.epoch));
   }
-  const Offset before = question.acknowledged_when_asked.value_or(promise.acknowledged);
+  const Offset before = question.before_bundle ? question.before_bundle->acknowledged : promise.acknowledged;
   if (end < before && !sealed(question.segment)) {
     broken_(fmt::format("I9: node {} has acknowledged topic {} segment {} up to {}, and now only up to {}", node,
                         question.segment.partition, question.segment.segment, before, end));

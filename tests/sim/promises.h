@@ -25,7 +25,8 @@ class Promises {
 
   /// The highest epoch for which this disk's copy has answered a fence.
   Epoch promised(NodeId node, storage::SegmentKey segment) const;
-  std::uint64_t heard() const { return heard_; }
+  /// Rises whenever promised() may have changed.
+  std::uint64_t fences_answered() const { return fences_answered_; }
 
  private:
   using Disk = std::pair<std::uint64_t, std::uint64_t>;  // its id
@@ -35,15 +36,25 @@ class Promises {
     storage::SegmentKey segment;
     friend auto operator<=>(const Key&, const Key&) = default;
   };
+  struct FenceAnswer {
+    Epoch epoch;
+    Offset end;
+  };
   struct Promise {
     Epoch promise;
     Offset acknowledged;
+    std::vector<FenceAnswer> fences;
+  };
+  /// What a replica had said when a bundle was sent to it. The answer to a part waits for those of the other parts, so
+  /// the answers to later batches and fences can overtake it.
+  struct BeforeBundle {
+    Offset acknowledged;
+    std::size_t fences = 0;
   };
   struct Question {
     storage::SegmentKey segment;
     Epoch epoch;
-    // Of a part of a bundle. Its answer waits for those of the other parts, and later answers can overtake it.
-    std::optional<Offset> acknowledged_when_asked = {};
+    std::optional<BeforeBundle> before_bundle = {};
   };
 
   Key key_of(NodeId node, storage::SegmentKey segment) const;
@@ -56,7 +67,7 @@ class Promises {
   std::function<void(std::string)> broken_;
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<Question>> asked_;  // by connection and call
   std::map<Key, Promise> promises_;
-  std::uint64_t heard_ = 0;
+  std::uint64_t fences_answered_ = 0;
 };
 
 }  // namespace walrus::sim
