@@ -1,16 +1,16 @@
 add_library(walrus_sim STATIC bucket_checks.cc chaos.cc consumers.cc fault_plan.cc group_clients.cc history.cc invariants.cc
   keyed_clients.cc nemesis.cc newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc
-  topic_checks.cc topic_clients.cc topic_scan.cc)
+  topic_checks.cc topic_clients.cc topic_scan.cc view_checks.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_node walrus_sim_workloads PkgConfig::CODECS)
 walrus_compile_as(walrus_sim data_path)
 
-# Part of walrus_sim, but cheaper to compile without optimization: the time of a run goes to the nodes.
+# Part of walrus_sim, and a library of its own so that the two are compiled side by side.
 file(GLOB workloads CONFIGURE_DEPENDS workloads/*.cc)
 add_library(walrus_sim_workloads STATIC ${workloads} sim_sources.cc transactions/kafka_client.cc transactions/ledger.cc
   transactions/producer.cc transactions/reader.cc transactions/testbed.cc)
 target_link_libraries(walrus_sim_workloads PUBLIC walrus_sim)
-walrus_compile_as(walrus_sim_workloads cold)
+walrus_compile_as(walrus_sim_workloads data_path)
 
 # A red seed names the commit that it was found with.
 set(commit_header ${CMAKE_CURRENT_BINARY_DIR}/generated/commit.h)

@@ -1,18 +1,24 @@
 // Looks at the node of a simulated cluster that has just done something, after each of its steps, and remembers what
 // must never change (docs/internals/invariants.md): what it leads, what its copies contain, what it knows of the
 // cluster. What the disks have in the end is read and compared then (topic_clients.h).
+//
+// A step changes few of a node's replicas and leaders. Each is compared with what it was when it was last checked, and
+// is checked again only if it, or what the check knows of it, has changed.
 #pragma once
 
+#include <functional>
 #include <map>
+#include <memory>
 #include <optional>
-#include <set>
 #include <string>
-#include <tuple>
+#include <utility>
 #include <vector>
 
+#include "storage/segment/local_segment.h"
 #include "tests/sim/history.h"
 #include "tests/sim/promises.h"
 #include "tests/sim/topic_clients.h"
+#include "tests/sim/view_checks.h"
 
 namespace walrus::sim {
 
@@ -21,7 +27,8 @@ class Invariants {
   explicit Invariants(SimCluster& cluster)
       : cluster_(cluster),
         promises_(cluster, [this](std::string what) { found(std::move(what)); }),
-        history_([this](std::string what) { found(std::move(what)); }) {}
+        history_([this](std::string what) { found(std::move(what)); }),
+        views_(cluster, history_, [this](std::string what) { found(std::move(what)); }) {}
 
   /// The cluster ends later, and its nodes may still send something when they do.
   ~Invariants() {
@@ -34,17 +41,17 @@ class Invariants {
   /// From now on, after every step of a node. The topics of `workload` have each record once.
   void watch(const TopicClients& workload);
   void watch();
-  /// Gets each leader after each step of its node.
+  /// Gets a leader after each step that has changed its segment, its watermarks or whether it serves committed readers.
   void also_check(std::function<void(const leader::PartitionLeader&)> check) { also_check_ = std::move(check); }
   /// What clients of the workload hear.
   ClientEvents events();
   /// Disks are lost on purpose, with the only copies of records.
   void expect_losses() { history_.expect_losses(); }
   /// A topic of this name may come from the bucket, with records that nobody was seen to write to it.
-  void expect_restored(const std::string& topic) { restored_.insert(topic); }
+  void expect_restored(const std::string& topic) { views_.expect_restored(topic); }
   /// From now on, or no longer: nothing fails, comes or goes, and no topic has retention. So a segment is sealed only
   /// when it has so many records that the next batch does not fit (R1).
-  void expect_health(std::optional<std::uint64_t> full_at) { full_at_ = full_at; }
+  void expect_health(std::optional<std::uint64_t> full_at) { views_.expect_health(full_at); }
   /// To be told of every message between nodes.
   void on_sent(const io::SimSent& sent) { promises_.on_sent(sent); }
   /// The first violation, by name; empty when there was none.
@@ -52,17 +59,12 @@ class Invariants {
   std::uint64_t looks() const { return looks_; }
 
  private:
-  struct Sealed {
-    Offset end;
-    std::uint64_t hash = 0;
-    friend bool operator==(const Sealed&, const Sealed&) = default;
-  };
   struct Seen {
     Offset durable;
     History::Place head;
     History::Place proof;  // what of that was durable
     Epoch promised;
-    std::uint64_t heard = 0;  // pledges, when the promise was held against them
+    std::uint64_t fences = 0;  // Promises::fences_answered(), when the promise was held against them
   };
   struct Disk {
     NodeId node;
@@ -70,21 +72,58 @@ class Invariants {
     std::uint64_t low = 0;
     friend auto operator<=>(const Disk&, const Disk&) = default;
   };
+  /// All that the checks read of a replica.
+  struct ReplicaState {
+    Offset end;
+    Offset durable_end;
+    std::uint64_t hash = 0;
+    Epoch promised;
+    bool sound = false;
+    std::uint64_t fences = 0;
+    friend bool operator==(const ReplicaState&, const ReplicaState&) = default;
+  };
+  struct WatchedReplica {
+    const metadata::SegmentInfo* segment = nullptr;
+    std::weak_ptr<storage::LocalSegment> owner = {};  // expires with `replica`
+    storage::LocalSegment* replica = nullptr;
+    std::optional<ReplicaState> checked = {};
+  };
+  struct WatchedPartition {
+    metadata::PartitionPtr info;
+    storage::ShardStore* store = nullptr;
+    std::vector<WatchedReplica> replicas;  // of its last segments
+  };
+  /// All that the checks read of a leader of an open segment.
+  struct LeaderState {
+    storage::SegmentKey segment;
+    Epoch epoch;
+    Offset high_watermark;
+    Offset last_stable;
+    bool serves_committed = false;
+    friend bool operator==(const LeaderState&, const LeaderState&) = default;
+  };
+  struct WatchedNode {
+    const io::SimLoop* process = nullptr;  // another one after each restart
+    Disk disk = {};
+    std::uint64_t partitions_version = 0;
+    std::vector<WatchedPartition> partitions = {};
+    std::vector<std::optional<LeaderState>> checked_leaders = {};  // in the order of for_each_leader()
+  };
 
   void check_after(const io::SimLoop& loop);
   void check_node(const SimNode& node);
-  void check_leader(const Disk& disk, const leader::PartitionLeader& leader);
+  void follow_partitions(const SimNode& node, WatchedNode& watched);
+  void check_leaders(const SimNode& node, WatchedNode& watched);
+  bool check_leader(const Disk& disk, const leader::PartitionLeader& leader);
+  void check_commit(const Disk& disk, const metadata::PartitionInfo& topic, storage::SegmentKey key,
+                    Offset high_watermark);
   std::size_t holders(storage::SegmentKey segment, History::Place place) const;
-  bool note_view(NodeId node, const metadata::ViewPtr& view);
   void check_version(const Disk& disk, metadata::Version version);
-  void check_view(const metadata::View& view);
-  void check_topic(const metadata::View& view, const metadata::PartitionInfo& topic);
-  void check_sealed(const metadata::View& view, const metadata::PartitionInfo& topic,
-                    const metadata::SegmentInfo& segment);
+  void check_if_changed(const Disk& disk, const WatchedPartition& partition, WatchedReplica& watched);
+  void check_segment(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
+                     storage::Segment& replica);
   void check_cleaned(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
                      const storage::Segment& replica);
-  void check_cursor(const metadata::View& view, const metadata::PartitionInfo& topic);
-  void check_replicas(const SimNode& node, const Disk& disk, const metadata::PartitionInfo& topic, std::size_t recent);
   void check_replica(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
                      storage::Segment& replica);
   void check_content(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
@@ -95,20 +134,13 @@ class Invariants {
   std::function<void(const leader::PartitionLeader&)> also_check_;
   std::string violation_;
   std::uint64_t looks_ = 0;
-  std::set<std::string> restored_;
-  std::optional<std::uint64_t> full_at_;
-  std::map<storage::SegmentKey, Sealed> sealed_;
-  std::map<metadata::Version, std::uint64_t> digests_;                  // of the cluster state, by version
-  std::map<PartitionId, std::map<metadata::Version, Offset>> cursors_;  // by topic
-  std::map<storage::SegmentKey, std::vector<NodeId>> replicas_;         // of segments that were seen open
-  std::map<storage::SegmentKey, std::map<Disk, Seen>> seen_;            // of their copies
+  std::map<storage::SegmentKey, std::map<Disk, Seen>> seen_;  // of the replicas of each segment
   std::map<std::pair<NodeId, storage::SegmentKey>, Offset> commits_;
   Promises promises_;
   History history_;
-  std::map<NodeId, metadata::ViewPtr> views_;   // that each node had when it was looked at last
-  std::map<Disk, metadata::Version> versions_;  // the highest of its views
-  metadata::ViewPtr newest_ = metadata::View::empty();
-  std::vector<metadata::PartitionPtr> topics_;  // of that
+  ViewChecks views_;
+  std::map<Disk, metadata::Version> versions_;  // of its last view
+  std::map<NodeId, WatchedNode> nodes_;
 };
 
 }  // namespace walrus::sim

@@ -189,9 +189,8 @@ std::vector<NodeId> SimCluster::ids() const {
 
 std::vector<NodeId> SimCluster::up() const {
   std::vector<NodeId> result;
-  for (const auto& [id, node] : nodes_) {
-    if (takes_clients(id)) result.push_back(id);
-  }
+  result.reserve(nodes_.size());
+  for_each_up([&](const SimNode& node) { result.push_back(node.id()); });
   return result;
 }
 

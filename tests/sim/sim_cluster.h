@@ -77,6 +77,12 @@ class SimCluster {
   std::vector<NodeId> ids() const;
   /// Those that take clients.
   std::vector<NodeId> up() const;
+  /// Visits the same nodes, in the same order.
+  void for_each_up(const auto& visit) const {
+    for (const auto& [id, node] : nodes_) {
+      if (!node->has_exited() && node->takes_clients()) visit(*node);
+    }
+  }
   /// The newest view that a node has.
   metadata::ViewPtr newest_view() const;
   std::optional<NodeId> raft_leader() const;

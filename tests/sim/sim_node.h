@@ -94,6 +94,7 @@ class SimNode {
   bool takes_clients() const { return takes_clients_; }
   bool has_stopped() const { return stopped_; }
   NodeId id() const { return options_.id; }
+  const Uuid& disk_id() const { return options_.disk_id; }
   metadata::ViewPtr view() const { return node_->view(); }
   io::SimLoop& loop() const { return loop_; }
   void set_clock_ahead(io::Duration by) { clock_.set_ahead(by); }
@@ -112,8 +113,9 @@ class SimNode {
   bool leads_raft() const { return metadata().status().leader_id == options_.id; }
   /// This node's copy of a segment; null when it has none.
   storage::Segment* replica(const metadata::PartitionInfo& topic, SegmentId segment) const {
-    return shard_of(topic.name).store().find({topic.id, segment});
+    return store_of(topic).find({topic.id, segment});
   }
+  storage::ShardStore& store_of(const metadata::PartitionInfo& topic) const { return shard_of(topic.name).store(); }
   /// What this node leads.
   void for_each_leader(const std::function<void(leader::PartitionLeader&)>& visit) const {
     for (const auto& shard : shards_) shard.parts->broker().leaders().for_each(visit);
