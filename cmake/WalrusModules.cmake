@@ -26,8 +26,8 @@ endif()
 
 include(WalrusCompile)
 
-# walrus_module(<name> [COLD] [PUBLIC lib...] [PRIVATE lib...] [WITHOUT file...]): a COLD module is not on the data path (see
-# walrus_compile_as). The files WITHOUT belong to another library.
+# walrus_module(<name> [COLD] [PUBLIC lib...] [PRIVATE lib...] [WITHOUT file...]): a COLD module is neither on the data path nor
+# busy in the simulator (see walrus_compile_as). The files WITHOUT belong to another library.
 function(walrus_module name)
   cmake_parse_arguments(ARG "COLD" "" "PUBLIC;PRIVATE;WITHOUT" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
