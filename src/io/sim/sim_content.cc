@@ -28,7 +28,10 @@ void SimContent::write(std::uint64_t position, std::string_view bytes) {
     const std::uint64_t at = position + done;
     const std::size_t offset = at % kPageBytes;
     const std::size_t part = std::min(bytes.size() - done, kPageBytes - offset);
-    std::memcpy(writable(at / kPageBytes).data() + offset, bytes.data() + done, part);
+    static constexpr Page kZeros{};
+    const bool stays_zero =
+        std::memcmp(bytes.data() + done, kZeros.data(), part) == 0 && !pages_.contains(at / kPageBytes);
+    if (!stays_zero) std::memcpy(writable(at / kPageBytes).data() + offset, bytes.data() + done, part);
     done += part;
   }
   if (!bytes.empty()) size_ = std::max(size_, position + bytes.size());
@@ -60,7 +63,7 @@ void SimContent::truncate(std::uint64_t size) {
 SimContent::Page& SimContent::writable(std::uint64_t number) {
   std::shared_ptr<Page>& page = pages_[number];
   if (!page) {
-    page = std::make_shared<Page>(kPageBytes, '\0');
+    page = std::make_shared<Page>();
   } else if (page.use_count() > 1) {
     page = std::make_shared<Page>(*page);
   }

@@ -3,10 +3,10 @@
 // Pure; one thread.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <string>
 #include <string_view>
 
 namespace walrus::io {
@@ -23,8 +23,8 @@ class SimContent {
   void truncate(std::uint64_t size);
 
  private:
-  static constexpr std::size_t kPageBytes = 16 * 1024;
-  using Page = std::string;
+  static constexpr std::size_t kPageBytes = 2 * 1024;  // most simulated files are this small
+  using Page = std::array<char, kPageBytes>;
 
   /// A page that this content alone owns.
   Page& writable(std::uint64_t number);

@@ -8,6 +8,7 @@ namespace {
 
 std::vector<std::string> split(std::string_view path) {
   std::vector<std::string> parts;
+  parts.reserve(static_cast<std::size_t>(std::ranges::count(path, '/')) + 1);
   while (!path.empty()) {
     const auto slash = path.find('/');
     const auto part = path.substr(0, slash);
