@@ -59,10 +59,13 @@ void Repair::tick() {
   if (!view->is_up(options_.self)) return;
   if (departed_.observe(*view, shard_.loop.now())) walk_.wake();
   if (shard_.loop.now() >= next_forgetting_) forget_removed(*view);
+  const metadata::PartitionInfo* last = nullptr;
+  bool owns_last = false;
   walk_.step(
       *view, limits::kRepairSegmentsPerTick,
       [&](const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment) {
-        return shard_.owns(partition->name) && visit(*view, partition, segment);
+        if (std::exchange(last, partition.get()) != partition.get()) owns_last = shard_.owns(partition->name);
+        return owns_last && visit(*view, partition, segment);
       },
       [this] { return running_.size() >= kSmallCopiesInFlight; });
   if (running_.empty() && !rebalance_.in_flight() && shard_.loop.now() >= next_rebalance_) {

@@ -51,6 +51,7 @@ RepairPlan plan_repair(const metadata::View& view, const metadata::PartitionInfo
                        const metadata::SegmentInfo& segment, const DepartedNodes& departed) {
   RepairPlan plan;
   if (segment.evicted) return plan;
+  plan.sources.reserve(segment.replicas.size());
   std::size_t counted = 0;  // holders that have not departed
   std::size_t up = 0;       // of which up
   std::optional<NodeId> gone;
