@@ -3,9 +3,11 @@
 // (B1).
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <list>
 #include <map>
 
+#include "backup/format/catalog.h"
 #include "tests/sim/bucket_checks.h"
 #include "tests/sim/text_client.h"
 #include "tests/sim/topic_scan.h"
@@ -32,6 +34,7 @@ class BackupWorkload : public Workload {
     if (random.chance(0.15)) restore_a_topic();
     if (random.chance(0.3)) check_bucket();
     if (random.chance(0.3) && saved_.size() < kMaxRestores) save_newest_checkpoint();
+    if (!has_fallback_) save_checkpoint_with_fallback();
   }
   std::string violation() const override { return wrong_; }
   std::string stop() override {
@@ -74,6 +77,17 @@ class BackupWorkload : public Workload {
     if (newest == kept.end() || newest->version <= seen_) return;
     seen_ = newest->version;
     saved_.emplace_back(*newest).bucket.objects = bucket_.objects;
+  }
+
+  /// Few checkpoints fall back to an earlier one for a partition, so chance alone would hardly ever save one.
+  void save_checkpoint_with_fallback() {
+    for (const backup::CheckpointName& name : kept_checkpoints(cluster_)) {
+      if (name.complete || name.version <= seen_) continue;
+      const metadata::StoredCheckpoint checkpoint =
+          backup::decode_checkpoint(bucket_.objects.at(name.key()).view()).value();
+      has_fallback_ = std::ranges::any_of(checkpoint.ranges(), [](const auto& range) { return range.has_earlier(); });
+      if (has_fallback_) return save_newest_checkpoint();
+    }
   }
 
   std::string check_restore(Saved& saved) {
@@ -124,6 +138,7 @@ class BackupWorkload : public Workload {
   backup::Timeline timeline_ = 0;
   metadata::Version seen_ = 0;  // checkpoints up to here are saved, or older than the topics
   std::list<Saved> saved_;
+  bool has_fallback_ = false;
   std::map<std::string, std::string> copies_;  // the original of each
   std::uint64_t restores_ = 0;
   std::string wrong_;
