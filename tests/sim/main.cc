@@ -5,8 +5,11 @@
 #include <fmt/core.h>
 #include <fmt/ranges.h>
 
+#include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <fstream>
+#include <utility>
 
 #include "base/code_probe.h"
 #include "base/log.h"
@@ -35,6 +38,7 @@ void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t
     ChaosOptions shorter = options;
     shorter.faults = faults;
     shorter.verbose = false;
+    shorter.trace = nullptr;
     return kind_of(walrus::sim::run_chaos(shorter).wrong) == kind_of(wrong);
   });
   fmt::print("seed {} is red at commit {}: {}\n", options.seed, WALRUS_COMMIT, wrong);
@@ -48,37 +52,84 @@ void tell_red(const ChaosOptions& options, const std::string& wrong, std::size_t
   std::fflush(stdout);
 }
 
-int run(std::uint64_t seeds, const ChaosOptions& base, std::size_t shrink_runs) {
-  const auto started = std::chrono::steady_clock::now();
+struct Told {
+  std::uint64_t seeds = 1;
+  std::size_t shrink_runs = 40;
+  bool twice = false;
+  std::string scenario;
+  std::string bug = "none";
+  std::string hunted;
+  std::string trace;
+  std::string probes;
+};
+
+/// Writes a line to stderr now and then during a long run.
+class Progress {
+ public:
+  Progress(std::uint64_t first_seed, std::uint64_t seeds) : first_seed_(first_seed), seeds_(seeds) {}
+
+  double minutes() const { return std::chrono::duration<double, std::ratio<60>>(Clock::now() - started_).count(); }
+  void show(std::uint64_t done, std::uint64_t red) {
+    if (done == seeds_ || Clock::now() - shown_ < kInterval) return;
+    shown_ = Clock::now();
+    const double left = minutes() * static_cast<double>(seeds_ - done) / static_cast<double>(done);
+    fmt::print(stderr, "    seeds {} to {}: {} done, {} red, about {:.0f} min left\n", first_seed_,
+               first_seed_ + seeds_ - 1, done, red, std::ceil(left));
+  }
+
+ private:
+  using Clock = std::chrono::steady_clock;
+  static constexpr std::chrono::seconds kInterval{15};
+
+  const std::uint64_t first_seed_;
+  const std::uint64_t seeds_;
+  const Clock::time_point started_ = Clock::now();
+  Clock::time_point shown_ = started_;
+};
+
+/// Runs the seed again. The second run finds other addresses and other leftovers in the heap, on which nothing may
+/// depend.
+bool repeats_exactly(ChaosOptions options, const walrus::sim::ChaosReport& first) {
+  std::string trace;
+  const std::string& first_trace = *std::exchange(options.trace, &trace);
+  if (walrus::sim::run_chaos(options).fingerprint == first.fingerprint && trace == first_trace) return true;
+  const auto same = static_cast<std::size_t>(std::ranges::mismatch(first_trace, trace).in1 - first_trace.begin());
+  const std::size_t from = same - std::min<std::size_t>(same, 400);
+  fmt::print("seed {} gives two traces at commit {}:\n{}\n\nand\n\n{}\n", options.seed, WALRUS_COMMIT,
+             first_trace.substr(from, 800), trace.substr(from, 800));
+  std::fflush(stdout);
+  return false;
+}
+
+int run(const Told& told, const ChaosOptions& base) {
+  Progress progress(base.seed, told.seeds);
   std::uint64_t red = 0;
-  std::uint64_t faults = 0;
-  std::uint64_t acknowledged = 0;
-  std::uint64_t restores = 0;
-  std::uint64_t steps = 0;
-  double hours = 0;
-  for (std::uint64_t i = 0; i < seeds; ++i) {
+  walrus::sim::ChaosReport sum;
+  for (std::uint64_t i = 0; i < told.seeds; ++i) {
     ChaosOptions options = base;
     options.seed = base.seed + i;
+    std::string trace;
+    if (told.twice) options.trace = &trace;
     if (!options.verbose) {  // then only a failed assertion is logged
       walrus::log::redirect([seed = options.seed](walrus::log::Level, std::string_view message) {
         fmt::print(stderr, "seed {}: {}\n", seed, message);
       });
     }
     const auto report = walrus::sim::run_chaos(options);
-    hours += std::chrono::duration<double, std::ratio<3600>>(report.virtual_time).count();
-    faults += report.faults;
-    acknowledged += report.acknowledged;
-    restores += report.restores;
-    steps += report.tasks;
-    if (report.wrong.empty()) continue;
-    ++red;
-    tell_red(options, report.wrong, shrink_runs);
+    sum.virtual_time += report.virtual_time;
+    sum.faults += report.faults;
+    sum.acknowledged += report.acknowledged;
+    sum.restores += report.restores;
+    sum.tasks += report.tasks;
+    if (!report.wrong.empty()) tell_red(options, report.wrong, told.shrink_runs);
+    if (!report.wrong.empty() || (told.twice && !repeats_exactly(options, report))) ++red;
+    progress.show(i + 1, red);
   }
-  const double minutes =
-      std::chrono::duration<double, std::ratio<60>>(std::chrono::steady_clock::now() - started).count();
   fmt::print(
       "{} seeds, {} red, {} faults, {} records, {} restores, {} steps, {:.2f} virtual hours, {:.1f} seeds per minute\n",
-      seeds, red, faults, acknowledged, restores, steps, hours, static_cast<double>(seeds) / minutes);
+      told.seeds, red, sum.faults, sum.acknowledged, sum.restores, sum.tasks,
+      std::chrono::duration<double, std::ratio<3600>>(sum.virtual_time).count(),
+      static_cast<double>(told.seeds) / progress.minutes());
   return red == 0 ? 0 : 1;
 }
 
@@ -108,16 +159,6 @@ int trace(ChaosOptions options, const std::string& file) {
   return report.wrong.empty() ? 0 : 1;
 }
 
-struct Told {
-  std::uint64_t seeds = 1;
-  std::size_t shrink_runs = 40;
-  std::string scenario;
-  std::string bug = "none";
-  std::string hunted;
-  std::string trace;
-  std::string probes;
-};
-
 int execute(const Told& told, const ChaosOptions& options) {
   if (told.bug != "none" || !told.hunted.empty()) {
     if (!walrus::sim::plant(told.bug)) {
@@ -128,7 +169,7 @@ int execute(const Told& told, const ChaosOptions& options) {
   if (!told.hunted.empty()) return walrus::sim::hunt(told.hunted, told.seeds, options) == 0 ? 0 : 1;
   if (!told.scenario.empty()) return run_scenarios(told.scenario, options.seed, told.seeds);
   if (!told.trace.empty()) return trace(options, told.trace);
-  const int status = run(told.seeds, options, told.shrink_runs);
+  const int status = run(told, options);
   if (!told.probes.empty()) {
     std::ofstream file(told.probes);
     for (const auto* probe = walrus::CodeProbe::first; probe != nullptr; probe = probe->next) {
@@ -156,6 +197,7 @@ int main(int argc, char** argv) {
   app.add_option("--scenario", told.scenario,
                  "instead of random faults the story of this name (F1 to F27), or all of them");
   app.add_option("--trace", told.trace, "one seed only; every message and fault goes to this file");
+  app.add_flag("--twice", told.twice, "runs each seed twice; it is red if the two traces differ");
   std::vector<std::string> workloads = {"all"};
   std::string footer = "Workloads:";
   for (const walrus::sim::WorkloadKind& kind : walrus::sim::workload_kinds()) {
