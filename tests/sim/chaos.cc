@@ -98,8 +98,8 @@ class Chaos {
 
   /// Of the whole cluster: each segment has the copies that it should have, and no others.
   std::string check_copies() {
-    if (nemesis_->rotted() && cluster_.world().now() < run_.healed + kScrubbed)
-      cluster_.world().run_for(io::Duration(kScrubbed));
+    const io::Duration until_scrubbed = run_.healed + kScrubbed - cluster_.world().now();
+    if (nemesis_->rotted() && until_scrubbed > 0s) cluster_.world().run_for(until_scrubbed);
     const std::string missing = run_.until_none([this] { return cluster_.missing_copy(); }, kWholeAgain);
     if (!missing.empty()) return "L1: copies are still missing: " + missing;
     const std::string uncut = run_.until_none([this] { return cluster_.uncut_copy(); }, kScrubbed);

@@ -32,6 +32,8 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
  public:
   explicit Member(Consumers& consumers) : all_(consumers) {}
 
+  bool awaits_response() const { return patience_.armed(); }
+
   void next() {
     if (!all_.running_) return;
     if (generation_ < 0) return join();
@@ -323,7 +325,8 @@ std::string Consumers::finish(const std::map<std::string, std::vector<std::strin
   const auto has_all = [this](const auto& log) { return topics_.at(log.first).committed >= log.second.size(); };
   cluster_.world().run_until([&] { return !violation_.empty() || std::ranges::all_of(logs, has_all); }, 120s);
   running_ = false;
-  cluster_.world().run_for(io::Duration(kMemberTimeout) + 1s);
+  cluster_.world().run_until([this] { return std::ranges::none_of(clients_, &Member::awaits_response); },
+                             kMemberTimeout + 1s);
   if (!violation_.empty()) return violation_;
   for (const auto& [topic, log] : logs) {
     if (std::string wrong = check(topic, log); !wrong.empty()) return wrong;

@@ -17,7 +17,7 @@ using protocol::Verb;
 namespace {
 
 constexpr auto kGroupPause = 7ms;
-constexpr auto kLongestAnswer = 15s;
+constexpr auto kIdlePause = 500ms;  // after slow_down(), if a response had no record
 constexpr std::uint32_t kVisibleMs = 3'000;
 constexpr std::size_t kWorkers = 3;
 
@@ -57,6 +57,8 @@ std::optional<Given> parse(const std::string& payload, bool lease) {
 class GroupClients::Client : public std::enable_shared_from_this<Client> {
  public:
   Client(GroupClients& clients, bool worker) : clients_(clients), worker_(worker) {}
+
+  bool awaits_response() const { return patience_.armed(); }
 
   void next() {
     if (!clients_.running_) return;
@@ -149,7 +151,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
       clients_.found(fmt::format("G2: nobody was at {}, the group goes on there", given->first));
     }
     for (const auto& [offset, value] : given->records) clients_.saw(offset, value);
-    if (given->records.empty()) return pause();
+    if (given->records.empty()) return pause_while_idle();
     asked_ = given->next;
     clients_.asked_to_commit_ = std::max(clients_.asked_to_commit_, asked_);
     ask({.verb = Verb::kCommit,
@@ -170,7 +172,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
       }
       working_.push_back(offset);
     }
-    if (working_.empty()) return pause();
+    if (working_.empty()) return pause_while_idle();
     const std::uint64_t what = clients_.finishing_ ? 0 : random().below(10);
     if (what == 9) return pause();  // a worker that dies
     protocol::QueueArguments arguments;
@@ -188,9 +190,10 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
     ask({.verb = Verb::kAck, .arguments = arguments});
   }
 
-  void pause() {
-    pause_ = loop().after(kGroupPause, [self = shared_from_this()] { self->next(); });
+  void pause(io::Duration time = kGroupPause) {
+    pause_ = loop().after(time, [self = shared_from_this()] { self->next(); });
   }
+  void pause_while_idle() { pause(clients_.slow_ ? kIdlePause : kGroupPause); }
 
   GroupClients& clients_;
   const bool worker_;
@@ -221,7 +224,8 @@ bool GroupClients::finish(std::uint64_t records) {
   const bool all_done = cluster_.world().run_until(
       [&] { return !violation_.empty() || (done_.size() >= records && committed_ >= records); }, 120s);
   running_ = false;
-  cluster_.world().run_for(std::max<io::Duration>(patience_, kLongestAnswer) + 1s);
+  cluster_.world().run_until([this] { return std::ranges::none_of(clients_, &Client::awaits_response); },
+                             patience_ + 1s);
   return all_done;
 }
 

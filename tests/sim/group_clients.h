@@ -29,6 +29,8 @@ class GroupClients {
   ~GroupClients();
 
   void start();
+  /// The writers have stopped: a client that finds no record waits longer before it asks again.
+  void slow_down() { slow_ = true; }
   /// No new requests, except that the workers finish what is there; false when they do not get it done in time. All
   /// nodes are up and healed by now.
   bool finish(std::uint64_t records);
@@ -51,6 +53,7 @@ class GroupClients {
   const io::Duration patience_;
   std::vector<std::shared_ptr<Client>> clients_;
   bool running_ = false;
+  bool slow_ = false;
   bool finishing_ = false;
   std::string violation_;
   std::map<std::uint64_t, std::string> seen_;  // by offset

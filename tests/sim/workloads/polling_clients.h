@@ -34,6 +34,8 @@ class PollingClients : public Workload {
 
   /// Some node is up.
   virtual void step() = 0;
+  /// From a response to the client's next request, after the faults.
+  virtual io::Duration pause_when_healed() const { return std::chrono::milliseconds(500); }
 
   io::TimePoint now() { return cluster_.world().now(); }
   std::uint64_t below(std::uint64_t bound) { return cluster_.world().random().below(bound); }
@@ -50,7 +52,7 @@ class PollingClients : public Workload {
     return io::on_loop(cluster_.world().environment(),
                        [this, &client, request = ++client.request, take](const auto& response) {
                          if (request != client.request) return;
-                         client.next = now() + std::chrono::milliseconds(healed_ ? 100 : 0);
+                         client.next = now() + (healed_ ? pause_when_healed() : io::Duration(0));
                          if (!mishap(10)) take(response);
                        });
   }

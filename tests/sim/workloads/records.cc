@@ -58,6 +58,10 @@ class CursorsWorkload : public Workload {
   explicit CursorsWorkload(SimRun& run) : records_(*run.records), clients_(run.cluster, records_.topics().front()) {}
 
   void start() override { clients_.start(); }
+  std::string stop() override {
+    clients_.slow_down();
+    return {};
+  }
   std::string check() override {
     const auto log = records_.read_log(records_.topics().front());
     if (!log) return log.error().message();

@@ -41,6 +41,8 @@ class ShareGroupsWorkload : public PollingClients {
     check_done_records();
   }
 
+  io::Duration pause_when_healed() const override { return drained_ ? 500ms : 100ms; }
+
   cursors::GroupCall next_call(Worker& worker, std::uint64_t member) {
     // Without a limit of attempts, only an acknowledgement makes a record done.
     if (!has_queue_) return {.verb = Verb::kQueue, .group = kQueue, .queue = {.visible_ms = 2'000}};

@@ -16,6 +16,7 @@ namespace {
 
 const std::string kOtherTopic = "second";
 constexpr auto kTransactionTimeout = 2500ms;
+constexpr io::Duration kIdlePause = 1s;
 
 class TransactionsWorkload : public Workload {
  public:
@@ -64,6 +65,8 @@ class TransactionsWorkload : public Workload {
  private:
   io::Random& random() { return bed_.cluster.world().random(); }
   io::Flow<> pause(io::Duration longest) { return bed_.sleep(random().between(1ms, longest)); }
+  /// A reader's pause. It is longer once the producers have stopped, since little is left to read.
+  io::Flow<> pause_reading(io::Duration longest) { return pause(stopping_ ? kIdlePause : longest); }
   const std::string& any_topic() { return random().chance(0.6) ? kInputTopic : kOtherTopic; }
   std::string any_key() { return std::to_string(random().below(24)); }
 
@@ -164,21 +167,22 @@ class TransactionsWorkload : public Workload {
       if (!text && random().chance(0.03)) {
         reader.seek(static_cast<std::int64_t>(random().below(static_cast<std::uint64_t>(reader.position()) + 1)));
       }
-      co_await pause(60ms);
+      co_await pause_reading(60ms);
     }
   }
 
   io::Flow<> work() {
     for (;;) {
+      const std::size_t done = worker_.records().size();
       co_await worker_.work();
-      co_await pause(20ms);
+      co_await (worker_.records().size() > done ? pause(20ms) : pause_reading(20ms));
     }
   }
 
   io::Flow<> fetch_offsets() {
     CommittedReader reader(bed_.cluster, bed_.ledger, kInputTopic);
     for (;;) {
-      co_await pause(150ms);
+      co_await pause_reading(150ms);
       const std::vector<std::string> groups = bed_.ledger.groups();
       if (!groups.empty()) co_await reader.stable_offset(groups[random().below(groups.size())]);
     }
