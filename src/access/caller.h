@@ -20,7 +20,7 @@ struct Caller {
   TokenUserPtr token = {};  ///< with which it has logged in. When that expires, the connection loses all permissions
   bool encrypted = false;
   bool needs_login = false;                      ///< its listener requires one, regardless of ACLs
-  std::vector<std::string> groups_in_acls = {};  ///< see Principal::groups; as of the login
+  std::vector<std::string> groups_to_keep = {};  ///< see Principal::groups; as of the login
 
   bool logged_in() const { return user != metadata::kAnonymous; }
   bool by_password() const { return !stored_key.empty(); }
@@ -34,7 +34,7 @@ struct Caller {
             .address = address,
             .subject = subject.substr(0, Principal::kMaxNameBytes),
             .by_password = by_password(),
-            .groups = groups_in_acls};
+            .groups = groups_to_keep};
   }
 
   /// The owner of the client's certificate is its user; without one nothing changes.

@@ -91,7 +91,7 @@ Status Login::accept(TokenUserPtr user) {
   caller_->subject.clear();
   caller_->known = {};
   caller_->stored_key.clear();
-  caller_->groups_in_acls = groups_to_store(*authenticator_.authorizer.access(), *user);
+  caller_->groups_to_keep = groups_to_store(*authenticator_.authorizer.access(), *user);
   caller_->token = std::move(user);
   return {};
 }

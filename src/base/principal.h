@@ -16,7 +16,7 @@ struct Principal {
   std::string address = {};              ///< without the port
   std::string subject = {};              ///< of the certificate that names the user
   bool by_password = false;              ///< so it is one of the cluster's users, and can be deleted
-  std::vector<std::string> groups = {};  ///< of its token, those that ACLs have named; as in Access::Client
+  std::vector<std::string> groups = {};  ///< of its token, as many as fit; as in Access::Client
 
   friend bool operator==(const Principal&, const Principal&) = default;
 };

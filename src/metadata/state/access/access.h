@@ -76,7 +76,7 @@ class Access {
     std::string_view user;
     std::string_view address;                  ///< as canonical_address() spells it
     std::string_view subject = {};             ///< of its certificate: a second name of the user
-    std::span<const std::string> groups = {};  ///< of its token, each with kGroupPrefix; sorted
+    std::span<const std::string> groups = {};  ///< of its token, each with kGroupPrefix, or kUnknownGroups; sorted
   };
   bool allows(const Client& client, Operation operation, Resource resource, std::string_view name) const;
   /// An ACL denies it, whatever others allow.
