@@ -16,7 +16,7 @@
 #include "cli/missing_offsets.h"
 #include "cli/node_directory.h"
 #include "cli/one_off.h"
-#include "cli/store_catalog.h"
+#include "embedded/stored_catalog.h"
 #include "io/posix_disk.h"
 #include "metadata/service/stored_view.h"
 #include "metadata/state/transactions/transactions.h"
@@ -158,7 +158,7 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
     return fail(ErrorCode::kNotFound, directory + " has no topic " + only);
   }
   WALRUS_ASSIGN(storage::OfflineReader reader, storage::OfflineReader::open(disk, directory));
-  const auto catalog = read_store_catalog(reader);
+  const auto catalog = embedded::read_stored_catalog(reader);
   if (!catalog) print_error("the store's catalog cannot be read: " + catalog.error().message());
   bool whole = stored && catalog;
   const std::vector<storage::SegmentKey> keys = current_segments(reader.segments(), *view);

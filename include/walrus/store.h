@@ -159,7 +159,8 @@ class Topic {
 class Store {
  public:
   /// Opens an existing store, or creates one. After a crash it replays the write-ahead logs: seconds at most, whatever
-  /// the amount of data. kConflict when the directory is open; kCorrupt when the store's own catalog is damaged.
+  /// the amount of data. kConflict when the directory is open; kCorrupt when the store's own catalog is damaged,
+  /// missing or older than its segments: no record is deleted then.
   static Result<Store> open(const Options& options);
 
   Store(Store&&) noexcept;

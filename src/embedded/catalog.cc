@@ -104,6 +104,18 @@ Status Catalog::apply_record(const catalog::CursorRemoved& record) {
   return {};
 }
 
+bool Catalog::names(PartitionId topic, SegmentId segment) const {
+  const auto found = topics_.find(topic);
+  return found != topics_.end() && std::ranges::binary_search(found->second.segments, segment, {}, &Segment::id);
+}
+
+bool Catalog::has_removed(PartitionId topic, SegmentId segment) const {
+  const auto found = topics_.find(topic);
+  if (found == topics_.end()) return has_removed(topic);
+  const std::vector<Segment>& segments = found->second.segments;
+  return !segments.empty() && segment < segments.front().id;
+}
+
 std::vector<catalog::Record> Catalog::snapshot() const {
   std::vector<catalog::Record> records;
   records.emplace_back(catalog::SnapshotBegins{catalog::kFormat, next_topic_});

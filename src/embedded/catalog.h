@@ -37,6 +37,14 @@ class Catalog {
   const std::map<PartitionId, Topic>& topics() const { return topics_; }
   /// Higher than the id of every topic that ever was.
   PartitionId next_topic() const { return next_topic_; }
+  /// False until the first record is applied.
+  bool began() const { return began_; }
+
+  bool names(PartitionId topic, SegmentId segment) const;
+  /// The topic's id was given, and the topic is gone.
+  bool has_removed(PartitionId topic) const { return topic < next_topic_ && !topics_.contains(topic); }
+  /// The segment was removed with its topic, or the topic's start has moved past it. Only such a segment is deleted.
+  bool has_removed(PartitionId topic, SegmentId segment) const;
 
  private:
   Status apply_record(const catalog::SnapshotBegins& record);

@@ -1,7 +1,5 @@
 #include "embedded/catalog_log.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <memory>
 #include <ranges>
@@ -31,39 +29,37 @@ void configure(storage::Segment& segment) {
 
 }  // namespace
 
-CatalogLog::CatalogLog(io::Disk& disk, io::Loop& loop, storage::ShardStore& store, std::string directory,
-                       std::uint64_t segment_bytes)
-    : disk_(disk),
-      loop_(loop),
-      store_(store),
-      directory_(std::move(directory)),
-      segment_bytes_(segment_bytes),
-      grown_at_(segment_bytes) {}
+CatalogLog::CatalogLog(io::Loop& loop, storage::ShardStore& store, std::uint64_t segment_bytes)
+    : loop_(loop), store_(store), segment_bytes_(segment_bytes), grown_at_(segment_bytes) {}
 
 void CatalogLog::load(io::Done done) {
-  auto keys = storage::list_segments(disk_, directory_);
+  const auto keys = store_.list(kCatalogTopic);
   if (!keys) return done(fail(keys.error()));
-  const bool any = !keys->empty();
-  std::erase_if(*keys, [](storage::SegmentKey key) { return key.partition != kCatalogTopic; });
-  if (any && keys->empty()) {
-    return done(fail(ErrorCode::kCorrupt, directory_ + ": has segments, but no catalog: not the directory of a store"));
-  }
   for (const storage::SegmentKey key : std::views::reverse(*keys)) {
-    if (segment_ != nullptr) {  // replaced by the newer one
-      if (const Status removed = store_.remove(key); !removed) log::warn("catalog: {}", removed.error().message());
-      continue;
-    }
     const auto segment = store_.open_segment(key, Offset());
     if (!segment) return done(fail(segment.error()));
     if (!(*segment)->status()) return done((*segment)->status());
     configure(**segment);
     if ((*segment)->end() > Offset()) {
       segment_ = *segment;
-    } else if (const Status removed = store_.remove(key); !removed) {
-      return done(removed);
+      return read_from(Offset(), std::move(done));
     }
   }
-  if (segment_ != nullptr) return read_from(Offset(), std::move(done));
+  done({});
+}
+
+void CatalogLog::start(io::Done done) {
+  const auto keys = store_.list(kCatalogTopic);
+  if (!keys) return done(fail(keys.error()));
+  for (const storage::SegmentKey key : *keys) {
+    if (segment_ != nullptr && key == segment_->key()) continue;
+    const Status removed = store_.remove(key);
+    if (removed) continue;
+    // The next segment would get the number of an empty one, while a replaced one only takes space.
+    if (segment_ == nullptr || key > segment_->key()) return done(removed);
+    log::warn("catalog: {}", removed.error().message());
+  }
+  if (segment_ != nullptr) return done({});
   const Status began = catalog_.apply(catalog::SnapshotBegins{catalog::kFormat, PartitionId(1)});
   WALRUS_ASSERT(began.has_value());
   waiting_.push_back({{}, std::move(done)});

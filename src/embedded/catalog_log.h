@@ -15,7 +15,6 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "embedded/catalog.h"
@@ -30,11 +29,13 @@ inline constexpr PartitionId kCatalogTopic{0};
 class CatalogLog {
  public:
   /// A segment is replaced when it has grown to `segment_bytes`, or later.
-  CatalogLog(io::Disk& disk, io::Loop& loop, storage::ShardStore& store, std::string directory,
-             std::uint64_t segment_bytes);
+  CatalogLog(io::Loop& loop, storage::ShardStore& store, std::uint64_t segment_bytes);
 
-  /// Call it once, before all others.
+  /// Call it once, before all others. It only reads. Without a stored catalog, catalog() has not begun.
   void load(io::Done done);
+  /// Call it once the loaded catalog is accepted, before append(). Deletes the catalog's empty and replaced segments,
+  /// and begins the catalog of a new store.
+  void start(io::Done done);
   /// All or none of `records`. `done` runs when they are durable, and part of catalog().
   void append(std::vector<catalog::Record> records, io::Done done);
   const Catalog& catalog() const { return catalog_; }
@@ -65,10 +66,8 @@ class CatalogLog {
   void fail_waiting(const Error& error);
   bool wants_new_segment() const;
 
-  io::Disk& disk_;
   io::Loop& loop_;
   storage::ShardStore& store_;
-  const std::string directory_;
   const std::uint64_t segment_bytes_;
 
   Catalog catalog_;

@@ -1,8 +1,8 @@
 // A whole store: its directory, shards, catalog and topics by name. The public classes are thin wrappers of it.
 //
-// Happy path: open() locks the directory, replays the write-ahead logs, reads the catalog, opens the topics and starts
-// the shards. Calls find their topic and go to its shard. close() waits for calls in flight, writes everything, ends
-// the threads, and unlocks the directory.
+// Happy path: open() locks the directory, checks the catalog (stored_catalog.h), replays the write-ahead logs, starts
+// the shards, reads the catalog and opens the topics. Calls find their topic and go to its shard. close() waits for
+// calls in flight, writes everything, ends the threads, and unlocks the directory.
 //
 // Any thread, unless noted. Calls after close() return kShuttingDown.
 #pragma once
@@ -84,7 +84,8 @@ class Engine : public std::enable_shared_from_this<Engine> {
   Status start();
   Status lock_directory();
   Status open_shards();
-  Status open_topics();
+  Result<Catalog> load_catalog();
+  Status open_topics(const Catalog& catalog);
   Status remove_leftovers(const Catalog& catalog);
   Shard& shard_of(PartitionId topic) { return *shards_[topic.value() % shards_.size()]; }
   Result<std::shared_ptr<Topic>> create(std::string_view name);

@@ -11,6 +11,7 @@
 #include "embedded/cursor_state.h"
 #include "embedded/engine.h"
 #include "embedded/engine_call.h"
+#include "embedded/stored_catalog.h"
 #include "io/posix_disk.h"
 #include "storage/layout.h"
 #include "storage/volume.h"
@@ -83,11 +84,17 @@ Result<std::shared_ptr<Engine>> Engine::open(const store::Options& options, Stor
 Status Engine::start() {
   WALRUS_TRY(disk_->make_durable_directories(directory_));
   WALRUS_TRY(lock_directory());
+  if (const Status intact = check_stored_catalog(*disk_, directory_); !intact) {
+    return fail(with_catalog_remedy(intact.error(), directory_));
+  }
 
   WALRUS_ASSIGN(storage::RecoveryReport report, storage::recover(*disk_, directory_));
   damage_ = std::move(report.damage);
   WALRUS_TRY(open_shards());
-  return open_topics();
+  const Result<Catalog> catalog = load_catalog();
+  if (!catalog) return fail(with_catalog_remedy(catalog.error(), directory_));
+  WALRUS_TRY(remove_leftovers(*catalog));
+  return open_topics(*catalog);
 }
 
 /// The lock file holds the process id of the owner, for the error message of a process that is refused.
@@ -128,16 +135,23 @@ Status Engine::open_shards() {
     }));
   }
   Shard& first = *shards_.front();
-  catalog_ = std::make_unique<CatalogLog>(*disk_, first.loop(), first.store(), directory_, catalog_segment_bytes_);
+  catalog_ = std::make_unique<CatalogLog>(first.loop(), first.store(), catalog_segment_bytes_);
   for (const auto& shard : shards_) shard->start();
   return {};
 }
 
-Status Engine::open_topics() {
-  WALRUS_TRY(shards_.front()->call_on_loop<void>([this](auto done) { catalog_->load(std::move(done)); }));
-  WALRUS_ASSIGN(const Catalog catalog,
-                shards_.front()->call_on_loop<Catalog>([this](auto done) { done(catalog_->catalog()); }));
-  WALRUS_TRY(remove_leftovers(catalog));
+Result<Catalog> Engine::load_catalog() {
+  Shard& first = *shards_.front();
+  WALRUS_TRY(first.call_on_loop<void>([this](auto done) { catalog_->load(std::move(done)); }));
+  WALRUS_ASSIGN(Catalog catalog, first.call_on_loop<Catalog>([this](auto done) { done(catalog_->catalog()); }));
+  // Recovery cuts a damaged file at its first bad batch, which the check before it has skipped.
+  WALRUS_ASSIGN(const auto keys, storage::list_segments(*disk_, directory_));
+  WALRUS_TRY(check_segments_are_known(catalog, keys, directory_));
+  WALRUS_TRY(first.call_on_loop<void>([this](auto done) { catalog_->start(std::move(done)); }));
+  return catalog;
+}
+
+Status Engine::open_topics(const Catalog& catalog) {
   next_topic_ = catalog.next_topic();
   for (const auto& [id, known] : catalog.topics()) {
     topics_.emplace(known.name, std::make_shared<Topic>(known.name, id, shard_of(id)));
@@ -177,26 +191,17 @@ Status Engine::open_cursors(const Catalog& catalog) {
   return write_catalog(std::move(moved));
 }
 
-/// Deletes files of segments and directories of topics that the catalog has forgotten: a crash came before they were
-/// deleted.
+/// Deletes files of segments and directories of topics whose removal the catalog records: a crash came before they
+/// were deleted.
 Status Engine::remove_leftovers(const Catalog& catalog) {
   WALRUS_ASSIGN(const auto keys, storage::list_segments(*disk_, directory_));
   for (const storage::SegmentKey key : keys) {
-    if (key.partition == kCatalogTopic) continue;
-    const auto topic = catalog.topics().find(key.partition);
-    const bool known =
-        topic != catalog.topics().end() &&
-        std::ranges::find(topic->second.segments, key.segment, &Catalog::Segment::id) != topic->second.segments.end();
-    if (known) continue;
+    if (key.partition == kCatalogTopic || !catalog.has_removed(key.partition, key.segment)) continue;
     const Status removed =
         shard_of(key.partition).call_on_loop<void>([&shard = shard_of(key.partition), key](auto done) {
           done(shard.store().remove(key));
         });
     if (removed) continue;
-    // The topic's next segment would get its number.
-    const bool in_the_way = topic != catalog.topics().end() &&
-                            (topic->second.segments.empty() || topic->second.segments.back().id < key.segment);
-    if (in_the_way) return removed;
     log::warn("cannot delete topic {} segment {}, which is not needed any more: {}; the next start tries again",
               key.partition, key.segment, removed.error().message());
   }
@@ -205,7 +210,7 @@ Status Engine::remove_leftovers(const Catalog& catalog) {
     const auto number = storage::layout::parse_topic(name);
     if (!number) continue;
     const PartitionId topic(*number);
-    if (topic == kCatalogTopic || catalog.topics().contains(topic)) continue;
+    if (topic == kCatalogTopic || !catalog.has_removed(topic)) continue;
     WALRUS_TRY(shard_of(topic).call_on_loop<void>([&shard = shard_of(topic), topic](auto done) {
       remove_directory(shard.store(), topic);
       done({});

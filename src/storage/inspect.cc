@@ -43,6 +43,11 @@ class Inspector {
     return std::move(result_);
   }
 
+  Result<SegmentInspection> run(SegmentKey key) {
+    WALRUS_TRY(inspect_segment(key));
+    return std::move(result_.segments.back());
+  }
+
  private:
   Status read_promises(const std::string& path) {
     WALRUS_ASSIGN(const bool there, disk_.exists(path));
@@ -211,6 +216,11 @@ bool Inspection::damaged() const {
 
 Result<Inspection> inspect(io::Disk& disk, const std::string& directory, const InspectOptions& options) {
   return Inspector(disk, directory, options).run();
+}
+
+Result<SegmentInspection> inspect_segment_file(io::Disk& disk, const std::string& directory, SegmentKey key) {
+  const InspectOptions options;
+  return Inspector(disk, directory, options).run(key);
 }
 
 Result<std::string> list_batches(io::Disk& disk, const std::string& directory, SegmentKey key,

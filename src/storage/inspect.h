@@ -73,6 +73,8 @@ struct InspectOptions {
 };
 
 Result<Inspection> inspect(io::Disk& disk, const std::string& directory, const InspectOptions& options);
+/// One segment file by itself. Without the WALs, a torn end that recovery would cut counts as damage.
+Result<SegmentInspection> inspect_segment_file(io::Disk& disk, const std::string& directory, SegmentKey key);
 
 /// Visits the batches of one segment file from front to back, up to the first damage. Returns what is damaged; empty
 /// when nothing is.

@@ -3,11 +3,14 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <cstdint>
 #include <ranges>
 
 #include "storage/inspect.h"
 #include "storage/layout.h"
+#include "storage/recovery/recovery.h"
 #include "storage/segment/segment_scan.h"
+#include "storage/shard_store.h"
 #include "storage/wal/wal_reader.h"
 
 namespace walrus::storage {
@@ -15,12 +18,7 @@ namespace walrus::storage {
 Result<OfflineReader> OfflineReader::open(io::Disk& disk, const std::string& directory) {
   OfflineReader reader(disk, directory);
   WALRUS_ASSIGN(const Inspection found, inspect(disk, directory, {}));
-  for (const SegmentInspection& segment : found.segments) {
-    // A power cut may leave holes in a file. Then all that the WAL has of the segment is taken from there.
-    reader.segments_[segment.key] = {.file_size = segment.bytes,
-                                     .file_bytes = segment.bytes,
-                                     .file_end = segment.damage.empty() ? segment.end : Offset()};
-  }
+  for (const SegmentInspection& segment : found.segments) reader.add_file(segment);
   for (const LogInspection& log : found.logs) {
     reader.damage_.insert(reader.damage_.end(), log.damage.begin(), log.damage.end());
     WALRUS_TRY(reader.read_wal(log.shard));
@@ -28,10 +26,40 @@ Result<OfflineReader> OfflineReader::open(io::Disk& disk, const std::string& dir
   return reader;
 }
 
+Result<OfflineReader> OfflineReader::open_partition(io::Disk& disk, const std::string& directory,
+                                                    PartitionId partition) {
+  OfflineReader reader(disk, directory);
+  reader.only_ = partition;
+  WALRUS_ASSIGN(const auto keys, list_segments(disk, directory));
+  for (const SegmentKey key : keys) {
+    if (key.partition != partition) {
+      reader.others_.insert(key);
+      continue;
+    }
+    WALRUS_ASSIGN(const SegmentInspection segment, inspect_segment_file(disk, directory, key));
+    reader.add_file(segment);
+  }
+  WALRUS_ASSIGN(const auto shards, list_wals(disk, directory));
+  for (const std::uint64_t shard : shards) WALRUS_TRY(reader.read_wal(shard));
+  return reader;
+}
+
+void OfflineReader::add_file(const SegmentInspection& segment) {
+  // A power cut may leave holes in a file. Then all that the WAL has of the segment is taken from there.
+  segments_[segment.key] = {.file_size = segment.bytes,
+                            .file_bytes = segment.bytes,
+                            .file_end = segment.damage.empty() ? segment.end : Offset()};
+}
+
 Status OfflineReader::read_wal(std::uint64_t shard) {
   WALRUS_ASSIGN(const wal::Survey survey, wal::survey(disk_, layout::wal_directory(directory_, shard)));
   return wal::replay(disk_, survey, wal::plan(survey), [this](const wal::EntryView& entry) -> Status {
     if (entry.header.kind == wal::EntryKind::kPromise) return {};
+    if (only_ && entry.header.key.partition != *only_) {
+      if (entry.header.kind == wal::EntryKind::kBatch) others_.insert(entry.header.key);
+      if (entry.header.kind == wal::EntryKind::kRemove) others_.erase(entry.header.key);
+      return {};
+    }
     Parts& parts = segments_[entry.header.key];
     const std::uint64_t position = entry.header.kind == wal::EntryKind::kRemove ? 0 : entry.header.position;
     if (entry.header.kind == wal::EntryKind::kReference) {

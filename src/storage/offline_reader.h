@@ -8,10 +8,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "io/file.h"
+#include "storage/inspect.h"
 #include "storage/segment.h"
 
 namespace walrus::storage {
@@ -20,9 +23,13 @@ class OfflineReader {
  public:
   /// `disk` outlives the reader.
   static Result<OfflineReader> open(io::Disk& disk, const std::string& directory);
+  /// Reads only one partition, which spares the time and the memory for the batches of the others.
+  static Result<OfflineReader> open_partition(io::Disk& disk, const std::string& directory, PartitionId partition);
 
   /// By partition and segment.
   std::vector<SegmentKey> segments() const;
+  /// After open_partition(): the segments of the other partitions that have a file, or batches in a WAL.
+  std::vector<SegmentKey> other_segments() const { return {others_.begin(), others_.end()}; }
   /// Visits the segment's batches in order, their CRCs checked. An error of `visit` ends it.
   using Visit = std::function<Status(const SharedBytes& batch)>;
   Status read(SegmentKey key, const Visit& visit);
@@ -38,12 +45,15 @@ class OfflineReader {
   };
 
   OfflineReader(io::Disk& disk, std::string directory) : disk_(disk), directory_(std::move(directory)) {}
+  void add_file(const SegmentInspection& segment);
   Status read_wal(std::uint64_t shard);
   Status read_file(SegmentKey key, std::uint64_t size, const Visit& visit);
 
   io::Disk& disk_;
   std::string directory_;
+  std::optional<PartitionId> only_;
   std::map<SegmentKey, Parts> segments_;
+  std::set<SegmentKey> others_;
   std::vector<std::string> damage_;
 };
 

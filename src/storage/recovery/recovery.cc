@@ -37,7 +37,8 @@ Status shrink_wal(io::Disk& disk, const std::string& wal_directory) {
   return {};
 }
 
-/// The shards that have a WAL.
+}  // namespace
+
 Result<std::vector<std::uint64_t>> list_wals(io::Disk& disk, const std::string& directory) {
   std::vector<std::uint64_t> shards;
   WALRUS_ASSIGN(const auto names, disk.list(directory));
@@ -49,8 +50,6 @@ Result<std::vector<std::uint64_t>> list_wals(io::Disk& disk, const std::string& 
   }
   return shards;
 }
-
-}  // namespace
 
 WalRecovery::WalRecovery(io::Disk& disk, const std::string& directory, std::uint64_t shard, NodePromises& promises,
                          RecoveryReport& report)

@@ -28,6 +28,7 @@
 // Blocking; any one thread.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
@@ -41,6 +42,9 @@
 #include "storage/wal/wal_reader.h"
 
 namespace walrus::storage {
+
+/// The shards that have a WAL.
+Result<std::vector<std::uint64_t>> list_wals(io::Disk& disk, const std::string& directory);
 
 class SegmentReplay {
  public:

@@ -7,7 +7,7 @@ target_compile_definitions(walrus_store_test_support PRIVATE WALRUSD_BUILT="" WA
 walrus_compile_as(walrus_store_test_support test)
 
 walrus_test(store_test SOURCES catalog_test.cc in_flight_barrier_test.cc store_test.cc cursor_test.cc retention_test.cc reopen_test.cc
-  full_disk_test.cc segment_removal_test.cc
+  full_disk_test.cc segment_removal_test.cc short_catalog_test.cc
   LIBS walrus_store_test_support)
 target_compile_definitions(store_test PRIVATE WALRUS_GOLDEN_DIR="${PROJECT_SOURCE_DIR}/tests/golden")
 walrus_test(store_fork_test SOURCES fork_test.cc program_test.cc LIBS walrus_store_test_support)
