@@ -11,6 +11,7 @@
 #include "node/node_table.h"
 #include "node/quorum_query.h"
 #include "node/shard.h"
+#include "node/unknown_segments.h"
 #include "peer.pb.h"
 
 namespace walrus::node {
@@ -25,6 +26,15 @@ constexpr auto kStopTimeout = std::chrono::seconds(15);
 /// How much longer the steps of a stop may take with many partitions. The shipped files kill a node after 30 s.
 io::Duration extra_stop_time(const metadata::View& view) {
   return std::chrono::milliseconds(std::min<std::size_t>(view.partition_count() / 10, 10'000));
+}
+
+/// Whether the node's own Raft log must have every committed entry. Before the log names a node, only a node that has
+/// founded its cluster is known to be alone.
+bool is_only_voter(const metadata::View& view, NodeId self, bool may_join) {
+  if (view.nodes().empty()) return !may_join;
+  const auto votes = [](const auto& node) { return node.second.voter; };
+  const metadata::NodeInfo* own = view.find_node(self);
+  return own != nullptr && own->voter && std::ranges::count_if(view.nodes(), votes) == 1;
 }
 
 }  // namespace
@@ -50,7 +60,9 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   cluster.node_id = self->id();
   cluster.disk_id = self->options_.leader.disk_id;
   cluster.directory = self->options_.directory + "/raft";
+  const bool may_join = !cluster.join.empty();
   WALRUS_ASSIGN(self->metadata_, metadata::MetadataService::open(loop, disk, transport, std::move(cluster)));
+  WALRUS_TRY(self->find_unknown_segments(may_join));
   metadata::MetadataService& metadata = *self->metadata_;
   self->node_table_ = follow_node_table(metadata.client(), transport, self->id(), LostNode::kWait);
   self->controller_ = std::make_unique<controller::Controller>(
@@ -67,6 +79,15 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   return self;
 }
 
+/// The only voter can judge them at once. Any other node may lag, and asks the cluster in start().
+Status Node::find_unknown_segments(bool may_join) {
+  stored_view_ = metadata_->stored_view(disk_).value_or(nullptr);
+  WALRUS_ASSIGN(auto segments, storage::list_segments(disk_, options_.directory));
+  unknown_segments_ = unknown_segments(stored_view_ ? *stored_view_ : *view(), std::move(segments));
+  if (unknown_segments_.empty() || !stored_view_ || !is_only_voter(*stored_view_, id(), may_join)) return {};
+  return fail(metadata_too_old(options_.directory, unknown_segments_));
+}
+
 void Node::use_bucket(io::Loop& loop, BucketFor bucket_for, backup::Options options) {
   bucket_for_ = std::move(bucket_for);
   backup_options_ = std::move(options);
@@ -80,7 +101,12 @@ void Node::use_bucket(io::Loop& loop, BucketFor bucket_for, backup::Options opti
 void Node::report_no_bucket() { no_bucket_.start(backup::report_no_bucket(loop_, metadata_->client(), id())); }
 
 void Node::start() {
+  stored_view_.reset();
   metadata_->start();
+  if (!unknown_segments_.empty()) {
+    segment_check_.start(
+        expect_cluster_to_know(loop_, metadata_->client(), options_.directory, std::exchange(unknown_segments_, {})));
+  }
   controller_->keep_time_in(disk_, options_.directory + "/passed_time");
   controller_->set_retention_times(options_.kafka.retention_times);
   const auto follow_topics = [volume = options_.engine.volume](const auto&, const metadata::ViewPtr& now) {

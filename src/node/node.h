@@ -4,6 +4,8 @@
 // Happy path: open() recovers the write-ahead logs and opens the metadata; then use_bucket(), if there is one; then
 // Shard::open() for each shard; then start(). stop() is the clean stop. The shards are destroyed first.
 //
+// Failure: open() returns kCorrupt if the metadata is older than the segments (unknown_segments.h).
+//
 // The node's loop only, unless noted. What the accessors return follows its own rules.
 #pragma once
 
@@ -64,6 +66,8 @@ class Node {
   NodeId id() const { return options_.leader.self; }
   metadata::MetadataService& metadata() const { return *metadata_; }
   metadata::ViewPtr view() const { return metadata_->client().view(); }
+  /// Until start(): MetadataService::stored_view(), or null if that cannot be read.
+  const metadata::View* stored_view() const { return stored_view_.get(); }
   controller::Controller& controller() const { return *controller_; }
   backup::NodeBackup* backup() const { return backup_.get(); }  ///< null without a bucket
   const storage::RecoveryReport& recovery() const { return recovery_; }
@@ -78,6 +82,7 @@ class Node {
   friend class Shard;
 
   Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport);
+  Status find_unknown_segments(bool may_join);
   void on_message(NodeId from, io::Message message, io::Reply reply);
   /// By how much the disk is fuller than Options::evict_above_percent.
   std::uint64_t excess_bytes() const;
@@ -97,6 +102,9 @@ class Node {
   metadata::MetadataClient::Subscription compacted_topics_;
   std::unique_ptr<controller::Controller> controller_;
   io::RunningFlow no_bucket_;
+  metadata::ViewPtr stored_view_;
+  std::vector<storage::SegmentKey> unknown_segments_;  // to the stored view; until start()
+  io::RunningFlow segment_check_;
 
   // Shared with the shards.
   controller::RepairCounters repair_counters_;

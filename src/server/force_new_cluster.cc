@@ -3,10 +3,16 @@
 #include <fmt/core.h>
 
 #include <map>
+#include <utility>
+#include <vector>
 
 #include "io/posix_disk.h"
 #include "metadata/service/new_cluster.h"
+#include "node/unknown_segments.h"
 #include "storage/inspect.h"
+#include "storage/layout.h"
+#include "storage/quarantine.h"
+#include "storage/shard_store.h"
 
 namespace walrus::server {
 namespace {
@@ -32,6 +38,32 @@ std::string losses_of(const metadata::View& view, const metadata::PartitionInfo&
   return text;
 }
 
+/// A line for each segment that the metadata has never had. Its partition will give the segment's id again, so its file
+/// goes to quarantine/. The id of an unknown partition is never given again, so that file stays.
+Result<std::string> set_unknown_segments_aside(io::Disk& disk, const std::string& directory, const metadata::View& view,
+                                               const storage::Inspection& found) {
+  std::vector<storage::SegmentKey> keys;
+  for (const storage::SegmentInspection& segment : found.segments) keys.push_back(segment.key);
+  for (const auto& [key, end] : found.logged_ends) keys.push_back(key);
+  if (node::unknown_segments(view, std::move(keys)).empty()) return std::string();
+
+  WALRUS_TRY(storage::recover(disk, directory));  // or the next start would bring the files back from the WALs
+  WALRUS_ASSIGN(keys, storage::list_segments(disk, directory));
+  std::string text;
+  for (const storage::SegmentKey key : node::unknown_segments(view, std::move(keys))) {
+    if (const metadata::PartitionPtr partition = view.find_partition(key.partition)) {
+      WALRUS_ASSIGN(const std::string path, storage::quarantine_segment(disk, directory, key));
+      text +=
+          fmt::format("topic {}: the metadata does not know segment {}; its records are not served, and kept in {}\n",
+                      partition->name, key.segment, path);
+    } else {
+      text += fmt::format("the metadata does not know the topic of {}; walrus-cli export reads its records\n",
+                          storage::layout::segment_log(directory, key));
+    }
+  }
+  return text;
+}
+
 }  // namespace
 
 Result<std::string> force_new_cluster(const Config& config) {
@@ -52,7 +84,8 @@ Result<std::string> force_new_cluster(const Config& config) {
   std::string report =
       fmt::format("Node {} is the only node of its cluster now. Topics: {}.\n", config.node_id, before->topic_count());
   for (const auto& [name, lines] : losses) report += lines;
-  return report +
+  WALRUS_ASSIGN(const std::string set_aside, set_unknown_segments_aside(disk, directory, *before, found));
+  return report + set_aside +
          "Whatever the other nodes did after this one last heard of them is missing, too: records, topics, users, "
          "positions of groups.\n"
          "Start this node without --force-new-cluster. Other nodes join it with empty directories.\n";

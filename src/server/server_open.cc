@@ -116,8 +116,8 @@ Status Server::open_node() {
   node_->pause_cleaning(config_.cleaner_paused);
   node_->on_other_calls(
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
-  const metadata::ViewPtr stored = node_->metadata().stored_view(disk_).value_or(nullptr);
-  WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored.get()));
+  const metadata::View* const stored = node_->stored_view();
+  WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored));
   const auto metrics = [this](ThreadContext::TextDone done) {
     loop_.post([this, done = std::move(done)]() mutable {
       sampler_->sample([done = std::move(done)](const auto& sampled) mutable { done(stats::metrics_json(sampled)); });
@@ -129,14 +129,14 @@ Status Server::open_node() {
       .node = *node_,
       .connections = connections_,
       .security = *security_,
-      .access_at_start = access_at_start(stored.get()),
+      .access_at_start = access_at_start(stored),
       .metrics = metrics,
       .stats = [this](access::Caller client, auto done) { admin_->overview(std::move(client), std::move(done)); },
       .on_refused = [this](const net::PeerRefusal& refusal) { on_refused(refusal); }});
   thread_context_->self.cluster_id = identity_.cluster_id;
   sampler_ = std::make_unique<MetricsSampler>(loop_, disk_, *transport_, *thread_context_,
-                                              stored ? stored->partition_count() : 0);
-  return open_bucket(stored.get());
+                                              stored != nullptr ? stored->partition_count() : 0);
+  return open_bucket(stored);
 }
 
 Status Server::open_bucket(const metadata::View* stored) {

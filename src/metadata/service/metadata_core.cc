@@ -83,6 +83,14 @@ Status MetadataCore::prepare_directory() {
   if (found == raft::Consensus::Found::kUnused && !options_.join.empty()) return member_->prepare_to_join();
   if (found == raft::Consensus::Found::kJoining) {
     if (!options_.join.empty()) return {};
+    // A node that joins has a term only in the moment between a leader's first message and its first entries.
+    if (member_->vote().term > 0) {
+      return fail(ErrorCode::kCorrupt,
+                  fmt::format("{} has a vote, but its log is missing or empty. Restore the whole directory from a "
+                              "complete copy; `walrus-cli export` reads its records. If this node was stopped while "
+                              "it joined a cluster, start it with --join again",
+                              options_.directory));
+    }
     return fail(ErrorCode::kInvalidArgument, "this node has begun to join a cluster: start it with --join again");
   }
   return member_->bootstrap(alone());

@@ -7,6 +7,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "storage/layout.h"
+#include "storage/quarantine.h"
 #include "storage/segment/cached_read.h"
 
 namespace walrus::storage {
@@ -347,20 +348,9 @@ Status SegmentFile::remove() {
 Status SegmentFile::move_to_quarantine() {
   WALRUS_ASSIGN(const bool there, context_->disk.exists(data_path_));
   if (!there) return {};
-  const std::string directory = layout::quarantine_directory(context_->directory);
-  WALRUS_TRY(context_->disk.make_directories(directory));
-  std::string name;
-  for (std::uint64_t number = 1;; ++number) {
-    name = fmt::format("{}/topic_{}-segment_{}-copy_{}.log", directory, key_.partition, key_.segment, number);
-    WALRUS_ASSIGN(const bool taken, context_->disk.exists(name));
-    if (!taken) break;
-  }
-  WALRUS_TRY(context_->disk.rename(data_path_, name));
-  log::warn("{} was moved to {}", data_path_, name);
+  WALRUS_ASSIGN(const std::string moved_to, quarantine_segment_file(context_->disk, context_->directory, key_));
+  log::warn("{} was moved to {}", data_path_, moved_to);
   context_->files.needs_sync(layout::topic_directory(context_->directory, key_.partition));
-  if (const Status synced = context_->disk.sync_directory(directory); !synced) {
-    log::warn("{}", synced.error().message());
-  }
   return {};
 }
 

@@ -1,0 +1,57 @@
+#include "node/unknown_segments.h"
+
+#include <fmt/core.h>
+
+#include <chrono>
+#include <utility>
+
+#include "base/assert.h"
+#include "base/partition_id.h"
+#include "metadata/state/partitions/cleaning.h"
+#include "metadata/state/partitions/segments.h"
+#include "storage/layout.h"
+
+namespace walrus::node {
+namespace {
+
+constexpr auto kBarrierRetryDelay = std::chrono::milliseconds(100);
+
+bool has_given_id(const metadata::View& view, storage::SegmentKey key) {
+  const metadata::PartitionPtr partition = view.find_partition(key.partition);
+  if (!partition) return created_at(key.partition) <= view.version();
+  if (key.segment < metadata::kFirstCleanedId) return key.segment <= partition->last().id;
+  return key.segment <= partition->cleaning->next_id;  // a pass of compaction writes the segment with the next id
+}
+
+}  // namespace
+
+std::vector<storage::SegmentKey> unknown_segments(const metadata::View& view,
+                                                  std::vector<storage::SegmentKey> segments) {
+  std::erase_if(segments, [&](storage::SegmentKey key) { return has_given_id(view, key); });
+  segments.shrink_to_fit();
+  return segments;
+}
+
+Error metadata_too_old(const std::string& directory, std::span<const storage::SegmentKey> unknown) {
+  return {ErrorCode::kCorrupt,
+          fmt::format("the metadata in {0}/raft has lost its end, or is older than the segments: it does not know {1} "
+                      "(unknown segments: {2}). Restore the whole directory from a complete copy. Or, if other nodes "
+                      "have intact metadata, remove this node and start it with an empty directory. Or save the "
+                      "records with `walrus-cli export {0}`, and go on without the unknown segments with `walrusd "
+                      "--force-new-cluster`",
+                      directory, storage::layout::segment_log(directory, unknown.front()), unknown.size())};
+}
+
+io::Flow<> expect_cluster_to_know(io::Loop& loop, metadata::MetadataClient& metadata, std::string directory,
+                                  std::vector<storage::SegmentKey> segments) {
+  while (true) {
+    const Status caught_up = co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); });
+    if (caught_up) break;
+    if (caught_up.error().code == ErrorCode::kShuttingDown) co_return;
+    co_await io::delay(loop, kBarrierRetryDelay);
+  }
+  const std::vector<storage::SegmentKey> unknown = unknown_segments(*metadata.view(), std::move(segments));
+  if (!unknown.empty()) fatal(ExitCode::kCorrupt, metadata_too_old(directory, unknown).message());
+}
+
+}  // namespace walrus::node

@@ -1,0 +1,33 @@
+// Finds segments on a node's disk that its metadata has never had. A partition or a segment is committed before any
+// node writes it, and ids only rise. So such a segment either comes from entries that this node's Raft log has yet to
+// get, or proves that the log has lost its end. In the second case the node must not go on: the ids would be given
+// again, and the old records would be served, cut and deleted as those of the new partitions and segments
+// (docs/internals/adr/0053-only-a-recorded-removal-deletes.md).
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "io/flow.h"
+#include "io/loop.h"
+#include "metadata/metadata_client.h"
+#include "metadata/state/view.h"
+#include "storage/segment.h"
+
+namespace walrus::node {
+
+/// The segments whose ids the view has not given yet. Any thread.
+std::vector<storage::SegmentKey> unknown_segments(const metadata::View& view,
+                                                  std::vector<storage::SegmentKey> segments);
+
+/// The kCorrupt for the node's `directory`, with the remedy. REQUIRES: `unknown` is not empty. Any thread.
+Error metadata_too_old(const std::string& directory, std::span<const storage::SegmentKey> unknown);
+
+/// Waits until the view has all that the cluster has committed, and ends the process if it lacks one of the `segments`.
+/// On the loop of `metadata`.
+io::Flow<> expect_cluster_to_know(io::Loop& loop, metadata::MetadataClient& metadata, std::string directory,
+                                  std::vector<storage::SegmentKey> segments);
+
+}  // namespace walrus::node

@@ -1,0 +1,37 @@
+#include "storage/quarantine.h"
+
+#include <fmt/core.h>
+
+#include <cstdint>
+
+#include "base/log.h"
+#include "storage/layout.h"
+
+namespace walrus::storage {
+
+Result<std::string> quarantine_segment_file(io::Disk& disk, const std::string& directory, SegmentKey key) {
+  const std::string quarantine = layout::quarantine_directory(directory);
+  WALRUS_TRY(disk.make_directories(quarantine));
+  std::string path;
+  for (std::uint64_t number = 1;; ++number) {
+    path = fmt::format("{}/topic_{}-segment_{}-copy_{}.log", quarantine, key.partition, key.segment, number);
+    WALRUS_ASSIGN(const bool taken, disk.exists(path));
+    if (!taken) break;
+  }
+  WALRUS_TRY(disk.rename(layout::segment_log(directory, key), path));
+  if (const Status synced = disk.sync_directory(quarantine); !synced) log::warn("{}", synced.error().message());
+  return path;
+}
+
+Result<std::string> quarantine_segment(io::Disk& disk, const std::string& directory, SegmentKey key) {
+  for (const std::string& path : {layout::segment_index(directory, key), layout::segment_suspect(directory, key)}) {
+    const Status removed = disk.remove(path);
+    if (!removed && removed.error().code != ErrorCode::kNotFound) return fail(removed.error());
+  }
+  WALRUS_TRY(disk.make_durable_directories(layout::quarantine_directory(directory)));
+  WALRUS_ASSIGN(std::string path, quarantine_segment_file(disk, directory, key));
+  WALRUS_TRY(disk.sync_directory(layout::topic_directory(directory, key.partition)));
+  return path;
+}
+
+}  // namespace walrus::storage

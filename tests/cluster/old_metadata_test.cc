@@ -1,0 +1,134 @@
+// Nodes whose Raft log has lost its end, while their segments are intact: no id is given again, and no record deleted.
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tests/harness/eventually.h"
+#include "tests/harness/node.h"
+#include "tests/harness/process.h"
+#include "tests/harness/temp_dir.h"
+
+namespace walrus::test {
+namespace {
+
+class OldMetadata : public ::testing::Test {
+ protected:
+  static void put(const Node& node, const std::string& topic, int from, int to) {
+    Connection connection = node.connect();
+    for (int i = from; i < to; ++i) ASSERT_EQ(connection.request("PUT " + topic + " old-" + std::to_string(i)), "OK");
+  }
+
+  /// Both for a node that is stopped.
+  void save_metadata(const Node& node) const { std::filesystem::copy(node.folder() / "raft", saved(node)); }
+  void put_metadata_back(const Node& node) const {
+    std::filesystem::remove_all(node.folder() / "raft");
+    std::filesystem::copy(saved(node), node.folder() / "raft");
+  }
+
+  /// Leaves `logs` with 5 records when the metadata is saved, and then with 35 on one node or 200 on three. Stops them.
+  void write_beyond_saved_metadata(Cluster& cluster) const {
+    cluster.start();
+    ASSERT_EQ(cluster.node(1).request("REGISTER logs segment_entries=10"), "OK");
+    put(cluster.node(1), "logs", 0, 5);
+    cluster.stop();
+    for (std::size_t id = 1; id <= cluster.size(); ++id) save_metadata(cluster.node(id));
+    cluster.start();
+    ASSERT_TRUE(eventually([&] { return cluster.node(1).request("PUT logs old-5") == "OK"; }));
+    put(cluster.node(1), "logs", 6, cluster.size() == 1 ? 35 : 200);
+    cluster.stop();
+  }
+
+  static void expect_refusal(Node& node, const std::string& cause) {
+    const auto before = segment_files(node);
+    ASSERT_FALSE(before.empty());
+    node.start();
+    EXPECT_EQ(node.wait_until_ended(), Ended{.code = 6});
+    EXPECT_THAT(node.errors(), ::testing::HasSubstr(cause));
+    EXPECT_EQ(segment_files(node), before);
+  }
+
+  static std::size_t exported_records(const Node& node) {
+    return std::ranges::count(run({walrus_cli_path(), "export", node.folder()}).output, '\n');
+  }
+
+  static std::map<std::string, std::string> segment_files(const Node& node) {
+    std::map<std::string, std::string> contents;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator(node.folder() / "topics")) {
+      if (entry.path().extension() == ".log") contents[entry.path()] = read_file(entry);
+    }
+    return contents;
+  }
+
+ private:
+  std::filesystem::path saved(const Node& node) const { return saved_ / std::to_string(node.id()); }
+
+  TempDir saved_;
+};
+
+TEST_F(OldMetadata, StopsASingleNodeUntilTheUnknownSegmentsAreSetAside) {
+  Cluster one(1);
+  write_beyond_saved_metadata(one);
+  Node& node = one.node(1);
+  put_metadata_back(node);
+  expect_refusal(node, "1.log (unknown segments: 3)");
+  EXPECT_EQ(exported_records(node), 35u);
+
+  std::vector<std::string> command = node.command();
+  command.emplace_back("--force-new-cluster");
+  const Finished forced = run(command);
+  ASSERT_EQ(forced.ended.code, 0) << forced.errors;
+  EXPECT_THAT(forced.output, ::testing::HasSubstr("topic logs: the metadata does not know segment 3"));
+  node.start_and_wait();
+  for (int i = 10; i < 40; ++i) ASSERT_EQ(node.request("APPEND logs new"), "OK " + std::to_string(i));
+  ASSERT_EQ(node.request("DELETE logs"), "OK");
+  node.stop();
+  std::string kept;
+  for (const auto& file : std::filesystem::directory_iterator(node.folder() / "quarantine")) kept += read_file(file);
+  for (int i = 10; i < 35; ++i) EXPECT_TRUE(kept.contains("old-" + std::to_string(i))) << i;
+}
+
+TEST_F(OldMetadata, ThatLacksATopicOrIsMissingStopsASingleNode) {
+  Cluster one(1);
+  one.start();
+  Node& node = one.node(1);
+  node.stop();
+  save_metadata(node);
+  node.start_and_wait();
+  ASSERT_EQ(node.request("REGISTER logs partitions=2"), "OK");
+  put(node, "logs#1", 0, 5);
+  node.stop();
+  put_metadata_back(node);
+  expect_refusal(node, "0.log (unknown segments: 1)");
+  ASSERT_TRUE(std::filesystem::remove(node.folder() / "raft/log-0000000000000001"));
+  expect_refusal(node, "has a vote, but its log is missing or empty");
+  EXPECT_EQ(exported_records(node), 5u);
+}
+
+TEST_F(OldMetadata, OfOneNodeIsCompletedByTheOthers) {
+  Cluster cluster(3);
+  write_beyond_saved_metadata(cluster);
+  put_metadata_back(cluster.node(2));
+  cluster.start();
+  Connection connection = cluster.node(2).connect();
+  for (int i = 0; i < 200; ++i) ASSERT_EQ(connection.request("GET logs"), "OK old-" + std::to_string(i));
+  cluster.stop();
+}
+
+TEST_F(OldMetadata, OfAllNodesStopsAMajority) {
+  Cluster cluster(3);
+  write_beyond_saved_metadata(cluster);
+  for (std::size_t id = 1; id <= 3; ++id) put_metadata_back(cluster.node(id));
+  for (std::size_t id = 1; id <= 3; ++id) cluster.node(id).start();
+  const auto has_refused = [&](std::size_t id) {
+    return !cluster.node(id).running() && cluster.node(id).errors().contains("is older than the segments");
+  };
+  EXPECT_TRUE(eventually([&] { return std::ranges::count_if(std::vector<std::size_t>{1, 2, 3}, has_refused) >= 2; }));
+}
+
+}  // namespace
+}  // namespace walrus::test
