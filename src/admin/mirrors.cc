@@ -49,6 +49,13 @@ Plan plan_pause(std::string name, bool paused) {
   });
 }
 
+/// For the failure of the second command of a resume.
+Error only_unpaused(Error error) {
+  if (!error.detail.empty()) error.detail += "; ";
+  error.detail += "the mirror is not paused any more, but its stopped partitions may need another resume";
+  return error;
+}
+
 Status check_mirror_config(const metadata::MirrorConfig& config) {
   const auto refuse = [](std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); };
   const auto is_address = [](const std::string& server) {
@@ -194,14 +201,19 @@ void pause_mirror(const Call& call, std::string name, io::Done done) {
 }
 
 void resume_mirror(const Call& call, std::string name, io::Done done) {
-  Plan resume = plan_pause(name, false);
-  auto restart = [call, name = std::move(name), done = std::move(done)](const Status& resumed) mutable {
-    if (!resumed) return done(resumed);
-    propose(call, change_of_mirror(name, [](const auto&, ChangeMirror& change) { change.mutable_restart(); }),
-            std::move(done));
+  auto resume = [call, name = std::move(name), done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
+    if (!view) return done(fail(view.error()));
+    auto restart = [call, name, done = audited(call, std::move(done))](const Status& resumed) mutable {
+      if (!resumed) return done(resumed);
+      propose(call, change_of_mirror(name, [](const auto&, ChangeMirror& change) { change.mutable_restart(); }),
+              [done = std::move(done)](Status restarted) mutable {
+                if (!restarted) restarted = fail(only_unpaused(restarted.error()));
+                done(std::move(restarted));
+              });
+    };
+    propose(call, plan_pause(name, false), std::move(restart), OnConflict::kPlanAgain);
   };
-  change_cluster(call, access::Action::kAlterCluster, {}, std::move(resume), std::move(restart),
-                 OnConflict::kPlanAgain);
+  current_view(call, access::Action::kAlterCluster, {}, std::move(resume));
 }
 
 void remove_mirror(const Call& call, std::string name, io::Done done) {

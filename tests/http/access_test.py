@@ -146,6 +146,12 @@ class Access(ApiCase):
                           ("ann", "DELETE /v1/topics/t", False)])
         self.assertNotIn("secret", text + self.log(self.root.node))
 
+    def test_a_connection_that_is_not_closed_is_not_audited_as_closed(self):
+        self.refused(self.root.send(f"DELETE /nodes/{self.root.node.number}/connections/999999999"), 404)
+        text = until(lambda: "/connections/" in (written := (self.folder / "audit").read_text()) and written, "it is logged")
+        (entry,) = [json.loads(line[line.index("{"):]) for line in text.splitlines() if "/connections/" in line]
+        self.assertRegex(entry["outcome"], "^not found")
+
     def test_seek_and_forget_of_the_text_protocol_are_audited_once(self):
         for request in ("SEEK t g latest", "SEEK t g 5", "FORGET t g"):
             self.try_cli(self.root.node, stdin=request + "\n")

@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "admin/call.h"
 #include "admin/nodes.h"
 #include "http/handlers/handlers.h"
 #include "http/handlers/support.h"
@@ -15,6 +16,21 @@
 
 namespace walrus::http {
 namespace {
+
+/// Audits a change when its handler ends, also when the handler is cancelled because its connection was closed.
+class AuditAtEnd {
+ public:
+  explicit AuditAtEnd(admin::Call call) : call_(std::move(call)) {}
+  ~AuditAtEnd() { call_.audit(outcome_); }
+  AuditAtEnd(const AuditAtEnd&) = delete;
+  AuditAtEnd& operator=(const AuditAtEnd&) = delete;
+
+  void set_outcome(Status outcome) { outcome_ = std::move(outcome); }
+
+ private:
+  const admin::Call call_;
+  Status outcome_ = fail(ErrorCode::kOutcomeUnknown, "the request's own connection was closed first");
+};
 
 Result<NodeId> node_in_path(const Exchange& exchange) {
   WALRUS_ASSIGN(const std::uint64_t id,
@@ -177,9 +193,10 @@ Handled close_connection(Exchange& exchange) {
   }
   stats::Query query;
   query.set_close_connection(id);
-  // Before it happens: the connection may be this one.
-  exchange.call().audit(Status());
-  WALRUS_CO_TRY(co_await exchange.context.stats.ask(node, query));
+  AuditAtEnd audit(exchange.call());  // the closed connection may be this one
+  const Result<stats::Answer> answer = co_await exchange.context.stats.ask(node, query);
+  audit.set_outcome(answer ? Status() : fail(answer.error()));
+  WALRUS_CO_TRY(answer);
   co_return no_content();
 }
 
