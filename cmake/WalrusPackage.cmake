@@ -38,6 +38,7 @@ function(walrus_package name)
 
   set(PACKAGE_NAME walrus-${name})
   set(PACKAGE_DESCRIPTION ${ARG_DESCRIPTION})
+  string(REPLACE "-" "~" PACKAGE_PC_VERSION ${WALRUS_VERSION})  # pkg-config sorts 1.0~dev before 1.0, and 1.0-dev after it
   list(JOIN ARG_PC_REQUIRES " " PACKAGE_REQUIRES)
   # From where the file lies, so that it stays right when the tree is moved, or installed under another prefix.
   file(RELATIVE_PATH PACKAGE_PREFIX_FROM_PC ${CMAKE_INSTALL_FULL_LIBDIR}/pkgconfig ${CMAKE_INSTALL_PREFIX})
@@ -51,4 +52,5 @@ endfunction()
 
 configure_package_config_file(${CMAKE_CURRENT_LIST_DIR}/walrusConfig.cmake.in ${PROJECT_BINARY_DIR}/walrusConfig.cmake
   INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/walrus)
-write_basic_package_version_file(${PROJECT_BINARY_DIR}/walrusConfigVersion.cmake COMPATIBILITY SameMajorVersion)
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/walrusConfigVersion.cmake VERSION ${WALRUS_VERSION}
+  COMPATIBILITY SameMajorVersion)

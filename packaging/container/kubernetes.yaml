@@ -65,7 +65,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: walrus}
       containers:
         - name: walrusd
-          image: walrus:0.2.0
+          image: walrus:0.3.0-dev
           imagePullPolicy: IfNotPresent
           env:
             - name: NAMESPACE

@@ -88,6 +88,64 @@ class Images(unittest.TestCase):
         self.assertEqual(*stages)
 
 
+class Versions(unittest.TestCase):
+    def test_the_chart_the_images_and_the_manual_name_the_version_of_the_build(self):
+        (number,) = re.findall(r"^project\(walrus VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text(), re.MULTILINE)
+        found = run("grep", "-rIhoP", r"(walrus:|walrus_|^version: |^appVersion: )\K\d+\.\d+\.\d+([-~]dev)?",
+                    "README.md", "docs", "packaging", "tests/package/image/modules", cwd=ROOT)
+        self.assertIn(set(found.stdout.replace("~", "-").split()), [{number}, {f"{number}-dev"}])
+
+
+class Release(InFolder):
+    """./dev package in a repository of its own, with a build that only prints its flags."""
+
+    def setUp(self):
+        super().setUp()
+        (self.folder / "packaging").mkdir()
+        self.write("packaging/make_packages", "#!/bin/sh\n")
+        self.write("CMakeLists.txt", "project(walrus VERSION 1.2.0 LANGUAGES CXX)\n")
+        self.git("init")
+        self.commit("CHANGELOG.md", "# Changelog\n\n## Unreleased\n\n## 1.2.0\n\n- New.\n\n## 1.1.0\n\n- Old.\n")
+
+    def git(self, *arguments):
+        subprocess.run(["git", "-C", self.folder, "-c", "user.name=test", "-c", "user.email=test@localhost", *arguments],
+                       check=True, capture_output=True)
+
+    def commit(self, name, text):
+        self.write(name, text)
+        self.git("add", ".")
+        self.git("commit", "--message", name)
+
+    def package(self, flags):
+        return shell(f"source tools/dev/package.sh; ROOT={self.folder} BUILD_ROOT=build WALRUS_CMAKE_FLAGS=; "
+                     f"build() {{ echo $WALRUS_CMAKE_FLAGS; }}; build_dir() {{ :; }}; dev_package {flags}")
+
+    def expect_refusal(self, cause):
+        done = self.package("--release")
+        self.assertEqual((done.returncode, done.stdout), (1, ""))
+        self.assertRegex(done.stderr, cause)
+        self.assertEqual(self.package("").stdout, "-DWALRUS_RELEASE=OFF\n")
+
+    def test_is_built_from_a_finished_commit(self):
+        self.assertEqual(self.package("--release").stdout, "-DWALRUS_RELEASE=ON\n")
+
+    def test_needs_a_clean_tree(self):
+        self.write("new.cc", "")
+        self.expect_refusal(r"clean tree.*\n.*new\.cc")
+
+    def test_leaves_nothing_unreleased(self):
+        self.commit("CHANGELOG.md", "## Unreleased\n\n### Fixed\n\n- Late.\n\n## 1.2.0\n\n- New.\n")
+        self.expect_refusal("has unreleased changes")
+
+    def test_is_the_newest_version_of_the_changelog(self):
+        self.commit("CHANGELOG.md", "## 1.1.0\n\n- Old.\n")
+        self.expect_refusal("is 1.1.0, not 1.2.0")
+
+    def test_names_no_image_of_a_development_version(self):
+        self.commit("compose.yaml", "image: walrus:1.2.0-dev\n")
+        self.expect_refusal(r"development version.*\n.*compose\.yaml")
+
+
 class Progress(InFolder):
     def build(self, last_command):
         self.write("build.ninja", "rule run\n  command = $command_line\n"

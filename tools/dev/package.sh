@@ -1,5 +1,22 @@
 # shellcheck shell=bash
-# ./dev package [--arch arm64] [--try]
+# ./dev package [--arch arm64] [--release] [--try]
+
+# Fails unless the tree is exactly a commit that is ready to be the release of the version in CMakeLists.txt.
+check_release() {
+  local version changes newest files
+  version=$(sed -n 's/^project(walrus VERSION \([0-9.]*\) .*/\1/p' "$ROOT/CMakeLists.txt")
+  changes=$(git -C "$ROOT" status --porcelain --untracked-files=normal) || fail "a release is built from a clone of git"
+  [ -z "$changes" ] || fail "a release is built from a clean tree: commit or remove these changes" "$changes"
+  if awk '/^## / { unreleased = /Unreleased/; next } unreleased && NF { found = 1 } END { exit !found }' "$ROOT/CHANGELOG.md"; then
+    fail "CHANGELOG.md has unreleased changes" "move them under the heading '## $version', and commit"
+  fi
+  newest=$(awk '/^## / && !/Unreleased/ { print $2; exit }' "$ROOT/CHANGELOG.md")
+  [ "$newest" = "$version" ] ||
+    fail "the newest version in CHANGELOG.md is ${newest:-missing}, not $version" "add the heading '## $version' with its changes, and commit"
+  if files=$(git -C "$ROOT" grep -I -l -F -e "$version-dev" -e "$version~dev"); then
+    fail "these files still name the development version: write $version there, and commit" "$files"
+  fi
+}
 
 try_packages() {
   [ "$(id -u)" -eq 0 ] || fail "./dev package --try needs root, for debootstrap and namespaces"
@@ -29,17 +46,21 @@ package_arm64() {
 }
 
 dev_package() {
-  local own architecture try=
+  local own architecture try='' release=OFF
   own=$(dpkg --print-architecture) && architecture=$own
   while [ $# -gt 0 ]; do
     case $1 in
       --try) try=1 ;;
+      --release) release=ON ;;
       --arch=*) architecture=${1#*=} ;;
       --arch) architecture=${2:-} && shift $(($# > 1)) ;;
-      *) fail "./dev package takes --arch arm64 and --try, not $1" ;;
+      *) fail "./dev package takes --arch arm64, --release and --try, not $1" ;;
     esac
     shift
   done
+  [ "$release" = OFF ] || check_release
+  # Also when it is off: CMake would remember the value of an earlier run.
+  WALRUS_CMAKE_FLAGS="${WALRUS_CMAKE_FLAGS:-} -DWALRUS_RELEASE=$release"
   case ${architecture/aarch64/arm64} in
     "$own")
       build package

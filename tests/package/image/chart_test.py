@@ -70,7 +70,7 @@ class ChartTest(unittest.TestCase):
         self.assertEqual(run(CHART.parent / "plain-manifest", env=self.environment),
                          (SOURCE / "packaging/container/kubernetes.yaml").read_text())
         version = yaml.safe_load((CHART / "Chart.yaml").read_text())["appVersion"]
-        self.assertIn(f"project(walrus VERSION {version} ", (SOURCE / "CMakeLists.txt").read_text())
+        self.assertIn(f"project(walrus VERSION {version.removesuffix('-dev')} ", (SOURCE / "CMakeLists.txt").read_text())
 
     def test_an_api_server_takes_each_combination_and_an_upgrade(self):
         self.enterContext(api_server.running(self.tools))
