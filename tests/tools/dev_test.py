@@ -202,7 +202,16 @@ class Includes(InFolder):
         (self.folder / "build").mkdir()
         self.write("build/compile_commands.json",
                    json.dumps([{"file": str(each), "command": f"clang++ -std=c++23 -Wshadow -c {each}"} for each in sources]))
+        return self.check_again()
+
+    def check_again(self):
         return run(ROOT / "tools/dev/check_includes.py", self.folder / "build", "2", "sources")
+
+    def test_a_source_that_has_compiled_is_checked_again_when_its_header_changes(self):
+        self.assertEqual(self.check("").returncode, 0)
+        self.write("heavy.h", "#pragma once\n")
+        for _ in range(2):  # a failure is not remembered as a pass
+            self.assertIn("undeclared identifier 'heavy'", self.check_again().stderr)
 
     def test_complete_sources_pass(self):
         self.assertEqual(self.check("#include <vector>\nstd::vector<int> v;\n").stdout, "7 sources compile alone\n")

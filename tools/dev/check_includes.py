@@ -4,11 +4,14 @@
 The build joins the sources of a module and gives all of them one precompiled header, so it does not notice a missing
 #include. To be quick all the same, sources that include the same heavy headers share a precompiled header of exactly those,
 and subsets of them a larger one: no source sees a header that it does not include itself, directly or through our headers.
+
+A source that has compiled is skipped until it, one of its headers or a flag changes.
 """
 
 import collections
 import concurrent.futures
 import functools
+import hashlib
 import pathlib
 import re
 import subprocess
@@ -41,6 +44,7 @@ class Check:
     def __init__(self, project: Project, work: pathlib.Path, pool: concurrent.futures.Executor) -> None:
         self.project, self.work, self.pool = project, work, pool
         self.results: list[Errors] = []
+        self.by_source: dict[str, Errors] = {}
 
     @functools.cache
     def includes(self, file: Header) -> frozenset[Header]:
@@ -61,6 +65,15 @@ class Check:
         rule = subprocess.run([COMPILER, *self.project.flags, "-M", "-xc++", "-"], input=f"#include {header}\n", text=True,
                               capture_output=True, check=False).stdout
         return frozenset(word for word in rule.split() if word.startswith("/") and pathlib.Path(word).is_file())
+
+    @functools.cache
+    def content_hash(self, file: str) -> str:
+        return hashlib.sha256(pathlib.Path(file).read_bytes()).hexdigest()
+
+    def input_hash(self, source: str) -> str:
+        """Of everything on which it depends whether the source compiles."""
+        files = [f"{file} {self.content_hash(file)}" for file in sorted(self.files(source))]
+        return hashlib.sha256("\n".join([COMPILER, *self.project.flags, *files]).encode()).hexdigest()
 
     @functools.cache
     def cost(self, file: str) -> int:
@@ -101,7 +114,7 @@ class Check:
             sources = [source for source in sources if best not in self.includes(source)]
             subsets.append((subset, self.precompile(frozenset.intersection(*map(self.includes, subset)))))
         for source in sources:
-            self.compile(base, "-fsyntax-only", source)
+            self.by_source[source] = self.compile(base, "-fsyntax-only", source)
         for subset, precompiled in subsets:
             self.check(subset, precompiled)
 
@@ -109,10 +122,15 @@ class Check:
 def main() -> None:
     build, jobs = pathlib.Path(sys.argv[1]), int(sys.argv[2])
     project = read_project(build, tests=sys.argv[3] == "tests")
+    passed_file = build / f"{sys.argv[3]}_that_compile_alone"
+    passed_before = set(passed_file.read_text(encoding="utf-8").split()) if passed_file.exists() else set()
     with tempfile.TemporaryDirectory(dir=build) as work, concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         check = Check(project, pathlib.Path(work), pool)
-        check.check([str(source) for source in project.sources], NOTHING)
+        hashes = {str(source): check.input_hash(str(source)) for source in project.sources}
+        check.check([source for source in hashes if hashes[source] not in passed_before], NOTHING)
         errors = "".join(result.result() for result in check.results)
+    failed = {source for source, result in check.by_source.items() if result.result()}
+    passed_file.write_text("".join(f"{hashes[source]}\n" for source in hashes if source not in failed), encoding="utf-8")
     if errors:
         sys.exit(errors.strip())
     print(f"{len(project.sources)} {sys.argv[3]} compile alone")
