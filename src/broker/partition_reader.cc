@@ -89,7 +89,7 @@ void PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bo
   read->reader = std::move(reader);
   read->done = std::move(done);
   partitions_in_flight_ += requests.size();
-  reads_.insert(read);
+  reads_.emplace_hint(reads_.end(), read->number, read);
   begin(read, std::move(requests), bounds);
   arm(read);
   if (!drop_abandoned_.armed()) drop_abandoned_ = loop_.after(kAbandonedCheck, [this] { drop_abandoned(); });
@@ -139,7 +139,7 @@ void PartitionReader::complete_if_ready(const ReadPtr& read) {
 
 void PartitionReader::complete(const ReadPtr& read) {
   partitions_in_flight_ -= read->parts.size();
-  reads_.erase(read);
+  reads_.erase(read->number);
   read->timer.cancel();
   read->shards.clear();  // this expires their waiters
   if (!read->reader.expired()) std::exchange(read->done, {})(std::move(read->parts));
@@ -152,12 +152,13 @@ void PartitionReader::arm(const ReadPtr& read) {
     const ReadPtr alive = weak.lock();
     if (!alive) return;
     complete_if_ready(alive);
-    if (reads_.contains(alive)) arm(alive);
+    if (reads_.contains(alive->number)) arm(alive);
   });
 }
 
 void PartitionReader::drop_abandoned() {
-  std::erase_if(reads_, [this](const ReadPtr& read) {
+  std::erase_if(reads_, [this](const auto& numbered) {
+    const ReadPtr& read = numbered.second;
     if (!read->reader.expired()) return false;
     partitions_in_flight_ -= read->parts.size();
     return true;
@@ -167,9 +168,8 @@ void PartitionReader::drop_abandoned() {
 
 void PartitionReader::stop_waiting() {
   stopped_ = true;
-  std::vector<ReadPtr> waiting(reads_.begin(), reads_.end());
-  std::ranges::sort(waiting, {}, &Read::number);
-  for (const ReadPtr& read : waiting) {
+  const auto waiting = reads_;  // a copy, since reads that complete are erased
+  for (const auto& [number, read] : waiting) {
     read->wait_until = loop_.now();
     complete_if_ready(read);
   }

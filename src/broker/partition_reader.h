@@ -14,10 +14,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
-#include <unordered_set>
 #include <vector>
 
 #include "base/ids.h"
@@ -110,7 +110,7 @@ class PartitionReader {
 
   io::Loop& loop_;
   const ShardDirectory& directory_;
-  std::unordered_set<ReadPtr> reads_;
+  std::map<std::uint64_t, ReadPtr> reads_;  // by number: the order in which they end must not depend on addresses
   std::uint64_t next_number_ = 0;
   std::size_t partitions_in_flight_ = 0;
   bool stopped_ = false;

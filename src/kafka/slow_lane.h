@@ -18,6 +18,12 @@ class SlowLane {
   using Job = std::move_only_function<bool()>;
 
   explicit SlowLane(io::Loop& loop) : loop_(loop) {}
+  /// Drops the jobs in the order of their turns. That of `jobs_` depends on addresses, and a simulation must not.
+  ~SlowLane() {
+    for (const Connection& connection : turns_) jobs_.erase(connection);
+  }
+  SlowLane(const SlowLane&) = delete;
+  SlowLane& operator=(const SlowLane&) = delete;
 
   /// If so, later requests of the connection must not overtake that job.
   bool has_job_of(const Connection& connection) const { return jobs_.contains(connection); }
