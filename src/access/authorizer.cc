@@ -31,8 +31,8 @@ std::string note_on_groups(const metadata::AccessPtr& access, const Caller& call
   if (!access->denies(client, operation, resource, name)) return "";
   client.groups = metadata::known_groups(client.groups);
   if (access->denies(client, operation, resource, name)) return "";
-  return ": the token does not list the user's groups, so the DENY of every group applies; have the provider send a "
-         "list in the claim of --oidc-groups-claim";
+  return ": the token does not list the user's groups, so the DENY of every group applies; check that "
+         "--oidc-groups-claim names a claim in which the provider sends a list";
 }
 
 }  // namespace

@@ -87,6 +87,30 @@ TEST_F(LoginTest, GroupsThatAreNotStoredAreNotTakenForHarmless) {
   EXPECT_FALSE(may_read());
 }
 
+TEST_F(LoginTest, ADenyAppliesAlongThePathOfAGroupAndAnAllowDoesNot) {
+  const auto may_read = [this](const std::string& group, const char* topic) {
+    const Principal user{.user = "oidc:a", .groups = {"Group:" + group}};
+    return principal_may(*client_.view(), user, metadata::Operation::kRead, topic);
+  };
+  grant("*", "read topic=by-name");
+  grant("*", "read topic=by-path");
+  grant("Group:temps", "deny=1 read topic=by-name");
+  grant("Group:/temps", "deny=1 read topic=by-path");
+  grant("Group:temps", "read topic=allowed");
+  for (const char* group : {"temps", "/temps", "/temps/acme"}) {
+    EXPECT_FALSE(may_read(group, "by-name")) << group;
+    EXPECT_FALSE(may_read(group, "by-path")) << group;
+  }
+  EXPECT_FALSE(may_read("/sales/temps", "by-name"));
+  EXPECT_TRUE(may_read("/sales/temps", "by-path"));
+  for (const char* group : {"/temps-lead", "/no-temps", "sales/temps", "/"}) {
+    EXPECT_TRUE(may_read(group, "by-name")) << group;
+    EXPECT_TRUE(may_read(group, "by-path")) << group;
+  }
+  EXPECT_TRUE(may_read("temps", "allowed"));
+  EXPECT_FALSE(may_read("/temps", "allowed"));
+}
+
 TEST_F(LoginTest, SlowsDownWhoGuessesAndNobodyElse) {
   const auto guesser = stranger();
   io::Duration before{};
