@@ -101,6 +101,19 @@ class KafkaVariablesTest(NodeCase):
         file = self.mount("elsewhere/server.properties", "")
         self.expect_refusal({"KAFKA_MOUNTED_CONF_DIR": str(file.parent)}, f"{file} is not read")
 
+    def test_a_file_that_secures_a_broker_is_found_under_any_name(self):
+        self.mount("config/client.conf", "KafkaClient { };\n# sasl.enabled.mechanisms=PLAIN\nsasl.mechanism=PLAIN\n")
+        for path, text in (("opt/kafka/config/server-sasl.properties", "a=b\r\n sasl.enabled.mechanisms = PLAIN\r\n"),
+                           ("etc/kafka/secrets/kafka_jaas.conf", "KafkaServer {\n};"),
+                           ("config/server.properties", "listeners=SASL_SSL://:9093")):
+            file = self.mount(path, text)
+            self.expect_refusal(BROKER, f"{file} secures a broker")
+            self.assertEqual(self.enter({"WALRUS_ADMIN_USER": "root:a-long-password"}).returncode, 0)
+            file.unlink()
+        self.expect({}, {"kafka-port": "9092"})
+        self.expect_refusal({"EXTRA_ARGS": "-Djava.security.auth.login.config=/jaas.conf"}, "names a JAAS file")
+        self.expect_refusal({"KAFKA_CONF_FILE": str(self.mount("elsewhere/any", ""))}, "any is not read")
+
     def test_a_file_of_walrus_is_obeyed_or_refused(self):
         file = str(self.mount("etc/walrus/walrusd.toml", 'client-host = "127.0.0.1"\n[admin]\nport = 0\n'))
         self.expect_refusal({}, "name it in WALRUS_CONFIG")
