@@ -14,6 +14,7 @@
 #include "kafka/brokers.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
+#include "kafka/tiered_offsets.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "storage/record_batch.h"
 
@@ -268,6 +269,18 @@ std::int16_t first_version_with(std::int64_t timestamp) {
   }
 }
 
+/// `which`: kEarliestLocal, kLatestTiered or kEarliestPendingUpload.
+void fill_tiered_offset(const metadata::View& view, const metadata::PartitionInfo& partition, std::int64_t which,
+                        ListOffsetsResponse::Partition& partition_response) {
+  std::optional<Offset> offset;
+  if (which == ListOffsetsRequest::kEarliestLocal) offset = earliest_local_offset(partition);
+  if (which == ListOffsetsRequest::kLatestTiered) offset = latest_tiered_offset(view, partition);
+  if (which == ListOffsetsRequest::kEarliestPendingUpload) offset = earliest_pending_upload_offset(view, partition);
+  if (!offset) return;
+  partition_response.offset = number(*offset);
+  partition_response.leader_epoch = number(partition.leader_epoch(*partition.holding(*offset)));
+}
+
 /// An epoch that has not begun leaves the response without an end.
 void fill_epoch_end(const metadata::View& view, PartitionId id, SegmentId epoch,
                     OffsetForLeaderEpochResponse::Partition& partition_response) {
@@ -311,10 +324,9 @@ void handle_list_offsets(const Context& context, const Caller& caller, Owned<Lis
       return refuse(partition_response, KafkaError::kUnsupportedVersion, {});
     }
     partition_response.error = partition ? epoch_error(*partition, partition_request.leader_epoch) : partition.error;
-    // Nothing is in tiered storage.
-    if (partition_response.error != KafkaError::kNone ||
-        partition_request.timestamp <= ListOffsetsRequest::kLatestTiered) {
-      return;
+    if (partition_response.error != KafkaError::kNone) return;
+    if (partition_request.timestamp <= ListOffsetsRequest::kEarliestLocal) {
+      return fill_tiered_offset(*context.metadata.view(), *partition, partition_request.timestamp, partition_response);
     }
     const bool by_time =
         partition_request.timestamp >= 0 || partition_request.timestamp == ListOffsetsRequest::kMaxTimestamp;
