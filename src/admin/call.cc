@@ -22,7 +22,7 @@ void write_audit_line(const access::Caller& caller, std::string_view change, std
 void attempt(const Call& call, Plan plan, unsigned attempts_left, io::Done done) {
   auto command = plan(*call.metadata.view());
   if (!command) return done(fail(command.error()));
-  if (call.validate_only) return done({});
+  if (call.validate_only || command->kind_case() == metadata::Command::KIND_NOT_SET) return done({});
   call.metadata.propose(*std::move(command), [call, plan = std::move(plan), attempts_left, done = std::move(done)](
                                                  const Result<metadata::Applied>& applied) mutable {
     const Status outcome = metadata::outcome_of(applied);

@@ -50,7 +50,7 @@ using ViewDone = std::move_only_function<void(Result<metadata::ViewPtr>)>;
 /// not use a revoked ACL. A call that the local view already denies costs no Raft round.
 void current_view(const Call& call, access::Action action, std::string topic, ViewDone done);
 
-/// The command for a change, or why it cannot be made.
+/// The command for a change, or why it cannot be made. An empty command means that nothing needs to change.
 using Plan = std::move_only_function<Result<metadata::Command>(const metadata::View&)>;
 enum class OnConflict : bool { kFail, kPlanAgain };
 

@@ -104,16 +104,20 @@ TopicPage page_of(const Call& call, metadata::ViewPtr view, std::string_view aft
   return page;
 }
 
+/// The topic with the options and configs that the command sets.
+Result<metadata::TopicInfo> with_options(metadata::TopicInfo topic, const metadata::SetTopicOptions& command) {
+  WALRUS_TRY(metadata::apply_settings(command.settings(), topic.options));
+  if (command.has_configs()) {
+    WALRUS_ASSIGN(topic.configs, metadata::read_configs(command.configs()));
+  }
+  return topic;
+}
+
 /// The mirror would undo such a change.
-Status check_not_followed(const View& view, const metadata::TopicInfo& topic, const Command& change,
+Status check_not_followed(const View& view, const metadata::TopicInfo& topic, const metadata::TopicInfo& after,
                           const TopicDefaults& defaults) {
   const metadata::MirrorPtr mirror = metadata::find_mirror(view, topic.mirror);
   if (!mirror) return {};
-  metadata::TopicInfo after = topic;
-  WALRUS_TRY(metadata::apply_settings(change.set_topic_options().settings(), after.options));
-  if (change.set_topic_options().has_configs()) {
-    WALRUS_ASSIGN(after.configs, metadata::read_configs(change.set_topic_options().configs()));
-  }
   std::vector<std::pair<std::string, std::string>> changed;
   std::ranges::set_symmetric_difference(configs_of(topic, defaults), configs_of(after, defaults),
                                         std::back_inserter(changed));
@@ -240,7 +244,11 @@ void alter_topic(const Call& call, std::string name, TopicChange change, const T
   Plan options = [name, change = std::move(change), defaults](const View& view) -> Result<Command> {
     WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
     WALRUS_ASSIGN(Command command, plan_options(*topic, change, defaults, metadata::has_bucket(view)));
-    WALRUS_TRY(check_not_followed(view, *topic, command, defaults));
+    WALRUS_ASSIGN(const metadata::TopicInfo after, with_options(*topic, command.set_topic_options()));
+    WALRUS_TRY(check_not_followed(view, *topic, after, defaults));
+    // Tools set configs that a topic has already. A new options_version would cancel its compaction, and make its
+    // segments count as older than the last change.
+    if (change.configs && after.configs == topic->configs && after.options == topic->options) return Command();
     return command;
   };
   if (!partitions) {
