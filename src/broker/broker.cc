@@ -314,7 +314,8 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   const bool was_balancing = balance_.in_flight();
   balance_.on_view(*before, *now, loop_.now());
   if (balance_.in_flight() && !was_balancing && !stopping_) arm_monitor();
-  if (change.nodes() && !stopping_) check_placement();
+  const bool topics_changed = change.topics();
+  if ((change.nodes() || (topics_changed && change.replicas())) && !stopping_) check_placement();
   if (!change.partitions_or_nodes()) return;
   std::erase_if(active_, [](const Partition* entry) { return entry->queues.empty() && !entry->dirty; });
   std::vector<Partition*> waiting;  // a copy: responses may bring new requests
@@ -324,7 +325,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   std::ranges::sort(waiting, {}, [](const Partition* entry) -> std::string_view { return entry->queues.partition(); });
   for (Partition* entry : waiting) entry->queues.on_change();
   tails_.on_change(change);
-  if (change.topics()) replicas_.prepare_all();
+  if (topics_changed) replicas_.prepare_all();
 }
 
 /// Checks whether partitions should move: now, and again when their segments are old enough.

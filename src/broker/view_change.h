@@ -30,6 +30,14 @@ class ViewChange {
     });
     return changed;
   }
+  /// A topic wants another number of replicas. This walks the buckets that differ, too.
+  bool replicas() const {
+    bool changed = false;
+    metadata::each_changed_partition(&before_, now_, [&](const auto* earlier, const auto& partition) {
+      changed |= earlier != nullptr && earlier->topic->replicas_wanted != partition.topic->replicas_wanted;
+    });
+    return changed;
+  }
   bool nodes() const { return nodes_; }
   bool deletions() const { return deletions_; }
   bool partitions_or_nodes() const { return partitions_ || nodes_; }

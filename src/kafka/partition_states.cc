@@ -12,13 +12,22 @@ namespace {
 
 constexpr std::size_t kFewSegments = 32;
 
-/// The replicas of the open segment, filled up to `wanted` with other nodes, those that are down first.
-std::vector<NodeId> wanted_replicas(const metadata::View& view, const metadata::PartitionInfo& partition,
-                                    std::size_t wanted) {
-  std::vector<NodeId> replicas = partition.last().replicas;
+bool is_in_sync(const metadata::View& view, const metadata::SegmentInfo& open, NodeId node) {
+  return open.has_replica(node) && view.is_up(node) && view.original(open, node);
+}
+
+/// Exactly `wanted` nodes, also while the open segment has another number: tools take the length for the replication
+/// factor, and Terraform fails if it differs between partitions. Replicas that are not in sync are left out first, and
+/// nodes that are down are added first.
+std::vector<NodeId> wanted_replicas(const metadata::View& view, const metadata::SegmentInfo& open, std::size_t wanted) {
+  std::vector<NodeId> replicas = open.replicas;
+  while (replicas.size() > wanted) {
+    const auto behind = std::ranges::find_if(replicas, [&](NodeId node) { return !is_in_sync(view, open, node); });
+    replicas.erase(behind != replicas.end() ? behind : replicas.end() - 1);
+  }
   for (const metadata::NodeState state : {metadata::NodeState::kDown, metadata::NodeState::kUp}) {
     for (const auto& [id, node] : view.nodes()) {
-      if (replicas.size() < wanted && node.state == state && !partition.last().has_replica(id)) replicas.push_back(id);
+      if (replicas.size() < wanted && node.state == state && !open.has_replica(id)) replicas.push_back(id);
     }
   }
   return replicas;
@@ -27,12 +36,12 @@ std::vector<NodeId> wanted_replicas(const metadata::View& view, const metadata::
 MetadataResponse::Partition compute_partition_state(const metadata::View& view,
                                                     const metadata::PartitionInfo& partition) {
   const metadata::SegmentInfo& open = partition.last();
-  std::vector<NodeId> in_sync = open.replicas;
-  std::erase_if(in_sync, [&](NodeId node) { return !view.is_up(node) || !view.original(open, node); });
   const std::size_t wanted = metadata::expected_replicas(view, *partition.topic);
+  const std::vector<NodeId> replicas = wanted_replicas(view, open, wanted);
+  std::vector<NodeId> in_sync = replicas;
+  std::erase_if(in_sync, [&](NodeId node) { return !is_in_sync(view, open, node); });
   const std::size_t live_replicas = metadata::replicas_up(view, partition);
-  const std::vector<NodeId> replicas = live_replicas < wanted ? wanted_replicas(view, partition, wanted) : in_sync;
-  if (live_replicas < wanted && in_sync.size() >= wanted) {
+  if (live_replicas < wanted && in_sync.size() == wanted) {
     // Older segments are under-replicated. Prefer to keep the followers that have all segments in the ISR.
     (void)std::partition(in_sync.begin() + 1, in_sync.end(), [&](NodeId node) {
       return std::ranges::all_of(partition.segments.local(), [&](const auto& each) { return each.has_replica(node); });

@@ -154,6 +154,7 @@ bool better_placement_exists(const View& view, const PartitionInfo& partition, s
   const SegmentInfo& open = partition.last();
   const std::vector<NodeId> order = placement_order(view.nodes(), open.leader);
   if (order.size() < fewest_replicas(view.nodes(), partition.topic->replicas_wanted)) return false;
+  if (open.replicas.size() > partition.topic->replicas_wanted) return true;
   const NodeInfo& best = *view.find_node(order.front());
   std::size_t healthy = 0;
   for (const NodeId replica : open.replicas) {

@@ -59,9 +59,9 @@ bool enough_holders(const View& view, const PartitionInfo& partition, const Segm
 /// A node other than `node` holds the sealed segment and is up.
 bool held_beside(const View& view, const SegmentInfo& segment, NodeId node);
 
-/// A new segment of the partition would have better nodes than the open one: more that are up (as far as wanted), more
-/// racks, or none that is draining, was removed or has lost its disk. False while too few nodes are up for a new
-/// segment.
+/// A new segment of the partition would have better nodes than the open one: more that are up (as far as wanted), no
+/// more than wanted, more racks, or none that is draining, was removed or has lost its disk. False while too few nodes
+/// are up for a new segment.
 /// Replicas on the nodes in `restarting` count as healthy.
 bool better_placement_exists(const View& view, const PartitionInfo& partition, std::span<const NodeId> restarting = {});
 
