@@ -15,6 +15,7 @@
 #include "kafka/handlers/metadata.h"
 #include "kafka/handlers/produce.h"
 #include "kafka/handlers/quotas.h"
+#include "kafka/handlers/reassignments.h"
 #include "kafka/handlers/scram_users.h"
 #include "kafka/handlers/share.h"
 #include "kafka/handlers/topics.h"
@@ -98,6 +99,7 @@ constexpr std::array kApis = {
     Api{42, "DeleteGroups", 0, 3, 2, handle<handle_delete_groups>},
     Api{43, "ElectLeaders", 0, 2, 2, handle<handle_elect_leaders>},
     Api{44, "IncrementalAlterConfigs", 0, 1, 1, handle<handle_incremental_alter_configs>},
+    Api{45, "AlterPartitionReassignments", 0, 1, 0, handle<handle_alter_reassignments>},
     Api{46, "ListPartitionReassignments", 0, 0, 0, handle<handle_list_reassignments>},
     Api{47, "OffsetDelete", 0, 0, 1, handle<handle_offset_delete>},
     Api{48, "DescribeClientQuotas", 0, 1, 1, handle<handle_describe_quotas>},

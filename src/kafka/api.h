@@ -61,6 +61,7 @@ struct Options {
   metadata::NamedListeners listeners = {};   ///< advertised addresses, by listener name
   admin::TopicDefaults topic_defaults = {};  ///< of topics that clients create
   bool creates_topics = true;                ///< auto.create.topics.enable
+  bool placeholder_replicas = false;         ///< replicas for which there is no node are accepted, and shown as offline
   std::string rack = {};
   std::string directory = {};  ///< the node's data directory
   std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();

@@ -7,6 +7,12 @@
 
 namespace walrus::kafka {
 
+std::vector<std::int32_t> placeholder_ids(std::size_t count) {
+  std::vector<std::int32_t> ids(count);
+  for (std::size_t i = 0; i < count; ++i) ids[i] = -1 - static_cast<std::int32_t>(i);
+  return ids;
+}
+
 MetadataResponse::Node broker_at(NodeId id, std::string_view address, std::string_view rack) {
   const std::size_t colon = address.rfind(':');
   std::string_view host = address.substr(0, colon);

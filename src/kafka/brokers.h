@@ -1,9 +1,11 @@
 // Nodes as Kafka clients see them: with the advertised address of the listener that the client connected to. Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "kafka/api.h"
 #include "kafka/messages/metadata.h"
@@ -12,6 +14,9 @@
 namespace walrus::kafka {
 
 inline std::int32_t broker_id(NodeId node) { return static_cast<std::int32_t>(node.value()); }
+
+/// Ids for replicas that have no node: -1, -2 and so on.
+std::vector<std::int32_t> placeholder_ids(std::size_t count);
 
 /// `address` is host:port.
 MetadataResponse::Node broker_at(NodeId id, std::string_view address, std::string_view rack = {});

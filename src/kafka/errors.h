@@ -72,6 +72,7 @@ namespace walrus::kafka {
   X(kFencedInstanceId, 82)                               \
   X(kEligibleLeadersNotAvailable, 83)                    \
   X(kElectionNotNeeded, 84)                              \
+  X(kNoReassignmentInProgress, 85)                       \
   X(kGroupSubscribedToTopic, 86)                         \
   X(kInvalidRecord, 87)                                  \
   X(kUnstableOffsetCommit, 88)                           \

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/nodes/health.h"
 
 namespace walrus::kafka {
 namespace {
@@ -69,6 +70,10 @@ FoundPartition FoundTopic::partition(const metadata::View& view, std::int32_t in
   FoundPartition found{.info = index < 0 ? nullptr : view.find_partition(*topic, static_cast<std::uint32_t>(index))};
   if (!found.info) found.error = KafkaError::kUnknownTopicOrPartition;
   return found;
+}
+
+std::uint32_t shown_replicas(const Options& options, const metadata::View& view, const metadata::TopicInfo& topic) {
+  return options.placeholder_replicas ? topic.replicas_wanted : metadata::expected_replicas(view, topic);
 }
 
 std::int32_t leader_epoch(const metadata::PartitionInfo& partition) {

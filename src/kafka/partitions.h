@@ -65,6 +65,9 @@ struct FoundTopic {
 FoundTopic find_topic(const Caller& caller, metadata::Operation operation, const metadata::View& view,
                       std::string_view name, std::optional<Uuid> id = {});
 
+/// The topic's replication factor as clients see it: at most the number of nodes, unless placeholders make up the rest.
+std::uint32_t shown_replicas(const Options& options, const metadata::View& view, const metadata::TopicInfo& topic);
+
 /// Kafka's leader epoch: it rises with each segment.
 std::int32_t leader_epoch(const metadata::PartitionInfo& partition);
 /// Checks the client's current leader epoch. Since any node serves any partition, an older one is an error only if a

@@ -1,15 +1,17 @@
-// Manual replica assignments of CreateTopics and CreatePartitions. Walrus places each segment itself, so only their
-// counts of partitions and replicas are used. They must be well-formed as in Kafka, but may name any node ids: scripts
-// written for Kafka count their brokers from 0. Pure.
+// Lists of nodes for the replicas of partitions. Walrus places each segment itself, so only the counts of partitions
+// and replicas are used. The lists must be well-formed as in Kafka. Those of CreateTopics and CreatePartitions may name
+// any node ids: scripts written for Kafka count their brokers from 0. Pure.
 //
 // Failure: kInvalidArgument, with the reason for the client.
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <span>
 
 #include "base/result.h"
 #include "kafka/messages/topics.h"
+#include "metadata/state/view.h"
 
 namespace walrus::kafka {
 
@@ -19,5 +21,8 @@ Result<std::size_t> assigned_replicas(std::span<const CreateTopicsRequest::Assig
 /// The same for `added` new partitions. REQUIRES: added > 0.
 Result<std::size_t> assigned_replicas(std::span<const CreatePartitionsRequest::Assignment> assignments,
                                       std::size_t added);
+
+/// The list of a reassignment, which must name nodes of the cluster. They need not be up.
+Status check_assigned_nodes(const metadata::View& view, std::span<const std::int32_t> nodes);
 
 }  // namespace walrus::kafka

@@ -28,6 +28,7 @@
 #include "kafka/messages/offsets.h"
 #include "kafka/messages/produce.h"
 #include "kafka/messages/quotas.h"
+#include "kafka/messages/reassignments.h"
 #include "kafka/messages/security.h"
 #include "kafka/messages/share.h"
 #include "kafka/messages/topics.h"
@@ -67,6 +68,12 @@ class RequestBounds {
 
   Status apply(ElectLeadersRequest& request) const {
     return request.topics ? check_partitions(*request.topics) : Status();
+  }
+
+  Status apply(AlterPartitionReassignmentsRequest& request) const { return check_partitions(request.topics); }
+
+  Status apply(ListPartitionReassignmentsRequest& request) const {
+    return request.topics ? bound_partitions(*request.topics) : Status();
   }
 
   Status apply(DescribeQuorumRequest& request) const { return check_partitions(request.topics); }
@@ -196,7 +203,6 @@ class RequestBounds {
 
   // These have no lists, or only cheap ones.
   Status apply(DescribeClusterRequest&) const { return {}; }
-  Status apply(ListPartitionReassignmentsRequest&) const { return {}; }
   Status apply(ListConfigResourcesRequest&) const { return {}; }
   Status apply(DescribeClientQuotasRequest&) const { return {}; }
   Status apply(ApiVersionsRequest&) const { return {}; }

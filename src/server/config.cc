@@ -184,6 +184,7 @@ GivenSettings dev_defaults(bool has_listeners) {
   for (const auto& [name, value] : {std::pair("data-dir", "a temporary directory"),
                                     {"shards", "1"},
                                     {"replication-factor", "1"},
+                                    {"kafka-placeholder-replicas", "true"},
                                     {"client-port", "9091"},
                                     {"kafka-port", has_listeners ? "0" : "9092"},
                                     {"admin-port", "9190"},

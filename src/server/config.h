@@ -105,10 +105,11 @@ struct Config {
   std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
   std::chrono::milliseconds initial_rebalance_delay = limits::kInitialRebalanceDelay;
   bool kafka_creates_topics = true;  ///< auto.create.topics.enable
-  std::string tls_certificate;       ///< empty: no TLS
-  std::string tls_key;               ///< empty: in the file of the certificate
-  std::string tls_ca;                ///< of the nodes' certificates
-  std::string tls_client_ca;         ///< of clients' certificates; empty: none are requested
+  bool kafka_placeholder_replicas = false;
+  std::string tls_certificate;  ///< empty: no TLS
+  std::string tls_key;          ///< empty: in the file of the certificate
+  std::string tls_ca;           ///< of the nodes' certificates
+  std::string tls_client_ca;    ///< of clients' certificates; empty: none are requested
   TlsClients tls_clients = TlsClients::kRequired;
   bool tls_nodes_optional = false;
   std::string admin_user_file;

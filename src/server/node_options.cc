@@ -40,6 +40,7 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
                     .listeners = named_addresses(listeners),
                     .topic_defaults = {.max_message_bytes = config.kafka_max_message_bytes},
                     .creates_topics = config.kafka_creates_topics,
+                    .placeholder_replicas = config.kafka_placeholder_replicas,
                     .rack = config.rack,
                     .max_transaction_timeout_ms = config.max_transaction_timeout_ms,
                     .initial_rebalance_delay = config.initial_rebalance_delay,

@@ -119,6 +119,9 @@ std::vector<Setting> kafka_settings() {
       {"disable-kafka-topic-creation", "", "", "",
        "do not create topics automatically when Kafka clients first use them",
        flag(&Config::kafka_creates_topics, false)},
+      {"kafka-placeholder-replicas", "", "", "",
+       "let Kafka clients create topics with more replicas than there are nodes; the rest are shown as offline",
+       flag(&Config::kafka_placeholder_replicas, true)},
   };
 }
 

@@ -190,4 +190,19 @@ def assignments(c):
         c.ask("CreatePartitions", {"Topics": [topic], "TimeoutMs": 30000})
 
 
+def alter_reassignments(c):
+    """There is only node 1, so nothing changes."""
+    def partition():
+        return {"PartitionIndex": c.partition(), "Replicas": c.mostly([1], None, [], [1, 1], [2], [1, 2], [-1], share=0.6)}
+    c.create_topic("@a")
+    c.create_user()
+    for _ in range(40):
+        c.ask("AlterPartitionReassignments", {"AllowReplicationFactorChange": c.chance(0.5),
+                                              "Topics": c.topics("Name", "Partitions", partition, "PartitionIndex")},
+              who=c.mostly("admin", "user"))
+    for kind, name, config in ((BROKER, "1", "leader.replication.throttled.rate"), (TOPIC, "@a", "leader.replication.throttled.replicas")):
+        c.ask("IncrementalAlterConfigs", {"Resources": [
+            {"ResourceType": kind, "ResourceName": name, "Configs": [{"Name": config, "ConfigOperation": 1, "Value": None}]}]})
+
+
 CASES = {topics: 8, cluster: 2, configs: 6, spellings: 1, other_topics: 1}

@@ -28,7 +28,7 @@ from servers import Kafka, Walrus
 
 # Cases share the turns of versions, so a new one goes to the end, where it leaves the requests of the others as they are.
 CASES = (cases_records.CASES | cases_topics.CASES | cases_groups.CASES | cases_security.CASES | cases_transactions.CASES |
-         cases_consumer_groups.CASES | cases_share_groups.CASES | {cases_topics.assignments: 1})
+         cases_consumer_groups.CASES | cases_share_groups.CASES | {cases_topics.assignments: 1, cases_topics.alter_reassignments: 1})
 PATIENCE = 15  # seconds for an answer
 SHORT_PATIENCE = 3  # while shrinking: without some steps, others are never answered
 

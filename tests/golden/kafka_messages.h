@@ -22,6 +22,7 @@
 #include "kafka/messages/offsets.h"
 #include "kafka/messages/produce.h"
 #include "kafka/messages/quotas.h"
+#include "kafka/messages/reassignments.h"
 #include "kafka/messages/security.h"
 #include "kafka/messages/share.h"
 #include "kafka/messages/topics.h"
@@ -170,6 +171,7 @@ inline std::vector<MessageForm> all_messages() {
   add_forms<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>(forms, 51);
   add_forms<DescribeLogDirsRequest, DescribeLogDirsResponse>(forms, 35);
   add_forms<ElectLeadersRequest, ElectLeadersResponse>(forms, 43);
+  add_forms<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>(forms, 45);
   add_forms<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>(forms, 46);
   add_forms<DescribeClientQuotasRequest, DescribeClientQuotasResponse>(forms, 48);
   add_forms<AlterClientQuotasRequest, AlterClientQuotasResponse>(forms, 49);

@@ -32,9 +32,10 @@ class Node:
     def start(self, program, first, flags=("--log-level", "warn"), errors=None):
         join = [] if first is self else ["--join", f"127.0.0.1:{first.raft_port}"]
         shards = [] if "--shards" in flags else ["--shards", "2"]
+        checks = [] if "--monitor-check-ms" in flags else ["--monitor-check-ms", "500"]
         self.process = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, "--node-id", str(self.number),
                                          "--data-dir", self.folder, "--client-port", str(self.port), "--raft-port", str(self.raft_port),
-                                         "--monitor-check-ms", "500", *shards, *join, *flags], stderr=errors)
+                                         *checks, *shards, *join, *flags], stderr=errors)
 
     def metrics(self):
         reply = Client([self]).once("METRICS")

@@ -17,7 +17,7 @@ OFFSET_OUT_OF_RANGE, NOT_ENOUGH_REPLICAS, POLICY_VIOLATION, OUT_OF_ORDER_SEQUENC
 class OneNode(NodeCase):
     def setUp(self):
         super().setUp()
-        self.one = self.start()
+        self.one = self.start("--kafka-placeholder-replicas")
         self.client = self.kafka(self.one)
 
     def delete_before(self, topic, offset):
@@ -79,7 +79,7 @@ class OneNode(NodeCase):
 class ThreeNodes(NodeCase):
     def setUp(self):
         super().setUp()
-        self.nodes = self.start_cluster(3, "--election-timeout-ms", "3000", "--shards", "1")
+        self.nodes = self.start_cluster(3, "--election-timeout-ms", "3000", "--shards", "1", "--kafka-placeholder-replicas")
         self.client = self.kafka(self.nodes[0])
 
     def create(self, topic, *shape, records=1):

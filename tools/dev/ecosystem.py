@@ -116,6 +116,7 @@ CLIENTS = {
     "confluent-kafka-848": Client("python", "venv/bin/python new_groups.py"),
     "confluent-kafka-slow": Client("python", "venv/bin/python slow_responses.py"),
     "franz-go-pattern": Client("go", "bin/pattern"),
+    "sarama-replicas": Client("go", "bin/replicas"),
     "share-groups": Client("tools", "python3 share_groups.py"),
     "copier": Client("tools", f"{PYTHON} ../python/exactly_once.py"),
     "streams-eos": Client("streams-eos", f"{PYTHON} ../python/exactly_once.py"),

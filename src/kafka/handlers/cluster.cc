@@ -172,17 +172,4 @@ void handle_elect_leaders(const Context& context, const Caller& caller, const El
   responder.send(response);
 }
 
-void handle_list_reassignments(const Context&, const Caller& caller, const ListPartitionReassignmentsRequest& request,
-                               Responder responder) {
-  ListPartitionReassignmentsResponse response;
-  if (!may_use_cluster(caller, Operation::kDescribe, response) && request.topics) {
-    for (const TopicPartitions& topic_request : *request.topics) {
-      auto& topic =
-          response.topics.emplace_back(ListPartitionReassignmentsResponse::Topic{std::string(topic_request.name)});
-      for (const std::int32_t index : topic_request.partitions) topic.partitions.push_back({index});
-    }
-  }
-  responder.send(response);
-}
-
 }  // namespace walrus::kafka

@@ -1,5 +1,5 @@
 // Handles the admin requests about the cluster. Walrus places and moves partitions by itself, so it never reports that
-// an election is needed or that a reassignment is in progress.
+// an election is needed.
 #pragma once
 
 #include "kafka/api.h"
@@ -13,6 +13,5 @@ void handle_describe_quorum(const Context&, const Caller&, const DescribeQuorumR
 /// Describes this node's only data directory.
 void handle_describe_log_dirs(const Context&, const Caller&, const DescribeLogDirsRequest&, Responder);
 void handle_elect_leaders(const Context&, const Caller&, const ElectLeadersRequest&, Responder);
-void handle_list_reassignments(const Context&, const Caller&, const ListPartitionReassignmentsRequest&, Responder);
 
 }  // namespace walrus::kafka

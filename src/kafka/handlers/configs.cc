@@ -5,6 +5,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -150,6 +151,29 @@ void alter_group(admin::Call call, admin::ConfigChange change, AlterConfigsRespo
   admin::alter_group_configs(call, std::move(change), end_config_step(resource_response, steps));
 }
 
+bool is_replication_throttle(std::string_view name) {
+  return name == "leader.replication.throttled.rate" || name == "follower.replication.throttled.rate" ||
+         name == "replica.alter.log.dirs.io.max.bytes.per.second";
+}
+
+/// No config of a node can be set. Deleting its throttles succeeds, since it has none: kafka-reassign-partitions does
+/// that after each reassignment.
+void alter_node(const Context& context, const Caller& caller, const admin::ConfigChange& change,
+                AlterConfigsResponse::Resource& resource_response) {
+  const admin::Call call = admin_call(context, caller, "alter configs");
+  if (!authorize_first(call, access::Action::kAlterClusterConfigs, {}, resource_response)) return;
+  const bool of_node = resource_response.type == ResourceType::kNode;
+  if (of_node && std::ranges::any_of(std::views::keys(change.set), is_replication_throttle)) {
+    return refuse(resource_response, KafkaError::kInvalidRequest,
+                  "replication cannot be throttled, since repair has a fixed rate limit: leave out the throttle");
+  }
+  const bool only_deletes =
+      !change.unset.empty() && change.set.empty() && change.append.empty() && change.subtract.empty();
+  if (of_node && only_deletes && std::ranges::all_of(change.unset, is_replication_throttle)) return;
+  refuse(resource_response, KafkaError::kInvalidRequest,
+         "only those of topics and groups can be changed; a node has settings of walrusd");
+}
+
 void alter_one(const Context& context, const Caller& caller, Result<admin::ConfigChange> change, bool only_validate,
                AlterConfigsResponse::Resource& resource_response, Steps& steps) {
   if (!change) return refuse(resource_response, change.error());
@@ -157,14 +181,7 @@ void alter_one(const Context& context, const Caller& caller, Result<admin::Confi
     return alter_group(admin_call(context, caller, "alter configs of group " + resource_response.name, only_validate),
                        *std::move(change), resource_response, steps);
   }
-  if (resource_response.type != ResourceType::kTopic) {
-    if (!authorize_first(admin_call(context, caller, "alter configs"), access::Action::kAlterClusterConfigs, {},
-                         resource_response)) {
-      return;
-    }
-    return refuse(resource_response, KafkaError::kInvalidRequest,
-                  "only those of topics and groups can be changed; a node has settings of walrusd");
-  }
+  if (resource_response.type != ResourceType::kTopic) return alter_node(context, caller, *change, resource_response);
   const admin::Call call =
       admin_call(context, caller, "alter configs of topic " + resource_response.name, only_validate);
   if (!authorize_first(call, access::Action::kAlterTopicConfigs, resource_response.name, resource_response)) return;

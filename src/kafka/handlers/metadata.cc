@@ -69,6 +69,11 @@ class Description {
     MetadataResponse::Partition state = context_.partition_states.of(*view_, view_->find_partition(*topic, index));
     const bool reachable = std::ranges::count(brokers_, state.leader, &MetadataResponse::Node::id) > 0;
     if (state.leader >= 0 && !reachable) state.leader = broker_id(context_.self);
+    const std::size_t without_node = shown_replicas(context_.options, *view_, *topic) - state.replicas.size();
+    for (const std::int32_t id : placeholder_ids(without_node)) {
+      state.replicas.push_back(id);
+      state.offline.push_back(id);
+    }
     return state;
   }
 

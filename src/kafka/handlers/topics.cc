@@ -88,6 +88,19 @@ std::optional<admin::NewTopic> new_topic(const metadata::View& view, const Creat
   return topic_response.error == KafkaError::kNone ? std::optional(std::move(topic)) : std::nullopt;
 }
 
+/// Refuses a new topic that would be shown with fewer replicas than its client has asked for.
+bool has_enough_nodes(const Context& context, const metadata::View& view, const admin::NewTopic& topic, bool assigned,
+                      CreateTopicsResponse::Topic& topic_response) {
+  if (!topic.replicas || view.version() == 0 || view.find_partition(topic.name)) return true;
+  const std::uint32_t shown = shown_replicas(context.options, view, {.replicas_wanted = *topic.replicas});
+  if (shown == *topic.replicas) return true;
+  refuse(topic_response, assigned ? KafkaError::kInvalidReplicaAssignment : KafkaError::kInvalidReplicationFactor,
+         fmt::format("{} replicas need as many nodes, and the cluster has {}: ask for fewer, add nodes, or start "
+                     "walrusd with --kafka-placeholder-replicas",
+                     *topic.replicas, shown));
+  return false;
+}
+
 /// Reports the partitions, replicas and configs that the topic has, or would have.
 void describe_new_topic(const Context& context, const Caller& caller, const metadata::TopicInfo& topic,
                         CreateTopicsResponse::Topic& topic_response) {
@@ -98,7 +111,7 @@ void describe_new_topic(const Context& context, const Caller& caller, const meta
   const metadata::ViewPtr view = context.metadata.view();
   const admin::TopicDefaults& defaults = context.options.topic_defaults;
   topic_response.partitions = static_cast<std::int32_t>(topic.partitions);
-  topic_response.replicas = static_cast<std::int16_t>(metadata::expected_replicas(*view, topic));
+  topic_response.replicas = static_cast<std::int16_t>(shown_replicas(context.options, *view, topic));
   for (admin::TopicConfig& config :
        admin::all_configs(*view, admin::configs_of(topic, defaults), topic.replicas_wanted, defaults)) {
     topic_response.configs->push_back({.name = std::move(config.name),
@@ -112,7 +125,8 @@ void create_one(const Context& context, const Caller& caller, const CreateTopics
   const admin::Call call = admin_call(context, caller, "create topic " + topic_response.name, only_validate);
   if (!authorize_first(call, Action::kCreateTopic, topic_response.name, topic_response)) return;
   auto topic = new_topic(*context.metadata.view(), topic_request, topic_response);
-  if (!topic) return;
+  const bool assigned = !topic_request.assignments.empty();
+  if (!topic || !has_enough_nodes(context, *context.metadata.view(), *topic, assigned, topic_response)) return;
   auto on_created = [&context, caller, &topic_response,
                      done = steps.call()](const Result<metadata::TopicPtr>& created) {
     const metadata::ViewPtr view = context.metadata.view();

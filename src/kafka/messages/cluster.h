@@ -183,26 +183,4 @@ struct ElectLeadersResponse {
   }
 };
 
-struct ListPartitionReassignmentsRequest {  // key 46
-  std::int32_t timeout_ms = 0;
-  std::optional<std::vector<TopicPartitions>> topics = {};
-  void fields(auto& wire) { wire(timeout_ms, topics); }
-};
-
-struct ListPartitionReassignmentsResponse {
-  struct Partition {
-    std::int32_t index = 0;
-    std::vector<std::int32_t> replicas = {};
-    std::vector<std::int32_t> adding = {};
-    std::vector<std::int32_t> removing = {};
-    void fields(auto& wire) { wire(index, replicas, adding, removing); }
-  };
-  using Topic = ResponseTopic<Partition>;
-  std::int32_t throttle_ms = 0;
-  KafkaError error = KafkaError::kNone;
-  std::optional<std::string> message = {};
-  std::vector<Topic> topics = {};
-  void fields(auto& wire) { wire(throttle_ms, error, message, topics); }
-};
-
 }  // namespace walrus::kafka

@@ -184,7 +184,30 @@ def leader_election():
 
 
 def reassignments():
+    def replicas():
+        lists = re.findall(r"Replicas: (\S+)", tool("kafka-topics --describe --topic reassigned"))
+        return [[int(node) for node in nodes.split(",")] for nodes in lists]
+
+    def plan(lists):
+        partitions = [{"topic": "reassigned", "partition": index, "replicas": nodes} for index, nodes in enumerate(lists)]
+        pathlib.Path("plan.json").write_text(json.dumps({"version": 1, "partitions": partitions}))
+        return "kafka-reassign-partitions --reassignment-json-file plan.json"
+
+    create("reassigned", partitions=2, replicas=min(2, NODES))
+    written = write("reassigned", 10)
+    for count in (NODES, 1):
+        command = plan([list(dict.fromkeys([*nodes, *range(1, NODES + 1)]))[:count] for nodes in replicas()])
+        prints(f"{command} --execute", "^Successfully started partition reassignments for reassigned-0,reassigned-1$", patience=0)
+        prints(f"{command} --verify", "^Clearing topic-level throttles on topic reassigned$", patience=30)
+        same([len(nodes) for nodes in replicas()], [count, count])
+        same(tool(f"{plan(replicas())} --verify").count("is completed"), 2)
     same(tool("kafka-reassign-partitions --list"), "No partition reassignments found.\n")
+    same(sorted(read("reassigned", "reassigned", 10).splitlines()), sorted(written.splitlines()))
+    if ON_WALRUS:
+        refused(f"{plan([[1, 2]])} --execute", "each of its 2 partitions")
+        refused(f"{plan([[1, 2]] * 2)} --execute --throttle 1000000", "leave out the throttle")
+        refused(f"{plan([[1, 2]] * 2)} --execute --disallow-replication-factor-change", "from 1 to 2")
+        refused(f"{plan([[nodes[0] % NODES + 1] for nodes in replicas()])} --execute", "node drain")
 
 
 def metadata_quorum():

@@ -9,6 +9,7 @@
 #include "base/log.h"
 #include "kafka/messages/cluster.h"
 #include "kafka/messages/quotas.h"
+#include "kafka/messages/reassignments.h"
 #include "kafka/messages/transactions.h"
 #include "metadata/state/access/access_changes.h"
 #include "tests/unit/kafka/kafka_fixture.h"
@@ -207,6 +208,9 @@ void KafkaAcls::add_cluster_requests(Requests& all) {
   cluster("DescribeLogDirs", "describe",
           [this] { return ask_flexible<DescribeLogDirsResponse>(35, 4, DescribeLogDirsRequest{}).error; });
   cluster("ElectLeaders", "alter", [this] { return ask<ElectLeadersResponse>(43, 1, ElectLeadersRequest{}).error; });
+  cluster("AlterPartitionReassignments", "alter", [this] {
+    return ask_flexible<AlterPartitionReassignmentsResponse>(45, 1, AlterPartitionReassignmentsRequest{}).error;
+  });
   cluster("ListPartitionReassignments", "describe", [this] {
     return ask_flexible<ListPartitionReassignmentsResponse>(46, 0, ListPartitionReassignmentsRequest{}).error;
   });

@@ -1,0 +1,220 @@
+#include "kafka/handlers/reassignments.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "admin/replicas.h"
+#include "kafka/handlers/admin_call.h"
+#include "kafka/handlers/joint_response.h"
+#include "kafka/partition_states.h"
+#include "kafka/partitions.h"
+#include "kafka/reassignment_progress.h"
+#include "kafka/replica_assignments.h"
+
+namespace walrus::kafka {
+namespace {
+
+/// One partition of an AlterPartitionReassignments request.
+struct Reassignment {
+  const AlterPartitionReassignmentsRequest::Partition& request;
+  AlterPartitionReassignmentsResponse::Partition& response;
+};
+
+/// Where a topic stands in a request, which may name it more than once.
+using TopicPositions = std::vector<std::size_t>;
+
+std::vector<TopicPositions> positions_by_topic(const AlterPartitionReassignmentsRequest& request) {
+  std::map<std::string_view, TopicPositions> by_name;
+  for (std::size_t i = 0; i < request.topics.size(); ++i) by_name[request.topics[i].name].push_back(i);
+  std::vector<TopicPositions> topics;
+  topics.reserve(by_name.size());
+  for (auto& [name, positions] : by_name) topics.push_back(std::move(positions));
+  return topics;
+}
+
+void refuse_remaining(std::span<const Reassignment> reassignments, KafkaError error, const std::string& message) {
+  for (const Reassignment& each : reassignments) {
+    if (each.response.error == KafkaError::kNone) refuse(each.response, error, message);
+  }
+}
+
+/// The checks that Kafka makes, too, in its order. Sets the error in the response.
+void check_reassignment(const metadata::View& view, const metadata::PartitionPtr& partition, std::size_t shown,
+                        bool may_change_count, const Reassignment& reassignment) {
+  const auto& nodes = reassignment.request.nodes;
+  if (!partition) {
+    refuse(reassignment.response, KafkaError::kUnknownTopicOrPartition, "there is no such topic or partition");
+  } else if (!nodes && !find_reassignment(view, *partition)) {
+    refuse(reassignment.response, KafkaError::kNoReassignmentInProgress, "no reassignment is in progress");
+  } else if (!nodes) {
+    refuse(reassignment.response, KafkaError::kInvalidReplicaAssignment,
+           "the earlier number of replicas is not kept, so the change cannot be cancelled: reassign to that number");
+  } else if (const Status valid = check_assigned_nodes(view, *nodes); !valid) {
+    refuse(reassignment.response, KafkaError::kInvalidReplicaAssignment, valid.error().detail);
+  } else if (!may_change_count && nodes->size() != shown) {
+    refuse(reassignment.response, KafkaError::kInvalidReplicationFactor,
+           fmt::format("the request would change the replicas from {} to {}, and does not allow that", shown,
+                       nodes->size()));
+  }
+}
+
+/// For a request that keeps the number of replicas. While that number is being reached, it is taken for a retry.
+void refuse_moves(const Context& context, const metadata::View& view, const metadata::TopicInfo& topic,
+                  std::span<const Reassignment> reassignments) {
+  context.partition_states.follow(view);
+  for (const Reassignment& each : reassignments) {
+    if (each.response.error != KafkaError::kNone) continue;
+    const metadata::PartitionPtr partition = find_partition(view, topic.name, each.request.index);
+    const std::vector<std::int32_t> present = context.partition_states.of(view, partition).replicas;
+    if (std::ranges::is_permutation(present, *each.request.nodes) || find_reassignment(view, *partition)) continue;
+    refuse(each.response, KafkaError::kInvalidReplicaAssignment,
+           "the partition has this number of replicas already, and Walrus chooses their nodes itself: to empty a node, "
+           "run walrus-cli node drain");
+  }
+}
+
+/// Whether the request validly gives each partition of the topic `count` replicas.
+bool covers_topic(const metadata::TopicInfo& topic, std::span<const Reassignment> reassignments, std::size_t count) {
+  std::set<std::int32_t> partitions;
+  for (const Reassignment& each : reassignments) {
+    if (each.response.error != KafkaError::kNone || each.request.nodes->size() != count) return false;
+    partitions.insert(each.request.index);
+  }
+  return partitions.size() == topic.partitions;
+}
+
+void reassign_topic(const Context& context, const Caller& caller, std::string_view name, bool may_change_count,
+                    std::vector<Reassignment> reassignments, Steps& steps) {
+  const metadata::ViewPtr view = context.metadata.view();
+  const metadata::TopicPtr topic = find_topic(*view, name);
+  const std::size_t shown = topic ? shown_replicas(context.options, *view, *topic) : 0;
+  std::optional<std::size_t> new_count;
+  for (const Reassignment& each : reassignments) {
+    check_reassignment(*view, find_partition(*view, name, each.request.index), shown, may_change_count, each);
+    const bool valid = each.response.error == KafkaError::kNone;
+    if (valid && each.request.nodes->size() != shown) new_count = each.request.nodes->size();
+  }
+  if (!topic) return;
+  if (!new_count) return refuse_moves(context, *view, *topic, reassignments);
+  if (!covers_topic(*topic, reassignments, *new_count)) {
+    return refuse_remaining(reassignments, KafkaError::kInvalidReplicaAssignment,
+                            fmt::format("a topic has one number of replicas: give each of its {} partitions a valid "
+                                        "list of the same length, in one request",
+                                        topic->partitions));
+  }
+  const admin::Call call = admin_call(context, caller, fmt::format("set replicas of topic {} to {}", name, *new_count));
+  admin::set_replicas(call, topic->id, static_cast<std::uint32_t>(*new_count),
+                      [reassignments = std::move(reassignments), done = steps.call()](const Status& set) {
+                        if (!set)
+                          refuse_remaining(reassignments, change_error(set.error().code), set.error().message());
+                        done();
+                      });
+}
+
+/// Sets the error for the whole response and for each of its partitions, as Kafka does.
+void refuse_reassignments(AlterPartitionReassignmentsResponse& response, const Error& error) {
+  refuse(response, error);
+  for (auto& topic : response.topics) {
+    for (auto& partition : topic.partitions) refuse(partition, error);
+  }
+}
+
+/// The partitions that the request asks about and that exist, those of a topic together.
+std::vector<metadata::PartitionPtr> partitions_to_list(const metadata::View& view,
+                                                       const ListPartitionReassignmentsRequest& request) {
+  std::vector<metadata::PartitionPtr> partitions;
+  if (!request.topics) {
+    each_topic(view, [&](const metadata::TopicPtr& topic) {
+      for (std::uint32_t i = 0; i < topic->partitions; ++i) partitions.push_back(view.find_partition(*topic, i));
+    });
+    return partitions;
+  }
+  for (const auto& topic : *request.topics) {
+    for (const std::int32_t index : topic.partitions) {
+      if (auto partition = find_partition(view, topic.name, index)) partitions.push_back(std::move(partition));
+    }
+  }
+  return partitions;
+}
+
+void list_reassignments(const Context& context, const Caller& caller, const ListPartitionReassignmentsRequest& request,
+                        Responder responder) {
+  const metadata::ViewPtr view = context.metadata.view();
+  std::vector<metadata::PartitionPtr> partitions = partitions_to_list(*view, request);
+  const std::size_t count = partitions.size();
+  auto list = [view, partitions = std::move(partitions)](const Caller&, ListPartitionReassignmentsResponse& response,
+                                                         std::size_t i, Steps&) {
+    auto progress = find_reassignment(*view, *partitions[i]);
+    if (!progress) return;
+    const std::string& topic = partitions[i]->topic->name;
+    if (response.topics.empty() || response.topics.back().name != topic) response.topics.push_back({.name = topic});
+    response.topics.back().partitions.push_back(*std::move(progress));
+  };
+  respond_in_steps(context, caller, ListPartitionReassignmentsResponse(), std::move(responder), count,
+                   Concurrency::kLookups, std::move(list));
+}
+
+}  // namespace
+
+void handle_alter_reassignments(const Context& context, const Caller& caller,
+                                Owned<AlterPartitionReassignmentsRequest> request, Responder responder) {
+  auto reassign_all = [&context, caller, request,
+                       responder = std::move(responder)](const Result<metadata::ViewPtr>& current) mutable {
+    auto outline = outline_response<AlterPartitionReassignmentsResponse>(*request);
+    if (!current) {
+      refuse_reassignments(outline, current.error());
+      return responder.send(outline);
+    }
+    outline.may_change_count = request->may_change_count;
+    std::vector<TopicPositions> topics = positions_by_topic(*request);
+    const std::size_t count = topics.size();
+    auto reassign = [&context, request, topics = std::move(topics)](const Caller& requester, auto& response,
+                                                                    std::size_t topic, Steps& steps) {
+      std::vector<Reassignment> reassignments;
+      for (const std::size_t position : topics[topic]) {
+        const auto& partitions = request->topics[position].partitions;
+        for (std::size_t i = 0; i < partitions.size(); ++i) {
+          reassignments.push_back({partitions[i], response.topics[position].partitions[i]});
+        }
+      }
+      reassign_topic(context, requester, request->topics[topics[topic].front()].name, request->may_change_count,
+                     std::move(reassignments), steps);
+    };
+    respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kChanges,
+                     std::move(reassign));
+  };
+  admin::current_view(admin_call(context, caller, "reassign partitions"), access::Action::kAlterCluster, {},
+                      std::move(reassign_all));
+}
+
+void handle_list_reassignments(const Context& context, const Caller& caller,
+                               Owned<ListPartitionReassignmentsRequest> request, Responder responder) {
+  ListPartitionReassignmentsResponse refusal;
+  if (!may_use_cluster(caller, metadata::Operation::kDescribe, refusal)) {
+    if (!request->topics) return responder.send(refusal);
+    for (const auto& topic : *request->topics) {
+      refusal.topics.push_back({.name = std::string(topic.name)});
+      for (const std::int32_t index : topic.partitions) refusal.topics.back().partitions.push_back({index});
+    }
+    return responder.send(refusal);
+  }
+  // A node that lags must not call a change complete of which it has not heard. Without a majority it answers from its
+  // own view, as for Metadata: kafka-topics --describe sends this request, and is needed most during an outage.
+  if (!context.metadata.in_contact()) return list_reassignments(context, caller, *request, std::move(responder));
+  context.metadata.barrier([&context, caller, request, responder = std::move(responder)](const Status&) mutable {
+    list_reassignments(context, caller, *request, std::move(responder));
+  });
+}
+
+}  // namespace walrus::kafka
