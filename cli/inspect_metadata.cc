@@ -5,8 +5,11 @@
 #include <algorithm>
 
 #include "cli/node_directory.h"
+#include "embedded/catalog_log.h"
+#include "embedded/stored_catalog.h"
 #include "metadata/service/stored_view.h"
 #include "metadata/state/partitions/known_end.h"
+#include "storage/layout.h"
 
 namespace walrus::cli {
 namespace {
@@ -28,7 +31,12 @@ Offset expected_end(const metadata::View& view, const metadata::PartitionInfo& p
 Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string& directory,
                                               const storage::Inspection& found) {
   const auto node = owner_of(disk, directory);
-  if (!node) return {};
+  if (!node) {
+    const std::string catalog = storage::layout::topic_directory(directory, embedded::kCatalogTopic);
+    WALRUS_ASSIGN(const bool is_store, disk.exists(catalog));
+    if (is_store) WALRUS_TRY(embedded::check_stored_catalog(disk, directory));
+    return {};
+  }
   WALRUS_ASSIGN(const metadata::ViewPtr view, metadata::read_stored_view(disk, directory + "/raft"));
   const bool all_synced = std::ranges::none_of(found.logs, &storage::LogInspection::unsynced);
   std::vector<std::string> missing;

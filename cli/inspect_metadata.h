@@ -12,7 +12,7 @@
 namespace walrus::cli {
 
 /// A line for each segment with missing records; empty when none are missing. An error when the metadata cannot be
-/// read. REQUIRES: the node is stopped.
+/// read, and kCorrupt for an embedded store whose catalog does not know all segments. REQUIRES: the node is stopped.
 Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string& directory,
                                               const storage::Inspection& found);
 

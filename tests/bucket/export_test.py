@@ -99,6 +99,8 @@ class ExportTest(BucketCase):
             self.assertEqual(done.returncode, 1, files)
             self.assertIn(words, done.stderr)
             self.assertEqual(self.try_cli(self.node(1), "export", store, "--allow-missing").returncode, 0)
+            inspected = self.try_cli(self.node(1), "inspect", store)
+            self.assertEqual("damage: the catalog" in inspected.stdout, files == "0/*", inspected.stdout)
             shutil.rmtree(store)
         for path in self.folder.glob("stopped/default/topics/1/2.*"):
             path.unlink()
