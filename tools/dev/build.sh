@@ -58,9 +58,9 @@ build_configured() {
 }
 
 clean() {
-  local name
-  for name in dev release package package-arm64 sysroot-arm64 released lint console-lint mypy asan tsan fuzz; do
-    [ ! -d "$(build_dir "$name")" ] || rm -r "$(build_dir "$name")"
+  local folder
+  for folder in "$BUILD_ROOT"/{dev,release,package,package-arm64,sysroot-arm64,released,released-*,lint,console-lint,mypy,asan,tsan,fuzz}; do
+    [ ! -d "$folder" ] || rm -r "$folder"
   done
   say "removed the builds in $BUILD_ROOT (data in ./data is left alone)"
 }
