@@ -45,9 +45,9 @@ class Node:
         until(lambda: (told := self.metrics()).get("leader_id") and told["voters"] == 3, f"node {self.number} is ready")
 
 
-def start_all(nodes, program, kafka=False):
+def start_all(nodes, program, kafka=False, flags=()):
     for node in nodes:
-        node.start(program, nodes[0], ["--log-level", "warn", *(["--kafka-port", str(node.kafka_port)] if kafka else [])])
+        node.start(program, nodes[0], ["--log-level", "warn", *flags, *(["--kafka-port", str(node.kafka_port)] if kafka else [])])
     for node in nodes:
         node.wait_until_ready()
 
