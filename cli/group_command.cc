@@ -9,6 +9,7 @@
 #include <tuple>
 #include <vector>
 
+#include ""
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
