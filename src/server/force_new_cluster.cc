@@ -43,6 +43,7 @@ std::string losses_of(const metadata::View& view, const metadata::PartitionInfo&
 Result<std::string> set_unknown_segments_aside(io::Disk& disk, const std::string& directory, const metadata::View& view,
                                                const storage::Inspection& found) {
   std::vector<storage::SegmentKey> keys;
+  keys.reserve(found.segments.size() + found.logged_ends.size());
   for (const storage::SegmentInspection& segment : found.segments) keys.push_back(segment.key);
   for (const auto& [key, end] : found.logged_ends) keys.push_back(key);
   if (node::unknown_segments(view, std::move(keys)).empty()) return std::string();

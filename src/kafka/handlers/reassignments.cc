@@ -116,8 +116,9 @@ void reassign_topic(const Context& context, const Caller& caller, std::string_vi
   const admin::Call call = admin_call(context, caller, fmt::format("set replicas of topic {} to {}", name, *new_count));
   admin::set_replicas(call, topic->id, static_cast<std::uint32_t>(*new_count),
                       [reassignments = std::move(reassignments), done = steps.call()](const Status& set) {
-                        if (!set)
+                        if (!set) {
                           refuse_remaining(reassignments, change_error(set.error().code), set.error().message());
+                        }
                         done();
                       });
 }
