@@ -50,8 +50,10 @@ bool SurplusReplicas::may_have_surplus(const metadata::PartitionInfo* before,
     if (!segment.sealed() || segment.has_replica(self_)) return;
     const bool was_spare =
         earlier != nullptr && !earlier->sealed() && shard_.store.promised({now.id, segment.id}) != Epoch();
+    // The deletion of evicted segments may not have got to this one before it was recalled.
+    const bool was_recalled = earlier != nullptr && earlier->evicted && !segment.evicted;
     // A segment that was opened and sealed since the view before may have a replica here.
-    found |= was_spare || earlier == nullptr || earlier->has_replica(self_) ||
+    found |= was_spare || was_recalled || earlier == nullptr || earlier->has_replica(self_) ||
              (segment.discard_of(self_) != nullptr && earlier->discard_of(self_) == nullptr);
   };
   now.segments.each_changed(before != nullptr ? &before->segments : nullptr, visit);

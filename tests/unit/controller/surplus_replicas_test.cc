@@ -2,6 +2,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <functional>
+
 #include "controller/deletion/file_deletion.h"
 #include "io/sim/sim_loop.h"
 #include "metadata/state/uuid_bytes.h"
@@ -28,7 +30,7 @@ class SurplusCopiesTest : public testing::Test {
   metadata::PartitionPtr logs() { return cluster_.view()->find_partition("logs"); }
   storage::SegmentKey key(std::uint64_t segment) { return {logs()->id, SegmentId(segment)}; }
   /// So many segments end, each with one of its replicas as its only holder; all of them have files here.
-  void seal(std::uint64_t count, std::uint64_t holder) {
+  void seal(std::uint64_t count, std::uint64_t holder, std::uint64_t records = 10) {
     for (std::uint64_t i = 0; i < count; ++i) {
       const metadata::SegmentInfo last = logs()->last();
       ASSERT_TRUE(store_.open_segment({logs()->id, last.id}, last.base));
@@ -37,7 +39,7 @@ class SurplusCopiesTest : public testing::Test {
       seal.set_topic_id(logs()->id.value());
       seal.set_segment_id(last.id.value());
       seal.set_epoch(last.epoch.value());
-      seal.set_end(last.base.value() + 10);
+      seal.set_end(last.base.value() + records);
       seal.add_holders(last.has_replica(NodeId(holder)) ? holder : last.leader.value());
       ASSERT_TRUE(cluster_.apply(command).status);
     }
@@ -100,6 +102,28 @@ class SurplusCopiesTest : public testing::Test {
     return count;
   }
 
+  void change_backup(const std::function<void(metadata::ChangeBackup&)>& fill) {
+    metadata::Command command;
+    fill(*command.mutable_change_backup());
+    const Status applied = cluster_.apply(command).status;
+    ASSERT_TRUE(applied) << applied.error().message();
+  }
+  void give_all_nodes_a_bucket() {
+    cluster_.raise_level();
+    for (std::uint64_t node = 1; node <= 3; ++node) {
+      change_backup([&](metadata::ChangeBackup& change) {
+        change.mutable_node()->set_node_id(node);
+        change.mutable_node()->set_incarnation(cluster_.view()->find_node(NodeId(node))->incarnation);
+        change.mutable_node()->set_location("/bucket");
+        change.mutable_node()->set_timeline(1);
+      });
+    }
+    change_backup([](metadata::ChangeBackup& change) {
+      change.mutable_begin_timeline()->set_location("/bucket");
+      change.mutable_begin_timeline()->set_timeline(1);
+    });
+  }
+
   /// That this node's copy of the first segment goes.
   void decide_discard() {
     metadata::Command command;
@@ -130,6 +154,30 @@ TEST_F(SurplusCopiesTest, ASurplusCopyIsDeleted) {
   EXPECT_THAT(files(), ElementsAre(1));
   EXPECT_THAT(before_delete_, ElementsAre(key(0)));
   EXPECT_EQ(discards(), 0u) << "it has said so";
+}
+
+TEST_F(SurplusCopiesTest, AFileThatOutlivesAnEvictionIsDeletedAfterARecallToOtherNodes) {
+  give_all_nodes_a_bucket();
+  seal(1, 1, 0);  // an empty segment needs no upload
+  const auto deletion = start();
+  change_backup([this](metadata::ChangeBackup& change) {
+    change.mutable_evict()->set_partition(logs()->id.value());
+    change.mutable_evict()->add_segments(0);
+  });
+  world_.run_for(1s);
+  ASSERT_THAT(files(), IsEmpty());
+  ASSERT_TRUE(store_.open_segment(key(0), Offset(0)));  // as if the recall had come before the deletion
+  change_backup([this](metadata::ChangeBackup& change) { change.mutable_recall()->set_partition(logs()->id.value()); });
+  metadata::Command hold;
+  for (const std::uint64_t node : {2, 3}) {
+    hold.mutable_add_holder()->set_topic_id(logs()->id.value());
+    hold.mutable_add_holder()->set_node_id(node);
+    hold.mutable_add_holder()->set_incarnation(cluster_.view()->find_node(NodeId(node))->incarnation);
+    hold.mutable_add_holder()->set_version(cluster_.view()->version());
+    ASSERT_TRUE(cluster_.apply(hold).status);
+  }
+  world_.run_for(10s);
+  EXPECT_THAT(files(), IsEmpty());
 }
 
 TEST_F(SurplusCopiesTest, ADiscardDecidedWhileTheNodeWasDownIsFoundWhenItIsBack) {
