@@ -9,7 +9,7 @@
 #include <tuple>
 #include <vector>
 
-#include ""
+#include "base/standard_streams.h"
 #include "cli/console.h"
 #include "cli/one_off.h"
 #include "cli/table.h"
