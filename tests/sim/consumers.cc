@@ -196,7 +196,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
     if (group == nullptr) return pause();
     std::map<std::string, std::uint64_t> least;
     for (const auto& [topic, position] : positions_) least[topic] = all_.topics_[topic].committed;
-    group->read(kGroup, [this, least, connection = connect()](GroupError error, const metadata::ViewPtr& view) {
+    auto on_offsets = [this, least, connection = connect()](GroupError error, const metadata::ViewPtr& view) {
       connection->answer([this, least, error, view] {
         if (error != GroupError::kNone) return on_error(error);
         const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*view, kGroup);
@@ -208,7 +208,8 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
         positions_known_ = true;
         pause();
       });
-    });
+    };
+    group->read(kGroup, std::move(on_offsets), /*confirmed=*/true);  // as OffsetFetch does
   }
 
   void begin_at(const std::string& topic, std::uint64_t offset, std::uint64_t committed) {

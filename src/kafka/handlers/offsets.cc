@@ -246,7 +246,7 @@ void handle_txn_offset_commit(const Context& context, const Caller& caller, cons
 
 /// No client is told NOT_COORDINATOR: librdkafka would not ask again, and never read the partitions that it was
 /// assigned. Any node that has caught up knows the offsets. One that cannot closes the connection, and all clients
-/// retry.
+/// retry. The coordinator catches up, too: it may have been replaced, and a member would then go back to old offsets.
 void handle_offset_fetch(const Context& context, const Caller& caller, Owned<OffsetFetchRequest> request,
                          Responder responder) {
   struct Pending {
@@ -288,7 +288,7 @@ void handle_offset_fetch(const Context& context, const Caller& caller, Owned<Off
                                                  const metadata::ViewPtr& view) mutable {
           done(error != GroupError::kNone ? error : check_fetcher(members, group_request), view);
         },
-        request->stable);
+        /*confirmed=*/true);
   };
   Steps::run(context.loop, caller.connection, many ? request->groups.size() : 1, Concurrency::kChanges,
              std::move(fetch), [pending, responder = std::move(responder)]() mutable {
