@@ -3,14 +3,13 @@
 // (B1).
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <list>
 #include <map>
 
-#include "backup/format/catalog.h"
 #include "tests/sim/bucket_checks.h"
 #include "tests/sim/text_client.h"
 #include "tests/sim/topic_scan.h"
+#include "tests/sim/workloads/stranded_topic.h"
 #include "tests/sim/workloads/workload.h"
 
 namespace walrus::sim {
@@ -34,7 +33,6 @@ class BackupWorkload : public Workload {
     if (random.chance(0.15)) restore_a_topic();
     if (random.chance(0.3)) check_bucket();
     if (random.chance(0.3) && saved_.size() < kMaxRestores) save_newest_checkpoint();
-    if (!has_fallback_) save_checkpoint_with_fallback();
   }
   std::string violation() const override { return wrong_; }
   std::string stop() override {
@@ -53,12 +51,14 @@ class BackupWorkload : public Workload {
     for (const auto& [copy, original] : copies_) {
       if (std::string wrong = check_copy(copy, original); !wrong.empty()) return wrong;
     }
-    return {};
+    const bool can_fall_back = cluster_.newest_view()->level() >= metadata::kSharedObjectsLevel;
+    return can_fall_back && run_.options.seed % kSeedsPerFallback == 0 ? check_fallback() : "";
   }
   void count(ChaosReport& report) const override { report.restores += restores_; }
 
  private:
   static constexpr std::size_t kMaxRestores = 3;  // of each kind, while faults go on
+  static constexpr std::uint64_t kSeedsPerFallback = 7;
 
   /// The bucket as it was when this was its newest checkpoint.
   struct Saved {
@@ -79,18 +79,18 @@ class BackupWorkload : public Workload {
     saved_.emplace_back(*newest).bucket.objects = bucket_.objects;
   }
 
-  /// Few checkpoints fall back to an earlier one for a partition, so chance alone would hardly ever save one.
-  void save_checkpoint_with_fallback() {
-    for (const backup::CheckpointName& name : kept_checkpoints(cluster_)) {
-      if (name.complete || name.version <= seen_) continue;
-      const metadata::StoredCheckpoint checkpoint =
-          backup::decode_checkpoint(bucket_.objects.at(name.key()).view()).value();
-      has_fallback_ = std::ranges::any_of(checkpoint.ranges(), [](const auto& range) { return range.has_earlier(); });
-      if (has_fallback_) return save_newest_checkpoint();
-    }
+  std::string check_fallback() {
+    StrandedTopic topic(run_);
+    const Result<backup::CheckpointName> checkpoint = topic.strand();
+    if (!checkpoint) return checkpoint.error().detail;
+    Saved saved{*checkpoint};
+    saved.bucket.objects = bucket_.objects;
+    if (std::string wrong = topic.recover(); !wrong.empty()) return wrong;
+    return check_restore(saved, &topic);
   }
 
-  std::string check_restore(Saved& saved) {
+  /// `stranded` may be null.
+  std::string check_restore(Saved& saved, const StrandedTopic* stranded = nullptr) {
     SimCluster restored({.seed = saved.name.version, .nodes = 1, .bucket = &saved.bucket, .bucket_keep = 2s});
     const Result<std::int64_t> since_ms = restore_checkpoint(restored, saved.name);
     if (!since_ms) return "B1: " + since_ms.error().message();
@@ -98,7 +98,7 @@ class BackupWorkload : public Workload {
       if (std::string wrong = workload->check_restored(restored, *since_ms); !wrong.empty()) return wrong;
     }
     ++restores_;
-    return {};
+    return stranded != nullptr ? stranded->check_restored(restored) : "";
   }
 
   /// Nobody waits for the outcome: if the copy is there in the end, it has to be right.
@@ -138,7 +138,6 @@ class BackupWorkload : public Workload {
   backup::Timeline timeline_ = 0;
   metadata::Version seen_ = 0;  // checkpoints up to here are saved, or older than the topics
   std::list<Saved> saved_;
-  bool has_fallback_ = false;
   std::map<std::string, std::string> copies_;  // the original of each
   std::uint64_t restores_ = 0;
   std::string wrong_;
