@@ -34,7 +34,11 @@ bool may_own_any(const MemberHeartbeat& request, const OwnedPartitions& partitio
 
 bool knows_its_epoch(const AssignedMember& member, const MemberHeartbeat& request) {
   if (request.epoch == kJoinEpoch || request.epoch == member.epoch) return true;
-  if (request.epoch != member.previous_epoch || member.epoch == kAwayEpoch) return false;
+  // A heartbeat that the member has given up may have raised the epoch again, after its retry has told the member one
+  // that lies between these two.
+  const bool is_recent =
+      member.previous_epoch > kJoinEpoch && request.epoch >= member.previous_epoch && request.epoch < member.epoch;
+  if ((request.epoch != member.previous_epoch && !is_recent) || member.epoch == kAwayEpoch) return false;
   const auto is_its_own = [&](const auto& one) {
     return member.assigned.contains(one) || member.revoking.contains(one);
   };

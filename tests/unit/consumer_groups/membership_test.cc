@@ -93,6 +93,17 @@ TEST_F(AssignedTest, AJoinThatArrivesAfterItsRetryDoesNotFenceTheMember) {
   EXPECT_EQ(beat("a").error, GroupError::kNone);
 }
 
+TEST_F(AssignedTest, AHeartbeatThatArrivesAfterItsRetryDoesNotFenceTheMember) {
+  beat("a");
+  const MemberHeartbeat delayed = full("a");
+  set_partitions("t", 7);
+  const std::int32_t epoch = beat("a").epoch;
+  ASSERT_GT(epoch, delayed.epoch);
+  set_partitions("t", 8);
+  EXPECT_GT(send(delayed).epoch, epoch);
+  EXPECT_EQ(beat("a").error, GroupError::kNone);
+}
+
 TEST_F(AssignedTest, NoPartitionHasTwoOwnersAndNobodyIsFencedWhateverIsLost) {
   std::mt19937_64 random(test_seed());
   std::uint32_t partitions = 6;
