@@ -71,7 +71,7 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
     const std::uint64_t request_;
   };
 
-  io::Loop& loop() { return all_.cluster_.world().environment(); }
+  io::Loop& loop() { return environment_; }
   io::Random& random() { return all_.cluster_.world().random(); }
 
   std::shared_ptr<Connection> connect() {
@@ -300,6 +300,8 @@ class Consumers::Member : public std::enable_shared_from_this<Member> {
   }
 
   Consumers& all_;
+  // A node may drop a request after the workload is gone, when a run ends.
+  io::Loop& environment_ = all_.cluster_.world().environment();
   std::string id_;
   std::int32_t generation_ = -1;                    // none: not a member
   std::map<std::string, std::uint64_t> positions_;  // of the topics that are assigned to it

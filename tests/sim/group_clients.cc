@@ -94,7 +94,7 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
     const std::uint64_t request_;
   };
 
-  io::Loop& loop() { return clients_.cluster_.world().environment(); }
+  io::Loop& loop() { return environment_; }
   io::Random& random() { return clients_.cluster_.world().random(); }
 
   void ask(protocol::Request request) {
@@ -196,6 +196,8 @@ class GroupClients::Client : public std::enable_shared_from_this<Client> {
   void pause_while_idle() { pause(clients_.slow_ ? kIdlePause : kGroupPause); }
 
   GroupClients& clients_;
+  // A node may drop a request after the workload is gone, when a run ends.
+  io::Loop& environment_ = clients_.cluster_.world().environment();
   const bool worker_;
   Verb verb_ = Verb::kRead;
   std::uint64_t request_ = 0;

@@ -95,7 +95,7 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
     const std::uint64_t request_;
   };
 
-  io::Loop& loop() { return workload_.cluster_.world().environment(); }
+  io::Loop& loop() { return environment_; }
 
   void on_answer(std::uint64_t request, text::Reply::Kind kind, std::string payload) {
     // On the client's own loop: the node may be in the middle of something.
@@ -149,6 +149,8 @@ class TopicClients::Client : public std::enable_shared_from_this<Client> {
   }
 
   TopicClients& workload_;
+  // A node may drop a request after the workload is gone, when a run ends.
+  io::Loop& environment_ = workload_.cluster_.world().environment();
   Topic& topic_;
   const std::optional<std::size_t> producer_;
   std::uint64_t number_ = 0;
