@@ -77,9 +77,8 @@ Status MetadataCore::prepare_directory() {
   if (found == raft::Consensus::Found::kUnused && options_.cluster_id) {
     return fail(ErrorCode::kIdentityRefused,
                 fmt::format("{} is empty, but this node is part of a cluster and may have voted. Remove the node from "
-                            "the cluster and add it with an empty data directory. Keep the old directory: it may have "
-                            "the only replica of records, which walrus-cli export reads. The only node of a cluster "
-                            "needs its whole directory from a complete copy",
+                            "the cluster and add it with an empty data directory. Keep the old one: it may have the "
+                            "only replica of records, which walrus-cli export reads. A single node needs a backup",
                             options_.directory));
   }
   if (found == raft::Consensus::Found::kUnused && !options_.join.empty()) return member_->prepare_to_join();
