@@ -166,12 +166,7 @@ struct ElectLeadersRequest {  // key 43
 };
 
 struct ElectLeadersResponse {
-  struct Partition {
-    std::int32_t index = 0;
-    KafkaError error = KafkaError::kNone;
-    std::optional<std::string> message = {};
-    void fields(auto& wire) { wire(index, error, message); }
-  };
+  using Partition = PartitionErrorWithMessage;
   using Topic = ResponseTopic<Partition>;
   std::int32_t throttle_ms = 0;
   KafkaError error = KafkaError::kNone;

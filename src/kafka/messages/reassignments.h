@@ -29,12 +29,7 @@ struct AlterPartitionReassignmentsRequest {  // key 45
 };
 
 struct AlterPartitionReassignmentsResponse {
-  struct Partition {
-    std::int32_t index = 0;
-    KafkaError error = KafkaError::kNone;
-    std::optional<std::string> message = {};
-    void fields(auto& wire) { wire(index, error, message); }
-  };
+  using Partition = PartitionErrorWithMessage;
   using Topic = ResponseTopic<Partition>;
   std::int32_t throttle_ms = 0;
   bool may_change_count = true;

@@ -170,12 +170,7 @@ struct AlterShareGroupOffsetsRequest {  // key 91
 };
 
 struct AlterShareGroupOffsetsResponse {
-  struct Partition {
-    std::int32_t index = 0;
-    KafkaError error = KafkaError::kNone;
-    std::optional<std::string> message = {};
-    void fields(auto& wire) { wire(index, error, message); }
-  };
+  using Partition = PartitionErrorWithMessage;
   std::int32_t throttle_ms = 0;
   KafkaError error = KafkaError::kNone;
   std::optional<std::string> message = {};

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +34,15 @@ struct PartitionError {
   KafkaError error = KafkaError::kNone;
 
   void fields(auto& wire) { wire(index, error); }
+};
+
+/// A partition of a response that tells its outcome, and explains an error in words.
+struct PartitionErrorWithMessage {
+  std::int32_t index = 0;
+  KafkaError error = KafkaError::kNone;
+  std::optional<std::string> message = {};
+
+  void fields(auto& wire) { wire(index, error, message); }
 };
 
 /// A partition of a request is its index, or has one.
