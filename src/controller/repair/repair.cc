@@ -31,6 +31,7 @@ Repair::Repair(Shard shard, RepairOptions options, RepairCounters& counters)
       options_(std::move(options)),
       counters_(counters),
       departed_(options_.grace),
+      walk_([this](const metadata::PartitionInfo& partition) { return shard_.owns(partition.name); }),
       limit_(options_.bytes_per_second) {}
 
 void Repair::stop() {
@@ -59,13 +60,10 @@ void Repair::tick() {
   if (!view->is_up(options_.self)) return;
   if (departed_.observe(*view, shard_.loop.now())) walk_.wake();
   if (shard_.loop.now() >= next_forgetting_) forget_removed(*view);
-  const metadata::PartitionInfo* last = nullptr;
-  bool owns_last = false;
   walk_.step(
       *view, limits::kRepairSegmentsPerTick,
       [&](const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment) {
-        if (std::exchange(last, partition.get()) != partition.get()) owns_last = shard_.owns(partition->name);
-        return owns_last && visit(*view, partition, segment);
+        return visit(*view, partition, segment);
       },
       [this] { return running_.size() >= kSmallCopiesInFlight; });
   if (running_.empty() && !rebalance_.in_flight() && shard_.loop.now() >= next_rebalance_) {

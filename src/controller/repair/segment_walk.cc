@@ -9,6 +9,14 @@ void SegmentWalk::begin_round(metadata::Version version) {
   again_ = false;
 }
 
+void SegmentWalk::visit_segments(const metadata::PartitionPtr& partition, const Visit& visit) {
+  for (const metadata::SegmentInfo& segment : partition->segments.local()) {
+    if (segment.sealed() && visit(partition, segment)) again_ = true;
+  }
+  const metadata::SegmentInfo* staged = partition->cleaning->staged();
+  if (staged != nullptr && visit(partition, *staged)) again_ = true;
+}
+
 void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, const Visit& visit,
                        const std::function<bool()>& busy) {
   if (resting_ && view.version() == version_) return;
@@ -19,11 +27,7 @@ void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, con
     const auto& partitions = view.bucket(bucket_).partitions;
     for (auto partition = partitions.upper_bound(last_partition_); partition != partitions.end(); ++partition) {
       if (visited >= max_segments || (busy && busy())) return;
-      for (const metadata::SegmentInfo& segment : partition->second->segments.local()) {
-        if (segment.sealed() && visit(partition->second, segment)) again_ = true;
-      }
-      const metadata::SegmentInfo* staged = partition->second->cleaning->staged();
-      if (staged != nullptr && visit(partition->second, *staged)) again_ = true;
+      if (!includes_ || includes_(*partition->second)) visit_segments(partition->second, visit);
       visited += partition->second->segments.local().size();
       last_partition_ = partition->first;
     }

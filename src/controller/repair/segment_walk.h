@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "metadata/state/view.h"
 
@@ -17,6 +18,12 @@ class SegmentWalk {
  public:
   /// True: the segment needs work, and must be visited again in the next round.
   using Visit = std::function<bool(const metadata::PartitionPtr& partition, const metadata::SegmentInfo& segment)>;
+  using Includes = std::function<bool(const metadata::PartitionInfo& partition)>;
+
+  /// Visits all partitions.
+  SegmentWalk() = default;
+  /// Visits only the partitions for which `includes` is true. The others still count towards the size of a step.
+  explicit SegmentWalk(Includes includes) : includes_(std::move(includes)) {}
 
   /// Visits about `max_segments` segments; a partition is never split. It stops early once `busy` returns true, and the
   /// next step continues there.
@@ -30,7 +37,9 @@ class SegmentWalk {
 
  private:
   void begin_round(metadata::Version version);
+  void visit_segments(const metadata::PartitionPtr& partition, const Visit& visit);
 
+  Includes includes_;
   std::size_t bucket_ = metadata::View::kBuckets;
   std::string last_partition_;     // of that bucket; visited last
   metadata::Version version_ = 0;  // of the view that the round began with

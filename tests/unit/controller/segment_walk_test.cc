@@ -66,5 +66,13 @@ TEST_F(SegmentWalkTest, SkipsNothingWhileItsUserIsBusy) {
   EXPECT_EQ(visited_, (std::vector<std::string>{"a", "b", "c"}));
 }
 
+TEST_F(SegmentWalkTest, VisitsOnlyThePartitionsThatItsUserIncludes) {
+  for (const char* name : {"a", "b", "c"}) add(name);
+  walk_ = SegmentWalk([](const metadata::PartitionInfo& partition) { return partition.name != "b"; });
+  for (int i = 0; i < 10; ++i) step();
+  std::ranges::sort(visited_);
+  EXPECT_EQ(visited_, (std::vector<std::string>{"a", "c"}));
+}
+
 }  // namespace
 }  // namespace walrus::controller
