@@ -1,5 +1,6 @@
 """What the image's entry point makes of the variables of Kafka's images. tests/package/image runs the image itself."""
 
+import os
 import pathlib
 import re
 import shutil
@@ -20,10 +21,18 @@ class KafkaVariablesTest(NodeCase):
             shutil.copy(SOURCE / "packaging/container" / name, self.bin)
         (self.bin / "walrusd").write_text(f'#!/bin/sh\nexec "{WALRUSD}" --check-config "$@"\n')
         (self.bin / "walrusd").chmod(0o755)
+        self.launcher = []
+
+    def obey_permissions(self):
+        """As the image's user does, and root does not."""
+        if os.geteuid() == 0:
+            self.launcher = ["setpriv", "--bounding-set=-dac_override,-dac_read_search", "--inh-caps=-all"]
+            if subprocess.run([*self.launcher, "true"], capture_output=True).returncode != 0:
+                self.skipTest("root needs CAP_SETPCAP to give up its right to read all files")
 
     def enter(self, variables, *words):
-        return subprocess.run([self.bin / "walrus-start", *words], env={"PATH": "/usr/bin:/bin"} | variables, capture_output=True,
-                              text=True, timeout=60)
+        return subprocess.run([*self.launcher, self.bin / "walrus-start", *words], env={"PATH": "/usr/bin:/bin"} | variables,
+                              capture_output=True, text=True, timeout=60)
 
     def mount(self, path, text):
         file = self.folder / path
@@ -113,6 +122,38 @@ class KafkaVariablesTest(NodeCase):
         self.expect({}, {"kafka-port": "9092"})
         self.expect_refusal({"EXTRA_ARGS": "-Djava.security.auth.login.config=/jaas.conf"}, "names a JAAS file")
         self.expect_refusal({"KAFKA_CONF_FILE": str(self.mount("elsewhere/any", ""))}, "any is not read")
+
+    def test_what_cannot_be_read_is_not_taken_for_harmless(self):
+        self.obey_permissions()
+        elsewhere = {"KAFKA_CONF_FILE": str(self.folder / "elsewhere/any")}
+        for path, closed, modes in (("config/a.conf", "config", (0o000, 0o100, 0o400)), ("conf/a/b/c.conf", "conf/a/b", (0o000, 0o100)),
+                                    ("mnt/config/a.conf", "mnt", (0o000,)), ("etc/kafka/secrets/a.conf", "etc/kafka/secrets", (0o000,)),
+                                    ("etc/kafka/a.conf", "etc/kafka", (0o000, 0o100)), ("config/a.conf", "config/a.conf", (0o000,)),
+                                    ("etc/walrus/other", "etc/walrus", (0o000,)), ("elsewhere/other", "elsewhere", (0o000,))):
+            self.mount(path, "")
+            for mode in modes:
+                (self.folder / closed).chmod(mode)
+                try:
+                    self.expect_refusal(elsewhere, f"{self.folder / closed} may have settings")
+                finally:
+                    (self.folder / closed).chmod(0o755)
+        (self.folder / "config/lost+found").mkdir(mode=0o000)  # as each volume with ext4 has
+        self.addCleanup((self.folder / "config/lost+found").chmod, 0o755)
+        self.expect({}, {"kafka-port": "9092"})
+
+    def test_a_link_is_followed_or_refused(self):
+        self.obey_permissions()
+        data = self.mount("config/..data/secrets/jaas.conf", "KafkaServer {\n};").parents[1]  # as Kubernetes mounts a Secret
+        for name in "secrets", "secrets/jaas.conf":
+            link = self.folder / "config" / pathlib.Path(name).name
+            link.symlink_to(f"..data/{name}")
+            self.expect_refusal({}, "jaas.conf secures a broker")
+            data.chmod(0o000)
+            try:
+                self.expect_refusal({}, "may have settings")
+            finally:
+                data.chmod(0o755)
+            link.unlink()
 
     def test_a_file_of_walrus_is_obeyed_or_refused(self):
         file = str(self.mount("etc/walrus/walrusd.toml", 'client-host = "127.0.0.1"\n[admin]\nport = 0\n'))
