@@ -25,11 +25,13 @@ import ecosystem
 import progress
 from bench_servers import Trouble
 from cluster import Cluster
+from deadlocks import DeadlockWatch
 from history import COPIES, EVENTS, FINAL_READERS, ROLES, RUNNER, TABLE, History, Partition
 
 Check = Callable[[History], Iterator[str]]
 TIMEOUT = 180  # seconds for each step on a healthy cluster
 SHOWN = 5  # violations of each check
+SESSIONS = 1_000_000  # more than one role has in one process
 
 
 @dataclass(frozen=True)
@@ -47,6 +49,15 @@ APPLICATIONS = {
 }
 
 
+@dataclass(frozen=True)
+class Started:
+    """A process that runs roles of an application."""
+    client: str
+    roles: Sequence[str]
+    process: subprocess.Popen[bytes]
+    watch: DeadlockWatch
+
+
 class Stalled(Exception):
     """The run cannot go on."""
 
@@ -58,7 +69,9 @@ class Run:
         self.output = stack.enter_context(open(folder / "history.jsonl", "ab", buffering=0))
         self.input, self.unread = stack.enter_context(open(folder / "history.jsonl", "rb")), b""
         self.history = History(programs)
-        self.processes: list[tuple[str, subprocess.Popen[bytes]]] = []
+        self.started: list[Started] = []
+        self.phase = "start"
+        self.deadlocks = 0
         self.evicted: set[tuple[Partition, int, int]] = set()
         self.violations: list[str] = []
 
@@ -67,21 +80,34 @@ class Run:
         self.output.write((json.dumps(line | fields) + "\n").encode())
 
     def start(self, client: str, roles: Sequence[str]) -> None:
+        variables = {"BOOTSTRAP": self.cluster.addresses["bootstrap"], "PHASE": self.phase, "FIRST_SESSION": str(self.deadlocks * SESSIONS)}
         with open(self.folder / f"{client}.err", "ab") as errors:
             process = subprocess.Popen([*APPLICATIONS[client].command.split(), *roles], cwd=self.programs[client], bufsize=0,
-                                       env=os.environ | {"BOOTSTRAP": self.cluster.addresses["bootstrap"]},
-                                       stdin=subprocess.PIPE, stdout=self.output, stderr=errors)
+                                       env=os.environ | variables, stdin=subprocess.PIPE, stdout=self.output, stderr=errors)
         self.stack.enter_context(process)
         self.stack.callback(process.kill)
-        self.processes.append((client, process))
+        self.started.append(Started(client, roles, process, DeadlockWatch(process.pid)))
+
+    def restart_deadlocked(self) -> None:
+        """The new process must pass all checks, and so must what the old one has done."""
+        for each in [each for each in self.started if each.watch.is_deadlocked()]:
+            print(f"{each.client} is deadlocked in its own locks (see README.md), and is started again", flush=True)
+            each.process.kill()
+            each.process.wait()
+            self.started.remove(each)
+            self.deadlocks += 1
+            self.log("deadlock")
+            self.start(each.client, each.roles)
 
     def tell(self, command: str) -> None:
         self.log(command)
-        for _, process in self.processes:
+        self.phase = command
+        for each in self.started:
             with contextlib.suppress(BrokenPipeError):  # wait_for() says so
-                process.stdin.write(f"{command}\n".encode())
+                each.process.stdin.write(f"{command}\n".encode())
 
     def catch_up(self) -> None:
+        self.restart_deadlocked()
         for segment in sorted(set(self.cluster.evicted()) - self.evicted):
             self.evicted.add(segment)
             (topic, partition), start, end = segment
@@ -99,7 +125,7 @@ class Run:
             self.catch_up()
             if not (missing := self.judge(conditions)):
                 return print(f"{what} after {time.monotonic() - began:.0f} s", flush=True)
-            ended = [f"{client} has ended: see {client}.err" for client, process in self.processes if process.poll() is not None]
+            ended = [f"{each.client} has ended: see {each.client}.err" for each in self.started if each.process.poll() is not None]
             if ended or time.monotonic() > began + TIMEOUT:
                 self.violations += ended or missing
                 raise Stalled
@@ -140,8 +166,8 @@ class Run:
             self.wait_for("all is read", progress.unfinished_readers)
             all_checks = (*checks.CHECKS, progress.unused_features, progress.bucket_not_read, progress.nothing_compacted)
             self.wait_for("the share group is done", checks.undelivered_records)
-        for _, process in self.processes:
-            process.kill()
+        while self.started:
+            self.started.pop().process.kill()
         self.catch_up()
         self.violations = list(dict.fromkeys(self.violations + self.judge(all_checks) + self.cluster.stop()))
 

@@ -13,7 +13,7 @@ from confluent_kafka import AcknowledgeType, Consumer, KafkaException, Producer,
 CLIENT = "librdkafka"
 PARTITIONS = {"events": 3, "table": 1, "copies": 1}
 TIMEOUT = 15
-phase = "start"  # the last line of stdin
+phase = os.environ["PHASE"]  # later the last line of stdin
 
 
 class Session:
@@ -204,7 +204,7 @@ ROLES = {"producer": produce, "transactor": transact, "classic": consume, "consu
 
 
 def run(role):
-    for number in itertools.count():
+    for number in itertools.count(int(os.environ["FIRST_SESSION"])):
         session = Session(role, number)
         if role in ("producer", "transactor") and phase == "finish":
             return session.log("stopped")
