@@ -117,11 +117,28 @@ class KafkaVariablesTest(NodeCase):
                            ("config/server.properties", "listeners=SASL_SSL://:9093")):
             file = self.mount(path, text)
             self.expect_refusal(BROKER, f"{file} secures a broker")
-            self.assertEqual(self.enter({"WALRUS_ADMIN_USER": "root:a-long-password"}).returncode, 0)
+            self.assertIn(f"{file} secures a broker", self.expect({"WALRUS_ADMIN_USER": "root:a-long-password"}, {}))
+            self.assertEqual(self.enter({}, "--admin-user-file", self.mount("admin", "root:a-long-password")).returncode, 0)
+            self.expect_refusal({}, "would be open", "--admin-user-file", "")
             file.unlink()
         self.expect({}, {"kafka-port": "9092"})
         self.expect_refusal({"EXTRA_ARGS": "-Djava.security.auth.login.config=/jaas.conf"}, "names a JAAS file")
         self.expect_refusal({"KAFKA_CONF_FILE": str(self.mount("elsewhere/any", ""))}, "any is not read")
+
+    def test_each_way_to_secure_a_broker_is_found_as_people_save_it(self):
+        file = self.mount("config/ANY.PROPERTIES", "")
+        for text in ("listeners=IN://:9092\nlistener.security.protocol.map=SSL:SSL, IN:SSL", "listener.name.out.ssl.client.auth=required",
+                     "listener.name.out.plain.sasl.jaas.config=x", "security.inter.broker.protocol=SSL", "listeners=ssl://:9093",
+                     "listeners=PLAINTEXT://:9092,\\\n  SSL://:9093", "authorizer.class.name x", "# a\\\nssl.client.auth: requested",
+                     "KAFKA_SASL_ENABLED_MECHANISMS=PLAIN", "/* a */ KafkaServer {\n};", "sasl_ssl.KafkaServer\n{\n};"):
+            for encoding, newline in ("utf-8", "\n"), ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r"):
+                with self.subTest(text=text, encoding=encoding, newline=newline):
+                    file.write_text(text, encoding=encoding, newline=newline)
+                    self.expect_refusal({}, "secures a broker")
+        file.write_text("listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,SASL_PLAINTEXT:SASL_PLAINTEXT,SASL_SSL:SASL_SSL\n"
+                        "listeners=PLAINTEXT://no-ssl:9092\nssl.client.auth=none\nauthorizer.class.name =\n"
+                        "log4j.logger.kafka.server.KafkaServer=INFO\nbootstrap.servers=kafkaserver\n// KafkaServer {\n")
+        self.expect({}, {"kafka-port": "9092"})
 
     def test_what_cannot_be_read_is_not_taken_for_harmless(self):
         self.obey_permissions()
