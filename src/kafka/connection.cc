@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "base/refusal_log.h"
+#include "kafka/api_keys.h"
 #include "net/client/session_group.h"
 
 namespace walrus::kafka {
@@ -18,17 +19,6 @@ constexpr std::size_t kLengthBytes = 4;
 /// During a write the kernel puts off the client's acknowledgements. A client with a small receive window, as Kafka's
 /// Java client has, would wait until all of a large response is copied.
 constexpr std::size_t kSocketWriteBytes = 64 * limits::kKiB;
-constexpr std::int16_t kProduceKey = 0;
-constexpr std::int16_t kFetchKey = 1;
-constexpr std::int16_t kOffsetCommitKey = 8;
-constexpr std::int16_t kJoinGroupKey = 11;
-constexpr std::int16_t kSyncGroupKey = 14;
-constexpr std::int16_t kSaslHandshakeKey = 17;
-constexpr std::int16_t kEndTxnKey = 26;
-constexpr std::int16_t kTxnOffsetCommitKey = 28;
-constexpr std::int16_t kSaslAuthenticateKey = 36;
-constexpr std::int16_t kShareFetchKey = 78;
-constexpr std::int16_t kShareAcknowledgeKey = 79;
 
 constexpr auto kMaxUntoldPause = std::chrono::seconds(10);  // a third of the usual request timeout
 
@@ -98,6 +88,12 @@ void Connection::on_access_change() {
   const access::Caller& user = *user_.caller();
   if (!user.by_password() || !user_.authorizer()->lacks_login(user)) return;
   returns_records(key_) ? session_.close() : session_.end();
+}
+
+void Connection::on_idle(std::chrono::milliseconds time) {
+  if (!session_.open() || !stalled_producer_.add_idle_time(time)) return;
+  log_disconnection("its transaction has stalled after AddOffsetsToTxn, and a new connection lets librdkafka continue");
+  session_.end();
 }
 
 // Frames.
@@ -177,6 +173,7 @@ bool Connection::take_request(std::string_view request) {
     return false;
   }
   key_ = header->key;
+  stalled_producer_.on_request(key_);
   session_.responses().timer().record_in(durations_of(key_, session_.counters()));
   // A response of more than a second's quota would hold up the user's producers, too.
   const std::uint64_t quota = returns_records(key_) ? session_.throttle().user_bytes_per_second() : 0;

@@ -8,11 +8,13 @@
 // for how long. Clients send heartbeats and commits on a connection of their own, so those are never held up.
 //
 // Failure: a frame that is too long, truncated or malformed, or an unsupported request, closes the connection after all
-// earlier responses. Clients reconnect and retry the requests that got no response.
+// earlier responses. Clients reconnect and retry the requests that got no response. An idle connection stays open,
+// unless it belongs to a stalled transactional producer (StalledProducerWatch).
 //
 // Loop thread of the session only.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -21,6 +23,7 @@
 #include <vector>
 
 #include "kafka/request.h"
+#include "kafka/stalled_producer_watch.h"
 #include "net/client/client_protocol.h"
 #include "net/client/client_user.h"
 
@@ -42,6 +45,7 @@ class Connection final : public net::ClientProtocol {
   bool must_log_in() const override { return user_.must_log_in(); }
   void describe(net::ConnectionInfo& info) const override;
   void on_access_change() override;
+  void on_idle(std::chrono::milliseconds time) override;
 
   Taken take(std::string_view& input) override;
   std::size_t missing(std::string_view rest) const override;
@@ -72,6 +76,7 @@ class Connection final : public net::ClientProtocol {
   const Responder::ThrottleTime throttle_time_;
   io::Duration told_pause_{};  // by the last response
   bool has_waited_ = false;    // the next request, for the quota
+  StalledProducerWatch stalled_producer_;
   Caller caller_;
   std::shared_ptr<const bool> open_ = std::make_shared<const bool>(true);  // gone with the connection
   std::int16_t key_ = 0;                                                   // of the requests in flight

@@ -115,6 +115,7 @@ CLIENTS = {
     "java-share": Client("java", "java -cp jars/* ShareWorkers.java"),
     "confluent-kafka-848": Client("python", "venv/bin/python new_groups.py"),
     "confluent-kafka-slow": Client("python", "venv/bin/python slow_responses.py"),
+    "confluent-kafka-coordinator": Client("python", "venv/bin/python lost_coordinator.py"),
     "franz-go-pattern": Client("go", "bin/pattern"),
     "sarama-replicas": Client("go", "bin/replicas"),
     "share-groups": Client("tools", "python3 share_groups.py"),

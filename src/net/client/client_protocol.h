@@ -7,6 +7,7 @@
 // Loop thread of the session only.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -46,6 +47,8 @@ class ClientProtocol {
   virtual void describe(ConnectionInfo&) const {}
   /// Users or ACLs have changed: what the client may no longer do must not go on.
   virtual void on_access_change() {}
+  /// The connection has carried nothing for this long since the last sweep, and has no request in flight.
+  virtual void on_idle(std::chrono::milliseconds) {}
 
   /// Consumes whole requests from the front of `input`. What is left is presented again, with the bytes that follow it.
   virtual Taken take(std::string_view& input) = 0;

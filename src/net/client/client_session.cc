@@ -249,10 +249,7 @@ void ClientSession::write_output() {
       });
       return;
     }
-    if (error) {
-      close();
-      return;
-    }
+    if (error) return close();
     output_.drop(size);
     charge(size);
   }
@@ -342,6 +339,7 @@ void ClientSession::sweep() {
     responses_.release();
     output_.release();
     if (input_.empty()) input_.release();
+    protocol_->on_idle(group_.options().sweep_interval);
   }
 }
 
