@@ -53,16 +53,25 @@ Result<std::unique_ptr<NodeSecurity>> NodeSecurity::open(const Config& config) {
   return self;
 }
 
-void warn_of_access(const Config& config, const metadata::AccessPtr& access, const std::string& client_address,
-                    const std::vector<KafkaListener>& kafka_listeners) {
-  if (config.require_login && (!access || access->users.empty()) && config.tls_client_ca.empty()) {
+void NodeSecurity::warn_of_access(const metadata::AccessPtr& access, const std::string& client_address,
+                                  const std::vector<KafkaListener>& kafka_listeners) {
+  const bool has_users = access && !access->users.empty();
+  if (access_checked_ || (first_user_ && !has_users)) return;
+  access_checked_ = true;
+  if (config_.require_login && !has_users && config_.tls_client_ca.empty()) {
     log::warn("--require-login, but the cluster has no users: make one with --admin-user-file and --reset-admin");
   }
-  if (!config.oidc.issuer.empty() && !access) {
+  if (!config_.oidc.issuer.empty() && !access) {
     log::warn("--oidc-issuer, but the cluster has no users: tokens are refused until it has an administrator");
   }
-  if (config.require_login || !metadata::is_open_to_all(access)) return;
-  std::string ports = is_loopback(config.listening_client_host()) ? "" : client_address;
+  if (config_.require_login || !metadata::is_open_to_all(access)) return;
+  if (first_user_) {
+    log::warn(
+        "the cluster has an administrator, but stays open to clients that do not log in. Close it with "
+        "`walrus-cli acl remove ANONYMOUS` or --require-login (docs/operating/security.md)");
+    return;
+  }
+  std::string ports = is_loopback(config_.listening_client_host()) ? "" : client_address;
   for (const KafkaListener& listener : kafka_listeners) {
     if (!listener.needs_login && !is_loopback(listener.host)) {
       ports += (ports.empty() ? "" : ", ") + listener.advertised;

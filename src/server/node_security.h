@@ -34,20 +34,23 @@ class NodeSecurity {
   /// The command that creates the first administrator; empty when the configuration names none.
   const std::optional<metadata::Command>& first_user() const { return first_user_; }
 
- private:
-  explicit NodeSecurity(const Config& config) : certificates_(config) {}
+  /// Warns if the node allows everything although an administrator is configured or other machines can reach it, or if
+  /// it requires a login that nobody has. Call it with each view: it acts once, when the first administrator exists.
+  /// `client_address` is the advertised one.
+  void warn_of_access(const metadata::AccessPtr& access, const std::string& client_address,
+                      const std::vector<KafkaListener>& kafka_listeners);
 
+ private:
+  explicit NodeSecurity(const Config& config) : config_(config), certificates_(config) {}
+
+  const Config& config_;
   NodeCertificates certificates_;
   security::PasswordChecker passwords_;
   std::unique_ptr<oidc::Provider> provider_;
   access::LoginCounters logins_;
   net::UserRates user_rates_;
   std::optional<metadata::Command> first_user_;
+  bool access_checked_ = false;
 };
-
-/// Warns if other machines can reach a node that allows everything, or if it requires a login that nobody has.
-/// `client_address` is the advertised one.
-void warn_of_access(const Config& config, const metadata::AccessPtr& access, const std::string& client_address,
-                    const std::vector<KafkaListener>& kafka_listeners);
 
 }  // namespace walrus::server

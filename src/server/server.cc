@@ -50,6 +50,7 @@ void Server::run(std::function<Result<Config>()> read_again) {
   readiness_ =
       node_->metadata().client().subscribe([this](const metadata::ViewPtr& before, const metadata::ViewPtr& now) {
         log_when_ready();
+        if (ready_logged_) security_->warn_of_access(now->access(), client_address_, kafka_listeners_);
         if (&before->nodes() != &now->nodes()) warn_of_listeners(*now);
         // Kafka's clients give up when their login is refused.
         const bool lacks_user = thread_context_->access_at_start.awaits_user && !now->access();
@@ -142,9 +143,6 @@ void Server::log_when_ready() {
     }
   }
   check_foreign_join();
-  if (!security_->first_user()) {
-    warn_of_access(config_, node_->view()->access(), client_address_, kafka_listeners_);
-  }
 }
 
 void Server::serve_kafka() {

@@ -5,7 +5,7 @@ import json
 
 from kafka_versions import VersionsCase
 from node_case import ROOT_PASSWORD
-from nodes import Client
+from nodes import Client, until
 
 ANY, MATCH, LITERAL = 1, 2, 3
 TOPIC, ALL, READ, ALLOW = 2, 2, 3, 3
@@ -40,6 +40,17 @@ class OpenCluster(VersionsCase):
 
     def add_administrator(self):
         self.cli(self.one, "user", "add", "root", "--admin", stdin=ROOT_PASSWORD)
+
+    def test_a_first_administrator_leaves_it_open_with_a_warning(self):
+        (self.folder / "first").write_text(f"root:{ROOT_PASSWORD}")
+        for _ in "the start that creates the user", "a later one":
+            self.end(self.one, self.one.process)
+            self.launch(self.one, "--shards", "1", "--admin-user-file", self.folder / "first")
+            self.await_log(self.one, "stays open to clients that do not log in")
+            until(self.is_open, "it accepts a record")
+        closed = self.start("--admin-user-file", self.folder / "first", number=2)
+        self.await_log(closed, "administers the cluster")
+        self.assertNotIn("stays open", self.log(closed))
 
     def test_no_filter_finds_the_implicit_acls_by_accident(self):
         self.assertEqual(self.listed(), [])
