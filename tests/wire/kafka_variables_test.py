@@ -114,12 +114,13 @@ class KafkaVariablesTest(NodeCase):
         self.mount("config/client.conf", "KafkaClient { };\n# sasl.enabled.mechanisms=PLAIN\nsasl.mechanism=PLAIN\n")
         for path, text in (("opt/kafka/config/server-sasl.properties", "a=b\r\n sasl.enabled.mechanisms = PLAIN\r\n"),
                            ("etc/kafka/secrets/kafka_jaas.conf", "KafkaServer {\n};"),
+                           ("config/.hidden/server.config", "super.users=User:admin"), ("conf/.kafka.jaas", "KafkaServer {\n};"),
                            ("config/server.properties", "listeners=SASL_SSL://:9093")):
             file = self.mount(path, text)
             self.expect_refusal(BROKER, f"{file} secures a broker")
             self.assertIn(f"{file} secures a broker", self.expect({"WALRUS_ADMIN_USER": "root:a-long-password"}, {}))
             self.assertEqual(self.enter({}, "--admin-user-file", self.mount("admin", "root:a-long-password")).returncode, 0)
-            self.expect_refusal({}, "would be open", "--admin-user-file", "")
+            self.expect_refusal({}, "could be open", "--admin-user-file", "")
             file.unlink()
         self.expect({}, {"kafka-port": "9092"})
         self.expect_refusal({"EXTRA_ARGS": "-Djava.security.auth.login.config=/jaas.conf"}, "names a JAAS file")
@@ -130,7 +131,8 @@ class KafkaVariablesTest(NodeCase):
         for text in ("listeners=IN://:9092\nlistener.security.protocol.map=SSL:SSL, IN:SSL", "listener.name.out.ssl.client.auth=required",
                      "listener.name.out.plain.sasl.jaas.config=x", "security.inter.broker.protocol=SSL", "listeners=ssl://:9093",
                      "listeners=PLAINTEXT://:9092,\\\n  SSL://:9093", "authorizer.class.name x", "# a\\\nssl.client.auth: requested",
-                     "KAFKA_SASL_ENABLED_MECHANISMS=PLAIN", "/* a */ KafkaServer {\n};", "sasl_ssl.KafkaServer\n{\n};"):
+                     "KAFKA_SASL_ENABLED_MECHANISMS=PLAIN", "/* a */ KafkaServer {\n};", "sasl_ssl.KafkaServer\n{\n};",
+                     "KafkaServer // a\n{\n};", '"KafkaServer" {', r"listeners=SSL\://\:9093"):
             for encoding, newline in ("utf-8", "\n"), ("utf-8-sig", "\r\n"), ("utf-16", "\r\n"), ("utf-8", "\r"):
                 with self.subTest(text=text, encoding=encoding, newline=newline):
                     file.write_text(text, encoding=encoding, newline=newline)
