@@ -92,7 +92,9 @@ void Connection::on_access_change() {
 
 void Connection::on_idle(std::chrono::milliseconds time) {
   if (!session_.open() || !stalled_producer_.add_idle_time(time)) return;
-  log_disconnection("its transaction has stalled after AddOffsetsToTxn, and a new connection lets librdkafka continue");
+  log_disconnection(
+      "it is idle after AddOffsetsToTxn, and may wait for a group coordinator that has failed. Its transaction stays "
+      "open");
   session_.end();
 }
 
