@@ -7,14 +7,11 @@
 #include <string>
 #include <utility>
 
+#include "kafka/api_keys.h"
 #include "kafka/messages/api_versions.h"
 
 namespace walrus::kafka {
 namespace {
-
-constexpr std::int16_t kSaslHandshake = 17;
-constexpr std::int16_t kApiVersions = 18;
-constexpr std::int16_t kSaslAuthenticate = 36;
 
 const Api* find_api(std::int16_t key) {
   const auto found = std::ranges::find(apis(), key, &Api::key);
@@ -48,20 +45,20 @@ void handle_request(const Context& context, const Caller& caller, const RequestH
   }
   const Api* const api = find_api(header.key);
   const bool served = api != nullptr && header.version >= api->oldest && header.version <= api->newest;
-  if (!served && header.key == kApiVersions) {
+  if (!served && header.key == kApiVersionsKey) {
     Responder responder(header.correlation, 0, false, false, std::move(done));
     return responder.send(served_versions(KafkaError::kUnsupportedVersion));
   }
   if (!served) return done(fail(ErrorCode::kUnsupported, not_served(header, api)));
   const bool comes_before_login =
-      header.key == kApiVersions || header.key == kSaslHandshake || header.key == kSaslAuthenticate;
+      header.key == kApiVersionsKey || header.key == kSaslHandshakeKey || header.key == kSaslAuthenticateKey;
   if (!comes_before_login && caller.authorizer != nullptr && caller.authorizer->lacks_login(*caller.user)) {
     return done(
         fail(ErrorCode::kNotAllowed,
              fmt::format("{} {}", api->name, caller.user->token ? "after its token has expired" : "without a login")));
   }
   const bool flexible = header.version >= api->first_flexible;
-  Responder responder(header.correlation, header.version, flexible, flexible && header.key != kApiVersions,
+  Responder responder(header.correlation, header.version, flexible, flexible && header.key != kApiVersionsKey,
                       std::move(done), std::move(wait));
   responder.count_errors_in(*context.counters);
   responder.report_throttle_time(caller.throttle_time);
