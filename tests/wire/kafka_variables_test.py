@@ -126,6 +126,13 @@ class KafkaVariablesTest(NodeCase):
         self.expect_refusal({"EXTRA_ARGS": "-Djava.security.auth.login.config=/jaas.conf"}, "names a JAAS file")
         self.expect_refusal({"KAFKA_CONF_FILE": str(self.mount("elsewhere/any", ""))}, "any is not read")
 
+    def test_each_entry_point_warns_once_of_an_unread_file(self):
+        self.mount("config/any.properties", "authorizer.class.name=x")
+        variables = {"PATH": "/usr/bin:/bin", "WALRUS_ADMIN_USER": "root:a-long-password"} | BROKER
+        for name in "walrus-start", "walrus-as-kafka":  # Testcontainers starts the second
+            done = subprocess.run([self.bin / name], env=variables, capture_output=True, text=True, timeout=60)
+            self.assertEqual((done.returncode, done.stderr.count("secures a broker")), (0, 1), done.stderr)
+
     def test_each_way_to_secure_a_broker_is_found_as_people_save_it(self):
         file = self.mount("config/ANY.PROPERTIES", "")
         for text in ("listeners=IN://:9092\nlistener.security.protocol.map=SSL:SSL, IN:SSL", "listener.name.out.ssl.client.auth=required",
