@@ -78,6 +78,7 @@ class DirectoryLock {
 struct DiskSpace {
   std::uint64_t size_bytes = 0;
   std::uint64_t free_bytes = 0;
+  std::uint64_t free_inodes = UINT64_MAX;  ///< how many more files and directories can be made; UINT64_MAX: no limit
 };
 
 class Disk {
@@ -103,7 +104,7 @@ class Disk {
   /// Runs `change`, and syncs all that it returns, which is below the directory `root`. For thousands of small files: a
   /// disk may sync its whole file system once instead. After an error nothing of it counts as durable.
   virtual Status sync_together(const std::string& root, const std::function<Changed()>& change);
-  /// Of the file system that has `path`.
+  /// Of the file system that has `path`, or of this process's quota there if that leaves less.
   virtual Result<DiskSpace> space(const std::string& path) = 0;
   /// How many files the whole process may have open. Beyond it open() is kOverloaded.
   virtual std::size_t max_open_files() const { return SIZE_MAX; }

@@ -18,6 +18,7 @@
 
 #include "base/log.h"
 #include "io/posix_file.h"
+#include "io/quota.h"
 #include "io/system_error.h"
 #include "io/uring.h"
 
@@ -217,8 +218,10 @@ Result<DiskSpace> PosixDisk::space(const std::string& path) {
   struct statvfs status{};
   if (statvfs(path.c_str(), &status) != 0) return fail(system_error(errno, "statvfs", path));
   if (status.f_blocks == 0) return fail(ErrorCode::kUnsupported, path + ": the file system does not tell its size");
-  return DiskSpace{.size_bytes = std::uint64_t{status.f_blocks} * status.f_frsize,
-                   .free_bytes = std::uint64_t{status.f_bavail} * status.f_frsize};
+  const DiskSpace space{.size_bytes = std::uint64_t{status.f_blocks} * status.f_frsize,
+                        .free_bytes = std::uint64_t{status.f_bavail} * status.f_frsize,
+                        .free_inodes = status.f_files == 0 ? UINT64_MAX : status.f_favail};  // btrfs has no limit
+  return within_own_quotas(space, path, status.f_fsid);
 }
 
 Result<std::unique_ptr<DirectoryLock>> PosixDisk::lock(const std::string& path) {

@@ -145,6 +145,10 @@ std::uint64_t SimDisk::max_size(const SimInode& inode, std::uint64_t wanted) con
   return std::min(wanted, size + available);
 }
 
+std::uint64_t SimDisk::free_inodes() const {
+  return inodes_ == UINT64_MAX ? inodes_ : inodes_ - std::min(inodes_, tree_.used_inodes());
+}
+
 void SimDisk::complete_later(Task effect) {
   const std::uint64_t number = next_in_flight_++;
   const Duration latency = random_.between(latency_low_, latency_high_);
@@ -163,6 +167,7 @@ Result<std::unique_ptr<File>> SimDisk::open(const std::string& path, OpenOptions
   if (inode && options.mode == Mode::kCreateNew) return fail(ErrorCode::kExists, path);
   if (!inode && creates && inode.error().code == ErrorCode::kNotFound) {
     WALRUS_TRY(begin(Operation::kCreate, path));
+    if (free_inodes() == 0) return fail(ErrorCode::kDiskFull, "create " + path + ": No space left on device");
     inode = tree_.create_file(path);
   }
   if (!inode) return fail(std::move(inode.error()));
@@ -171,6 +176,9 @@ Result<std::unique_ptr<File>> SimDisk::open(const std::string& path, OpenOptions
 
 Status SimDisk::make_directories(const std::string& path) {
   WALRUS_TRY(begin(Operation::kMakeDirectory, path));
+  if (free_inodes() == 0 && !tree_.exists(path)) {
+    return fail(ErrorCode::kDiskFull, "mkdir " + path + ": No space left on device");
+  }
   return tree_.make_directories(path);
 }
 
@@ -202,8 +210,10 @@ Status SimDisk::sync_directory(const std::string& path) {
 Result<DiskSpace> SimDisk::space(const std::string& path) {
   WALRUS_TRY(begin(Operation::kOpen, path));
   if (!tree_.exists(path)) return fail(ErrorCode::kNotFound, path);
-  if (capacity_ == UINT64_MAX) return DiskSpace{kUnboundedFreeBytes, kUnboundedFreeBytes};
-  return DiskSpace{.size_bytes = capacity_, .free_bytes = capacity_ - std::min(capacity_, tree_.used_bytes())};
+  if (capacity_ == UINT64_MAX || capacity_hidden_) {
+    return DiskSpace{kUnboundedFreeBytes, kUnboundedFreeBytes, free_inodes()};
+  }
+  return DiskSpace{capacity_, capacity_ - std::min(capacity_, tree_.used_bytes()), free_inodes()};
 }
 
 Result<std::unique_ptr<DirectoryLock>> SimDisk::lock(const std::string& path) {

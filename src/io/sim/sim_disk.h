@@ -13,7 +13,7 @@
 // Crash points: set_hook() is called before each change (and each completion of an asynchronous one), and
 // image_after_power_cut() gives a second disk as a power cut at that moment could leave it, without disturbing the run.
 //
-// Faults: fail_nth(), set_capacity(), set_latency(), flip_bits(), wipe(). One thread; outlives its files.
+// Faults: fail_nth(), set_capacity(), set_inodes(), set_latency(), flip_bits(), wipe(). One thread; outlives its files.
 #pragma once
 
 #include <functional>
@@ -82,6 +82,12 @@ class SimDisk final : public Disk {
   void clear_faults() { faults_.clear(); }
   /// Total bytes of files (a sparse one counts whole); growth beyond it is kDiskFull.
   void set_capacity(std::uint64_t bytes) { capacity_ = bytes; }
+  std::uint64_t capacity() const { return capacity_; }
+  std::uint64_t used_bytes() const { return tree_.used_bytes(); }
+  /// space() does not show the capacity, as with a quota that the kernel does not tell.
+  void hide_capacity() { capacity_hidden_ = true; }
+  /// Total of files and directories; making one more is kDiskFull.
+  void set_inodes(std::uint64_t inodes) { inodes_ = inodes; }
   void set_max_open_files(std::size_t files) { max_open_files_ = files; }
   /// Range of the virtual latency of asynchronous calls. Default 50 µs to 500 µs.
   void set_latency(Duration low, Duration high);
@@ -123,6 +129,7 @@ class SimDisk final : public Disk {
   Status due_fault(Operation operation, const std::string& path);
   /// `wanted`, or less when the capacity does not let the file grow so far.
   std::uint64_t max_size(const SimInode& inode, std::uint64_t wanted) const;
+  std::uint64_t free_inodes() const;
   /// Runs `effect` (the hook and what the device does) after a latency, unless the power goes before.
   void complete_later(Task effect);
   void end_life();
@@ -134,6 +141,8 @@ class SimDisk final : public Disk {
   Hook hook_;
   std::set<std::string> locks_;
   std::uint64_t capacity_ = UINT64_MAX;
+  bool capacity_hidden_ = false;
+  std::uint64_t inodes_ = UINT64_MAX;
   std::size_t max_open_files_ = SIZE_MAX;
   std::uint64_t changes_ = 0;
   std::uint64_t bytes_read_ = 0;

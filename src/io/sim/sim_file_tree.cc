@@ -118,6 +118,15 @@ std::uint64_t SimFileTree::used_bytes() const {
   return used(*root_);
 }
 
+std::uint64_t SimFileTree::used_inodes() const {
+  const std::function<std::uint64_t(const Node&)> used = [&](const Node& node) {
+    std::uint64_t sum = 1;
+    for (const auto& [name, entry] : node.entries) sum += used(*entry);
+    return sum;
+  };
+  return used(*root_);
+}
+
 void SimFileTree::change(std::vector<Entry> entries) {
   for (const Entry& entry : entries) entry.apply(entry.directory->entries);
   pending_.push_back({next_sequence(), std::move(entries)});

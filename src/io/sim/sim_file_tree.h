@@ -39,6 +39,8 @@ class SimFileTree {
 
   /// Sizes of all visible files together.
   std::uint64_t used_bytes() const;
+  /// Files and directories.
+  std::uint64_t used_inodes() const;
 
   /// For the changes of inodes: unique and growing.
   std::uint64_t next_sequence() { return ++sequence_; }
