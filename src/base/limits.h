@@ -255,15 +255,8 @@ inline constexpr auto kQuorumTimeout = 1s;  ///< how long a leader waits for a q
 inline constexpr auto kFollowerTimeout = 2s;
 /// A segment with too few replicas is rolled at this age, if there are nodes for more.
 inline constexpr auto kRegrowDelay = 10s;
-inline constexpr auto kReturnDelay = 1s;      ///< the same right after a node has come or gone
-inline constexpr auto kHandOverTimeout = 5s;  ///< how long a stopping node waits for others to lead its partitions
-/// A node with less free disk space leads no partitions, as long as another node can.
-inline constexpr std::size_t kMinFreeBytes = 16 * kMiB;
-inline constexpr std::size_t kNodeReserveBytes = 8 * kMiB;  ///< of its volume, which a node never fills with records
-/// Kept from writers besides, while topics are compacted: for a whole segment and its way through the WAL. At most a
-/// tenth of the volume.
-inline constexpr std::uint64_t kCompactionReserveBytes = 1280 * kMiB;
-inline constexpr std::size_t kStoreReserveBytes = 1 * kMiB;  ///< the same of an embedded store
+inline constexpr auto kReturnDelay = 1s;          ///< the same right after a node has come or gone
+inline constexpr auto kHandOverTimeout = 5s;      ///< how long a stopping node waits for others to lead its partitions
 inline constexpr auto kSlowAfter = 1s;            ///< a node is degraded once its disk or CPU is slow for so long
 inline constexpr auto kDegradedPause = 10s;       ///< a node stays degraded for this long after the last symptom
 inline constexpr auto kMaxDegradedPause = 10min;  ///< the same for a node that is repeatedly too slow
@@ -271,6 +264,23 @@ inline constexpr std::uint64_t kBalanceBytesPerSecond = 8 * kMiB;  ///< that a s
 inline constexpr std::uint64_t kBalanceSlackBytes = 16 * kMiB;     ///< a node this close to its share copies nothing
 inline constexpr auto kCursorFlushInterval = 100ms;
 inline constexpr auto kCallTimeout = 5s;
+
+// Free disk space (storage/volume.h).
+/// Of a node's reserve, for two files of the Raft log and the small files that a start replaces. Only they may use it.
+inline constexpr std::uint64_t kLastReserveBytes = 4 * kMiB;
+inline constexpr std::uint64_t kRaftLogReserveBytes = 16 * kMiB;  ///< for the Raft log up to the next snapshot
+inline constexpr std::uint64_t kUpkeepReserveBytes = 8 * kMiB;    ///< at least, for failovers and transaction markers
+inline constexpr std::uint64_t kReserveInodes = 128;              ///< at least; half of them are for Raft
+/// Without --disk-reserve-bytes the reserve is a hundredth of the volume, but no more than this.
+inline constexpr std::uint64_t kMaxDefaultReserveBytes = 256 * kMiB;
+inline constexpr std::uint64_t kStoreReserveBytes = 1 * kMiB;  ///< the reserve of an embedded store
+inline constexpr std::uint64_t kStoreReserveInodes = 16;
+/// Kept from writers besides, while topics are compacted: for a whole segment and its way through the WAL. At most a
+/// tenth of the volume.
+inline constexpr std::uint64_t kCompactionReserveBytes = 1280 * kMiB;
+/// A node with less space for records counts as full. The rest is for the writes that come before all nodes know that.
+inline constexpr std::uint64_t kFullBelowBytes = 8 * kMiB;
+inline constexpr std::uint64_t kFullBelowInodes = 16;
 
 // Repair.
 inline constexpr std::size_t kRepairChunkBytes = 1 * kMiB;         ///< copied or verified at a time

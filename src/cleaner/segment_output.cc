@@ -32,7 +32,7 @@ io::Flow<Status> SegmentOutput::append(storage::Batches batches) {
 Status SegmentOutput::append_now(const SharedBytes& batch) {
   WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
   WALRUS_ASSIGN(storage::Segment * file, segment());
-  file->use_space_for_compaction();
+  file->set_space_use(storage::SpaceUse::kCompaction);
   WALRUS_TRY(file->append(batch));
   content_.end = header.end_offset();
   content_.hash = storage::extend_hash(content_.hash, header);

@@ -15,6 +15,10 @@ constexpr unsigned kMinLateProbes = 4;
 /// A loop that applies more commands between two checks is late because of its own work, as all others are.
 constexpr std::uint64_t kBusyCommands = 50;
 
+/// A disk with so much space is not about to be full again, and the pause after a full disk is short.
+constexpr storage::Space kPlenty{.bytes = 4 * limits::kFullBelowBytes, .inodes = 4 * limits::kFullBelowInodes};
+constexpr auto kPauseWithPlenty = std::chrono::seconds(1);
+
 }  // namespace
 
 Degradation HealthCheck::evaluate(std::uint64_t version) {
@@ -22,11 +26,19 @@ Degradation HealthCheck::evaluate(std::uint64_t version) {
   if (version - std::exchange(version_, version) > kBusyCommands) late_probes_ = 0;
   if (late_probes_ >= kMinLateProbes && now - late_since_ >= limits::kSlowAfter) note_slow(Degradation::kStarved);
   if (disk_.lags && disk_.lags->exchange(false)) note_slow(Degradation::kDiskSlow);
-  if (disk_.free_bytes && disk_.free_bytes() < limits::kMinFreeBytes) full_until_ = now + limits::kDegradedPause;
   probe();
   if (stopping_) return Degradation::kStopping;
-  if (now < full_until_) return Degradation::kDiskFull;
+  if (is_full()) return Degradation::kDiskFull;
   return now < slow_until_ ? slow_ : Degradation::kNone;
+}
+
+bool HealthCheck::is_full() {
+  if (!disk_.space) return false;
+  const storage::Space space = disk_.space();
+  if (!space.covers({limits::kFullBelowBytes, limits::kFullBelowInodes})) full_at_ = loop_.now();
+  const io::Duration pause = space.covers(kPlenty) ? kPauseWithPlenty : limits::kDegradedPause;
+  if (full_at_ && loop_.now() - *full_at_ >= pause) full_at_.reset();
+  return full_at_.has_value();
 }
 
 void HealthCheck::probe() {

@@ -16,12 +16,13 @@
 #include "base/retry_delay.h"
 #include "io/loop.h"
 #include "metadata/state/nodes/degradation.h"
+#include "storage/volume.h"
 
 namespace walrus::controller {
 
 /// Either may be empty.
 struct DiskSigns {
-  std::function<std::uint64_t()> free_bytes;
+  std::function<storage::Space()> space;    ///< for records
   std::shared_ptr<std::atomic<bool>> lags;  ///< set by leaders whose followers are much faster
 };
 
@@ -35,13 +36,14 @@ class HealthCheck {
   metadata::Degradation evaluate(std::uint64_t version);
 
  private:
+  bool is_full();
   void probe();
   void note_slow(metadata::Degradation degradation);
 
   io::Loop& loop_;
   DiskSigns disk_;
   bool stopping_ = false;
-  io::TimePoint full_until_{};
+  std::optional<io::TimePoint> full_at_;  // when the disk was last found full, while it still counts as such
   metadata::Degradation slow_{};
   io::TimePoint slow_until_{};
   RetryDelay slow_pause_{limits::kDegradedPause, limits::kMaxDegradedPause};

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "metadata/state/budget.h"
 #include "metadata/state/nodes/placement.h"
 #include "node/node_table.h"
 #include "node/quorum_query.h"
@@ -42,7 +43,7 @@ bool is_only_voter(const metadata::View& view, NodeId self, bool may_join) {
 Node::Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport)
     : options_(std::move(options)), loop_(loop), disk_(disk), transport_(transport) {
   options_.leader.disk_lags = std::make_shared<std::atomic<bool>>(false);
-  options_.engine.volume = std::make_shared<storage::Volume>(disk, options_.directory, limits::kNodeReserveBytes);
+  options_.engine.volume = std::make_shared<storage::Volume>(disk, options_.directory, options_.disk_reserve_bytes);
 }
 
 Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport,
@@ -101,6 +102,7 @@ void Node::use_bucket(io::Loop& loop, BucketFor bucket_for, backup::Options opti
 void Node::report_no_bucket() { no_bucket_.start(backup::report_no_bucket(loop_, metadata_->client(), id())); }
 
 void Node::start() {
+  size_reserve(stored_view_ ? *stored_view_ : *view());
   stored_view_.reset();
   metadata_->start();
   if (!unknown_segments_.empty()) {
@@ -109,14 +111,16 @@ void Node::start() {
   }
   controller_->keep_time_in(disk_, options_.directory + "/passed_time");
   controller_->set_retention_times(options_.kafka.retention_times);
-  const auto follow_topics = [volume = options_.engine.volume](const auto&, const metadata::ViewPtr& now) {
-    volume->keep_space_for_compaction(now->has_compacted_topics());
-  };
-  compacted_topics_ = metadata_->client().subscribe(follow_topics);
-  controller_->watch({.free_bytes = [volume = options_.engine.volume] { return volume->free_for_writers(); },
-                      .lags = options_.leader.disk_lags},
+  reserve_ = metadata_->client().subscribe([this](const auto&, const metadata::ViewPtr& now) { size_reserve(*now); });
+  controller_->watch({.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags},
                      [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();
+}
+
+/// A snapshot is smaller than what the metadata takes of its budget, which is known before the snapshot is written.
+void Node::size_reserve(const metadata::View& view) {
+  volume().keep_space_for_raft(metadata::usage_of(view).bytes());
+  volume().keep_space_for_compaction(view.has_compacted_topics());
 }
 
 void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
@@ -128,7 +132,7 @@ void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
 }
 
 std::uint64_t Node::excess_bytes() const {
-  const io::DiskSpace space = disk_.space(options_.directory).value_or(io::DiskSpace());
+  const io::DiskSpace space = volume().space();
   const std::uint64_t wanted_free = space.size_bytes / 100 * (100 - options_.evict_above_percent);
   return wanted_free - std::min(wanted_free, space.free_bytes);
 }

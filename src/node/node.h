@@ -69,7 +69,8 @@ class Node {
   /// Until start(): MetadataService::stored_view(), or null if that cannot be read.
   const metadata::View* stored_view() const { return stored_view_.get(); }
   controller::Controller& controller() const { return *controller_; }
-  backup::NodeBackup* backup() const { return backup_.get(); }  ///< null without a bucket
+  backup::NodeBackup* backup() const { return backup_.get(); }         ///< null without a bucket
+  storage::Volume& volume() const { return *options_.engine.volume; }  ///< any thread
   const storage::RecoveryReport& recovery() const { return recovery_; }
   const broker::ShardDirectory& brokers() const { return brokers_; }
   const controller::RepairCounters& repair_counters() const { return repair_counters_; }
@@ -84,6 +85,7 @@ class Node {
   Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport);
   Status find_unknown_segments(bool may_join);
   void on_message(NodeId from, io::Message message, io::Reply reply);
+  void size_reserve(const metadata::View& view);
   /// By how much the disk is fuller than Options::evict_above_percent.
   std::uint64_t excess_bytes() const;
   io::Flow<> hand_partitions_over();
@@ -99,7 +101,7 @@ class Node {
   storage::RecoveryReport recovery_;
   std::unique_ptr<metadata::MetadataService> metadata_;
   metadata::MetadataClient::Subscription node_table_;
-  metadata::MetadataClient::Subscription compacted_topics_;
+  metadata::MetadataClient::Subscription reserve_;
   std::unique_ptr<controller::Controller> controller_;
   io::RunningFlow no_bucket_;
   metadata::ViewPtr stored_view_;

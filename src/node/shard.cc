@@ -60,7 +60,7 @@ void Shard::open_background_work() {
   const Options& options = node_.options_;
   const NodeId self = node_.id();
   const auto owns = [this](std::string_view partition) { return node_.brokers_.shard_of(partition) == number_; };
-  const auto free_bytes = [volume = options.engine.volume] { return volume->available(); };
+  const auto free_bytes = [volume = options.engine.volume] { return volume->available().bytes; };
   failover_.emplace(loop, transport, metadata, broker_->replicas(), self, owns,
                     options.leader.may_have_lost || !options.leader.fsync.always());
   decltype(controller::Repair::Shard::read_bucket) read_bucket;
@@ -154,9 +154,9 @@ void Shard::open_kafka_side() {
     });
   };
   const auto disk_space = [this] {
-    const auto space = node_.disk_.space(node_.options_.directory);
-    if (!space) return kafka::DiskSpace();
-    return kafka::DiskSpace{static_cast<std::int64_t>(space->size_bytes), static_cast<std::int64_t>(space->free_bytes)};
+    const io::DiskSpace space = node_.volume().space();
+    if (space.size_bytes == 0) return kafka::DiskSpace();
+    return kafka::DiskSpace{static_cast<std::int64_t>(space.size_bytes), static_cast<std::int64_t>(space.free_bytes)};
   };
   kafka_.emplace(kafka::Context{.loop = loop,
                                 .metadata = metadata,

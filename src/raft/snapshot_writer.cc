@@ -46,7 +46,7 @@ io::Flow<Status> SnapshotWriter::write(SnapshotSteps next_step) {
 
 Status SnapshotWriter::write_data() {
   std::string& data = snapshot_->data;
-  if (disk_.free_bytes(stored_.directory()).value_or(UINT64_MAX) < data.size() + limits::kMinFreeBytes) {
+  if (disk_.free_bytes(stored_.directory()).value_or(UINT64_MAX) < data.size() + limits::kLastReserveBytes) {
     return fail(ErrorCode::kDiskFull, stored_.directory());
   }
   if (!file_) {

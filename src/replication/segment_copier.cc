@@ -121,7 +121,7 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
 
 Status SegmentCopier::append(const storage::Batches& batches) {
   WALRUS_ASSIGN(storage::Segment * segment, own());
-  if (options_.of_compaction) segment->use_space_for_compaction();
+  segment->set_space_use(options_.of_compaction ? storage::SpaceUse::kCompaction : storage::SpaceUse::kRecords);
   for (const SharedBytes& batch : batches) {
     WALRUS_ASSIGN(const auto header, storage::parse_batch_header(batch.view()));
     if (header.end_offset() <= segment->end()) continue;  // came in a late message from the segment's leader

@@ -71,6 +71,7 @@ void SegmentFollower::fence(Epoch epoch, FenceDone done) {
   if (segment_.promised() > epoch) {
     return done(fail(ErrorCode::kFenced, "a fence with a higher epoch came first"));
   }
+  segment_.set_space_use(storage::SpaceUse::kFailover);
   if (planted(PlantedBug::kPromiseNotPersisted)) {
     segment_.promise(epoch, [](const Status&) {});
     fencing_.push_back({epoch, std::move(done)});

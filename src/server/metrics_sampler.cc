@@ -33,7 +33,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) con
   if (view->version() == 0) health.unavailable = stored_partitions_;
   raft::Metrics raft = context_.node.metadata().status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
-  const auto space = disk_.space(context_.config.node_directory()).value_or(io::DiskSpace());
+  const io::DiskSpace space = context_.node.volume().space();
   const metadata::NodeInfo* self = view->find_node(context_.config.node_id);
   const controller::RepairCounters& repair = context_.node.repair_counters();
   const cleaner::SharedState& cleaners = context_.node.cleaners();
@@ -59,7 +59,7 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) con
           std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
       .members = stats::members_of(*view),
       .health = health,
-      .disk_free_bytes = space.free_bytes,
+      .disk_free_bytes = space.size_bytes == 0 ? 0 : space.free_bytes,
       .clock_ms = loop_.wall_ms(),
       .connections = context_.connections->open.load(std::memory_order_relaxed),
       .shards = context_.config.shards,

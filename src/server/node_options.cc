@@ -45,6 +45,7 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
                     .max_transaction_timeout_ms = config.max_transaction_timeout_ms,
                     .initial_rebalance_delay = config.initial_rebalance_delay,
                     .retention_times = config.retention_times},
+          .disk_reserve_bytes = config.disk_reserve_bytes,
           .scrub_interval = config.scrub_interval,
           .cleaner_map_bytes = config.cleaner_map_bytes,
           .evict_above_percent = config.evict_above_percent};

@@ -233,6 +233,7 @@ void Server::reload_settings() {
   if (!note_changed_settings(in_force_, now->origins)) return;
   log::set_level(now->log_level);
   node_->pause_cleaning(now->cleaner_paused);
+  node_->volume().set_reserve(now->disk_reserve_bytes);
   const std::size_t client_limit = max_clients(now->max_connections);
   listener_->set_max_connections(client_limit);
   for (const auto& port : kafka_ports_) port->set_max_connections(client_limit);

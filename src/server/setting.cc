@@ -291,6 +291,9 @@ std::vector<Setting> make_settings() {
        milliseconds(&Config::election_timeout, 50)},
       {"repair-grace-s", "", "S", to_string(std::chrono::seconds(limits::kRepairGrace).count()),
        "how long a node is down before its replicas are rebuilt on other nodes", seconds(&Config::repair_grace)},
+      {"disk-reserve-bytes", "", "BYTES", "0",
+       "free space at which writers are refused, at least 28 MiB; 0: a hundredth of the volume, up to 256 MiB",
+       number(&Config::disk_reserve_bytes, 0, std::uint64_t{1} << 50)},
       {"scrub-interval-s", "", "S", to_string(std::chrono::seconds(limits::kScrubInterval).count()),
        "how often everything stored is read and checked; 0: never", seconds(&Config::scrub_interval)},
       {"fsync", "", "POLICY", "always",
@@ -336,8 +339,9 @@ const std::vector<Setting>& settings() {
 }
 
 bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now) {
-  constexpr std::string_view kReloaded[] = {"log-level", "max-connections", "max-frame-bytes",
-                                            "client-bytes-per-second", "pause-cleaner"};
+  constexpr std::string_view kReloaded[] = {"log-level",       "max-connections",
+                                            "max-frame-bytes", "client-bytes-per-second",
+                                            "pause-cleaner",   "disk-reserve-bytes"};
   bool any = false;
   for (std::size_t i = 0; i < now.size(); ++i) {
     if (now[i].value == in_force[i].value) continue;

@@ -46,6 +46,9 @@ struct TimeRange {
   friend bool operator==(const TimeRange&, const TimeRange&) = default;
 };
 
+/// What a batch takes space for. On a full disk that decides how far it may go into the reserve (volume.h).
+enum class SpaceUse : std::uint8_t { kRecords, kFailover, kMarkers, kCompaction };
+
 class Segment {
  public:
   virtual ~Segment() = default;
@@ -81,8 +84,8 @@ class Segment {
   /// before everything that waits for space, into reserved WAL space (EngineOptions::wal_kept_bytes), and they do not
   /// wait for segment files.
   virtual void set_vital() {}
-  /// Later appends may take the space that is kept for compaction (volume.h).
-  virtual void use_space_for_compaction() {}
+  /// For later appends. Without it they are kRecords, except the markers of transactions.
+  virtual void set_space_use(SpaceUse) {}
 
   /// `changed` runs each time durable_end() has moved, and once when the segment fails. It replaces the previous
   /// watcher; an empty one removes it.

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "storage/layout.h"
 
 namespace walrus::storage {
 namespace {
@@ -13,44 +14,97 @@ constexpr std::uint64_t kClaimBytes = 8 * limits::kMiB;
 /// Shards may claim at the same moment: each takes only a part of what is left.
 constexpr std::uint64_t kClaimShares = limits::kMaxShards;
 
+std::uint64_t without(std::uint64_t all, std::uint64_t part) { return all - std::min(all, part); }
+
 }  // namespace
 
-std::pair<std::uint64_t, std::uint64_t> Volume::free_for(SpaceUse use) const {
-  const io::DiskSpace space = disk_.space(directory_).value_or(io::DiskSpace{.free_bytes = UINT64_MAX});
-  const std::uint64_t kept =
-      keeps_space_ && use == SpaceUse::kRecords ? std::min(limits::kCompactionReserveBytes, space.size_bytes / 10) : 0;
-  return {space.free_bytes - std::min(space.free_bytes, claimed_.load() + kept), kept};
+Volume::Volume(io::Disk& disk, const std::string& directory, std::uint64_t reserve)
+    : disk_(disk), directories_{directory, layout::topics_directory(directory)}, reserve_(reserve) {}
+
+/// The log beside a large snapshot grows to an eighth of it (raft/snapshot_schedule.h).
+void Volume::keep_space_for_raft(std::uint64_t snapshot_bytes) {
+  raft_bytes_ = limits::kLastReserveBytes + limits::kRaftLogReserveBytes + snapshot_bytes + snapshot_bytes / 8;
 }
 
-std::uint64_t Volume::available(SpaceUse use) const {
-  const std::uint64_t free = free_for(use).first;
-  return free - std::min(free, use == SpaceUse::kCompaction ? reserve_ / 2 : reserve_);
+Volume::Measured Volume::measure() const {
+  Measured fullest{.space = {.free_bytes = UINT64_MAX}, .directory = &directories_.front()};
+  for (const std::string& directory : directories_) {
+    const auto space = disk_.space(directory);
+    if (!space) continue;
+    const std::uint64_t inodes = std::min(fullest.space.free_inodes, space->free_inodes);
+    // Two looks at one volume differ a little, and then the first directory is named.
+    const bool other_volume = space->size_bytes != fullest.space.size_bytes;
+    if (space->free_bytes < fullest.space.free_bytes) fullest = {*space, other_volume ? &directory : fullest.directory};
+    fullest.space.free_inodes = inodes;
+  }
+  return fullest;
 }
 
-void SpaceClaim::settle(std::uint64_t owes) {
+Space Volume::kept_from(SpaceUse use, std::uint64_t volume_bytes) const {
+  const std::uint64_t raft = raft_bytes_;
+  std::uint64_t reserve = reserve_;
+  if (reserve == 0) reserve = std::min(volume_bytes / 100, limits::kMaxDefaultReserveBytes);
+  if (raft > 0) reserve = std::max(reserve, raft + limits::kUpkeepReserveBytes);
+  const std::uint64_t inodes = raft > 0 ? limits::kReserveInodes : limits::kStoreReserveInodes;
+  const std::uint64_t raft_inodes = inodes / 2 + raft / limits::kRaftLogFileBytes;
+  switch (use) {
+    case SpaceUse::kRecords:
+      if (keeps_space_) reserve += std::min(limits::kCompactionReserveBytes, volume_bytes / 10);
+      return {reserve, raft_inodes + inodes / 2};
+    case SpaceUse::kFailover:
+      return {raft + (reserve - raft) / 2, raft_inodes + inodes / 4};
+    case SpaceUse::kMarkers:
+      return {raft, raft_inodes};
+    case SpaceUse::kCompaction:
+      break;
+  }
+  return {raft > 0 ? raft - limits::kRaftLogReserveBytes : reserve / 2, raft_inodes};
+}
+
+Space Volume::available_in(const io::DiskSpace& space, SpaceUse use) const {
+  if (use == SpaceUse::kRecords && refusing_shards_ > 0) return {};
+  const Space kept = kept_from(use, space.size_bytes);
+  return {without(space.free_bytes, claimed_bytes_ + kept.bytes),
+          without(space.free_inodes, claimed_inodes_ + kept.inodes)};
+}
+
+Result<Space> Volume::left_after(Space needed, SpaceUse use) const {
+  const auto [space, directory] = measure();
+  const Space available = available_in(space, use);
+  if (available.covers(needed)) return Space{available.bytes - needed.bytes, available.inodes - needed.inodes};
+  const Space kept = kept_from(use, space.size_bytes);
+  std::string lack;
+  if (use == SpaceUse::kRecords && refusing_shards_ > 0) {
+    lack = "the file system refuses writes, as at a quota";
+  } else if (available.bytes >= needed.bytes) {
+    lack = fmt::format("{} inodes are free, and the last {} are kept in reserve", space.free_inodes,
+                       kept.inodes + claimed_inodes_ + needed.inodes);
+  } else {
+    lack = fmt::format("the last {} MiB are kept for a restart{}", kept.bytes / limits::kMiB,
+                       keeps_space_ && use == SpaceUse::kRecords ? " and for compaction" : "");
+  }
+  if (raft_bytes_ > 0 && reserve_ > raft_bytes_ + limits::kUpkeepReserveBytes) lack += " (see --disk-reserve-bytes)";
+  return fail(ErrorCode::kDiskFull, fmt::format("{}: {}; trim or delete a topic, or add space", *directory, lack));
+}
+
+void SpaceClaim::settle(Space owes) {
   if (!volume_) return;
-  volume_->claimed_ += owes - std::exchange(claimed_, owes);
+  volume_->claimed_bytes_ += owes.bytes - claimed_.bytes;
+  volume_->claimed_inodes_ += owes.inodes - claimed_.inodes;
+  claimed_ = owes;
   left_ = 0;
 }
 
-Status SpaceClaim::renew(std::uint64_t owes, std::uint64_t bytes, SpaceUse use) {
+Status SpaceClaim::renew(Space owes, Space needed, SpaceUse use) {
   if (!volume_) {
     left_ = UINT64_MAX;
     return {};
   }
   settle(owes);
-  const std::uint64_t available = volume_->available(use);
-  if (available < bytes) {
-    const std::uint64_t kept = volume_->free_for(use).second;
-    return fail(ErrorCode::kDiskFull,
-                fmt::format("{}: the last {} MiB are kept for a restart{}; trim or delete a topic, or add space",
-                            volume_->directory_, (volume_->reserve_ + kept) / limits::kMiB,
-                            kept > 0 ? " and for compaction" : ""));
-  }
-  // Writers would take what compaction has claimed ahead.
-  const std::uint64_t more =
-      use == SpaceUse::kCompaction ? 0 : std::min(kClaimBytes, (available - bytes) / kClaimShares);
-  settle(owes + bytes + more);
+  WALRUS_ASSIGN(const Space left, volume_->left_after(needed, use));
+  // Writers would take what another use has claimed ahead.
+  const std::uint64_t more = use == SpaceUse::kRecords ? std::min(kClaimBytes, left.bytes / kClaimShares) : 0;
+  settle({owes.bytes + needed.bytes + more, owes.inodes + needed.inodes});
   left_ = more;
   return {};
 }

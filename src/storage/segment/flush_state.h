@@ -29,6 +29,7 @@ struct FlushState {
   /// Its entry in the list of the segments with unwritten batches.
   std::optional<std::list<std::shared_ptr<LocalSegment>>::iterator> waiting;
   bool forgotten = false;  ///< the segment was removed: nothing more is done for it
+  bool owes_file = false;  ///< it has accepted a batch, and its file is not made yet
 
   /// The segment now ends at `position`.
   void on_cut(std::uint64_t position) {

@@ -60,7 +60,8 @@ Status LocalSegment::append(SharedBytes batch) {
     return fail(ErrorCode::kGap,
                 fmt::format("the batch begins with offset {}, the segment ends at {}", header.base_offset, end()));
   }
-  if (!vital_) WALRUS_TRY(flusher_.admit(header.size, end_.location.position == 0, space_use_));
+  const SpaceUse use = header.control() && space_use_ != SpaceUse::kCompaction ? SpaceUse::kMarkers : space_use_;
+  if (!vital_) WALRUS_TRY(flusher_.admit(*this, header.size, use));
   const SyncPolicy sync = header.transactional() ? SyncPolicy() : sync_;
   WALRUS_TRY(bypass_.append({shared_from_this(), wal::EntryKind::kBatch, key_, base_, end_.location.position, batch,
                              sync, header.last_offset_delta + 1, vital_}));

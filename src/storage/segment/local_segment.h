@@ -26,7 +26,6 @@
 #include "storage/segment/segment_file.h"
 #include "storage/segment/segment_tail.h"
 #include "storage/segment/segment_watcher.h"
-#include "storage/volume.h"
 #include "storage/wal/wal_writer.h"
 
 namespace walrus::storage {
@@ -56,7 +55,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   Status append(SharedBytes batch) override;
   void set_sync(SyncPolicy policy) override { sync_ = policy; }
   void set_vital() override { vital_ = true; }
-  void use_space_for_compaction() override { space_use_ = SpaceUse::kCompaction; }
+  void set_space_use(SpaceUse use) override { space_use_ = use; }
   void watch(std::move_only_function<void()> changed) override { watcher_.set(std::move(changed)); }
   void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
   std::optional<TimeRange> times() const override;

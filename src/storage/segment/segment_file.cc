@@ -9,6 +9,7 @@
 #include "storage/layout.h"
 #include "storage/quarantine.h"
 #include "storage/segment/cached_read.h"
+#include "storage/volume.h"
 
 namespace walrus::storage {
 
@@ -247,6 +248,9 @@ void SegmentFile::write_index(std::size_t to, const std::string& footer, io::Don
   if (!context_->disk.exists(index_path_).value_or(true)) {
     context_->files.forget(index_path_);
     index_saved_ = 0;
+  }
+  if (const auto& volume = context_->options.volume; volume && index_saved_ == 0) {
+    if (const auto left = volume->left_after({1, 1}, SpaceUse::kFailover); !left) return done(fail(left.error()));
   }
   auto file = context_->files.open_or_create(layout::topic_directory(context_->directory, key_.partition), index_path_);
   if (!file) return done(fail(file.error()));

@@ -13,6 +13,8 @@ namespace {
 
 /// A segment occupies whole blocks for its two files and their directory.
 constexpr std::uint64_t kSegmentBlocksBytes = 3 * limits::kDirectAlignment;
+/// For its file and the directory. An index is made only while there is space.
+constexpr std::uint64_t kSegmentInodes = 2;
 /// With so much on its way to the WAL, writers want throughput: a slow flusher would only make the WAL grow.
 constexpr std::uint64_t kBulkBytes = 256 * limits::kKiB;
 /// So many get small writes, which cost the disk little, and share system calls if they go together.
@@ -195,6 +197,7 @@ void SegmentFlusher::write(const SegmentPtr& segment) {
 void SegmentFlusher::on_written(const SegmentPtr& segment, Result<std::uint64_t> bytes) {
   FlushState& state = segment->flush_state();
   if (bytes && !state.forgotten) {
+    if (*bytes > 0) owes_no_file(*segment);
     no_longer_unwritten(*segment, *bytes);
     if (stalled_.empty()) no_space_.reset();
     if (!segment->cutting() && segment->written().position < state.write_goal) return write(segment);
@@ -225,7 +228,7 @@ void SegmentFlusher::no_longer_unwritten(LocalSegment& segment, std::uint64_t by
   const bool was_behind = behind();
   unwritten -= bytes;
   unwritten_bytes_ -= bytes;
-  if (unwritten_bytes_ == 0) space_.settle(owed_bytes());
+  if (unwritten_bytes_ == 0) space_.settle(owed_space());
   if (was_behind && !behind() && caught_up_) caught_up_();
 }
 
@@ -286,6 +289,7 @@ void SegmentFlusher::drop_synced_marks(LocalSegment& segment) {
 
 void SegmentFlusher::forget(const SegmentPtr& segment) {
   FlushState& state = segment->flush_state();
+  owes_no_file(*segment);
   no_longer_unwritten(*segment, state.unwritten);
   state.forgotten = true;
   state.write_goal = state.sync_goal = 0;
@@ -298,15 +302,26 @@ void SegmentFlusher::release_wal_of(const SegmentPtr& segment) {
   log_files_.release();
 }
 
-std::uint64_t SegmentFlusher::owed_bytes() const {
-  return 2 * (wal_.in_flight_bytes() + held_bytes_) + unwritten_bytes_ +
-         (unwritten_bytes_ > 0 ? waiting_.size() * kSegmentBlocksBytes : 0);
+Space SegmentFlusher::owed_space() const {
+  const std::uint64_t blocks = unwritten_bytes_ > 0 ? waiting_.size() * kSegmentBlocksBytes : 0;
+  return {.bytes = 2 * (wal_.in_flight_bytes() + held_bytes_) + unwritten_bytes_ + blocks,
+          .inodes = owed_files_ * kSegmentInodes};
 }
 
-Status SegmentFlusher::admit(std::uint64_t bytes, bool first, SpaceUse use) {
+void SegmentFlusher::owes_no_file(LocalSegment& segment) {
+  if (std::exchange(segment.flush_state().owes_file, false)) --owed_files_;
+}
+
+Status SegmentFlusher::admit(LocalSegment& segment, std::uint64_t bytes, SpaceUse use) {
   if (no_space_) retry();
-  const std::uint64_t needed = 2 * bytes + (first ? kSegmentBlocksBytes : 0);  // in the WAL, and in the segment's file
-  if (!space_.take(needed)) WALRUS_TRY(space_.renew(owed_bytes(), needed, use));
+  const std::uint64_t needed = 2 * bytes;  // in the WAL, and in the segment's file
+  if (segment.bytes() == 0 && !segment.flush_state().owes_file) {
+    WALRUS_TRY(space_.renew(owed_space(), {needed + kSegmentBlocksBytes, kSegmentInodes}, use));
+    segment.flush_state().owes_file = true;
+    ++owed_files_;
+  } else if (!space_.take(needed)) {
+    WALRUS_TRY(space_.renew(owed_space(), {needed, kSegmentInodes}, use));  // a roll will need those
+  }
   if (unwritten_bytes_ + held_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
   if (no_space_) return walrus::fail(*no_space_);
   return walrus::fail(ErrorCode::kOverloaded, "too much data waits to be written to segment files");
@@ -340,6 +355,7 @@ void SegmentFlusher::flush_small_together() {
   if (!synced) return log::warn("segment files: {}; they are written again one by one", synced.error().message());
   context_->files.on_directories_synced();
   for (const SegmentPtr& segment : written) {
+    owes_no_file(*segment);
     no_longer_unwritten(*segment, segment->unwritten());
     segment->on_synced_together();
     segment->flush_state().writing = FlushState::Work::kIdle;

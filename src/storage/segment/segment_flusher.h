@@ -67,8 +67,8 @@ class SegmentFlusher {
   void on_progress(io::Task progress) { progress_ = std::move(progress); }
 
   /// Refuses an append, with kOverloaded or kDiskFull, while too much data waits for segment files, and when the
-  /// volume has no space for these `bytes`. `first`: of a segment that has no files yet.
-  Status admit(std::uint64_t bytes, bool first, SpaceUse use);
+  /// volume has no space for these `bytes`.
+  Status admit(LocalSegment& segment, std::uint64_t bytes, SpaceUse use);
   /// True while so much data waits for segment files that callers should wait as well. False when the disk is full, so
   /// that callers get the error from admit().
   bool behind() const {
@@ -100,7 +100,9 @@ class SegmentFlusher {
   void flush_small_together();
   void retry();
   /// Disk space that the accepted records will still need.
-  std::uint64_t owed_bytes() const;
+  Space owed_space() const;
+  /// The segment's file is made, or never will be.
+  void owes_no_file(LocalSegment& segment);
   void finish_flush_all();
 
   const std::shared_ptr<SegmentContext> context_;
@@ -116,6 +118,7 @@ class SegmentFlusher {
   std::size_t syncing_ = 0;        // syncs in flight
   std::uint64_t unwritten_bytes_ = 0;
   std::uint64_t held_bytes_ = 0;
+  std::uint64_t owed_files_ = 0;  // segments with FlushState::owes_file
   io::Task caught_up_;
   io::Task progress_;
   std::optional<Error> no_space_;    // the error of a write, until one succeeds

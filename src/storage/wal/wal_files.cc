@@ -84,7 +84,7 @@ std::optional<WalFiles::Location> WalFiles::take(std::size_t bytes, std::uint64_
 
 bool WalFiles::make_ready(std::size_t bytes, std::uint64_t group) {
   wanted_ = bytes;
-  wanted_in_spare_ = !current_ || current_->position + bytes > current_->limit;
+  wanted_in_spare_ = !current_ || current_->position + bytes > current_->limit || ends_on_full_volume(bytes);
   const bool leaves = can_leave_current() && spare_.front()->prewritten >= bytes;
   if (!leaves && !wanted_in_spare_ && current_->position + bytes <= current_->prewritten) return true;
   // When the current file cannot grow the WAL continues in the space that the next one has.
@@ -98,6 +98,12 @@ bool WalFiles::make_ready(std::size_t bytes, std::uint64_t group) {
   current_->first_group = group;
   current_->position = 0;
   return true;
+}
+
+/// A large group has records, whose space was claimed.
+bool WalFiles::ends_on_full_volume(std::size_t bytes) const {
+  return current_->position + bytes > current_->prewritten && current_->prewritten >= kMinReplacementBytes &&
+         bytes <= kMinReplacementBytes / 4 && volume_ && volume_->available().bytes < bytes;
 }
 
 void WalFiles::abandon_from(std::uint64_t number) {
@@ -261,7 +267,7 @@ void WalFiles::extend(const SlotPtr& slot) {
     bytes = std::min(bytes, kGentleStepBytes);
   }
   // On a volume that is nearly full the WAL grows only by what a group waits for, or to see whether it can again.
-  if (volume_ && volume_->available() < bytes) {
+  if (volume_ && volume_->available().bytes < bytes) {
     const bool replaces = current_ && current_->replaced && slot != current_ && slot->prewritten == 0;
     const std::uint64_t unasked = replaces ? kMinReplacementBytes : blocked_ ? limits::kDirectAlignment : 0;
     bytes = std::min<std::uint64_t>(bytes, wanted_ == 0 ? unasked : wanted_);

@@ -9,6 +9,9 @@
 // are spare again, or deleted when there are enough: kWalBusySpareFiles while the WAL moves on, wal_spare_files once it
 // has begun no new file for EngineOptions::wal_quiet_delay.
 //
+// On a full volume the WAL still gets small entries: promises, removals, markers. For them it leaves a file where its
+// zeros end, so that it goes round in the files that it has and does not grow into the reserve.
+//
 // Failure: when no space can be made (ENOSPC, or the file cannot be created) take() returns nothing, and status() says
 // why. retry() checks for space again. While a group waits for space, `ready` also runs every kStorageRetryInterval.
 // Locations that were already returned are not affected.
@@ -97,6 +100,7 @@ class WalFiles {
 
   Result<std::unique_ptr<io::File>> open_file(const std::string& path, io::OpenOptions::Mode mode);
   bool make_ready(std::size_t bytes, std::uint64_t group);
+  bool ends_on_full_volume(std::size_t bytes) const;
   void work();
   SlotPtr next_to_extend();
   bool worth_extending(const Slot& slot, std::uint64_t target) const;

@@ -53,9 +53,9 @@ TEST(Liveness, BelievesSlownessOfAMinorityAlone) {
 TEST(HealthCheck, TakesOneLongPauseForNoTroubleAndAFullDiskForSomeTime) {
   io::SimWorld world(1);
   io::SimLoop& loop = world.make_loop("node");
-  std::uint64_t free = limits::kMinFreeBytes;
+  std::uint64_t free = limits::kFullBelowBytes;
   HealthCheck check(loop);
-  check.watch({.free_bytes = [&] { return free; }});
+  check.watch({.space = [&] { return storage::Space{free, limits::kFullBelowInodes}; }});
   EXPECT_EQ(check.evaluate(1), Degradation::kNone);
   loop.pause();
   world.run_for(5s);

@@ -86,7 +86,7 @@ TEST_F(LargeSnapshot, LeavesNothingWhenItIsCancelled) {
 }
 
 TEST_F(LargeSnapshot, DoesNotTakeTheLastSpace) {
-  disk_.set_capacity(limits::kMinFreeBytes + 6 * limits::kMiB);
+  disk_.set_capacity(limits::kLastReserveBytes + 6 * limits::kMiB);
   EXPECT_EQ(write().error().code, ErrorCode::kDiskFull);
   EXPECT_FALSE(has_snapshot_file());
   EXPECT_EQ(stored_.snapshot().index, 0U);

@@ -101,7 +101,7 @@ TEST(SpaceForCompaction, WritersStopBeforeItAndACleanedSegmentTakesIt) {
   EXPECT_TRUE(fill(store.segment()).message().contains("kept for a restart and for compaction"));
   store.finish_writes();
   EXPECT_GE(*store.disk->free_bytes(kNode), kSize / 10);
-  store.segment(kSecond).use_space_for_compaction();
+  store.segment(kSecond).set_space_use(SpaceUse::kCompaction);
   EXPECT_EQ(fill(store.segment(kSecond)).code, ErrorCode::kDiskFull);
   EXPECT_GE(store.segment(kSecond).bytes(), kSize / 20);
   store.finish_writes();
