@@ -4,7 +4,7 @@
  * be late for ever, also past the fence and the seal (a paused leader, a one-way cut, a fence that reaches one
  * replica only). Two crashes of a process, and one disk that is lost. A crash leaves any part of the unsynced bytes
  * on the disk, also of those that the fence dropped. One recoverer fences, chooses the end, copies and seals; when
- * the only copy of the end that it chose is gone, it starts again.
+ * the only copy of the end that it chose is gone, it starts again. On full disks it settles for an earlier end.
  *
  * Abstracted away: contents (one life of one leader writes a segment: leader_restart), epochs (two_recoverers),
  * Raft (complete_seal is the applied command), the next segment (roll, producer_dedup), late replicas
@@ -20,6 +20,7 @@
  *   END_IS_SMALLEST      I1     the end is the smallest durable end of the answers
  *   ACK_BEFORE_FSYNC     I1 I9  a follower acks what it has received
  *   ONE_ANSWER           I1     the recoverer waits for one answer only
+ *   ANY_EARLIER_END      I1     without space for a copy, the end of any replica that has answered is taken
  *   NO_COPY              I8     the seal lists the fenced replicas without a copy
  *   OLD_IDENTITY         I1 I9  a wiped disk comes back as the replica that it was
  *   NEVER_STARTS_AGAIN   L1     the recoverer waits for the disk that had the end
@@ -168,6 +169,22 @@ inline copy_tail(r) {
   }
 }
 
+#define HAS_NO_MORE(other, r) (answered[other] && !lost[other] && durable[other] <= durable[r])
+#ifdef ANY_EARLIER_END
+#define MAY_END_AT(r) true
+#else
+#define MAY_END_AT(r) (NUMBER(HAS_NO_MORE(0, r), HAS_NO_MORE(1, r), HAS_NO_MORE(2, r)) > REPLICAS - QUORUM)
+#endif
+
+/* A replica has no space for the copy, and the segment ends where that replica does.
+   implemented by: replication/segment_recovery.cc, end_without_copy(); replication/end_decision.cc, may_end_at() */
+inline end_without_copy(r) {
+  atomic {
+    decided && !sealed && answered[r] && !lost[r] && durable[r] < end && FENCED_HOLDERS > 0 && MAY_END_AT(r) ->
+    end = durable[r]
+  }
+}
+
 #ifdef NEVER_STARTS_AGAIN
 #define MAY_START_AGAIN false
 #else
@@ -257,6 +274,7 @@ end_idle:
   :: handle_fence(r)
   :: collect_answer(r)
   :: copy_tail(r)
+  :: end_without_copy(r)
   :: crash(r)
   :: lose_disk(r)
   od

@@ -31,6 +31,14 @@ std::optional<DecidedEnd> decide_end(const RecoveryOptions& options, const Fence
   return decided;
 }
 
+bool may_end_at(const RecoveryOptions& options, const FenceResponses& responses, Offset end) {
+  const auto has_no_more = [end](const auto& entry) {
+    return !entry.second.suspect && entry.second.durable_end <= end;
+  };
+  const std::size_t replicas = options.replicas.size();
+  return static_cast<std::size_t>(std::ranges::count_if(responses, has_no_more)) > replicas - ack_quorum(replicas);
+}
+
 std::size_t needed_holders(const RecoveryOptions& options, const FenceResponses& responses) {
   const auto suspect = static_cast<std::size_t>(
       std::ranges::count_if(responses, [](const auto& entry) { return entry.second.suspect; }));

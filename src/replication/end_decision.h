@@ -26,6 +26,10 @@ bool counts(const RecoveryOptions& options, const FenceResponse& response);
 /// all. Where data may be lost, all replicas that are not gone have to respond.
 std::optional<DecidedEnd> decide_end(const RecoveryOptions& options, const FenceResponses& responses);
 
+/// Whether `end` loses no acknowledged record, although a replica may have more: E-Q+1 sound replicas have responded
+/// with no more, so no quorum had a later record. For disks that have no space for a copy up to the largest end.
+bool may_end_at(const RecoveryOptions& options, const FenceResponses& responses, Offset end);
+
 /// So many replicas must hold everything below the end before it is proposed: a quorum, or all that are sound and not
 /// gone if those are fewer. Repair makes new replicas of sealed segments, and of no others.
 std::size_t needed_holders(const RecoveryOptions& options, const FenceResponses& responses);

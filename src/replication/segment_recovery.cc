@@ -62,7 +62,9 @@ io::Flow<> SegmentRecovery::recover() {
     const bool gone = std::ranges::find(options_.gone, node) != options_.gone.end();
     if (!gone) fences_.emplace_back().start(fence(node));
   }
-  co_await await_other_responses();
+  // The fewest responses suffice only if no disk has forgotten what it had synced. A directory from a backup has, and
+  // does not know it. With the responses of all healthy followers, no record is lost with such a leader.
+  co_await await_responses(options_.awaited);
   std::optional<DecidedEnd> decided;
   while (!(decided = decide_end(options_, responses_))) co_await progress_.next();
 
@@ -71,7 +73,12 @@ io::Flow<> SegmentRecovery::recover() {
   if (options_.replicas.size() > 1) {
     code_probe<"a failover finds its end on another replica">(end > responses_.at(options_.self).durable_end);
     const Status copied = co_await copy_missing(*decided);
-    if (!copied) co_return finish(fail(copied.error()));
+    if (!copied && copied.error().code != ErrorCode::kDiskFull) co_return finish(fail(copied.error()));
+    if (!copied) {
+      const Result<Offset> own_end = co_await end_without_copy(copied.error());
+      if (!own_end) co_return finish(fail(own_end.error()));
+      end = *own_end;
+    }
   } else if (const auto own = replicas_.follower(options_.key, options_.base)) {
     // Records that a weaker fsync policy has counted, but whose WAL write failed, are only in this node's memory.
     const Offset logged = (*own)->segment().logged_end();
@@ -104,16 +111,23 @@ io::Flow<> SegmentRecovery::recover() {
   }
 }
 
-/// The fewest responses suffice only if no disk has forgotten what it had synced. A directory from a backup has, and
-/// does not know it. With the responses of all healthy followers, no record is lost with such a leader.
-io::Flow<> SegmentRecovery::await_other_responses() {
+io::Flow<Result<Offset>> SegmentRecovery::end_without_copy(Error no_space) {
+  co_await await_responses(options_.replicas);
+  // Its own fence responds once the part of the copy that has fitted is durable.
+  WALRUS_CO_ASSIGN(const FenceResponse own, co_await io::completion<Result<FenceResponse>>(
+                                                [&](auto done) { send_fence(options_.self, std::move(done)); }));
+  if (!may_end_at(options_, responses_, own.durable_end)) co_return fail(std::move(no_space));
+  co_return own.durable_end;
+}
+
+io::Flow<> SegmentRecovery::await_responses(const std::vector<NodeId>& nodes) {
   bool waiting = true;
   const io::Timer timeout = loop_.after(kOtherResponsesTimeout, [&] {
     waiting = false;
     progress_.send();
   });
   const auto responded = [this](NodeId node) { return responses_.contains(node); };
-  while (waiting && !std::ranges::all_of(options_.awaited, responded)) co_await progress_.next();
+  while (waiting && !std::ranges::all_of(nodes, responded)) co_await progress_.next();
 }
 
 io::Flow<> SegmentRecovery::fence(NodeId node) {

@@ -4,7 +4,8 @@
 //
 // Happy path: recover() fences every replica, this node's own included, with the seal epoch. After that no quorum of
 // the old epoch can form. It decides the end (end_decision.h), copies the records that this node lacks, and streams to
-// the other fenced replicas until enough of them hold everything durably.
+// the other fenced replicas until enough of them hold everything durably. If this node's disk has no space for the
+// copy, the segment ends where its replica does, provided that the later records were never acknowledged.
 //
 // Failure: a replica that does not respond is asked again, with a delay that doubles; there is no end without enough
 // responses. After kTimeout the attempt ends with kTimedOut. A new one asks every replica anew, so that it cannot hang
@@ -65,7 +66,10 @@ class SegmentRecovery {
 
  private:
   io::Flow<> recover();
-  io::Flow<> await_other_responses();
+  /// Waits briefly until these replicas have responded to the fence.
+  io::Flow<> await_responses(const std::vector<NodeId>& nodes);
+  /// After `no_space` has ended a copy: the end of this node's replica, or that error if the segment cannot end there.
+  io::Flow<Result<Offset>> end_without_copy(Error no_space);
   /// Asks one replica until its response counts.
   io::Flow<> fence(NodeId node);
   void send_fence(NodeId node, FenceDone done);

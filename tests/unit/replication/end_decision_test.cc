@@ -56,6 +56,14 @@ TEST(EndDecisionTest, TheEndIsTheLargestOfEnoughAnswers) {
   }
 }
 
+TEST(EndDecisionTest, AnEarlierEndNeedsSoManySoundReplicasWithoutMoreThatNoQuorumHadMore) {
+  const RecoveryOptions options{.base = Offset(5), .replicas = {kOne, kTwo, kThree}, .self = kOne};
+  EXPECT_TRUE(may_end_at(options, {{kOne, sound(6)}, {kTwo, sound(6)}, {kThree, sound(8)}}, Offset(6)));
+  EXPECT_FALSE(may_end_at(options, {{kOne, sound(6)}, {kThree, sound(8)}}, Offset(6)));
+  EXPECT_FALSE(may_end_at(options, {{kOne, sound(6)}, {kTwo, sound(7)}, {kThree, sound(8)}}, Offset(6)));
+  EXPECT_FALSE(may_end_at(options, {{kOne, sound(6)}, {kTwo, suspect(6)}, {kThree, sound(8)}}, Offset(6)));
+}
+
 TEST(EndDecisionTest, MissingRecordsAreCopiedFromAReplicaThatHasAll) {
   const RecoveryOptions options{.base = Offset(5), .replicas = {kOne, kTwo, kThree}, .self = kOne};
   const auto decided = decide_end(options, {{kOne, sound(6)}, {kTwo, sound(7)}, {kThree, sound(9)}});

@@ -102,6 +102,30 @@ TEST_F(SegmentRecoveryTest, TheEndIsTheLargestDurableEndOfTheAnswers) {
   EXPECT_EQ(segment(2).promised(), Epoch(9));
 }
 
+TEST_F(SegmentRecoveryTest, WithoutSpaceForACopyItDropsOnlyWhatNoQuorumHad) {
+  hold(1, 8);
+  hold(2, 5);
+  hold(3, 5);
+  segment(2).refuse_appends(fail(ErrorCode::kDiskFull));
+  const auto recovery = recover(2, Epoch(9));
+  settle();
+  ASSERT_EQ(results_.size(), 1u);
+  ASSERT_TRUE(results_[0]) << results_[0].error().message();
+  EXPECT_EQ(results_[0]->end, Offset(5));
+}
+
+TEST_F(SegmentRecoveryTest, WithoutSpaceForACopyOfWhatAQuorumHadItFails) {
+  hold(1, 8);
+  hold(2, 5);
+  hold(3, 8);
+  segment(2).refuse_appends(fail(ErrorCode::kDiskFull));
+  const auto recovery = recover(2, Epoch(9));
+  settle();
+  ASSERT_EQ(results_.size(), 1u);
+  ASSERT_FALSE(results_[0]);
+  EXPECT_EQ(results_[0].error().code, ErrorCode::kDiskFull);
+}
+
 TEST_F(SegmentRecoveryTest, TheOthersAreBroughtToTheEndWhenTheRecovererHasMost) {
   network_.cut(NodeId(1));
   hold(2, 8);
