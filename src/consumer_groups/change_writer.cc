@@ -70,6 +70,7 @@ GroupError error_of_opening(const Result<metadata::Applied>& applied) {
   if (!applied || applied->status) return GroupError::kCoordinatorNotAvailable;
   const Error& error = applied->status.error();
   if (error.code == ErrorCode::kConflict) return GroupError::kNotCoordinator;
+  if (error.code == ErrorCode::kDiskFull) log_refusal("a new group waits: " + error.message());
   if (error.code != ErrorCode::kMetadataFull) return GroupError::kCoordinatorNotAvailable;
   log_refusal("a new group is refused: " + error.message());
   return GroupError::kPolicyViolation;

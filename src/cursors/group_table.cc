@@ -74,7 +74,9 @@ Result<std::shared_ptr<Group>> GroupTable::find_or_open(const GroupCall& call) {
 
 Status GroupTable::admit(const std::string& name, bool is_shared, const metadata::Groups& stored) {
   const metadata::ViewPtr view = metadata_.view();
-  WALRUS_TRY(metadata::check_budget(*view, metadata::cost_of(name, metadata::GroupInfo()).bytes));
+  const std::uint64_t cost = metadata::cost_of(name, metadata::GroupInfo()).bytes;
+  // The work queues of a share group are made one by one, and that group exists already.
+  WALRUS_TRY(is_shared ? metadata::check_budget(*view, cost) : metadata::check_growth(*view, cost));
   if (is_shared && view->level() >= metadata::kBudgetLevel) return {};
   if (groups_.size() > limits::kMaxGroups) {
     std::erase_if(groups_, [](const auto& known) { return known.second->record().deleted(); });

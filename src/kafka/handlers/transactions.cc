@@ -51,7 +51,7 @@ template <class Response>
 auto responding(Response response, Responder responder, std::int16_t fenced_since = kFencedSince) {
   return [response = std::move(response), responder = std::move(responder), fenced_since](const auto& result) mutable {
     if (!result && result.error().code == ErrorCode::kConflict) return responder.close_connection(result.error());
-    if (!result && result.error().code == ErrorCode::kMetadataFull) {
+    if (!result && (result.error().code == ErrorCode::kMetadataFull || result.error().code == ErrorCode::kDiskFull)) {
       log_refusal("a new transactional id is refused: " + result.error().message());  // the response has no message
     }
     const KafkaError error =

@@ -8,6 +8,7 @@
 #include "base/limits.h"
 #include "metadata/state/access/access.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/transactions/transactions.h"
 
 namespace walrus::metadata {
@@ -96,6 +97,11 @@ Status check_budget(const View& view, std::uint64_t more_bytes) {
   if (usage.bytes() + more_bytes <= budget_of(view)) return {};
   return fail(ErrorCode::kMetadataFull,
               fmt::format("{} MiB, of which {} take the most", budget_of(view) / limits::kMiB, usage.largest()));
+}
+
+Status check_growth(const View& view, std::uint64_t more_bytes) {
+  WALRUS_TRY(check_budget(view, more_bytes));
+  return more_bytes == 0 ? Status() : check_voter_space(view);
 }
 
 bool segments_are_scarce(const View& view, const PartitionInfo& partition) {

@@ -170,7 +170,7 @@ Status ClusterState::apply_to_backup(Version index, const ChangeBackup& command)
     return fail(ErrorCode::kConflict, broken);
   }
   const std::uint64_t used = usage_of(draft_).bytes();
-  WALRUS_TRY(check_budget(draft_, std::max(used, usage_of(trial->draft_).bytes()) - used));
+  WALRUS_TRY(check_growth(draft_, std::max(used, usage_of(trial->draft_).bytes()) - used));
   *this = std::move(*trial);
   return {};
 }

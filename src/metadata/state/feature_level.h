@@ -23,7 +23,7 @@ class Message;
 namespace walrus::metadata {
 
 /// The highest level that this program supports.
-inline constexpr std::uint32_t kKnownLevel = 9;
+inline constexpr std::uint32_t kKnownLevel = 10;
 /// From this level on no node can go back to a program that does not know the WAL's references.
 inline constexpr std::uint32_t kWalBypassLevel = 6;
 

@@ -67,7 +67,7 @@ Status set_group_configs(Draft& draft, const SetGroupConfigs& command) {
   if (draft.level() >= kBudgetLevel) {
     after.changed = draft.version();
     if (before.empty() && !after.configs.empty()) {
-      WALRUS_TRY(check_budget(draft, cost_of(command.group(), after).bytes));
+      WALRUS_TRY(check_growth(draft, cost_of(command.group(), after).bytes));
     }
   } else if (before.empty() && draft.counted_usage()[Table::kGroupConfigs].entries >= kFormerMaxConfiguredGroups) {
     return fail(ErrorCode::kRefused, fmt::format("{} groups have configs already", kFormerMaxConfiguredGroups));

@@ -105,7 +105,7 @@ Status copy_group(Draft& draft, Version index, const MirrorInfo& mirror, const C
   for (auto& [id, position] : positions) changes.push_back({.position = std::move(position)});
   ConsumerGroup group = before ? *before : ConsumerGroup{.epoch = Epoch(index)};
   if (group.protocol_type.empty() && from.has_consumers()) group.protocol_type = "consumer";
-  if (!before) WALRUS_TRY(check_budget(draft, cost_of(from.name(), group).bytes));
+  if (!before) WALRUS_TRY(check_growth(draft, cost_of(from.name(), group).bytes));
   WALRUS_TRY(admit_positions(draft, from.name(), changes, group));
   group.positions.apply(changes);
   group.changed = index;

@@ -13,11 +13,14 @@ enum class Degradation : std::uint8_t {
   kNone = 0,
   kStopping = 1,  ///< it was asked to stop, and hands its partitions over first
   kDiskFull = 2,
-  kDiskSlow = 3,  ///< followers had records long before its own disk had them
-  kStarved = 4,   ///< its timers fire late: it gets too little processor time, or waits for its disk
-  kCutOff = 5,    ///< it and another node do not hear each other, while the Raft leader hears both
+  kDiskSlow = 3,     ///< followers had records long before its own disk had them
+  kStarved = 4,      ///< its timers fire late: it gets too little processor time, or waits for its disk
+  kCutOff = 5,       ///< it and another node do not hear each other, while the Raft leader hears both
+  kDiskFailing = 6,  ///< writes or syncs give errors
 };
-inline constexpr Degradation kLastDegradation = Degradation::kCutOff;
+inline constexpr Degradation kLastDegradation = Degradation::kDiskFailing;
+/// From this metadata level on there is kDiskFailing, and the metadata does not grow on full disks (full_disks.h).
+inline constexpr std::uint32_t kDiskLevel = 10;
 /// The first metadata level that records degradation.
 inline constexpr std::uint32_t kDegradationLevel = 3;
 
@@ -36,6 +39,8 @@ constexpr std::string_view reason_of(Degradation degradation) {
       return "machine too slow";
     case Degradation::kCutOff:
       return "cut off from another node";
+    case Degradation::kDiskFailing:
+      return "disk failing";
   }
   return {};
 }

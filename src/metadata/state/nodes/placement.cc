@@ -1,5 +1,7 @@
 #include "metadata/state/nodes/placement.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <ranges>
 
@@ -17,6 +19,15 @@ Reluctance reluctance_of(const NodeInfo& node) {
 std::uint64_t count_led(const SegmentsLed& led, NodeId node) {
   const auto found = led.find(node);
   return found == led.end() ? 0 : found->second;
+}
+
+void add_fallback_nodes(const Nodes& nodes, std::vector<NodeId>& order) {
+  for (const Reluctance reluctance : {Reluctance::kDrains, Reluctance::kDegraded}) {
+    for (const auto& [id, node] : nodes) {
+      const bool known = std::ranges::find(order, id) != order.end();
+      if (node.state == NodeState::kUp && reluctance_of(node) == reluctance && !known) order.push_back(id);
+    }
+  }
 }
 
 }  // namespace
@@ -101,13 +112,25 @@ std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted) {
   return std::min(wanted, staying > 0 ? staying : voters_that(true)) / 2 + 1;
 }
 
-void add_fallback_nodes(const Nodes& nodes, std::vector<NodeId>& order) {
-  for (const Reluctance reluctance : {Reluctance::kDrains, Reluctance::kDegraded}) {
-    for (const auto& [id, node] : nodes) {
-      const bool known = std::ranges::find(order, id) != order.end();
-      if (node.state == NodeState::kUp && reluctance_of(node) == reluctance && !known) order.push_back(id);
-    }
+std::vector<NodeId> next_candidates(const View& view, const PartitionInfo& partition, std::span<const NodeId> avoid) {
+  const NodeId leader = partition.last().leader;
+  if (partition.topic->rotates_leader && view.level() < kBalanceLevel) {
+    return placement_order(view.nodes(), leader, avoid);
   }
+  const auto choose = partition.topic->rotates_leader ? next_rotating_leader : leader_to_keep;
+  return placement_led_by(view.nodes(), choose(view.nodes(), view.segments_led(), leader, avoid), avoid);
+}
+
+Result<std::vector<NodeId>> replicas_from(const Nodes& nodes, std::vector<NodeId> candidates, std::size_t wanted) {
+  if (candidates.empty()) return fail(ErrorCode::kUnavailable, "no node is up");
+  const std::size_t fewest = fewest_replicas(nodes, wanted);
+  if (candidates.size() < fewest) add_fallback_nodes(nodes, candidates);
+  if (candidates.size() < fewest) {
+    return fail(ErrorCode::kUnavailable,
+                fmt::format("{} of the {} nodes that a segment needs at least are up", candidates.size(), fewest));
+  }
+  candidates.resize(std::min(candidates.size(), wanted));
+  return candidates;
 }
 
 bool needs(const View& view, const SegmentInfo& segment, NodeId node) {

@@ -6,6 +6,7 @@
 #include <span>
 #include <vector>
 
+#include "base/result.h"
 #include "metadata/state/nodes/racks.h"
 #include "metadata/state/view.h"
 
@@ -42,8 +43,12 @@ NodeId next_rotating_leader(const Nodes& nodes, const SegmentsLed& led, NodeId c
 /// leader.
 std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted);
 
-/// Appends the draining, then the degraded nodes that are up, for a segment that would have too few nodes otherwise.
-void add_fallback_nodes(const Nodes& nodes, std::vector<NodeId>& order);
+/// Candidates for the partition's next segment, the leader first.
+std::vector<NodeId> next_candidates(const View& view, const PartitionInfo& partition, std::span<const NodeId> avoid);
+
+/// The first `wanted` candidates. If they are too few for a segment, the draining and then the degraded nodes are
+/// added. kUnavailable if those are too few, too.
+Result<std::vector<NodeId>> replicas_from(const Nodes& nodes, std::vector<NodeId> candidates, std::size_t wanted);
 
 /// The segment cannot do without the node: no other node that is up holds it, or, before it is sealed, the other
 /// replicas are too few to find its end.

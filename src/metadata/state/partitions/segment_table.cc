@@ -37,18 +37,10 @@ std::vector<NodeId> node_ids(const google::protobuf::RepeatedField<std::uint64_t
   return ids;
 }
 
-/// A new open segment on the first `wanted` nodes of `order`, the first of them its leader; on draining ones, too, when
-/// those are too few.
-Result<SegmentInfo> new_segment(const Draft& draft, Version index, SegmentId id, Offset base, std::vector<NodeId> order,
-                                std::uint32_t wanted) {
-  if (order.empty()) return fail(ErrorCode::kUnavailable, "no node is up");
-  const std::size_t fewest = fewest_replicas(draft.nodes(), wanted);
-  if (order.size() < fewest) add_fallback_nodes(draft.nodes(), order);
-  if (order.size() < fewest) {
-    return fail(ErrorCode::kUnavailable,
-                fmt::format("{} of the {} nodes that a segment needs at least are up", order.size(), fewest));
-  }
-  order.resize(std::min<std::size_t>(order.size(), wanted));
+/// A new open segment on replicas_from() the `candidates`, the first of them its leader.
+Result<SegmentInfo> new_segment(const Draft& draft, Version index, SegmentId id, Offset base,
+                                std::vector<NodeId> candidates, std::uint32_t wanted) {
+  WALRUS_ASSIGN(std::vector<NodeId> order, replicas_from(draft.nodes(), std::move(candidates), wanted));
   const NodeId leader = order.front();
   return SegmentInfo{.id = id,
                      .base = base,
@@ -59,25 +51,13 @@ Result<SegmentInfo> new_segment(const Draft& draft, Version index, SegmentId id,
                      .replicas = std::move(order)};
 }
 
-/// Candidates for the partition's next segment, the leader first.
-std::vector<NodeId> next_nodes(const Draft& draft, const PartitionInfo& partition, std::span<const NodeId> avoid) {
-  const NodeId leader = partition.last().leader;
-  if (partition.topic->rotates_leader && draft.level() < kBalanceLevel) {
-    return placement_order(draft.nodes(), leader, avoid);
-  }
-  if (partition.topic->rotates_leader) {
-    const NodeId next = next_rotating_leader(draft.nodes(), draft.segments_led(), leader, avoid);
-    return placement_led_by(draft.nodes(), next, avoid);
-  }
-  return placement_led_by(draft.nodes(), leader_to_keep(draft.nodes(), draft.segments_led(), leader, avoid), avoid);
-}
-
 /// As seal_last(), with holders that were checked. They are empty when all records of the segment are lost.
 Result<std::shared_ptr<PartitionInfo>> open_next(const Draft& draft, Version index, const PartitionInfo& before,
                                                  Seal seal) {
   const SegmentInfo& last = before.last();
-  WALRUS_ASSIGN(SegmentInfo next, new_segment(draft, index, SegmentId(last.id.value() + 1), seal.end,
-                                              next_nodes(draft, before, seal.avoid), before.topic->replicas_wanted));
+  WALRUS_ASSIGN(SegmentInfo next,
+                new_segment(draft, index, SegmentId(last.id.value() + 1), seal.end,
+                            next_candidates(draft, before, seal.avoid), before.topic->replicas_wanted));
   auto partition = std::make_shared<PartitionInfo>(before);
   partition->first_kept = std::min(partition->first_kept, seal.end);  // records before it may be lost, as any others
   partition->restored_end = std::min(partition->restored_end, seal.end);  // see end_all_epochs()

@@ -78,7 +78,7 @@ class TransactionChange {
   Status make_space_for_id() {
     const std::string& name = named_.transactional_id();
     if (name.empty() || name.size() > limits::kMaxTransactionalIdBytes) return fail(ErrorCode::kInvalidArgument);
-    if (draft_.level() >= kBudgetLevel) return check_budget(draft_, cost_of_transactional_id(name).bytes);
+    if (draft_.level() >= kBudgetLevel) return check_growth(draft_, cost_of_transactional_id(name).bytes);
     const auto& ids = draft_.transactions().ids;
     if (ids.size < kFormerMaxTransactionalIds) return {};
     const auto rank = [](const auto& id) { return std::pair(!id->unfinished.empty(), id->changed); };

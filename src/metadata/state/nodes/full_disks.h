@@ -1,0 +1,24 @@
+// What is refused while the node table shows full disks (docs/internals/adr/0023). Pure; any thread.
+#pragma once
+
+#include <span>
+
+#include "base/result.h"
+#include "metadata/state/view.h"
+
+namespace walrus::metadata {
+
+bool any_disk_is_full(const View& view);
+
+/// kDiskFull, with the nodes, when too few followers of the open segment are up and have space for a quorum. Its leader
+/// judges its own disk.
+Status check_follower_space(const View& view, const PartitionInfo& partition);
+
+/// The leader and a quorum of the partition's next segment would have space. The nodes in `full` have none, whatever
+/// the node table says.
+bool next_segment_has_space(const View& view, const PartitionInfo& partition, std::span<const NodeId> full);
+
+/// kDiskFull, with the nodes, when no majority of the voters has space: the metadata must not grow then.
+Status check_voter_space(const View& view);
+
+}  // namespace walrus::metadata
