@@ -78,7 +78,8 @@ Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderConte
       return fail(opened.error());
     case Resume::kSealElsewhere: {
       const std::string why = (opened ? (*opened)->status().error() : opened.error()).message();
-      const bool requested = seal(SealRequests::Recoverer::kAnother, why);
+      const bool waits = !context.backoff->allows_end(partition.id, last.epoch, false);
+      const bool requested = waits || seal(SealRequests::Recoverer::kAnother, why);
       return fail(ErrorCode::kUnavailable,
                   (requested ? "another replica is to go on: " : "no other replica is up: ") + why);
     }
@@ -97,6 +98,7 @@ Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderConte
   if (last.transferred()) context.stop_following({partition.id, last.id});
   std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, **opened));
   leader->follow(*now);
+  leader->followers_full_ = !leader->placement_.check_follower_space();
   leader->leader_.watch([raw = leader.get()] { raw->on_progress(); });
   leader->leader_.watch_lagging([raw = leader.get()] { raw->roll_without_slow_replicas(); });
   leader->on_progress();  // its promise may have failed already
@@ -111,8 +113,7 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
       name_(partition.name),
       segment_id_(partition.last().id),
       policy_(*partition.topic, context.options.segment_entries),
-      opened_(context.loop.now()),
-      filled_since_(opened_ - age_of(segment, context.loop)),
+      filled_since_(context.loop.now() - age_of(segment, context.loop)),
       segment_(segment),
       leader_(context.loop, context.transport, segment,
               {.epoch = partition.last().epoch,
@@ -199,6 +200,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
     WALRUS_ASSIGN(const bool handled, answered_unwritten(conditions, done));
     if (handled) return {};
   }
+  if (followers_full_) WALRUS_TRY(admit_on_full_followers(batch));
   if (rolls_at(policy_.before_append(fill(), conditions.records, batch.size()))) {
     start_roll();
     return fail(ErrorCode::kNotLeader);
@@ -206,7 +208,9 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   const Offset first = leader_.end();
   if (conditions.outcome_wait > io::Duration(0)) done = awaiting_outcome(conditions, std::move(done));
   if (const Status appended = leader_.append(batch, conditions.records, done); !appended) {
-    return appended.error().code == ErrorCode::kDiskFull && leave_full_disk() ? fail(ErrorCode::kNotLeader) : appended;
+    if (!replicated() && !segment_.status()) return segment_.status();  // its roll waits
+    const bool of_disk = appended.error().code == ErrorCode::kDiskFull || appended.error().code == ErrorCode::kIo;
+    return of_disk ? leave_full_disks(appended.error(), true) : appended;
   }
   idle_from_ = context_.loop.turn_time() + kIdleAfter;
   if (first == leader_.base()) filled_since_ = context_.loop.turn_time();
@@ -367,6 +371,7 @@ void PartitionLeader::state(OpenStateDone done) {
 void PartitionLeader::read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done) {
   if (from < leader_.base()) return done(fail(ErrorCode::kNotLeader, "an earlier segment holds it"));
   if (Status served = serves(isolation); !served) return done(fail(served.error()));
+  if (missing_records_ && from > high_watermark()) return done(fail(*missing_records_));  // not out of range
   if (from < watermarks().readable_end(isolation)) return read_up_to_end(from, max_bytes, isolation, std::move(done));
   when_confirmed(std::move(done), [this, from, max_bytes, isolation](TailReadDone respond) {
     read_up_to_end(from, max_bytes, isolation, std::move(respond));

@@ -10,7 +10,9 @@
 // replica (docs/internals/adr/0032).
 //
 // A replicated segment also ends if this node was restarted, if its disk failed, or if no quorum responds. Then another
-// replica is asked to find the end. A fence ends the leader at once, in any state.
+// replica is asked to find the end, as soon as RollBackoff allows. A fence ends the leader at once, in any state.
+//
+// Without space on this disk or on a quorum the segment is rolled, if other nodes have space. Else appends are refused.
 //
 // The only replica of a segment may lack records: it was damaged, or restored from an older backup. Then the remaining
 // records can be read, and nothing is appended or sealed until an operator gives up the missing ones: new records would
@@ -26,41 +28,16 @@
 #include "cursors/group_table.h"
 #include "io/flow.h"
 #include "leader/append_conditions.h"
-#include "leader/append_outcomes.h"
 #include "leader/high_watermark_waiters.h"
-#include "leader/options.h"
+#include "leader/leader_context.h"
 #include "leader/partition_state.h"
 #include "leader/roll_policy.h"
-#include "leader/seal_requests.h"
-#include "metadata/metadata_client.h"
+#include "leader/segment_placement.h"
 #include "producers/partition_producers.h"
 #include "replication/segment_leader.h"
-#include "sealed/sealed_reader.h"
-#include "storage/shard_store.h"
 #include "transactions/participant.h"
 
 namespace walrus::leader {
-
-/// Shared by all leaders of a shard, which it outlives.
-struct LeaderContext {
-  io::Loop& loop;
-  storage::ShardStore& store;
-  metadata::MetadataClient& metadata;
-  io::Transport& transport;
-  replication::Bundler* bundler = nullptr;
-  sealed::SealedReader& reader;
-  producers::ProducerHandover& producers;
-  transactions::ChangeProposer& transactions;
-  SealRequests& seals;
-  const LeaderOptions& options;
-  std::function<void(const std::shared_ptr<cursors::Group>&, cursors::Urgency)> group_changed;
-  std::function<void(const std::string& topic, std::string batch, io::Done done)> append_elsewhere;
-  /// Proposes all positions of the shard's groups that Raft does not have yet.
-  std::function<void(io::Done)> flush_groups;
-  /// This node leads a segment that it may have followed so far.
-  std::function<void(storage::SegmentKey)> stop_following = [](storage::SegmentKey) {};
-  std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
-};
 
 /// Batches of one segment, and how far it could be read at that moment.
 struct TailRead {
@@ -186,12 +163,10 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// Not while open transactions are being read. Each leader would start over, and under fast writes none might finish.
   bool may_roll_when_full() const { return may_roll() && transactions_.knows_last_stable(); }
   io::Flow<bool> next_can_open();
-  // These two as in RollFacts.
-  bool better_placement_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const;
-  bool must_hand_over() const;
-  bool can_leave_full_disk() const;
-  /// An append found no space. Rolls the segment if another node can lead the next one; false if not.
-  bool leave_full_disk();
+  /// Refuses a batch that the followers have no space for, unless it is the marker of a transaction.
+  Status admit_on_full_followers(std::string_view batch);
+  /// Rolls the segment and returns kNotLeader, if the next one would have space; else returns `refusal`.
+  Status leave_full_disks(Error refusal, bool own_is_full);
   bool replicated() const { return leader_.replicas() > 1; }
   /// The next segment may be open already, so this leader cannot tell the end of the partition any more.
   bool over() const { return state_ == State::kSealing || state_ == State::kRetired; }
@@ -230,12 +205,12 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   const std::string name_;
   const SegmentId segment_id_;
   RollPolicy policy_;
-  const io::TimePoint opened_;
   io::TimePoint filled_since_;  // when the segment got its first record
   metadata::TopicPtr topic_;    // as of the last follow()
   std::uint32_t min_insync_ = 1;
   storage::Segment& segment_;
   replication::SegmentLeader leader_;
+  SegmentPlacement placement_{context_, partition_, leader_};
   producers::PartitionProducers producers_;
   transactions::Participant transactions_;
   cursors::GroupTable groups_;
@@ -245,6 +220,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   State state_ = State::kLeading;
   io::TimePoint no_roll_before_{};
   io::TimePoint idle_from_{};
+  bool followers_full_ = false;    // when it was last checked
   bool prefers_transfer_ = false;  // of the roll in flight
   io::Timer ask_again_;            // for another replica to find the end
   io::Signal drained_;             // everything appended is committed

@@ -8,26 +8,28 @@
 #include "leader/partition_leader.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/nodes/placement.h"
+#include "storage/record_batch.h"
 
 namespace walrus::leader {
 
 namespace {
 constexpr auto kSealRetryDelay = std::chrono::milliseconds(50);
 constexpr std::uint64_t kPromiseAttempts = 10;
-// Between segments on the same replicas of which one has failed.
-constexpr auto kSameReplicasDelay = std::chrono::minutes(1);
 }  // namespace
 
 bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> restarting) {
   groups_.drop_idle();
   producers_.forget_silent(context_.options.producer_life);
   policy_.follow_budget(*context_.metadata.view(), partition_);
-  if (missing_records_ || state_ != State::kLeading || !may_roll()) return false;
+  followers_full_ = !placement_.check_follower_space();
+  if (missing_records_ || state_ != State::kLeading || leader_.ended() || !may_roll()) return false;
   if (!idle()) restarting = {};
+  const bool better_placement = placement_.better_exists(regrow_delay, restarting) ||
+                                (followers_full_ && placement_.failover_needs_space(segment_.bytes()));
   const Roll decided = policy_.at_check({.fill = fill(),
                                          .may_roll_when_full = may_roll_when_full(),
-                                         .better_placement = better_placement_exists(regrow_delay, restarting),
-                                         .must_hand_over = must_hand_over(),
+                                         .better_placement = better_placement,
+                                         .must_hand_over = placement_.must_hand_over(),
                                          .restarting = std::ranges::count(restarting, context_.options.self) > 0});
   if (decided != Roll::kNo) start_roll(decided == Roll::kTransfer);
   return decided != Roll::kNo;
@@ -35,7 +37,7 @@ bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> r
 
 bool PartitionLeader::move_elsewhere(std::vector<NodeId> avoid) {
   if (state_ != State::kLeading || missing_records_ || !leader_.opened() || !may_roll()) return false;
-  const bool transfers = !better_placement_exists({}, {});
+  const bool transfers = !placement_.better_exists({}, {});
   // A follower that has just returned is about to catch up. Until then the segment could only be sealed.
   const bool catching_up = leader_.holders().size() < leader_.replicas() || !leader_.lagging().empty();
   if (transfers && idle() && catching_up) return false;
@@ -48,51 +50,25 @@ bool PartitionLeader::may_roll() const {
   return context_.metadata.in_contact() && context_.loop.now() >= no_roll_before_;
 }
 
-/// A roll needs a quorum that has everything appended. This node's disk may be one of two that are needed, and full.
-bool PartitionLeader::can_leave_full_disk() const { return leader_.drained() || leader_.replicas() > 2; }
-
-bool PartitionLeader::must_hand_over() const {
-  const metadata::ViewPtr view = context_.metadata.view();
-  const metadata::NodeInfo* self = view->find_node(context_.options.self);
-  if (self == nullptr || self->serves() || !leader_.opened()) return false;
-  const metadata::PartitionPtr partition = view->find_partition(partition_);
-  const bool can_leave = self->degradation != metadata::Degradation::kDiskFull || can_leave_full_disk();
-  return can_leave && partition && partition->last().epoch == epoch() && metadata::must_hand_over(*view, *partition);
+Status PartitionLeader::admit_on_full_followers(std::string_view batch) {
+  const Status space = placement_.check_follower_space();
+  followers_full_ = !space;
+  const auto header = storage::parse_batch_header(batch);
+  return space || (header && header->control()) ? Status() : leave_full_disks(space.error(), false);
 }
 
-bool PartitionLeader::leave_full_disk() {
-  const metadata::ViewPtr view = context_.metadata.view();
-  const metadata::PartitionPtr partition = view->find_partition(partition_);
-  const NodeId self = context_.options.self;
-  const bool other_leads = partition && metadata::can_avoid_slow_replicas(*view, *partition, {&self, 1});
-  if (!other_leads || !can_leave_full_disk() || !may_roll()) return false;
-  log::info("topic {}: rolls segment {}, since the disk here is full", name_, segment_id_);
-  avoid_ = {self};
+Status PartitionLeader::leave_full_disks(Error refusal, bool own_is_full) {
+  if (!may_roll() || !placement_.can_leave_full_disks(own_is_full)) return fail(std::move(refusal));
+  log::info("topic {}: rolls segment {} to other nodes: {}", name_, segment_id_, refusal.message());
+  if (own_is_full) avoid_ = {context_.options.self};
   start_roll();
-  return true;
-}
-
-bool PartitionLeader::better_placement_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const {
-  if (!leader_.opened() || context_.loop.now() - opened_ < regrow_delay) return false;
-  const metadata::ViewPtr view = context_.metadata.view();
-  const metadata::PartitionPtr partition = view->find_partition(partition_);
-  return partition && partition->last().epoch == epoch() &&
-         metadata::better_placement_exists(*view, *partition, restarting);
+  return fail(ErrorCode::kNotLeader);
 }
 
 void PartitionLeader::roll_without_slow_replicas() {
-  const bool self_lags = std::ranges::find(leader_.lagging(), context_.options.self) != leader_.lagging().end();
-  if (self_lags) context_.options.report_slow_disk();
-  const metadata::ViewPtr view = context_.metadata.view();
-  const metadata::PartitionPtr partition = view->find_partition(partition_);
-  if (state_ != State::kLeading || !partition || !may_roll()) return;
-  // A node that is away mostly comes back soon. Catching up then costs less than two rolls and their repairs.
-  const auto serves = [&](NodeId node) { return view->is_up(node) && view->find_node(node)->serves(); };
+  if (std::ranges::count(leader_.lagging(), context_.options.self) > 0) context_.options.report_slow_disk();
   const bool in_grace = idle() && context_.loop.now() < idle_from_ + context_.options.restart_grace;
-  if (in_grace && !self_lags && std::ranges::none_of(leader_.lagging(), serves)) return;
-  // A slow replica would be as slow in the next segment, but a failed one is replaced by a complete one there.
-  const bool heals = leader_.replica_failed() && context_.loop.now() - opened_ >= kSameReplicasDelay;
-  if (!heals && !metadata::can_avoid_slow_replicas(*view, *partition, leader_.lagging())) return;
+  if (state_ != State::kLeading || !may_roll() || !placement_.gains_without_slow_replicas(in_grace)) return;
   code_probe<"a segment rolls since a replica lags">();
   log::info("topic {}: rolls segment {}, since {} of its replicas lag too far", name_, segment_id_,
             leader_.lagging().size());
@@ -117,9 +93,13 @@ void PartitionLeader::on_progress() {
   if (leader_.fenced()) return fence();
   if (missing_records_) return;
   const bool failed = leader_.ended() || !segment_.status();
-  if (replicated() && (failed || leader_.stalled())) {
-    if (!failed && !leader_.opened()) context_.options.report_slow_disk();  // its own promise is not durable yet
+  const bool needs_failover = replicated() && (failed || leader_.stalled());
+  const bool waits = (needs_failover || (failed && state_ == State::kLeading)) && !placement_.may_end_after_failure();
+  if (needs_failover && !failed && !leader_.opened()) context_.options.report_slow_disk();  // no durable promise yet
+  if (needs_failover && !waits) {
     ask_another(leader_.ended() ? "its leader's disk failed" : "too few replicas respond to its leader");
+  }
+  if (needs_failover || waits) {
     ask_again_ = context_.loop.after(kSealRetryDelay, [this] { on_progress(); });
     return;
   }

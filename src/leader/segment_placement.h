@@ -1,0 +1,48 @@
+// Answers a leader's questions about the nodes of its open segment, and of the one that would follow it. It reads the
+// newest view each time. Once that shows another segment, nothing is a reason to roll any more. Loop thread only.
+#pragma once
+
+#include <span>
+
+#include "leader/leader_context.h"
+#include "replication/segment_leader.h"
+
+namespace walrus::leader {
+
+class SegmentPlacement {
+ public:
+  /// Both references outlive it.
+  SegmentPlacement(const LeaderContext& context, PartitionId partition, const replication::SegmentLeader& leader)
+      : context_(context), partition_(partition), leader_(leader) {}
+
+  // These two as in RollFacts. A better placement counts once the segment has been open for `regrow_delay`.
+  bool better_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const;
+  bool must_hand_over() const;
+
+  /// A roll would get rid of replicas that lag. `in_grace`: a node that is away is waited for.
+  bool gains_without_slow_replicas(bool in_grace) const;
+
+  /// As metadata::check_follower_space().
+  Status check_follower_space() const;
+  /// A roll would lead to disks with space, and may begin now. `own_is_full`: this node's disk has refused a batch.
+  bool can_leave_full_disks(bool own_is_full) const;
+  /// A failover would have to copy much of the segment, to a follower that lags or to a spare. Full disks could not
+  /// take that, and an empty segment needs no copy. `bytes`: of the segment.
+  bool failover_needs_space(std::uint64_t bytes) const;
+
+  /// The segment has failed or stalled, and RollBackoff lets it end now.
+  bool may_end_after_failure() const;
+
+ private:
+  /// Null if the segment is not its last one.
+  metadata::PartitionPtr partition_in(const metadata::View& view) const;
+  /// A roll needs a quorum that has everything appended. This node's disk may be one of two that are needed, and full.
+  bool can_drain_without_own_disk() const { return leader_.drained() || leader_.replicas() > 2; }
+
+  const LeaderContext& context_;
+  const PartitionId partition_;
+  const replication::SegmentLeader& leader_;
+  const io::TimePoint opened_ = context_.loop.now();
+};
+
+}  // namespace walrus::leader
