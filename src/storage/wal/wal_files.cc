@@ -284,6 +284,7 @@ void WalFiles::extended(const SlotPtr& slot, std::uint64_t bytes, Status status)
   if (status) {
     slot->prewritten += bytes;
     blocked_.reset();
+    disk_errors_ = 0;
     ready_();
     work();
     return;
@@ -297,6 +298,7 @@ void WalFiles::extended(const SlotPtr& slot, std::uint64_t bytes, Status status)
 }
 
 void WalFiles::block(Error error) {
+  disk_errors_ = error.code == ErrorCode::kIo ? disk_errors_ + 1 : 0;
   // Callers treat kOverloaded as "retry at once".
   if (error.code == ErrorCode::kOverloaded) error.code = ErrorCode::kIo;
   if (!blocked_) log::error("write-ahead log: cannot make space: {}", error.message());

@@ -73,6 +73,8 @@ class WalFiles {
 
   /// Why no more space can be made; OK when it can.
   Status status() const;
+  /// Two attempts in a row have failed with an error of the disk, which no waiting cures.
+  bool disk_fails() const { return disk_errors_ >= 2; }
   /// Checks for space again, but not more often than kStorageRetryInterval.
   void retry();
   /// Bytes that take() can allocate without growing a file.
@@ -134,6 +136,7 @@ class WalFiles {
   bool wanted_in_spare_ = false;  // it does not fit into the current file
   bool extending_ = false;        // a write of zeros is in flight
   std::optional<Error> blocked_;  // why the last attempt to make space has failed
+  unsigned disk_errors_ = 0;      // attempts in a row that have failed with kIo
   io::TimePoint next_attempt_{};  // no attempt before this time
   io::Timer trim_timer_;
   io::Timer retry_timer_;

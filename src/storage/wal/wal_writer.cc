@@ -176,7 +176,7 @@ void WalWriter::post_start() {
 void WalWriter::start_writes() {
   while (!stalled_.error() && window_.may_start(pending_.bytes()) && !pending_.empty() && start_write()) {
   }
-  if (phase_ != Phase::kOpen && waits_for_file_ && window_.empty()) fail_pending();
+  if ((phase_ != Phase::kOpen || files_.disk_fails()) && waits_for_file_ && window_.empty()) fail_pending();
   if (pending_.empty() && window_.empty()) {
     if (files_.can_leave_current()) idle_.set_unmarked(true);  // the mark begins the next file
     idle_.mark_later();
@@ -203,11 +203,11 @@ bool WalWriter::start_write() {
   return true;
 }
 
-/// Shutdown must not wait for space: what is queued was never written, nor acknowledged.
+/// Neither a shutdown nor a failed disk waits for space. What is queued was never written, nor acknowledged.
 void WalWriter::fail_pending() {
   const Status status = files_.status();
   if (status || pending_.empty()) return;
-  log::error("write-ahead log: closed with {} bytes that there is no space for", pending_.bytes());
+  log::error("write-ahead log: {} bytes cannot be written: {}", pending_.bytes(), status.error().message());
   std::vector<WalEntry> failed;
   pending_.move_all_to(failed);
   listener_.on_failed(failed, status.error());

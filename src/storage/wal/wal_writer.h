@@ -21,7 +21,8 @@
 // kDiskFull meanwhile. Any other failed write fails its group and everything appended after it (on_failed()); the WAL
 // continues in another file with a restart group, so that partitions which open new segments can continue. Without
 // space for new files what is queued waits, admit() returns kDiskFull (or what else is wrong), and the WAL resumes by
-// itself when an append finds space again. A failed sync of a WAL with a weaker policy stops it permanently.
+// itself when an append finds space again. If the disk keeps giving errors instead, what is queued fails. A failed sync
+// of a WAL with a weaker policy stops it permanently.
 //
 // Loop thread only.
 #pragma once

@@ -66,6 +66,21 @@ TEST_F(FullDisk, KeepsNoStoreFromClosing) {
   EXPECT_EQ(outcome(store.find_topic("t")->append("goes on")), "ok");
 }
 
+TEST(BrokenDisk, FailsEveryAppendAndLetsNoneWait) {
+  HeldWrites held;
+  const TempDir directory;
+  auto store = embedded::Opener::open(small_options(directory), {.disk = std::make_unique<HoldingDisk>(held)});
+  ASSERT_EQ(outcome(store), "ok");
+  store::Topic topic = topic_of(*store, "t");
+  ASSERT_EQ(outcome(topic.append("kept")), "ok");
+  held.break_disk();
+  for (int attempt = 0; attempt < 5; ++attempt) {
+    auto append = std::async(std::launch::async, [&] { return outcome(topic_of(*store, "t").append("refused")); });
+    ASSERT_EQ(append.wait_for(kTimeout), std::future_status::ready) << attempt;
+    EXPECT_NE(append.get(), "ok");
+  }
+}
+
 class FullDiskWithoutFsync : public FullDisk {
  protected:
   FullDiskWithoutFsync() { second_.fsync = store::Fsync::kNever; }

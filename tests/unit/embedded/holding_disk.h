@@ -58,7 +58,12 @@ class HeldWrites {
     const std::lock_guard lock(mutex_);
     full_ = full;
   }
-  /// How often it has asked for more.
+  /// Every write to the write-ahead log fails from now on, as on a file system that has become read-only.
+  void break_disk() {
+    const std::lock_guard lock(mutex_);
+    broken_ = true;
+  }
+  /// How often it has asked for more space.
   std::size_t refused_space() const {
     const std::lock_guard lock(mutex_);
     return refused_space_;
@@ -66,6 +71,10 @@ class HeldWrites {
   /// True when the write is held back. Zeros never are: the log writes them in advance, and waits for them.
   bool take(const std::string& path, std::string_view bytes, io::Loop* loop, io::Done& done) {
     const std::lock_guard lock(mutex_);
+    if (broken_ && loop != nullptr && path.contains("/wal/")) {
+      loop->post([done = std::move(done)]() mutable { done(walrus::fail(ErrorCode::kIo, "as the test wants")); });
+      return true;
+    }
     const bool zeros = bytes.find_first_not_of('\0') == std::string_view::npos;
     if (zeros && full_ && loop != nullptr && path.contains("/wal/")) {
       ++refused_space_;
@@ -95,6 +104,7 @@ class HeldWrites {
   std::string refused_;
   std::string refused_removal_;
   bool full_ = false;
+  bool broken_ = false;
   std::size_t refused_space_ = 0;
   std::vector<Held> held_;
 };
