@@ -111,7 +111,10 @@ void Controller::tick() {
   if (stood_still || was_alone || (elected && view->level() < metadata::kDegradationLevel)) liveness_.reset(now);
   if (stood_still || elected) departed_ = DepartedNodes(repair_grace_);
   leading_ = leads;
-  const metadata::Degradation degradation = health_check_.evaluate(view->version());
+  metadata::Degradation degradation = health_check_.evaluate(view->version());
+  if (degradation == metadata::Degradation::kDiskFailing && view->level() < metadata::kDiskLevel) {
+    degradation = metadata::Degradation::kDiskSlow;  // the nearest that older nodes know
+  }
   liveness_.heard(self_, now, degradation);
   send_heartbeats(*view, leader, degradation);
   if (leads) plan();

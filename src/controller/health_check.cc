@@ -24,12 +24,13 @@ constexpr auto kPauseWithPlenty = std::chrono::seconds(1);
 Degradation HealthCheck::evaluate(std::uint64_t version) {
   const io::TimePoint now = loop_.now();
   if (version - std::exchange(version_, version) > kBusyCommands) late_probes_ = 0;
-  if (late_probes_ >= kMinLateProbes && now - late_since_ >= limits::kSlowAfter) note_slow(Degradation::kStarved);
-  if (disk_.lags && disk_.lags->exchange(false)) note_slow(Degradation::kDiskSlow);
+  if (late_probes_ >= kMinLateProbes && now - late_since_ >= limits::kSlowAfter) note_symptom(Degradation::kStarved);
+  if (disk_.lags && disk_.lags->exchange(false)) note_symptom(Degradation::kDiskSlow);
+  if (disk_.fails != nullptr && disk_.fails->exchange(false)) note_symptom(Degradation::kDiskFailing);
   probe();
   if (stopping_) return Degradation::kStopping;
   if (is_full()) return Degradation::kDiskFull;
-  return now < slow_until_ ? slow_ : Degradation::kNone;
+  return now < degraded_until_ ? symptom_ : Degradation::kNone;
 }
 
 bool HealthCheck::is_full() {
@@ -51,15 +52,16 @@ void HealthCheck::probe() {
   });
 }
 
-void HealthCheck::note_slow(Degradation degradation) {
+void HealthCheck::note_symptom(Degradation degradation) {
   const io::TimePoint now = loop_.now();
-  if (now < slow_until_) {
-    slow_until_ = std::max(slow_until_, now + limits::kDegradedPause);
+  if (now < degraded_until_) {
+    if (degradation == Degradation::kDiskFailing) symptom_ = degradation;  // a failing disk is often slow, too
+    degraded_until_ = std::max(degraded_until_, now + limits::kDegradedPause);
     return;
   }
-  if (now - slow_until_ > limits::kMaxDegradedPause) slow_pause_.reset();
-  slow_ = degradation;
-  slow_until_ = now + slow_pause_.next();
+  if (now - degraded_until_ > limits::kMaxDegradedPause) pause_.reset();
+  symptom_ = degradation;
+  degraded_until_ = now + pause_.next();
 }
 
 }  // namespace walrus::controller

@@ -1,8 +1,8 @@
-// Decides whether this node is degraded (docs/internals/adr/0022). It checks the free space on its disk, what partition
-// leaders report about the disk's speed, and how late its own timers fire.
+// Decides whether this node is degraded (docs/internals/adr/0022). It checks the free space on its disk, the errors
+// that shards have met, what partition leaders report about the disk's speed, and how late its own timers fire.
 //
-// A node stays degraded for limits::kDegradedPause after the last symptom. A node without partitions does not show
-// whether it is still slow, so that pause doubles each time the slowness comes back. Node loop only.
+// A node stays degraded for limits::kDegradedPause after the last symptom. A node without partitions may not show
+// whether it is still slow or failing, so that pause doubles each time the symptom comes back. Node loop only.
 #pragma once
 
 #include <atomic>
@@ -20,10 +20,11 @@
 
 namespace walrus::controller {
 
-/// Either may be empty.
+/// Each may be empty.
 struct DiskSigns {
   std::function<storage::Space()> space;    ///< for records
   std::shared_ptr<std::atomic<bool>> lags;  ///< set by leaders whose followers are much faster
+  std::atomic<bool>* fails = nullptr;       ///< set by each DiskWatch
 };
 
 class HealthCheck {
@@ -38,15 +39,15 @@ class HealthCheck {
  private:
   bool is_full();
   void probe();
-  void note_slow(metadata::Degradation degradation);
+  void note_symptom(metadata::Degradation degradation);
 
   io::Loop& loop_;
   DiskSigns disk_;
   bool stopping_ = false;
   std::optional<io::TimePoint> full_at_;  // when the disk was last found full, while it still counts as such
-  metadata::Degradation slow_{};
-  io::TimePoint slow_until_{};
-  RetryDelay slow_pause_{limits::kDegradedPause, limits::kMaxDegradedPause};
+  metadata::Degradation symptom_{};
+  io::TimePoint degraded_until_{};
+  RetryDelay pause_{limits::kDegradedPause, limits::kMaxDegradedPause};
   io::Timer probe_;
   unsigned late_probes_ = 0;  // in a row
   io::TimePoint late_since_{};

@@ -112,8 +112,9 @@ void Node::start() {
   controller_->keep_time_in(disk_, options_.directory + "/passed_time");
   controller_->set_retention_times(options_.kafka.retention_times);
   reserve_ = metadata_->client().subscribe([this](const auto&, const metadata::ViewPtr& now) { size_reserve(*now); });
-  controller_->watch({.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags},
-                     [this](NodeId to) { metadata_->step_down(to); });
+  controller_->watch(
+      {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
+      [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();
 }
 

@@ -112,6 +112,7 @@ class Node {
   controller::RepairCounters repair_counters_;
   cleaner::SharedState cleaners_;
   std::atomic<bool> replica_behind_ = false;
+  std::atomic<bool> disk_fails_ = false;
   io::ShardDirectory<Shard> shards_;
   broker::ShardDirectory brokers_;
   consumer_groups::CoordinatorDirectory coordinators_;

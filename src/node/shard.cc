@@ -17,6 +17,7 @@ Shard::Shard(Node& node, std::uint32_t number, Environment environment)
     : node_(node),
       number_(number),
       environment_(std::move(environment)),
+      disk_watch_({environment_.loop, node.disk_, node.volume(), node.disk_fails_, node.options_.directory, number}),
       writer_(environment_.loop, node.brokers_),
       slow_lane_(environment_.loop),
       producer_ids_(environment_.metadata) {}
@@ -28,7 +29,9 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
       .directory = node.options_.directory, .shard = number, .engine = node.options_.engine};
   store.engine.sync = node.options_.leader.fsync;
   store.engine.wal_write_times = &self->counters_->wal_syncs;
+  store.engine.on_write_error = std::bind_front(&controller::DiskWatch::on_error, &self->disk_watch_);
   WALRUS_ASSIGN(self->store_, storage::open_shard_store(node.disk_, loop, store));
+  self->disk_watch_.start(*self->store_);
   leader::LeaderOptions leader = node.options_.leader;
   leader.shard = number;
   leader.counters = self->counters_;
@@ -212,6 +215,7 @@ void Shard::stop_requests(io::Task done) {
 }
 
 void Shard::stop_background_work(io::Task done) {
+  disk_watch_.stop();
   failover_->stop();
   repair_->stop();
   scrubber_->stop();

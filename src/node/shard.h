@@ -14,6 +14,7 @@
 #include "broker/broker.h"
 #include "cleaner/cleaner.h"
 #include "controller/deletion/file_deletion.h"
+#include "controller/disk_watch.h"
 #include "controller/failover.h"
 #include "controller/repair/scrubber.h"
 #include "kafka/partition_states.h"
@@ -64,6 +65,7 @@ class Shard {
   const std::uint32_t number_;
   const Environment environment_;
   const std::shared_ptr<Counters> counters_ = std::make_shared<Counters>();
+  controller::DiskWatch disk_watch_;
   std::unique_ptr<storage::ShardStore> store_;
   std::optional<broker::Broker> broker_;
   std::optional<controller::Failover> failover_;

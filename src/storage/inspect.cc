@@ -120,6 +120,7 @@ class Inspector {
     const auto partitions = disk_.list(root);
     if (!partitions) return partitions.error().code == ErrorCode::kNotFound ? Status() : fail(partitions.error());
     for (const std::string& partition : *partitions) {
+      if (partition.starts_with("probe_")) continue;
       const auto names = disk_.list(root + "/" + partition);
       if (!layout::parse_topic(partition) || !names) {
         result_.unknown.push_back(root + "/" + partition);

@@ -48,6 +48,10 @@ std::string segment_log(const std::string& node, SegmentKey key) { return segmen
 std::string segment_index(const std::string& node, SegmentKey key) { return segment_file(node, key, ".idx"); }
 std::string segment_suspect(const std::string& node, SegmentKey key) { return segment_file(node, key, ".suspect"); }
 
+std::array<std::string, 2> probe_files(const std::string& node, std::uint64_t shard) {
+  return {wal_directory(node, shard) + "/probe", fmt::format("{}/probe_{}", topics_directory(node), shard)};
+}
+
 std::string quarantine_directory(const std::string& node) { return node + "/quarantine"; }
 
 std::optional<std::uint64_t> parse_shard(std::string_view name) { return parse_between(name, "shard_", ""); }

@@ -5,9 +5,11 @@
 //   topics/<partition>/<segment>.log         the batches of a segment (docs/internals/format/segment.md)
 //   topics/<partition>/<segment>.idx         its sparse index (docs/internals/format/index.md)
 //   topics/<partition>/<segment>.suspect     what is damaged in the segment, if anything is
+//   shard_<k>/wal/probe, topics/probe_<k>    for a moment, to try a disk that has failed
 //   quarantine/                              damaged data that recovery has taken out of use
 #pragma once
 
+#include <array>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -31,6 +33,9 @@ std::string segment_index(const std::string& node, SegmentKey key);
 std::string segment_suspect(const std::string& node, SegmentKey key);
 
 std::string quarantine_directory(const std::string& node);
+
+/// One beside the shard's WAL, and one among the segments.
+std::array<std::string, 2> probe_files(const std::string& node, std::uint64_t shard);
 
 /// The number in a name; nothing when the name has another form.
 std::optional<std::uint64_t> parse_shard(std::string_view name);    ///< "shard_3"

@@ -5,8 +5,10 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 
+#include "base/error.h"
 #include "base/histogram.h"
 #include "base/limits.h"
 #include "base/sync_policy.h"
@@ -53,6 +55,8 @@ struct EngineOptions {
   /// Shared by all shards of a directory (volume.h). Null: they write until the file system refuses.
   std::shared_ptr<Volume> volume;
   DurationHistogram* wal_write_times = nullptr;  ///< may be null; outlives the store
+  /// Runs deep inside the store, for each write or sync that the disk refuses. It must not call the store.
+  std::function<void(const Error&)> on_write_error = [](const Error&) {};
 
   /// A planted bug for the tests that must find it: a batch counts as durable when its write is issued.
   bool test_only_ack_before_sync = false;

@@ -140,6 +140,17 @@ class LocalShardStore final : public ShardStore, private WalListener {
     waiting_for_flusher_.push_back(std::move(task));
   }
 
+  void refuse_appends(Status error) override { context_->takes_appends = std::move(error); }
+
+  Status retry_writes() override {
+    if (closing_) return fail(ErrorCode::kShuttingDown);
+    const Status flushing = flusher_.retry();
+    WALRUS_TRY(wal_.retry());
+    return flushing;
+  }
+
+  std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
+
   void enable_wal_bypass() override { bypass_.enable(); }
 
   void set_loop_writes(LoopWrites writes) override { wal_.set_loop_writes(writes); }

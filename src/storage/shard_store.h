@@ -10,6 +10,7 @@
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -69,6 +70,14 @@ class ShardStore {
   /// once, when a write could start: in a later task of the loop, also when one could start now.
   virtual bool writable() const = 0;
   virtual void when_writable(io::Task task) = 0;
+
+  // For whoever watches the disk, after EngineOptions::on_write_error.
+  /// Appends get this error, and their segments stay usable, until it is called with OK.
+  virtual void refuse_appends(Status /*error*/) {}
+  /// Tries again what waits for the disk. Returns why it has waited; OK when nothing does.
+  virtual Status retry_writes() { return {}; }
+  /// When the oldest write of the WAL that is in flight was started.
+  virtual std::optional<io::TimePoint> writing_since() const { return std::nullopt; }
 
   /// From now on large batches are written once (segment/wal_bypass.h). Versions before metadata level 6 cannot recover
   /// such a WAL.

@@ -55,6 +55,7 @@ Status LocalSegment::append(SharedBytes batch) {
   if (closed_) return fail(*closed_);
   if (!status_) return status_;
   if (sealed()) return fail(ErrorCode::kConflict, "segment is sealed");
+  if (!context_->takes_appends) return context_->takes_appends;
   WALRUS_ASSIGN(const BatchHeader header, check_batch(batch.view()));
   if (header.base_offset != end()) {
     return fail(ErrorCode::kGap,

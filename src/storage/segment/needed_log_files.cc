@@ -56,6 +56,7 @@ void NeededLogFiles::release() {
   }
   if (const Status status = synced ? before_release(needed) : fail(synced.error()); !status) {
     log::error("segment files: {}; the write-ahead log keeps its files", status.error().message());
+    if (status.error().code == ErrorCode::kIo) context_->options.on_write_error(status.error());
     return;
   }
   wal_.release_below(needed);

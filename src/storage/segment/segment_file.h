@@ -41,6 +41,7 @@ struct SegmentContext {
   ShardPromises promises;
   std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
   ReadCache read_cache{loop, options.read_cache_bytes};
+  Status takes_appends = {};  ///< ShardStore::refuse_appends()
   bool gone = false;
 };
 

@@ -240,9 +240,10 @@ void SegmentFlusher::on_synced(const SegmentPtr& segment, Status status) {
   if (segment->flush_state().forgotten) return finish_sync(segment);
   if (!status) {
     // A full disk is as bad here as any other failure: the written data may be gone.
-    fail(segment, {ErrorCode::kIo, status.error().message()});
+    const bool is_gone = status.error().code == ErrorCode::kNotFound;
+    fail(segment, is_gone ? status.error() : Error{ErrorCode::kIo, status.error().message()});
     // The file is gone, and the WAL's part of its content would not bring it back. on_written() does the same.
-    if (status.error().code == ErrorCode::kNotFound) release_wal_of(segment);
+    if (is_gone) release_wal_of(segment);
     return finish_sync(segment);
   }
   drop_synced_marks(*segment);
@@ -264,6 +265,7 @@ void SegmentFlusher::finish_sync(const SegmentPtr& segment) {
 void SegmentFlusher::fail(const SegmentPtr& segment, const Error& error) {
   if (segment->flush_state().forgotten) return;
   if (flush_result_) flush_result_ = walrus::fail(error);
+  if (error.code == ErrorCode::kIo || error.code == ErrorCode::kDiskFull) context_->options.on_write_error(error);
   // There will be space, or file descriptors, again; and nothing was written.
   if (error.code != ErrorCode::kDiskFull && error.code != ErrorCode::kOverloaded) {
     no_longer_unwritten(*segment, segment->flush_state().unwritten);  // it will never be written
@@ -313,7 +315,7 @@ void SegmentFlusher::owes_no_file(LocalSegment& segment) {
 }
 
 Status SegmentFlusher::admit(LocalSegment& segment, std::uint64_t bytes, SpaceUse use) {
-  if (no_space_) retry();
+  if (no_space_) (void)retry();
   const std::uint64_t needed = 2 * bytes;  // in the WAL, and in the segment's file
   if (segment.bytes() == 0 && !segment.flush_state().owes_file) {
     WALRUS_TRY(space_.renew(owed_space(), {needed + kSegmentBlocksBytes, kSegmentInodes}, use));
@@ -327,10 +329,15 @@ Status SegmentFlusher::admit(LocalSegment& segment, std::uint64_t bytes, SpaceUs
   return walrus::fail(ErrorCode::kOverloaded, "too much data waits to be written to segment files");
 }
 
-void SegmentFlusher::retry() {
-  if (context_->loop.now() < next_attempt_) return;
-  for (const SegmentPtr& segment : std::exchange(stalled_, {})) enqueue_write(segment);
-  run();
+Status SegmentFlusher::retry() {
+  if (stalled_.empty() && writing_ == 0 && to_write_.empty()) no_space_.reset();  // those segments were removed
+  if (!no_space_) return {};
+  const Error error = *no_space_;
+  if (context_->loop.now() >= next_attempt_) {
+    for (const SegmentPtr& segment : std::exchange(stalled_, {})) enqueue_write(segment);
+    run();
+  }
+  return walrus::fail(error);
 }
 
 /// Saves two syncs for each of thousands of segments. What fails here is written again in the usual way, which reports

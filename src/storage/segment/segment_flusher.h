@@ -69,6 +69,8 @@ class SegmentFlusher {
   /// Refuses an append, with kOverloaded or kDiskFull, while too much data waits for segment files, and when the
   /// volume has no space for these `bytes`.
   Status admit(LocalSegment& segment, std::uint64_t bytes, SpaceUse use);
+  /// Writes again what has found no space. Why that was; OK when nothing waits for space.
+  Status retry();
   /// True while so much data waits for segment files that callers should wait as well. False when the disk is full, so
   /// that callers get the error from admit().
   bool behind() const {
@@ -98,7 +100,6 @@ class SegmentFlusher {
   void write_oldest();
   void sync_some_sealed();
   void flush_small_together();
-  void retry();
   /// Disk space that the accepted records will still need.
   Space owed_space() const;
   /// The segment's file is made, or never will be.

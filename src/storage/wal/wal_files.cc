@@ -34,6 +34,7 @@ WalFiles::WalFiles(io::Disk& disk, io::Loop& loop, std::string directory, const 
       quiet_delay_(options.wal_quiet_delay),
       direct_sync_(options.sync.always()),
       volume_(options.volume),
+      on_write_error_(options.on_write_error),
       ready_(std::move(ready)) {
   WALRUS_ASSERT(file_bytes_ > 0 && file_bytes_ % limits::kDirectAlignment == 0);
 }
@@ -175,7 +176,10 @@ Status WalFiles::status() const {
 }
 
 void WalFiles::retry() {
-  if (blocked_ && loop_.now() >= next_attempt_) work();
+  if (!blocked_ || loop_.now() < next_attempt_) return;
+  work();
+  // No file has to grow now, so the old error says nothing any more.
+  if (!extending_ && wanted_ == 0 && loop_.now() >= next_attempt_) blocked_.reset();
 }
 
 std::uint64_t WalFiles::available_bytes() const {
@@ -302,6 +306,7 @@ void WalFiles::block(Error error) {
   // Callers treat kOverloaded as "retry at once".
   if (error.code == ErrorCode::kOverloaded) error.code = ErrorCode::kIo;
   if (!blocked_) log::error("write-ahead log: cannot make space: {}", error.message());
+  on_write_error_(error);
   blocked_ = std::move(error);
   next_attempt_ = loop_.now() + limits::kStorageRetryInterval;
   retry_while_wanted();

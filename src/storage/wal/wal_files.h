@@ -124,6 +124,7 @@ class WalFiles {
   const io::Duration quiet_delay_;
   const bool direct_sync_;
   const std::shared_ptr<Volume> volume_;  // may be null
+  const std::function<void(const Error&)> on_write_error_;
   io::Task ready_;
 
   SlotPtr current_;

@@ -107,6 +107,18 @@ void WalWriter::append(WalEntry&& entry) {
   post_start();
 }
 
+Status WalWriter::retry() {
+  if (syncs_.failure()) return fail(*syncs_.failure());
+  if (stalled_.error()) return fail(*stalled_.error());
+  files_.retry();
+  return files_.status();
+}
+
+std::optional<io::TimePoint> WalWriter::writing_since() const {
+  if (window_.empty() || stalled_.error()) return std::nullopt;
+  return window_.groups().front()->issued;
+}
+
 bool WalWriter::writable() const {
   if (stalled_.error() || !files_.status()) return true;  // so that the caller gets the error from admit()
   // The loop's next turn begins after that write: what comes until then makes the next one.
@@ -255,6 +267,7 @@ bool WalWriter::is_for_loop(const WalGroup& group) const {
 
 void WalWriter::on_written(WalGroup& group, Status status) {
   loop_is_writing_ = false;
+  if (!status) options_.on_write_error(status.error());
   if (!status && status.error().code == ErrorCode::kDiskFull && phase_ == Phase::kOpen) {
     stalled_.add(group, std::move(status.error()));
     return post_start();
@@ -346,7 +359,11 @@ void WalWriter::plan_sync(const WalGroup& group) {
 }
 
 void WalWriter::on_sync_round() {
-  if (!syncs_.failure()) files_.announced(syncs_.synced().first_live_file);
+  if (syncs_.failure()) {
+    options_.on_write_error(*syncs_.failure());
+  } else {
+    files_.announced(syncs_.synced().first_live_file);
+  }
   deliver_in_order();
   post_start();
 }

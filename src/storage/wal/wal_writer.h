@@ -29,6 +29,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -75,6 +76,11 @@ class WalWriter {
   Status admit(const WalEntry& entry);
   /// Queues an entry that admit() has accepted, now or earlier, or a reference for it.
   void append(WalEntry&& entry);
+
+  /// Checks for space again. Why the WAL accepts no entries so far; OK when it does.
+  Status retry();
+  /// When the oldest write that is in flight was started.
+  std::optional<io::TimePoint> writing_since() const;
 
   /// A write could start at once; or the disk hangs, and waiting for it makes no sense.
   bool writable() const;

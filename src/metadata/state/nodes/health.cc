@@ -55,7 +55,9 @@ bool is_available(const View& view, const PartitionInfo& partition) {
 }
 
 bool lacks_replicas(const View& view, NodeId node) {
-  const auto can_hold = [](const NodeInfo& one) { return one.stays() && one.degradation != Degradation::kDiskFull; };
+  const auto can_hold = [](const NodeInfo& one) {
+    return one.stays() && one.degradation != Degradation::kDiskFull && one.degradation != Degradation::kDiskFailing;
+  };
   const auto nodes = static_cast<std::size_t>(std::ranges::count_if(std::views::values(view.nodes()), can_hold));
   for (const auto& bucket : view.buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
