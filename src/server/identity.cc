@@ -7,16 +7,13 @@
 #include <sstream>
 #include <utility>
 
-#include "base/crc32c.h"
+#include "base/checksummed_text.h"
 
 namespace walrus::server {
 namespace {
 
 constexpr const char* kFileName = "/identity";
 constexpr std::string_view kFirstLine = "walrus identity 1\n";
-constexpr std::string_view kChecksumWord = "crc32c ";
-
-std::string checksum_line(std::string_view text) { return fmt::format("{}{:08x}\n", kChecksumWord, crc32c(text)); }
 
 std::unexpected<Error> corrupt(const std::string& what) { return fail(ErrorCode::kCorrupt, "identity file: " + what); }
 
@@ -40,17 +37,15 @@ std::string format_identity(const Identity& identity) {
   std::string text(kFirstLine);
   text += fmt::format("node {}\ndisk {}\n", identity.node_id, identity.disk_id);
   if (!identity.cluster_id.is_nil()) text += fmt::format("cluster {}\n", identity.cluster_id);
-  return text + checksum_line(text);
+  return with_checksum(text);
 }
 
 Result<Identity> parse_identity(const std::string& text) {
   if (!text.starts_with("walrus identity ")) return corrupt("it is something else");
   if (!text.starts_with(kFirstLine)) return fail(ErrorCode::kUnsupported, "identity file: written by a newer version");
-  const auto checksum = text.rfind(kChecksumWord);
-  if (checksum == std::string::npos || text.substr(checksum) != checksum_line(text.substr(0, checksum))) {
-    return corrupt("its checksum does not match");
-  }
-  std::istringstream lines(text.substr(kFirstLine.size(), checksum - kFirstLine.size()));
+  const auto checked = without_checksum(text);
+  if (!checked) return corrupt("its checksum does not match");
+  std::istringstream lines{std::string(checked->substr(kFirstLine.size()))};
   Identity identity;
   WALRUS_ASSIGN(const std::string node, parse_field(lines, "node"));
   WALRUS_ASSIGN(const std::string disk, parse_field(lines, "disk"));

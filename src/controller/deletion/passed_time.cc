@@ -6,7 +6,7 @@
 #include <charconv>
 #include <utility>
 
-#include "base/crc32c.h"
+#include "base/checksummed_text.h"
 
 namespace walrus::controller {
 namespace {
@@ -14,7 +14,6 @@ namespace {
 using std::chrono::milliseconds;
 
 constexpr std::string_view kFirstLine = "walrus passed time 1\n";
-constexpr std::string_view kChecksumWord = "crc32c ";
 /// A mark may be too late by 1/kLateness of its age.
 constexpr std::uint64_t kLateness = 16;
 
@@ -81,18 +80,15 @@ std::string PassedTime::text() const {
   std::string text(kFirstLine);
   text += fmt::format("began {}\npassed {}\n", began_ms_, passed_ms_);
   for (const Mark& mark : marks_) text += fmt::format("{} {}\n", mark.version, mark.ms);
-  return text + fmt::format("{}{:08x}\n", kChecksumWord, crc32c(text));
+  return with_checksum(text);
 }
 
 Result<PassedTime> PassedTime::parse(std::string_view text) {
   if (!text.starts_with("walrus passed time ")) return corrupt("the first line is missing");
   if (!text.starts_with(kFirstLine)) return fail(ErrorCode::kUnsupported, "passed time: written by a newer version");
-  const auto checksum = text.rfind(kChecksumWord);
-  if (checksum == std::string_view::npos ||
-      text.substr(checksum) != fmt::format("{}{:08x}\n", kChecksumWord, crc32c(text.substr(0, checksum)))) {
-    return corrupt("its checksum does not match");
-  }
-  std::string_view rest = text.substr(kFirstLine.size(), checksum - kFirstLine.size());
+  const auto checked = without_checksum(text);
+  if (!checked) return corrupt("its checksum does not match");
+  std::string_view rest = checked->substr(kFirstLine.size());
   const auto began = consume_word(rest, "began ") ? consume_number<std::int64_t>(rest, '\n') : std::nullopt;
   const auto passed = began && consume_word(rest, "passed ") ? consume_number<std::uint64_t>(rest, '\n') : std::nullopt;
   if (!passed) return corrupt("the line 'began' or 'passed' is missing");

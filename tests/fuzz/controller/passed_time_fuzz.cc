@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/assert.h"
+#include "base/checksummed_text.h"
 #include "base/crc32c.h"
 #include "controller/deletion/passed_time.h"
 
@@ -15,6 +16,7 @@ using walrus::controller::PassedTime;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   const std::string bytes(reinterpret_cast<const char*>(data), size);
   (void)PassedTime::parse(bytes);
+  (void)walrus::parse_number_file("x", walrus::with_checksum("walrus x 1\n" + bytes));
   auto time = PassedTime::parse(bytes + fmt::format("crc32c {:08x}\n", walrus::crc32c(bytes)));
   if (!time) return 0;
   const auto again = PassedTime::parse(time->text());
