@@ -23,6 +23,7 @@
 #include "controller/repair/repair.h"
 #include "io/flow.h"
 #include "metadata/service/metadata_service.h"
+#include "node/lost_promises.h"
 #include "node/options.h"
 #include "storage/shard_store.h"
 #include "storage/volume.h"
@@ -113,6 +114,7 @@ class Node {
   cleaner::SharedState cleaners_;
   std::atomic<bool> replica_behind_ = false;
   std::atomic<bool> disk_fails_ = false;
+  LostPromises lost_promises_;
   io::ShardDirectory<Shard> shards_;
   broker::ShardDirectory brokers_;
   consumer_groups::CoordinatorDirectory coordinators_;

@@ -29,6 +29,9 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
       .directory = node.options_.directory, .shard = number, .engine = node.options_.engine};
   store.engine.sync = node.options_.leader.fsync;
   store.engine.wal_write_times = &self->counters_->wal_syncs;
+  store.engine.is_newer_than_loss = [&node, &client = metadata](storage::SegmentKey key) {
+    return node.lost_promises_.is_newer(*client.view(), key);
+  };
   store.engine.on_write_error = std::bind_front(&controller::DiskWatch::on_error, &self->disk_watch_);
   WALRUS_ASSIGN(self->store_, storage::open_shard_store(node.disk_, loop, store));
   self->disk_watch_.start(*self->store_);

@@ -36,6 +36,7 @@ std::string wal_slot(const std::string& wal_directory, std::uint64_t slot) {
 std::string wal_checkpoint(const std::string& wal_directory) { return wal_directory + "/checkpoint"; }
 
 std::string node_promises(const std::string& node) { return node + "/promises"; }
+std::string promises_lost_at(const std::string& node) { return node + "/promises_lost_at"; }
 std::string shard_promises(const std::string& node, std::uint64_t shard) {
   return shard_directory(node, shard) + "/promises";
 }

@@ -1,6 +1,7 @@
 // The names of all files in a node's directory. Pure; any thread.
 //
 //   promises, shard_<k>/promises             the promises of its replicas (docs/internals/format/promises.md)
+//   promises_lost_at                         which segments may have lost a promise (node/lost_promises.h)
 //   shard_<k>/wal/<slot>.wal, checkpoint     write-ahead log of one shard (docs/internals/format/wal.md)
 //   topics/<partition>/<segment>.log         the batches of a segment (docs/internals/format/segment.md)
 //   topics/<partition>/<segment>.idx         its sparse index (docs/internals/format/index.md)
@@ -24,6 +25,7 @@ std::string wal_slot(const std::string& wal_directory, std::uint64_t slot);
 std::string wal_checkpoint(const std::string& wal_directory);
 
 std::string node_promises(const std::string& node);
+std::string promises_lost_at(const std::string& node);
 std::string shard_promises(const std::string& node, std::uint64_t shard);
 
 std::string topics_directory(const std::string& node);

@@ -12,6 +12,7 @@
 #include "base/histogram.h"
 #include "base/limits.h"
 #include "base/sync_policy.h"
+#include "storage/segment.h"
 
 namespace walrus::storage {
 
@@ -40,6 +41,8 @@ struct EngineOptions {
   std::uint64_t wal_kept_bytes = 16 * limits::kDirectAlignment;  ///< WAL space reserved for Segment::set_vital()
   LoopWrites loop_writes = LoopWrites::kNone;
   bool fenced = true;  ///< leaders fence segments; otherwise lost promises do not matter
+  /// After a loss of promises: whether the segment was opened later, and so cannot have lost one.
+  std::function<bool(SegmentKey)> is_newer_than_loss = [](SegmentKey) { return false; };
   std::size_t segment_write_bytes = limits::kSegmentWriteBytes;
   std::size_t segment_direct_bytes = limits::kSegmentDirectBytes;  ///< SIZE_MAX: all writes use the page cache
   std::size_t segment_worth_sync_bytes = limits::kSegmentWorthSyncBytes;

@@ -64,7 +64,13 @@ void NodePromises::remove(SegmentKey key) {
 }
 
 Status NodePromises::save() {
-  if (losing_) table_.lose(youngest_);
+  if (losing_) {
+    // The bound of an earlier loss does not hold for this one.
+    const Status removed = disk_.remove(layout::promises_lost_at(directory_));
+    if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
+    if (removed) WALRUS_TRY(disk_.sync_directory(directory_));
+    table_.lose(youngest_);
+  }
   report_.promises_lost = table_.has_lost();
   table_.compact();
   if (table_ == saved_) return {};

@@ -41,7 +41,8 @@ Status LocalSegment::open() {
   promised_ = promise.epoch;
   std::string why = found.damage;
   // A sealed segment accepts no appends, so its promises do not matter any more.
-  if (context_->options.fenced && !damaged_ && !sealed() && promise.lost) {
+  if (context_->options.fenced && !damaged_ && !sealed() && promise.lost &&
+      !context_->options.is_newer_than_loss(key_)) {
     why = "the promises of this replica were lost with a damaged file";
   }
   if (!why.empty()) {

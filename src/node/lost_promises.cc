@@ -1,0 +1,46 @@
+#include "node/lost_promises.h"
+
+#include <string_view>
+#include <utility>
+
+#include "base/checksummed_text.h"
+#include "base/limits.h"
+#include "base/log.h"
+#include "storage/layout.h"
+
+namespace walrus::node {
+namespace {
+
+constexpr std::string_view kBoundName = "promises lost at";
+
+}  // namespace
+
+void LostPromises::find_bound(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
+                              const std::string& directory) {
+  std::string path = storage::layout::promises_lost_at(directory);
+  bound_ = parse_number_file(kBoundName, disk.read_file(path).value_or("")).value_or(0);
+  if (bound_ == 0) asking_.start(ask_cluster(loop, disk, metadata, std::move(path)));
+}
+
+io::Flow<> LostPromises::ask_cluster(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
+                                     std::string path) {
+  while (!co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); })) {
+    co_await io::delay(loop, limits::kHeartbeatInterval);
+  }
+  bound_ = metadata.view()->version();
+  log::warn("promises were lost with a damaged file: the replicas here of all open segments are replaced");
+  if (const Status saved = disk.replace_file(path, number_file(kBoundName, bound_)); !saved) {
+    log::warn("{}; the next start replaces them once more", saved.error().message());
+  }
+}
+
+bool LostPromises::is_newer(const metadata::View& view, storage::SegmentKey key) const {
+  const metadata::Version bound = bound_;
+  const metadata::PartitionPtr partition = bound != 0 ? view.find_partition(key.partition) : nullptr;
+  if (!partition) return false;
+  if (const metadata::SegmentInfo* segment = partition->find(key.segment)) return segment->opened().value() > bound;
+  // What a view past the bound does not know yet was opened after it.
+  return view.version() >= bound && !partition->has_dropped(key.segment);
+}
+
+}  // namespace walrus::node
