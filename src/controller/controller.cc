@@ -101,6 +101,7 @@ void Controller::tick() {
   const metadata::ViewPtr view = metadata_.view();
   const io::TimePoint now = loop_.now();
   time_.observe(view->version());
+  time_.ask_others(transport_, *view, self_);
   const std::optional<NodeId> leader = find_leader_();
   const bool leads = leader == self_;
   const bool elected = leads && !leading_;

@@ -66,6 +66,8 @@ class Controller {
 
   /// Handles HEARTBEAT messages; false for any other type.
   bool handle(NodeId from, const io::Message& message);
+  /// The reply to PASSED_TIME.
+  Result<io::Message> tell_passed_time() const { return time_.tell(); }
 
  private:
   void follow_own_degradation(const metadata::View& view);

@@ -129,6 +129,7 @@ void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
   if (metadata_->handle(from, message, reply) || controller_->handle(from, message) || !reply) return;
   if (message.type == peer::QUORUM) return reply(quorum_response(metadata_->status()));
   if (message.type == peer::ROUND_TRIP) return reply(io::Message{.type = peer::ROUND_TRIP});
+  if (message.type == peer::PASSED_TIME) return reply(controller_->tell_passed_time());
   if (other_calls_) return other_calls_(from, std::move(message), std::move(reply));
   reply(fail(ErrorCode::kUnsupported, fmt::format("message type {}", message.type)));
 }

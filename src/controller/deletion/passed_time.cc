@@ -71,6 +71,24 @@ void PassedTime::thin_out() {
   marks_ = std::move(left);
 }
 
+void PassedTime::adopt_earlier(const PassedTime& other) {
+  const Mark first = marks_.front();
+  const auto age_of = [&](const Mark& mark) { return other.passed_ms_ - mark.ms; };
+  const auto end = std::ranges::find_if(other.marks_, [&](const Mark& mark) {
+    return mark.version >= first.version || age_of(mark) <= passed_ms_ - first.ms;
+  });
+  if (end == other.marks_.begin()) return;
+  // This count now begins at the oldest of the other's marks.
+  const std::uint64_t earlier_ms = age_of(other.marks_.front()) - (passed_ms_ - first.ms);
+  passed_ms_ += earlier_ms;
+  began_ms_ -= static_cast<std::int64_t>(earlier_ms);
+  for (Mark& mark : marks_) mark.ms += earlier_ms;
+  std::vector<Mark> adopted(other.marks_.begin(), end);
+  for (Mark& mark : adopted) mark.ms = passed_ms_ - age_of(mark);
+  marks_.insert(marks_.begin(), adopted.begin(), adopted.end());
+  if (marks_.size() > kMaxMarks) thin_out();
+}
+
 std::uint64_t PassedTime::ms_since(metadata::Version index) const {
   const auto mark = std::ranges::lower_bound(marks_, index, {}, &Mark::version);
   return mark == marks_.end() ? 0 : passed_ms_ - mark->ms;

@@ -32,8 +32,8 @@ class PassedTime {
 
   /// Milliseconds since the command with this Raft index was applied, or since the count began if that was later.
   std::uint64_t ms_since(metadata::Version index) const;
-  /// The command was applied before this node began to count.
-  bool is_older(metadata::Version index) const { return marks_.empty() || index <= marks_.front().version; }
+  /// Takes over what another node knows of the time before this count began. REQUIRES: observe() has seen a version.
+  void adopt_earlier(const PassedTime& other);
   /// The system time at the first observed version.
   std::int64_t began_ms() const { return began_ms_; }
 

@@ -1,11 +1,5 @@
 #include "controller/deletion/retention.h"
 
-#include <algorithm>
-#include <utility>
-#include <vector>
-
-#include "storage/clamp_timestamps.h"
-
 namespace walrus::controller {
 namespace {
 
@@ -18,50 +12,12 @@ struct LaterContent {
 /// One trim removes no more, so that planning it costs little however many segments a partition has.
 constexpr std::size_t kMaxTrimmedSegments = 2'000;
 
-/// How long ago the first segments of a partition with retention by time were sealed.
-class Ages {
- public:
-  Ages(const metadata::PartitionInfo& partition, const PassedTime& time) : partition_(partition), time_(time) {
-    if (partition.topic->options.retention_ms == 0) return;
-    const metadata::SegmentList& segments = partition.segments;
-    const auto is_old = [&](const auto& segment) { return segment.sealed() && time.is_older(sealed_at(segment)); };
-    const auto old =
-        static_cast<std::size_t>(std::partition_point(segments.begin(), segments.end(), is_old) - segments.begin());
-    std::vector<std::int64_t> times_ms;
-    std::int64_t newest_ms = 0;
-    for (std::size_t i = 0; i < old; ++i) {
-      if (i == kMaxTrimmedSegments) i = std::max(i, old - kMaxTrimmedSegments);  // the last ones have the newest time
-      times_ms.push_back(segments[i].latest_ms);
-      if (segments[i].latest_ms <= time.began_ms()) newest_ms = std::max(newest_ms, segments[i].latest_ms);
-    }
-    if (newest_ms == 0) return;
-    for (const std::int64_t time_ms : storage::clamp_timestamps(std::move(times_ms), newest_ms)) {
-      ages_then_.push_back(static_cast<std::uint64_t>(newest_ms - time_ms));
-    }
-  }
-
-  /// A lower bound of the segment's age, in milliseconds.
-  std::uint64_t of(const metadata::SegmentInfo& sealed) const {
-    const std::size_t index = *partition_.segments.position_of(sealed.id);
-    return time_.ms_since(sealed_at(sealed)) +
-           (index < std::min(ages_then_.size(), kMaxTrimmedSegments) ? ages_then_[index] : 0);
-  }
-
- private:
-  /// The command that opens a segment has sealed the one before it.
-  metadata::Version sealed_at(const metadata::SegmentInfo& sealed) const {
-    return partition_.after(sealed).opened().value();
-  }
-
-  const metadata::PartitionInfo& partition_;
-  const PassedTime& time_;
-  /// For each segment that was sealed before this node began to count: how much older it is than the newest of them.
-  std::vector<std::uint64_t> ages_then_;
-};
-
-bool is_due(const metadata::TopicOptions& options, const metadata::SegmentInfo& segment, const Ages& ages,
+bool is_due(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, const PassedTime& time,
             const LaterContent& later) {
-  if (options.retention_ms != 0 && ages.of(segment) > options.retention_ms) return true;
+  const metadata::TopicOptions& options = partition.topic->options;
+  // The command that opens a segment has sealed the one before it.
+  const metadata::Version sealed_at = partition.after(segment).opened().value();
+  if (options.retention_ms != 0 && time.ms_since(sealed_at) > options.retention_ms) return true;
   if (options.retention_bytes != 0 && later.bytes >= options.retention_bytes) return true;
   return options.retention_records != 0 && later.records >= options.retention_records;
 }
@@ -77,7 +33,6 @@ std::optional<Offset> trim_before(const metadata::PartitionInfo& partition, cons
     later.records += segment.end - segment.base;
   }
   std::optional<Offset> before;
-  const Ages ages(partition, time);
   std::size_t due = 0;
   for (const metadata::SegmentInfo& segment : partition.segments) {
     if (!segment.sealed() || due == kMaxTrimmedSegments) break;
@@ -85,7 +40,7 @@ std::optional<Offset> trim_before(const metadata::PartitionInfo& partition, cons
     later.bytes -= segment.bytes;
     later.records -= segment.end - segment.base;
     if (segment.end == segment.base) continue;
-    if (!is_due(partition.topic->options, segment, ages, later)) break;
+    if (!is_due(partition, segment, time, later)) break;
     before = segment.end;
     ++due;
   }

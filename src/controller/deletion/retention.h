@@ -5,9 +5,8 @@
 // segment is not counted, so that retention never removes too much. Leaders roll a segment early where a limit is near
 // (leader/partition_leader.h), so that little more is kept than configured.
 //
-// This node counts itself how long ago a segment was sealed (passed_time.h), so that a wrong system clock removes
-// nothing. Only for segments that were sealed before the count began, the times of records tell how much older one is
-// than another.
+// The nodes count themselves how long ago a segment was sealed (passed_time.h). So neither a wrong system clock nor the
+// timestamps of records remove anything.
 #pragma once
 
 #include <cstdint>

@@ -3,7 +3,9 @@
 #include <cstdlib>
 #include <utility>
 
+#include "base/limits.h"
 #include "base/log.h"
+#include "peer.pb.h"
 
 namespace walrus::controller {
 
@@ -18,15 +20,36 @@ void TimeKeeper::keep_in(io::Disk& disk, std::string path) {
   if (passed) {
     passed_ = *std::move(passed);
   } else {
-    log::warn("{}: {}; the age of segments is counted anew, so retention by time keeps them longer, once", path_,
+    log::warn("{}: {}; the age of segments is taken from the other nodes, or else counted anew", path_,
               passed.error().message());
   }
 }
 
 void TimeKeeper::observe(metadata::Version version) {
   passed_.observe(version, loop_.now(), loop_.wall_ms());
+  observed_ = version != 0;
   watch_system_clock();
-  if (version != 0 && loop_.now() >= next_save_) save();
+  if (observed_ && loop_.now() >= next_save_) save();
+}
+
+void TimeKeeper::ask_others(io::Transport& transport, const metadata::View& view, NodeId self) {
+  for (const auto& [id, node] : view.nodes()) {
+    if (id == self || !view.is_up(id) || loop_.now() < next_ask_[id]) continue;
+    next_ask_[id] = loop_.now() + kAskInterval;
+    transport.call(id, {.type = peer::PASSED_TIME}, limits::kCallTimeout,
+                   guard_.wrap([this, asked = id](const Result<io::Message>& reply) {
+                     if (!reply && reply.error().code != ErrorCode::kUnsupported) return;
+                     next_ask_[asked] = io::TimePoint::max();
+                     const auto theirs = reply ? PassedTime::parse(reply->body.view()) : fail(reply.error());
+                     if (theirs) passed_.adopt_earlier(*theirs);
+                   }));
+  }
+}
+
+/// Before its first version a node does not know whether the metadata was restored, and its marks with it.
+Result<io::Message> TimeKeeper::tell() const {
+  if (!observed_) return fail(ErrorCode::kRaftNotInitialized);
+  return io::Message{.type = peer::PASSED_TIME, .body = SharedBytes(passed_.text())};
 }
 
 void TimeKeeper::save() {

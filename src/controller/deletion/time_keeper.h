@@ -2,19 +2,24 @@
 // the system clock was set.
 //
 // Happy path: keep_in() reads the file; observe(), called several times a second, writes it once a minute; save()
-// writes it at the end. A node that is killed loses the count of its last minute.
+// writes it at the end. A node that is killed loses the count of its last minute. After each start, ask_others() takes
+// over what the other nodes know of the time before this count began, so that a new node does not prolong retention.
 //
 // Failure: without a readable file the count restarts. A file that cannot be written is logged once, and retried.
 //
 // Loop thread only; its disk calls block it.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 
 #include "controller/deletion/passed_time.h"
+#include "io/callback_guard.h"
 #include "io/file.h"
 #include "io/loop.h"
+#include "io/transport.h"
+#include "metadata/state/view.h"
 
 namespace walrus::controller {
 
@@ -24,6 +29,7 @@ class TimeKeeper {
   /// The smallest jump of the system clock that is logged, and the minimum time between two such lines.
   static constexpr auto kNoticedStep = std::chrono::seconds(1);
   static constexpr auto kNoticeInterval = std::chrono::minutes(1);
+  static constexpr auto kAskInterval = std::chrono::seconds(5);
 
   explicit TimeKeeper(io::Loop& loop) : loop_(loop) {}
 
@@ -31,6 +37,10 @@ class TimeKeeper {
   void keep_in(io::Disk& disk, std::string path);
   /// The metadata has this version.
   void observe(metadata::Version version);
+  /// Asks each node that is up and has not responded yet, at most once in kAskInterval.
+  void ask_others(io::Transport& transport, const metadata::View& view, NodeId self);
+  /// The reply to such a question.
+  Result<io::Message> tell() const;
   void save();
   const PassedTime& passed() const { return passed_; }
 
@@ -43,10 +53,13 @@ class TimeKeeper {
   PassedTime passed_;
   io::TimePoint next_save_{};
   bool save_failed_ = false;
+  bool observed_ = false;                     // a version, since the start
+  std::map<NodeId, io::TimePoint> next_ask_;  // max(): it has responded
 
   std::optional<std::int64_t> clock_ahead_ms_;  // system clock minus monotonic clock, as last logged
   bool step_seen_ = false;                      // at the last check: a second one confirms it
   io::TimePoint next_notice_{};
+  io::CallbackGuard guard_;
 };
 
 }  // namespace walrus::controller

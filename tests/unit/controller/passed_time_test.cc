@@ -23,9 +23,30 @@ TEST(PassedTimeTest, CountsFromWhereAVersionWasSeen) {
   EXPECT_EQ(time.ms_since(7), 6000u);
   EXPECT_EQ(time.ms_since(5), 10000u);
   EXPECT_EQ(time.ms_since(10), 0u) << "not seen yet";
-  EXPECT_TRUE(time.is_older(5));
-  EXPECT_FALSE(time.is_older(6));
   EXPECT_EQ(time.began_ms(), 1000);
+}
+
+TEST(PassedTimeTest, ANewNodeTakesOverWhatAnotherKnowsOfEarlierVersions) {
+  PassedTime old_node;
+  old_node.observe(5, at(0s), 1000);
+  old_node.observe(7, at(4s), 0);
+  old_node.observe(20, at(9s), 0);
+  old_node.observe(21, at(10s), 0);
+  PassedTime new_node;
+  new_node.observe(9, at(100s), 50'000);
+  new_node.observe(21, at(102s), 0);
+  for (int repeat = 0; repeat < 2; ++repeat) {
+    new_node.adopt_earlier(old_node);
+    EXPECT_EQ(new_node.ms_since(5), 10'000u);
+    EXPECT_EQ(new_node.ms_since(7), 6'000u);
+    EXPECT_EQ(new_node.ms_since(9), 2'000u);
+    EXPECT_EQ(new_node.ms_since(20), 0u) << "its own count stands";
+  }
+  EXPECT_EQ(PassedTime::parse(new_node.text()).value().ms_since(7), 6'000u);
+
+  const PassedTime before = old_node;
+  old_node.adopt_earlier(new_node);
+  EXPECT_EQ(old_node, before);
 }
 
 TEST(PassedTimeTest, ALongSilenceCountsAsAShortOne) {

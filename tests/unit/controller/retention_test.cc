@@ -102,17 +102,16 @@ TEST_F(RetentionTest, TheSystemClockDeletesNothing) {
   EXPECT_EQ(left(), 6u);
 }
 
-TEST_F(RetentionTest, WhatWasSealedBeforeThisNodeBeganToCountIsAsOldAsTheTimesOfItsRecordsSay) {
+TEST_F(RetentionTest, WhatWasSealedBeforeThisNodeBeganToCountIsNoOlderThanTheCount) {
   metadata::TopicSettings settings;
   settings.set_retention_ms(250);
   watching_ = false;
-  make(settings, 5, kNow - 500);  // 400, 300, 200, 100, 0 ms older than the newest of them
+  make(settings, 5, kNow - 500);  // by their records 400, 300, 200, 100, 0 ms older than the newest of them
   watching_ = true;
   pass(0ms);
-  EXPECT_EQ(left(), 4u);
-  pass(100ms);
-  EXPECT_EQ(left(), 3u);
-  pass(1s);
+  pass(250ms);
+  EXPECT_EQ(left(), 6u);
+  pass(1ms);
   EXPECT_EQ(left(), 1u);
 }
 
