@@ -104,6 +104,11 @@ Status check_growth(const View& view, std::uint64_t more_bytes) {
   return more_bytes == 0 ? Status() : check_voter_space(view);
 }
 
+Status check_producer_growth(const View& view, std::uint64_t more_bytes) {
+  const bool fits = usage_of(view).bytes() + more_bytes <= budget_of(view) + budget_of(view) / 8;
+  return view.level() >= kDiskLevel && fits ? check_voter_space(view) : check_growth(view, more_bytes);
+}
+
 bool segments_are_scarce(const View& view, const PartitionInfo& partition) {
   if (partition.segments.local().size() >= limits::kManySegments) return true;
   const Usage usage = usage_of(view);

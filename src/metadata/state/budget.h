@@ -46,6 +46,10 @@ Status check_budget(const View& view, std::uint64_t more_bytes);
 /// The same for a new topic, partition, group or id, which is also refused on full disks (check_voter_space()).
 Status check_growth(const View& view, std::uint64_t more_bytes);
 
+/// The same for a producer's name. Without one a client cannot write to the topics that exist, so names may exceed the
+/// budget by an eighth.
+Status check_producer_growth(const View& view, std::uint64_t more_bytes);
+
 /// A roll is never refused, so leaders roll less often instead: while segments take half of the budget, while nothing
 /// is left of it, and while the partition has limits::kManySegments on nodes.
 bool segments_are_scarce(const View& view, const PartitionInfo& partition);

@@ -52,7 +52,7 @@ Status register_producer(Draft& draft, Version index, const RegisterProducer& co
   } else if (draft.producers_by_age.size() >= limits::kMaxProducers) {
     drop_producer(draft, ProducerInfo(*draft.producers_by_age.begin()->second));
   } else {
-    WALRUS_TRY(check_growth(draft, cost_of(producer).bytes));
+    WALRUS_TRY(check_producer_growth(draft, cost_of(producer).bytes));
   }
   put_producer(draft, std::make_shared<const ProducerInfo>(std::move(producer)));
   return {};
