@@ -54,6 +54,8 @@ class File {
 
   /// A hint that this range will be read soon, in order. Does not wait for the data.
   virtual void will_read(std::uint64_t /*position*/, std::uint64_t /*size*/) {}
+  /// A hint that the next read of this range should come from the disk, not from the page cache.
+  virtual void drop_cached(std::uint64_t /*position*/, std::uint64_t /*size*/) {}
 
   // Asynchronous: `done` runs on the loop that the file was opened for, never before the call returns. Several may be
   // in flight, and may complete in any order. The memory stays valid until then; the file outlives them.

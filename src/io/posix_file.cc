@@ -111,6 +111,10 @@ void PosixFile::will_read(std::uint64_t position, std::uint64_t size) {
   (void)posix_fadvise(handle_.fd, static_cast<off_t>(position), static_cast<off_t>(size), POSIX_FADV_WILLNEED);
 }
 
+void PosixFile::drop_cached(std::uint64_t position, std::uint64_t size) {
+  (void)posix_fadvise(handle_.fd, static_cast<off_t>(position), static_cast<off_t>(size), POSIX_FADV_DONTNEED);
+}
+
 FileOperation PosixFile::write_operation(std::uint64_t position, std::string_view bytes, Done done) {
   return {.kind = FileOperation::Kind::kWrite,
           .file = &handle_,

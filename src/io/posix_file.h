@@ -23,6 +23,7 @@ class PosixFile final : public File {
   Result<std::uint64_t> size() override;
   Status prewrite(std::uint64_t size) override;
   void will_read(std::uint64_t position, std::uint64_t size) override;
+  void drop_cached(std::uint64_t position, std::uint64_t size) override;
 
   void async_write(std::uint64_t position, std::string_view bytes, Done done) override;
   bool async_write_alone(std::uint64_t position, std::string_view bytes, Done done) override;

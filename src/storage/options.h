@@ -60,6 +60,8 @@ struct EngineOptions {
   DurationHistogram* wal_write_times = nullptr;  ///< may be null; outlives the store
   /// Runs deep inside the store, for each write or sync that the disk refuses. It must not call the store.
   std::function<void(const Error&)> on_write_error = [](const Error&) {};
+  /// Likewise, when a segment's file turns out to be damaged, missing or unreadable.
+  std::function<void(SegmentKey)> on_read_error = [](SegmentKey) {};
 
   /// A planted bug for the tests that must find it: a batch counts as durable when its write is issued.
   bool test_only_ack_before_sync = false;

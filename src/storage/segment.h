@@ -18,6 +18,8 @@
 #include <cstddef>
 #include <functional>
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "base/bytes.h"
@@ -46,8 +48,15 @@ struct TimeRange {
   friend bool operator==(const TimeRange&, const TimeRange&) = default;
 };
 
+/// Whether an error of opening or reading a segment is due to its file, not to the moment.
+inline bool is_fault_of_file(const Error& error) {
+  return error.code == ErrorCode::kCorrupt || error.code == ErrorCode::kIo;
+}
+
 /// What a batch takes space for. On a full disk that decides how far it may go into the reserve (volume.h).
 enum class SpaceUse : std::uint8_t { kRecords, kFailover, kMarkers, kCompaction };
+
+class SegmentIndex;
 
 class Segment {
  public:
@@ -95,6 +104,14 @@ class Segment {
   /// empty when from >= limit. kOffsetOutOfRange when from < base() or limit > end(). `done` may run before read()
   /// returns.
   virtual void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) = 0;
+
+  /// As read(), but from what the disk has now: no cache and no open handle can hide damage.
+  virtual void read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
+    read(from, limit, max_bytes, std::move(done));
+  }
+  /// Blocking. Checks the index file, and replaces a damaged one. `rebuilt` has noted the batches from base() on.
+  /// Returns what was damaged; empty when nothing was.
+  virtual Result<std::string> mend_index(const SegmentIndex& /*rebuilt*/) { return {}; }
 
   /// Finds the first record in [base, limit) with this timestamp or a later one, or `limit`. Of a compressed batch it
   /// gives the first offset (record_search.h). Reads about one interval of the index. `done` may run before it returns.

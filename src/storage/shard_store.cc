@@ -15,6 +15,7 @@
 #include "storage/segment/local_segment.h"
 #include "storage/segment/segment_flusher.h"
 #include "storage/segment/wal_bypass.h"
+#include "storage/wal/wal_check.h"
 #include "storage/wal/wal_writer.h"
 
 namespace walrus::storage {
@@ -150,6 +151,10 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   std::optional<io::TimePoint> writing_since() const override { return wal_.writing_since(); }
+
+  io::Flow<Status> check_wal(io::RateLimit& limit) override {
+    return check_live_wal(context_->loop, context_->disk, wal_, limit);
+  }
 
   void enable_wal_bypass() override { bypass_.enable(); }
 
@@ -307,6 +312,8 @@ class LocalShardStore final : public ShardStore, private WalListener {
 }  // namespace
 
 Result<std::vector<SegmentKey>> ShardStore::list(PartitionId /*partition*/) { return std::vector<SegmentKey>(); }
+
+io::Flow<Status> ShardStore::check_wal(io::RateLimit& /*limit*/) { co_return Status(); }
 
 Result<std::unique_ptr<ShardStore>> open_shard_store(io::Disk& disk, io::Loop& loop, ShardStoreOptions options) {
   auto store = std::make_unique<LocalShardStore>(disk, loop, options);

@@ -15,7 +15,9 @@
 #include <vector>
 
 #include "io/file.h"
+#include "io/flow.h"
 #include "io/loop.h"
+#include "io/rate_limit.h"
 #include "storage/options.h"
 #include "storage/segment.h"
 
@@ -78,6 +80,10 @@ class ShardStore {
   virtual Status retry_writes() { return {}; }
   /// When the oldest write of the WAL that is in flight was started.
   virtual std::optional<io::TimePoint> writing_since() const { return std::nullopt; }
+
+  /// Reads what a recovery would need of the WAL. After damage (is_fault_of_file()) its files are replaced, and nothing
+  /// is lost. The flow ends before close().
+  virtual io::Flow<Status> check_wal(io::RateLimit& limit);
 
   /// From now on large batches are written once (segment/wal_bypass.h). Versions before metadata level 6 cannot recover
   /// such a WAL.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "storage/aligned_buffer.h"
+#include "storage/direct_read.h"
 #include "storage/segment/segment_read.h"
 
 namespace walrus::storage {
@@ -82,21 +82,16 @@ ReadCache::ChunkPtr CachedRead::load(const ChunkRange& range, bool ahead, FileCa
   ReadCache::ChunkPtr chunk =
       cache.add({content_id_, range.begin.position}, range.end.position - range.begin.position, ahead);
   if (!chunk) return nullptr;
-  const std::size_t skipped = range.begin.position % limits::kDirectAlignment;
-  const auto buffer = std::make_shared<AlignedBuffer>();
-  buffer->reserve(skipped + chunk->bytes);
-  auto on_read = [context = segment_->context_, file, chunk, buffer, range, skipped](const Result<std::size_t>& read) {
+  auto on_read = [context = segment_->context_, chunk, range](const Result<SharedBytes>& read) {
     if (context->gone) return;
     context->read_cache.end_load(chunk->bytes);
-    if (read && *read >= skipped + chunk->bytes) {
-      chunk->batches = checked_batches(SharedBytes(buffer, {buffer->data() + skipped, chunk->bytes}), range);
-    }
+    if (read && read->size() == chunk->bytes) chunk->batches = checked_batches(*read, range);
     chunk->loading = false;
     for (io::Task& waiter : std::exchange(chunk->waiters, {})) waiter();
   };
   cache.begin_load(chunk->bytes,
-                   [file, buffer, at = range.begin.position - skipped, on_read = std::move(on_read)]() mutable {
-                     file->async_read(at, buffer->data(), buffer->capacity(), std::move(on_read));
+                   [file, at = range.begin.position, size = chunk->bytes, on_read = std::move(on_read)]() mutable {
+                     read_direct(file, at, size, std::move(on_read));
                    });
   return chunk;
 }

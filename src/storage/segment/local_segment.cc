@@ -7,7 +7,9 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "storage/segment/content_hash.h"
+#include "storage/segment/index_mending.h"
 #include "storage/segment/segment_flusher.h"
+#include "storage/segment/segment_read.h"
 #include "storage/segment/time_search.h"
 #include "storage/segment/wal_bypass.h"
 
@@ -27,7 +29,10 @@ LocalSegment::LocalSegment(std::shared_ptr<SegmentContext> context, WalBypass& b
       weak_durable_end_(base) {}
 
 Status LocalSegment::open() {
-  WALRUS_ASSIGN(const SegmentFile::Found found, file_->open());
+  const auto opened = file_->open();
+  if (opened ? !opened->damage.empty() : is_fault_of_file(opened.error())) context_->options.on_read_error(key_);
+  if (!opened) return fail(opened.error());
+  const SegmentFile::Found& found = *opened;
   durable_ = found.end;
   end_ = {.location = found.end, .hash = found.hash};
   if (found.times) {
@@ -166,6 +171,23 @@ void LocalSegment::read(Offset from, Offset limit, std::size_t max_bytes, Batche
                 if (const auto self = weak.lock(); self && read) self->continue_in_tail(*read, limit, max_bytes);
                 done(std::move(read));
               });
+}
+
+void LocalSegment::read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
+  const bool in_file = from >= base_ && limit <= end() && from < std::min(limit, written().offset);
+  if (!in_file) return read(from, limit, max_bytes, std::move(done));
+  std::make_shared<SegmentRead>(file_, from, std::min(limit, written().offset), max_bytes, std::move(done))
+      ->start_uncached();
+}
+
+Result<std::string> LocalSegment::mend_index(const SegmentIndex& rebuilt) {
+  if (closed_ || !status_ || cutting() || flush_state_.syncing != FlushState::Work::kIdle) return {};
+  if (seal_ != Seal::kIndexed) {
+    WALRUS_TRY(IndexMending(*file_).mend_unfinished());
+  } else if (rebuilt.hash() == hash()) {
+    return IndexMending(*file_).mend_complete(rebuilt);
+  }
+  return {};
 }
 
 /// Adds what fits of the batches that are only in memory, so that a result does not depend on the time of a flush.

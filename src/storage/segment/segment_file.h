@@ -114,6 +114,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
 
  private:
   friend class CachedRead;
+  friend class IndexMending;
   friend class SegmentRead;
 
   Result<Found> examine(io::File& data_file, std::uint64_t size);

@@ -108,6 +108,18 @@ std::string SegmentIndex::encode_footer(const IndexFooter& footer) const {
               kFooterKind);
 }
 
+std::string SegmentIndex::find_damage(std::string_view bytes) const {
+  if (!bytes.starts_with(encode_header())) return "the header is not that of this segment";
+  for (std::size_t at = kItemBytes; at < bytes.size(); at += kItemBytes) {
+    const std::string_view item = bytes.substr(at, kItemBytes);
+    if (item.size() < kItemBytes ||
+        load_little<std::uint32_t>(item.data() + kItemCrcAt) != item_crc(key_, base_, item)) {
+      return "the entry at " + std::to_string(at) + " is damaged";
+    }
+  }
+  return {};
+}
+
 std::optional<IndexFooter> SegmentIndex::decode(std::string_view bytes) {
   entries_.clear();
   go_back_to_last_entry();

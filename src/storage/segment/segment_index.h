@@ -77,6 +77,9 @@ class SegmentIndex {
   /// there is one.
   std::optional<IndexFooter> decode(std::string_view bytes);
 
+  /// What decode() would skip or refuse first in `bytes`; empty when nothing.
+  std::string find_damage(std::string_view bytes) const;
+
   static constexpr std::size_t kItemBytes = 40;  ///< header, entries and footer alike
 
  private:

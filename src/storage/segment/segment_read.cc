@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "storage/direct_read.h"
 
 namespace walrus::storage {
 
@@ -11,8 +12,19 @@ SegmentRead::SegmentRead(std::shared_ptr<SegmentFile> segment, Offset from, Offs
                          BatchesDone done)
     : segment_(std::move(segment)), from_(from), limit_(limit), max_bytes_(max_bytes), done_(std::move(done)) {}
 
+void SegmentRead::start_uncached() {
+  uncached_ = true;
+  if (segment_->index_loaded_) return start();
+  segment_->load_index([self = shared_from_this()] { self->start(); });
+}
+
 void SegmentRead::start() {
-  auto file = segment_->context_->files.open(segment_->data_path_);
+  SegmentContext& context = *segment_->context_;
+  const std::string& path = segment_->data_path_;
+  auto file = uncached_ ? Result<FileCache::FilePtr>(context.disk.open(path, {.direct = true}, &context.loop))
+                        : context.files.open(path);
+  const bool is_missing = !file && file.error().code == ErrorCode::kNotFound && !segment_->failed();
+  if (is_missing) return finish(fail(ErrorCode::kCorrupt, segment_->missing_file().detail));
   if (!file) return finish(fail(file.error()));
   file_ = std::move(*file);
   location_ = segment_->locate(from_);
@@ -29,14 +41,15 @@ void SegmentRead::read_piece(std::size_t size) {
   WALRUS_ASSERT(location_.position < end_);
   size = std::max(needed_, std::clamp(size, kMin, limits::kSegmentReadBytes));
   size = static_cast<std::size_t>(std::min<std::uint64_t>(size, end_ - location_.position));
+  auto on_read = [self = shared_from_this(), size](const Result<SharedBytes>& read) { self->on_piece(read, size); };
+  if (uncached_) return read_direct(file_, location_.position, size, std::move(on_read));
   auto memory = std::make_shared_for_overwrite<char[]>(size);
   char* into = memory.get();
   file_->async_read(location_.position, into, size,
-                    [self = shared_from_this(), memory = std::move(memory), size](Result<std::size_t> read) mutable {
-                      if (self->segment_->context_->gone) return;
-                      if (!read) return self->finish(fail(read.error()));
-                      if (*read < size) return self->on_short_file();
-                      self->on_piece(std::move(memory), size);
+                    [memory = std::move(memory), on_read = std::move(on_read)](Result<std::size_t> read) mutable {
+                      if (!read) return on_read(fail(read.error()));
+                      const std::string_view view(memory.get(), *read);
+                      on_read(SharedBytes(std::move(memory), view));
                     });
 }
 
@@ -50,9 +63,11 @@ void SegmentRead::on_short_file() {
   start();
 }
 
-void SegmentRead::on_piece(std::shared_ptr<char[]> memory, std::size_t size) {
-  const std::string_view view(memory.get(), size);
-  const SharedBytes piece(std::move(memory), view);
+void SegmentRead::on_piece(const Result<SharedBytes>& read, std::size_t wanted) {
+  if (segment_->context_->gone) return;
+  if (!read) return finish(fail(read.error()));
+  if (read->size() < wanted) return on_short_file();
+  const SharedBytes& piece = *read;
   std::size_t at = 0;
   while (location_.position < end_) {
     const std::uint64_t before = location_.position;
@@ -103,10 +118,11 @@ std::unexpected<Error> SegmentRead::damaged(const std::string& what) const {
 }
 
 void SegmentRead::finish(Status status) {
+  if (!status && is_fault_of_file(status.error())) segment_->context_->options.on_read_error(segment_->key_);
   if (!status) return done_(fail(status.error()));
   segment_->remember(location_);
   // The kernel cannot tell that this reader reads in order, since several readers share the file's handle.
-  if (sequential_ && location_.position < end_) {
+  if (sequential_ && !uncached_ && location_.position < end_) {
     file_->will_read(location_.position,
                      std::min<std::uint64_t>(end_ - location_.position, limits::kSegmentReadAheadBytes));
   }

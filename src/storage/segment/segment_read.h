@@ -12,11 +12,13 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
  public:
   SegmentRead(std::shared_ptr<SegmentFile> segment, Offset from, Offset limit, std::size_t max_bytes, BatchesDone done);
   void start();
+  /// For Segment::read_stored().
+  void start_uncached();
 
  private:
   void read_piece(std::size_t size);
   void on_short_file();
-  void on_piece(std::shared_ptr<char[]> memory, std::size_t size);
+  void on_piece(const Result<SharedBytes>& read, std::size_t wanted);
   enum class Step { kNext, kDone, kNeedMore };
   Result<Step> take_batch(const SharedBytes& piece, std::size_t at);
   std::unexpected<Error> damaged(const std::string& what) const;
@@ -28,6 +30,7 @@ class SegmentRead : public std::enable_shared_from_this<SegmentRead> {
   const std::size_t max_bytes_;
   BatchesDone done_;
 
+  bool uncached_ = false;
   FileCache::FilePtr file_;
   OffsetPosition location_;    // of the next batch
   bool sequential_ = false;    // the read begins at a known batch, probably where another one has ended

@@ -126,6 +126,21 @@ void WalFiles::replace_all() {
   work();
 }
 
+bool WalFiles::holds(std::uint64_t number) const {
+  const auto is_it = [number](const SlotPtr& slot) { return slot && slot->number == number; };
+  return is_it(current_) || std::ranges::any_of(live_, is_it) || std::ranges::any_of(retired_, is_it);
+}
+
+std::vector<WalFiles::LiveFile> WalFiles::live_files() const {
+  std::vector<LiveFile> files;
+  const auto add = [&files](const SlotPtr& slot) {
+    if (slot && !slot->abandoned) files.push_back({slot->path, slot->number, slot->position});
+  };
+  for (const SlotPtr& slot : live_) add(slot);
+  add(current_);
+  return files;
+}
+
 void WalFiles::release_below(std::uint64_t number) {
   while (!live_.empty() && live_.front()->number < number) {
     retired_.push_back(std::move(live_.front()));

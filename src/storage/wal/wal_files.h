@@ -24,6 +24,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "io/callback_guard.h"
 #include "io/file.h"
@@ -70,6 +71,17 @@ class WalFiles {
   FirstLive first_live(std::uint64_t next_group) const;
   /// A group that names this file as the first live one is durable.
   void announced(std::uint64_t first_live_file);
+
+  /// A file that a recovery would replay.
+  struct LiveFile {
+    std::string path;
+    std::uint64_t number = 0;
+    std::uint64_t end = 0;  ///< of the groups that take() has placed
+  };
+  /// A recovery might still replay the file with this number.
+  bool holds(std::uint64_t number) const;
+  /// By number. Without those that a failed write has left with a hole, or that are being replaced.
+  std::vector<LiveFile> live_files() const;
 
   /// Why no more space can be made; OK when it can.
   Status status() const;

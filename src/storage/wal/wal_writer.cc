@@ -169,6 +169,15 @@ void WalWriter::release_below(std::uint64_t number) {
 }
 
 /// Once the WAL has gone on to a new file, the listener syncs the segments of the old ones, and those are released.
+std::vector<WalFiles::LiveFile> WalWriter::written_files() const {
+  std::vector<WalFiles::LiveFile> files = files_.live_files();
+  for (const WalGroupPtr& group : window_.groups()) {
+    const auto file = std::ranges::find(files, group->header.file, &WalFiles::LiveFile::number);
+    if (file != files.end()) file->end = std::min(file->end, group->position);
+  }
+  return files;
+}
+
 void WalWriter::replace_files() {
   code_probe<"the files of a WAL are replaced after a deletion">();
   erased_below_ = files_.next_number();

@@ -113,8 +113,13 @@ class WalWriter {
   /// Records that files below `number` need not be replayed. REQUIRES: the WAL is drained.
   Status close(std::uint64_t number);
 
- private:
+  /// As WalFiles::live_files(), up to the groups that are in flight.
+  std::vector<WalFiles::LiveFile> written_files() const;
+  bool holds_file(std::uint64_t number) const { return files_.holds(number); }
+  /// Continues in new files. The old ones are deleted once their segments are synced, which is done soon.
   void replace_files();
+
+ private:
   void post_start();
   void start_writes();
   bool start_write();
