@@ -15,6 +15,7 @@
 #include "cli/one_off.h"
 #include "cli/progress.h"
 #include "io/posix_disk.h"
+#include "metadata/service/stored_view.h"
 
 namespace walrus::cli {
 namespace {
@@ -40,11 +41,17 @@ Result<NodeInspection> inspect_node(io::Disk& disk, const std::string& directory
   node.found = std::move(*found);
   // The metadata of a running node is newer than the files that were read before.
   if (!node.running) {
+    std::vector<std::string>& damage = node.found.damage;
+    for (const Error& error : metadata::check_stored_files(disk, directory + "/raft")) damage.push_back(error.detail);
+    if (disk.exists(directory + "/raft").value_or(false) && !disk.exists(directory + "/identity").value_or(true)) {
+      damage.push_back(directory + "/identity is gone");
+    }
     auto missing = find_missing(disk, directory, node.found);
     if (missing) {
       node.missing = *std::move(missing);
     } else if (missing.error().code == ErrorCode::kCorrupt) {
       node.missing = {missing.error().detail};
+      std::erase(damage, missing.error().detail);
     } else {
       print_error("cannot compare the files with the metadata: " + missing.error().message());
     }

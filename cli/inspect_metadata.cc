@@ -26,6 +26,14 @@ Offset expected_end(const metadata::View& view, const metadata::PartitionInfo& p
   return has_all ? std::max(segment.base, metadata::known_end(view, partition)) : segment.base;
 }
 
+/// The checksum of a batch does not show that it is the one that was sealed. Known only after a check of every batch.
+bool differs_from_sealed(const storage::Inspection& found, storage::SegmentKey key,
+                         const metadata::SegmentInfo& sealed) {
+  const auto file = std::ranges::lower_bound(found.segments, key, {}, &storage::SegmentInspection::key);
+  if (file == found.segments.end() || file->key != key || !file->damage.empty()) return false;
+  return file->end == sealed.end && file->hash != 0 && sealed.hash != 0 && file->hash != sealed.hash;
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string& directory,
@@ -45,6 +53,12 @@ Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string&
       for (const metadata::SegmentInfo& segment : partition->segments) {
         const Offset expected = expected_end(*view, *partition, segment, *node, all_synced);
         const Offset end = found.end_of({partition->id, segment.id}, segment.base);
+        const bool is_final =
+            segment.sealed() && segment.has_replica(*node) && !found.logged_ends.contains({partition->id, segment.id});
+        if (is_final && differs_from_sealed(found, {partition->id, segment.id}, segment)) {
+          missing.push_back(fmt::format("topic {} (id {}) segment {}: the content differs from the sealed one", name,
+                                        partition->id, segment.id));
+        }
         if (end >= expected) continue;
         missing.push_back(
             fmt::format("topic {} (id {}) segment {}: offsets {} to {} are missing, the copy here ends at {}", name,

@@ -112,6 +112,7 @@ std::string damage_lines(const NodeInspection& node) {
   std::string lines;
   for (const SegmentInspection& segment : node.found.segments) {
     for (const std::string& damage : segment.damage) lines += "damage: " + damage + "\n";
+    if (!segment.index_damage.empty()) lines += "the node rebuilds the index " + segment.index_damage + "\n";
     if (!segment.suspect.empty()) {
       lines += fmt::format("suspect: topic {} segment {}: {}\n", segment.key.partition.value(),
                            segment.key.segment.value(), segment.suspect);
@@ -121,6 +122,7 @@ std::string damage_lines(const NodeInspection& node) {
     for (const std::string& damage : wal.damage) lines += "damage: " + damage + "\n";
   }
   for (const std::string& damage : node.found.promises.damage) lines += "damage: " + damage + "\n";
+  for (const std::string& damage : node.found.damage) lines += "damage: " + damage + "\n";
   for (const std::string& missing : node.missing) lines += "damage: " + missing + "\n";
   for (const std::string& name : node.found.quarantined) lines += "in quarantine: " + name + "\n";
   for (const std::string& path : node.found.unknown) lines += "not made by walrusd: " + path + "\n";
@@ -172,7 +174,9 @@ nlohmann::ordered_json segment_json(const SegmentInspection& segment) {
           {"index_entries", segment.index_entries},
           {"batches_checked", segment.batches_checked},
           {"suspect", segment.suspect.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(segment.suspect)},
-          {"damage", segment.damage}};
+          {"damage", segment.damage},
+          {"index_damage",
+           segment.index_damage.empty() ? nlohmann::ordered_json() : nlohmann::ordered_json(segment.index_damage)}};
 }
 
 }  // namespace
@@ -213,18 +217,12 @@ nlohmann::ordered_json inspect_json(const NodeInspection& node) {
                     {"torn_bytes", wal.torn_bytes},
                     {"damage", wal.damage}});
   }
-  return {{"directory", node.directory},
-          {"running", node.running},
-          {"verified", node.verified},
-          {"damaged", node.damaged()},
-          {"seconds", node.seconds},
-          {"bytes_read", node.found.bytes_read},
-          {"segments", std::move(segments)},
-          {"logs", std::move(logs)},
-          {"promises", promises_json(node.found.promises)},
-          {"missing", node.missing},
-          {"quarantined", node.found.quarantined},
-          {"unknown", node.found.unknown}};
+  return {
+      {"directory", node.directory},     {"running", node.running}, {"verified", node.verified},
+      {"damaged", node.damaged()},       {"seconds", node.seconds}, {"bytes_read", node.found.bytes_read},
+      {"segments", std::move(segments)}, {"logs", std::move(logs)}, {"promises", promises_json(node.found.promises)},
+      {"damage", node.found.damage},     {"missing", node.missing}, {"quarantined", node.found.quarantined},
+      {"unknown", node.found.unknown}};
 }
 
 }  // namespace walrus::cli

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <charconv>
 #include <chrono>
 
 #include "base/bytes.h"
@@ -97,7 +98,7 @@ Result<Snapshot> decode_snapshot(std::string_view file) {
 io::Flow<Result<StoredSnapshot>> read_snapshot_in_steps(io::Loop& loop, io::Disk& disk, std::string directory,
                                                         std::uint64_t index) {
   constexpr std::size_t kReadBytes = 4 * limits::kMiB;
-  const std::string path = directory + "/" + name_of(index);
+  const std::string path = snapshot_path(directory, index);
   WALRUS_CO_ASSIGN(const auto file, disk.open(path, {}, nullptr));  // it stays readable if a newer one replaces it
   WALRUS_CO_ASSIGN(const std::uint64_t size, file->size());
   std::string bytes;
@@ -117,8 +118,36 @@ io::Flow<Result<StoredSnapshot>> read_snapshot_in_steps(io::Loop& loop, io::Disk
   co_return StoredSnapshot{*std::move(head), whole.slice(size - kTrailerBytes - data.size(), data.size())};
 }
 
+Result<std::uint64_t> newest_snapshot_index(io::Disk& disk, const std::string& directory) {
+  WALRUS_ASSIGN(const auto names, names_in(disk, directory));
+  std::uint64_t index = 0;
+  if (names.empty()) return index;
+  const std::string& name = names.back();
+  std::from_chars(name.data() + kSnapshotPrefix.size(), name.data() + name.size(), index, 16);
+  if (name == name_of(index)) return index;
+  return fail(ErrorCode::kCorrupt, fmt::format("{}/{}: a start would take this file for a snapshot", directory, name));
+}
+
+std::string snapshot_path(const std::string& directory, std::uint64_t index) {
+  return directory + "/" + name_of(index);
+}
+
+void SnapshotCheck::add(std::string_view piece) {
+  size_ += piece.size();
+  last_.append(piece);
+  const std::size_t checked = last_.size() - std::min(last_.size(), kTrailerBytes);
+  crc_ = crc32c(std::string_view(last_).substr(0, checked), crc_);
+  last_.erase(0, checked);
+}
+
+Status SnapshotCheck::finish(const std::string& path) const {
+  if (size_ < kHeaderBytes + kTrailerBytes) return fail(ErrorCode::kCorrupt, path + ": not a snapshot file");
+  if (crc_ == load_little<std::uint32_t>(last_.data())) return {};
+  return fail(ErrorCode::kCorrupt, fmt::format("{}: the checksum at {} does not match", path, size_ - kTrailerBytes));
+}
+
 std::string unfinished_snapshot_path(const std::string& directory, std::uint64_t index) {
-  return directory + "/" + name_of(index) + std::string(kUnfinishedSnapshot);
+  return snapshot_path(directory, index) + std::string(kUnfinishedSnapshot);
 }
 
 Status finish_snapshot(io::Disk& disk, const std::string& directory, std::uint64_t index) {

@@ -44,6 +44,23 @@ struct StoredSnapshot {
 io::Flow<Result<StoredSnapshot>> read_snapshot_in_steps(io::Loop& loop, io::Disk& disk, std::string directory,
                                                         std::uint64_t index);
 
+/// Of the newest snapshot, by its name; 0 when there is none.
+Result<std::uint64_t> newest_snapshot_index(io::Disk& disk, const std::string& directory);
+std::string snapshot_path(const std::string& directory, std::uint64_t index);
+
+/// Checks the file of a snapshot piece by piece, without holding it in memory.
+class SnapshotCheck {
+ public:
+  void add(std::string_view piece);
+  /// After the last piece. kCorrupt with the path for damage.
+  Status finish(const std::string& path) const;
+
+ private:
+  std::uint64_t size_ = 0;
+  std::uint32_t crc_ = 0;  // of all before last_
+  std::string last_;       // as many bytes as the file's CRC has
+};
+
 // The parts of save_snapshot(), for a snapshot that is written in steps (snapshot_writer.h).
 std::string unfinished_snapshot_path(const std::string& directory, std::uint64_t index);
 /// What a file has before the data. The CRC of both follows the data.

@@ -7,9 +7,11 @@
 #include "base/limits.h"
 #include "storage/layout.h"
 #include "storage/promises/promise_table.h"
+#include "storage/segment/content_hash.h"
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/shard_store.h"
+#include "storage/small_files.h"
 #include "storage/wal/wal_reader.h"
 
 namespace walrus::storage {
@@ -36,6 +38,7 @@ class Inspector {
       if (epoch != Epoch()) result_.promises.promised[key] = epoch;
     }
     result_.promises.lost_through = promises_.lost_through();
+    WALRUS_TRY(check_text_files());
     WALRUS_TRY(find_unknown());
     WALRUS_ASSIGN(const auto keys, list_segments(disk_, directory_));
     for (const SegmentKey key : keys) WALRUS_TRY(inspect_segment(key));
@@ -57,6 +60,17 @@ class Inspector {
       promises_.merge(*table);
     } else {
       result_.promises.damage.push_back(path + ": " + table.error().detail);
+    }
+    return {};
+  }
+
+  /// The other small files are reported with the promises and the WALs.
+  Status check_text_files() {
+    WALRUS_ASSIGN(const auto files, list_small_files(disk_, directory_));
+    for (const SmallFile& file : files) {
+      const Status checked = file.kind == SmallFileKind::kText ? check_small_file(disk_, file) : Status();
+      if (!checked && !is_fault_of_file(checked.error())) return checked;
+      if (!checked) result_.damage.push_back(checked.error().detail);
     }
     return {};
   }
@@ -148,6 +162,9 @@ class Inspector {
     SegmentIndex index(key, segment.base, limits::kIndexIntervalBytes);
     OffsetPosition from{segment.base, 0};
     if (auto bytes = disk_.read_file(layout::segment_index(directory_, key))) {
+      if (const std::string damage = options_.verify ? index.find_damage(*bytes) : ""; !damage.empty()) {
+        segment.index_damage = layout::segment_index(directory_, key) + ": " + damage;
+      }
       const auto footer = index.decode(*bytes);
       segment.sealed = footer && footer->bytes == segment.bytes;
       segment.index_entries = index.entries().size();
@@ -168,6 +185,7 @@ class Inspector {
   Status walk(io::File& log, const std::string& path, OffsetPosition from, SegmentInspection& segment) {
     const auto visit = [&](const BatchHeader& batch, std::uint64_t) {
       ++segment.batches_checked;
+      if (options_.verify) segment.hash = extend_hash(segment.hash, batch);
       result_.bytes_read += batch.size;
       if (options_.progress) options_.progress(result_.bytes_read);
     };
@@ -211,7 +229,8 @@ Offset Inspection::end_of(SegmentKey key, Offset base) const {
 
 bool Inspection::damaged() const {
   const auto has_damage = [](const auto& part) { return !part.damage.empty(); };
-  return has_damage(promises) || std::ranges::any_of(logs, has_damage) || std::ranges::any_of(segments, has_damage) ||
+  return !damage.empty() || has_damage(promises) || std::ranges::any_of(logs, has_damage) ||
+         std::ranges::any_of(segments, has_damage) ||
          std::ranges::any_of(segments, [](const SegmentInspection& segment) { return !segment.suspect.empty(); });
 }
 

@@ -31,6 +31,8 @@ struct SegmentInspection {
   std::uint64_t batches_checked = 0;
   std::string suspect;              ///< the text of its .suspect file
   std::vector<std::string> damage;  ///< each with file, position and offsets
+  std::string index_damage;         ///< with `verify`. No record depends on the index, and the node rebuilds it
+  std::uint64_t hash = 0;           ///< of the content up to `end`, with `verify`
 };
 
 struct LogInspection {
@@ -57,6 +59,7 @@ struct Inspection {
   std::vector<LogInspection> logs;           ///< by shard
   std::map<SegmentKey, Offset> logged_ends;  ///< end of a segment's last batch in the WALs
   PromisesInspection promises;
+  std::vector<std::string> damage;       ///< of the other files (small_files.h)
   std::vector<std::string> quarantined;  ///< names in quarantine/
   std::vector<std::string> unknown;      ///< paths of files that are not the engine's
   std::uint64_t bytes_read = 0;          ///< of segment files

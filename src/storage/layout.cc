@@ -41,6 +41,8 @@ std::string shard_promises(const std::string& node, std::uint64_t shard) {
   return shard_directory(node, shard) + "/promises";
 }
 
+std::string scrub_time(const std::string& node) { return node + "/scrubbed"; }
+
 std::string topics_directory(const std::string& node) { return node + "/topics"; }
 std::string topic_directory(const std::string& node, PartitionId partition) {
   return fmt::format("{}/topics/{}", node, partition);

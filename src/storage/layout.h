@@ -2,6 +2,7 @@
 //
 //   promises, shard_<k>/promises             the promises of its replicas (docs/internals/format/promises.md)
 //   promises_lost_at                         which segments may have lost a promise (node/lost_promises.h)
+//   scrubbed                                 when the last scrub was finished (node/node_scrub.h)
 //   shard_<k>/wal/<slot>.wal, checkpoint     write-ahead log of one shard (docs/internals/format/wal.md)
 //   topics/<partition>/<segment>.log         the batches of a segment (docs/internals/format/segment.md)
 //   topics/<partition>/<segment>.idx         its sparse index (docs/internals/format/index.md)
@@ -27,6 +28,8 @@ std::string wal_checkpoint(const std::string& wal_directory);
 std::string node_promises(const std::string& node);
 std::string promises_lost_at(const std::string& node);
 std::string shard_promises(const std::string& node, std::uint64_t shard);
+
+std::string scrub_time(const std::string& node);
 
 std::string topics_directory(const std::string& node);
 std::string topic_directory(const std::string& node, PartitionId partition);

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "metadata/state/cluster_state.h"
+#include "raft/file_check.h"
 #include "raft/log_files.h"
 #include "raft/snapshot.h"
 
@@ -15,15 +16,6 @@ namespace {
 
 std::unexpected<Error> located(const Error& error, const std::string& path) {
   return fail(error.code, path + ": " + error.detail);
-}
-
-/// Of those that are finished; empty when there is none.
-std::string path_of_newest_snapshot(const std::vector<std::string>& names, const std::string& directory) {
-  std::string path;
-  for (const std::string& name : names) {
-    if (name.starts_with("snapshot-") && !name.ends_with(".new")) path = directory + "/" + name;
-  }
-  return path;
 }
 
 /// Like a running member: a command that the state refuses changes nothing.
@@ -50,10 +42,15 @@ Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory) {
   return state.view();
 }
 
+std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory) {
+  return disk.exists(directory).value_or(true) ? raft::check_files(disk, directory) : std::vector<Error>();
+}
+
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state) {
-  const auto names = disk.list(directory);
-  if (!names) return names.error().code == ErrorCode::kNotFound ? Status() : fail(names.error());
-  if (const std::string path = path_of_newest_snapshot(*names, directory); !path.empty()) {
+  const auto newest = raft::newest_snapshot_index(disk, directory);
+  if (!newest) return newest.error().code == ErrorCode::kNotFound ? Status() : fail(newest.error());
+  if (*newest > 0) {
+    const std::string path = raft::snapshot_path(directory, *newest);
     WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
     const auto snapshot = raft::decode_snapshot(bytes);
     if (!snapshot) return located(snapshot.error(), path);

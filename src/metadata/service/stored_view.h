@@ -7,6 +7,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "base/result.h"
 #include "io/file.h"
@@ -18,7 +19,9 @@ class ClusterState;
 
 /// `directory`: the node's raft/. Without one, and before the node is part of a cluster, the view is empty.
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory);
-/// The same into a new `state`.
+/// What is wrong with each of Raft's files there (raft/file_check.h).
+std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory);
+/// As read_stored_view(), into a new `state`.
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state);
 /// The same for a `state` that has the newest snapshot already.
 Result<ViewPtr> view_after_stored_log(io::Disk& disk, const std::string& directory, ClusterState& state);

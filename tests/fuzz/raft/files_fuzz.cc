@@ -21,6 +21,9 @@ void check(const std::string& file) {
     const auto again = raft::decode_snapshot(raft::encode_snapshot(*snapshot));
     WALRUS_ASSERT(again && *again == *snapshot);
   }
+  raft::SnapshotCheck in_pieces;
+  for (std::size_t at = 0; at < file.size(); at += 3) in_pieces.add(std::string_view(file).substr(at, 3));
+  WALRUS_ASSERT(in_pieces.finish("").has_value() || !raft::decode_snapshot(file));
 }
 
 }  // namespace

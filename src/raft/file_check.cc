@@ -1,0 +1,69 @@
+#include "raft/file_check.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "base/limits.h"
+#include "raft/log_files.h"
+#include "raft/snapshot.h"
+#include "raft/vote.h"
+
+namespace walrus::raft {
+namespace {
+
+Status check_stored_log(io::Disk& disk, const std::string& directory, bool has_no_vote, std::uint64_t last_index) {
+  const auto corrupt = [&](const std::string& what) { return fail(ErrorCode::kCorrupt, directory + ": " + what); };
+  WALRUS_ASSIGN(const std::uint64_t snapshot, newest_snapshot_index(disk, directory));
+  WALRUS_ASSIGN(const LogFiles log, read_log_files(disk, directory));
+  if (log.files.empty()) return has_no_vote && last_index == 0 ? Status() : corrupt("the files of the log are missing");
+  if (has_no_vote && (snapshot > 0 || !log.entries.empty())) {
+    return corrupt("there is a log or a snapshot, but no vote file");
+  }
+  if (log.first_index > snapshot + 1) {
+    return corrupt(fmt::format("entries {} to {} are missing", snapshot + 1, log.first_index - 1));
+  }
+  const std::string last_path = log_file_path(directory, log.files.back().sequence);
+  const std::uint64_t stored = std::max(snapshot, log.first_index + log.entries.size() - 1);
+  if (stored < last_index) {
+    return fail(ErrorCode::kCorrupt,
+                fmt::format("{}: entries {} to {} are missing", last_path, stored + 1, last_index));
+  }
+  WALRUS_ASSIGN(const auto last_file, disk.open(last_path, {}, nullptr));
+  WALRUS_ASSIGN(const std::uint64_t size, last_file->size());
+  if (size >= limits::kRaftLogFileBytes) return {};
+  return fail(ErrorCode::kCorrupt, fmt::format("{}: the file was cut to {} bytes", last_path, size));
+}
+
+Status check_stored_snapshot(io::Disk& disk, const std::string& directory) {
+  const auto index = newest_snapshot_index(disk, directory);
+  if (index.value_or(0) == 0) return {};  // the check of the log reports the error
+  const std::string path = snapshot_path(directory, *index);
+  WALRUS_ASSIGN(const auto file, disk.open(path, {}, nullptr));
+  SnapshotCheck check;
+  std::string piece(limits::kMiB, '\0');
+  for (std::uint64_t at = 0;; at += piece.size()) {
+    WALRUS_ASSIGN(const std::size_t read, file->read(at, piece.data(), piece.size()));
+    check.add(std::string_view(piece).substr(0, read));
+    if (read < piece.size()) return check.finish(path);
+  }
+}
+
+}  // namespace
+
+std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directory, std::uint64_t last_index) {
+  std::vector<Error> errors;
+  const auto vote = load_vote(disk, directory);
+  if (!vote) errors.push_back(vote.error());
+  const Status log = check_stored_log(disk, directory, vote && !vote->has_value(), last_index);
+  if (!log) errors.push_back(log.error());
+  return errors;
+}
+
+std::vector<Error> check_files(io::Disk& disk, const std::string& directory) {
+  std::vector<Error> errors = check_vote_and_log(disk, directory, 0);
+  if (const Status snapshot = check_stored_snapshot(disk, directory); !snapshot) errors.push_back(snapshot.error());
+  return errors;
+}
+
+}  // namespace walrus::raft

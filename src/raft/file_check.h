@@ -1,0 +1,21 @@
+// Checks the files of a Raft member and changes nothing: for the scrub, and for `walrus-cli inspect`. Each error is one
+// that the member's next start would meet, or a loss that it would not notice. Blocking.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "io/file.h"
+
+namespace walrus::raft {
+
+/// `last_index`: up to there the member knows that its log is stored; 0 if it does not run. A member that runs calls
+/// this on its own loop.
+std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directory, std::uint64_t last_index);
+
+/// The same, and the snapshot, for a member that does not run.
+std::vector<Error> check_files(io::Disk& disk, const std::string& directory);
+
+}  // namespace walrus::raft
