@@ -327,7 +327,9 @@ Result<std::variant<Config, Information>> read_config(const std::vector<std::str
   };
   const GivenSettings dev = line.dev ? dev_defaults(is_given("kafka-listeners")) : GivenSettings();
   config.temporary_data = line.dev && !is_given("data-dir");
-  config.shards = default_shards();
+  config.shards = sized_defaults().shards;
+  config.metadata_bytes = sized_defaults().metadata_bytes;
+  config.cleaner_map_bytes = sized_defaults().cleaner_map_bytes;
   for (const Setting& setting : settings()) {
     config.origins.push_back({setting.name, setting.value.empty() ? "false" : setting.default_text, "default"});
     // Precedence; the values of different sources are not mixed.

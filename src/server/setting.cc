@@ -8,7 +8,6 @@
 #include <iterator>
 #include <limits>
 #include <ranges>
-#include <thread>
 #include <utility>
 
 #include "base/text_encoding.h"
@@ -144,7 +143,7 @@ std::vector<Setting> metadata_settings() {
   constexpr std::uint64_t kCenturyMs = 100 * 366 * 86'400'000ULL;
   const RetentionTimes defaults;
   return {
-      {"metadata-bytes", "", "BYTES", to_string(limits::kMetadataBytes),
+      {"metadata-bytes", "", "BYTES", to_string(sized_defaults().metadata_bytes),
        "budget for all topics, segments, groups, offsets and transactional ids; the lowest of all nodes counts",
        number(&Config::metadata_bytes, limits::kMiB, limits::kMaxMetadataBytes)},
       {"offsets-retention-ms", "", "MS", to_string(defaults.offsets.count()),
@@ -168,7 +167,7 @@ std::vector<Setting> cleaner_settings() {
   return {
       {"pause-cleaner", "", "", "", "compacted topics are not cleaned; set it on all nodes",
        flag(&Config::cleaner_paused, true)},
-      {"cleaner-map-bytes", "", "BYTES", std::to_string(limits::kKeyMapBytes),
+      {"cleaner-map-bytes", "", "BYTES", std::to_string(sized_defaults().cleaner_map_bytes),
        "memory for the keys of one pass of compaction, 20 bytes for each; more keys take more passes",
        number(&Config::cleaner_map_bytes, limits::kKiB, 16 * limits::kKiB * limits::kMiB)},
   };
@@ -263,7 +262,7 @@ std::vector<Setting> make_settings() {
       {"initial-peer", "", "HOST:PORT", "", "one more address to try when joining", add_join, true},
       {"log-file", "", "FILE", "stderr", "where the log goes", text(&Config::log_file, true)},
       {"log-level", "WALRUS_LOG", "LEVEL", "info", "trace, debug, info, warn, error or off", assign_level},
-      {"shards", "", "N", to_string(default_shards()), "threads that serve partitions",
+      {"shards", "", "N", to_string(sized_defaults().shards), "threads that serve partitions",
        number(&Config::shards, 1, limits::kMaxShards)},
       {"max-frame-bytes", "", "BYTES", to_string(limits::kMaxFrameBytes), "max size of a request",
        number(&Config::max_frame_bytes, 64, limits::kMaxSkippedFrameBytes)},
@@ -328,9 +327,9 @@ std::vector<Setting> make_settings() {
 
 }  // namespace
 
-std::uint32_t default_shards() {
-  // The other half of the cores is left to the kernel, for the network and synced writes (docs/internals/adr/0011).
-  return std::clamp<std::uint32_t>(std::thread::hardware_concurrency() / 2, 1, limits::kMaxShards);
+const SizedDefaults& sized_defaults() {
+  static const SizedDefaults defaults = defaults_within(own_limits());
+  return defaults;
 }
 
 const std::vector<Setting>& settings() {

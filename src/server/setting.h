@@ -8,6 +8,7 @@
 
 #include "base/result.h"
 #include "server/config.h"
+#include "server/process_limits.h"
 
 namespace walrus::server {
 
@@ -30,6 +31,7 @@ const std::vector<Setting>& settings();
 bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now);
 
 /// Half of the machine's cores, from 1 to limits::kMaxShards.
-std::uint32_t default_shards();
+/// For this process.
+const SizedDefaults& sized_defaults();
 
 }  // namespace walrus::server

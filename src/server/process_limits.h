@@ -1,0 +1,32 @@
+// The processors and the memory that this process may use: a container gets less than its machine has. Blocking; any
+// thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+namespace walrus::server {
+
+struct ProcessLimits {
+  std::uint32_t processors = UINT32_MAX;
+  std::uint64_t memory_bytes = UINT64_MAX;
+
+  friend bool operator==(const ProcessLimits&, const ProcessLimits&) = default;
+};
+
+/// The lowest limits of the process's control groups and their ancestors, in version 1 or 2. `membership` has the
+/// content of /proc/self/cgroup, and `root` is where the groups are mounted. A quota of 1.5 processors counts as 2.
+ProcessLimits cgroup_limits(const std::string& membership, const std::string& root);
+
+/// Those of this process, with its affinity mask.
+ProcessLimits own_limits();
+
+/// The settings whose defaults depend on the limits.
+struct SizedDefaults {
+  std::uint32_t shards = 1;
+  std::uint64_t metadata_bytes = 0;
+  std::uint64_t cleaner_map_bytes = 0;
+};
+SizedDefaults defaults_within(const ProcessLimits& granted);
+
+}  // namespace walrus::server
