@@ -4,8 +4,10 @@
 
 #include <csignal>
 #include <cstdio>
+#include <exception>
 #include <string>
 #include <string_view>
+#include <system_error>
 #include <unistd.h>
 #include <vector>
 
@@ -44,6 +46,23 @@ void raise_descriptor_limit() {
   ::setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+/// Threads are started in several places, some of them late, and std::thread throws when the process may have no more.
+void explain_refused_threads() {
+  static const std::terminate_handler usual = std::set_terminate([] {
+    try {
+      if (const std::exception_ptr thrown = std::current_exception()) std::rethrow_exception(thrown);
+    } catch (const std::system_error& error) {
+      if (error.code() == std::errc::resource_unavailable_try_again) {
+        walrus::fatal(walrus::ExitCode::kEnvironment,
+                      "cannot start a thread: raise the limit of processes (ulimit -u, pids.max), or lower --shards");
+      }
+    } catch (...) {
+      usual();
+    }
+    usual();
+  });
+}
+
 std::vector<std::string> variable_names() {
   std::vector<std::string> names;
   for (char** variable = environ; *variable != nullptr; ++variable) {
@@ -64,6 +83,7 @@ const char* malloc_conf = "cache_oblivious:false,tcache_nslots_large:200";
 int main(int argc, char** argv) {
   using namespace walrus;
   open_closed_streams();
+  explain_refused_threads();
   server::keep_early_signals();
   std::signal(SIGPIPE, SIG_IGN);
   const std::vector<std::string> arguments(argv + 1, argv + argc);
