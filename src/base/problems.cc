@@ -1,0 +1,76 @@
+#include "base/problems.h"
+
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+namespace walrus {
+
+void PartitionCount::add(std::string_view name) {
+  if (std::ranges::count(names, name) > 0) return;
+  ++count;
+  if (names.size() < kMaxNames) names.emplace_back(name);
+}
+
+void PartitionCount::add(const PartitionCount& more) {
+  for (const std::string& name : more.names) add(name);
+  count += more.count - std::min<std::uint64_t>(more.count, more.names.size());
+}
+
+std::string Problem::text() const {
+  if (partitions.count == 0) return cause;
+  const bool one = partitions.count == 1;
+  const std::string_view state = kind == ProblemKind::kUnwritable   ? "cannot be written to"
+                                 : kind == ProblemKind::kUnreadable ? "cannot be read in full"
+                                 : one                              ? "has a bad replica"
+                                                                    : "have a bad replica";
+  std::string text = fmt::format("{} {} {}", partitions.count, one ? "partition" : "partitions", state);
+  if (!partitions.names.empty()) {
+    const bool has_all = partitions.names.size() >= partitions.count;
+    text += fmt::format(" ({}{})", fmt::join(partitions.names, ", "), has_all ? "" : ", and others");
+  }
+  return text + ": " + cause;
+}
+
+Problem& Problems::entry_for(ProblemKind kind, std::string_view cause, std::string_view advice) {
+  std::size_t causes = 0;
+  for (Problem& known : list_) {
+    if (known.kind != kind) continue;
+    if (known.cause == cause) return known;
+    if (++causes < kMaxCausesOfKind) continue;
+    known.cause = "further causes, which the log of the node tells";
+    return known;
+  }
+  return list_.emplace_back(Problem{kind, std::string(cause), std::string(advice)});
+}
+
+void Problems::add(const Problem& problem) {
+  entry_for(problem.kind, problem.cause, problem.advice).partitions.add(problem.partitions);
+}
+
+void Problems::add(const Problems& more) {
+  for (const Problem& problem : more.list_) add(problem);
+}
+
+void Problems::add(ProblemKind kind, std::string_view partition, std::string_view cause, std::string_view advice) {
+  entry_for(kind, cause, advice).partitions.add(partition);
+}
+
+void Problems::keep_names_if(const std::function<bool(std::string_view)>& may_see) {
+  for (Problem& problem : list_) {
+    std::erase_if(problem.partitions.names, [&](const std::string& name) { return !may_see(name); });
+  }
+}
+
+std::uint64_t Problems::count(ProblemKind kind) const {
+  PartitionCount all;
+  std::uint64_t causes = 0;
+  for (const Problem& problem : list_) {
+    if (problem.kind != kind) continue;
+    all.add(problem.partitions);
+    ++causes;
+  }
+  return all.count > 0 ? all.count : causes;
+}
+
+}  // namespace walrus

@@ -1,0 +1,79 @@
+// What a node knows to be wrong, and what an operator can do about it (docs/internals/adr/0056). `walrus-cli status`,
+// the console and the gauges all show this list. Plain values; any thread.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace walrus {
+
+/// For so long a roll, a failover, a write or a thread may be slow before that is a problem.
+inline constexpr auto kProblemAfter = std::chrono::seconds(5);
+
+/// The numbers are sent between nodes.
+enum class ProblemKind : std::uint8_t {
+  kUnwritable,
+  kUnreadable,
+  kBadReplica,  ///< damaged, failed or lagging, while clients are served by others
+  kDiskFull,
+  kDiskFailing,
+  kDamagedFile,  ///< other than a segment's
+  kRaftSuspended,
+  kNotResponding,
+};
+inline constexpr std::array<std::string_view, 8> kProblemKindNames = {"unwritable",     "unreadable",    "bad_replica",
+                                                                      "disk_full",      "disk_failing",  "damaged_file",
+                                                                      "raft_suspended", "not_responding"};
+
+/// Any number of partitions, and the names of the first ones.
+struct PartitionCount {
+  static constexpr std::size_t kMaxNames = 10;
+
+  std::uint64_t count = 0;
+  std::vector<std::string> names = {};
+
+  void add(std::string_view name);
+  void add(const PartitionCount& more);
+};
+
+struct Problem {
+  ProblemKind kind = ProblemKind::kUnwritable;
+  std::string cause;   ///< begins in lower case; names no topic, since not every client may see those
+  std::string advice;  ///< whole sentences
+  PartitionCount partitions = {};
+
+  /// Clients get errors.
+  bool critical() const { return kind == ProblemKind::kUnwritable || kind == ProblemKind::kUnreadable; }
+  /// "2 partitions cannot be written to (a, b): <cause>", or the cause alone.
+  std::string text() const;
+};
+
+/// Problems with the same kind and cause are one.
+class Problems {
+ public:
+  /// Further causes are counted with the last one of their kind.
+  static constexpr std::size_t kMaxCausesOfKind = 8;
+
+  void add(const Problem& problem);
+  void add(const Problems& more);
+  void add(ProblemKind kind, std::string_view partition, std::string_view cause, std::string_view advice);
+  /// The counts stay.
+  void keep_names_if(const std::function<bool(std::string_view partition)>& may_see);
+
+  const std::vector<Problem>& list() const { return list_; }
+  /// The partitions with this kind of problem; of a kind that concerns none, its causes.
+  std::uint64_t count(ProblemKind kind) const;
+
+ private:
+  Problem& entry_for(ProblemKind kind, std::string_view cause, std::string_view advice);
+
+  std::vector<Problem> list_;
+};
+
+}  // namespace walrus
