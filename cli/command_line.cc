@@ -11,6 +11,7 @@
 #include "cli/completion.h"
 #include "cli/connection_flags.h"
 #include "cli/console.h"
+#include "cli/flag_helpers.h"
 #include "cli/place.h"
 #include "cli/typed_words.h"
 #include "client/answer.h"
@@ -28,9 +29,6 @@ constexpr std::string_view kFooter =
 
 /// For unsigned numbers: "-1" wraps to a number above this range.
 CLI::Range from_one() { return {std::uint64_t{1}, std::uint64_t{INT64_MAX}}; }
-
-/// --group "$GROUP" with an unset variable must not mean "no group".
-std::string reject_empty(const std::string& value) { return value.empty() ? "must not be empty" : std::string(); }
 
 /// Removes the mark (typed_words.h) from each value before it is checked and stored; apply() does so for lists.
 void unmark_values(CLI::App& app) {
@@ -52,12 +50,6 @@ struct Arguments {
   bool quiet = false;
   bool nulls = false;
 };
-
-/// A command that sets `chosen` to `choice` when it is given.
-template <class Choice>
-CLI::App* add_command(CLI::App& parent, Choice& chosen, Choice choice, const char* name, const char* description) {
-  return parent.add_subcommand(name, description)->callback([&chosen, choice] { chosen = choice; });
-}
 
 /// A command that needs one of its subcommands.
 CLI::App* add_family(CLI::App& app, CommandLine& line, Command command, const char* name, const char* description) {
@@ -129,6 +121,8 @@ void add_one_off_commands(CLI::App& app, CommandLine& line, Arguments& arguments
   add_json_flag(status, line.status.json);
   status->add_option("--wait", line.status.wait_seconds, "seconds to wait until the cluster is healthy")
       ->check(CLI::Range(0, 86400));
+  add(Command::kScrub, "scrub", "have every node check all its files now")
+      ->add_flag("--wait", line.scrub.wait, "wait until all have finished; exit with 1 if one finds damage");
   auto* top = add(Command::kTop, "top", "show health, rates, nodes, busy topics and lagging groups live; q quits");
   top->add_flag("--once", line.top.once, "print one frame, as when stdout is not a terminal");
   top->add_flag("--json", line.top.json, "one frame as one line of JSON");
@@ -194,51 +188,6 @@ void add_groups(CLI::App& app, CommandLine& line, Arguments& arguments) {
   add_json_flag(add(Action::kDescribe, "describe", "print one group's position and lag"), line.groups.json);
   add_word(add(Action::kSeek, "seek", "move a group forward or back"), "place", arguments.position, kPositionHelp);
   add(Action::kDelete, "delete", "delete a group with its position");
-}
-
-void add_offline_commands(CLI::App& app, CommandLine& line) {
-  auto* inspect = add_command(app, line.command, Command::kInspect, "inspect",
-                              "show the contents of a data directory, offline and without changing it");
-  inspect->add_option("directory", line.inspect.directory, "a --data-dir of walrusd, or a node_<id> in it")->required();
-  inspect->add_flag("--verify", line.inspect.verify, "read everything and check every CRC");
-  inspect->add_flag("--batches", line.inspect.batches, "list the batches of every segment");
-  inspect->add_flag("--json", line.inspect.json, "as one JSON object");
-
-  auto* exporting = add_command(app, line.command, Command::kExport, "export",
-                                "write the records of a data directory as lines of JSON, offline");
-  exporting->add_option("directory", line.exporting.directory, "a --data-dir of walrusd, or a node_<id> in it")
-      ->required();
-  exporting->add_option("--topic", line.exporting.topic, "only this topic")->check(reject_empty);
-  exporting->add_flag("--allow-missing", line.exporting.allow_missing,
-                      "exit with 0 although offsets are missing on this node; they are still named");
-}
-
-void add_backup_commands(CLI::App& app, CommandLine& line) {
-  auto* importing = add_command(app, line.command, Command::kImport, "import",
-                                "append the lines of export from stdin, with keys, headers and times");
-  importing->add_option("--topic", line.topic, "all records go to this topic")->check(reject_empty);
-
-  auto* bucket = app.add_subcommand("bucket", "the backup in a bucket: list, check, checkpoint");
-  bucket->require_subcommand(1)->ignore_case();
-  auto* list = bucket->add_subcommand("list", "print the timelines and their checkpoints");
-  auto* check = bucket->add_subcommand("check", "prove that every checkpoint can be restored; exit with 1 if not");
-  auto* checkpoint = bucket->add_subcommand(
-      "checkpoint", "have the cluster take a checkpoint now, and wait until it is complete; exit with 1 if it is not");
-  checkpoint->add_option("--wait", line.bucket.wait_seconds, "seconds to wait at most (300)")
-      ->check(CLI::Range(1U, protocol::CheckpointWait::kMaxMs / 1'000));
-  bucket->callback(
-      [&line, checkpoint] { line.command = checkpoint->parsed() ? Command::kCheckpoint : Command::kBucket; });
-  check->callback([&line] { line.bucket.check = true; });
-  check->add_flag("--newest", line.bucket.newest_only, "only the newest checkpoint of each timeline");
-  check->add_flag("--quick", line.bucket.quick, "read no records: their objects only have to exist");
-  object_store::Settings& settings = line.bucket.bucket;
-  for (CLI::App* sub : {list, check}) {
-    sub->add_option("location", settings.location, "s3://NAME/PREFIX or a directory")->required();
-    sub->add_option("--bucket-endpoint", settings.endpoint, "the URL of the S3 server");
-    sub->add_option("--bucket-credentials", settings.credentials, "the source of the keys, as for walrusd");
-    sub->add_option("--bucket-region", settings.region, "the region that requests are signed for");
-    sub->add_option("--bucket-ca", settings.ca_file, "the CA that signs the server's certificate");
-  }
 }
 
 void add_topics(CLI::App& app, CommandLine& line, Arguments& arguments) {

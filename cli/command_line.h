@@ -14,6 +14,7 @@
 #include "cli/node_command.h"
 #include "cli/produce.h"
 #include "cli/reading.h"
+#include "cli/scrub.h"
 #include "cli/status.h"
 #include "cli/top.h"
 #include "cli/topic_command.h"
@@ -33,6 +34,7 @@ enum class Command : std::uint8_t {
   kState,
   kMetrics,
   kStatus,
+  kScrub,
   kTop,
   kProduce,
   kConsume,
@@ -66,6 +68,7 @@ struct CommandLine {
   TransactionOptions transactions{};
   MirrorOptions mirrors{};
   StatusOptions status{};
+  ScrubOptions scrub{};
   TopOptions top{};
   GroupCommandOptions groups{};
   UserCommandOptions users{};

@@ -34,6 +34,8 @@ cli::ExitStatus run(const cli::CommandLine& line) {
       return cli::run_metrics(connection);
     case cli::Command::kStatus:
       return cli::run_status(line.connection, line.status);
+    case cli::Command::kScrub:
+      return cli::run_scrub(line.connection, line.scrub);
     case cli::Command::kTop:
       return cli::run_top(connection, line.top);
     case cli::Command::kProduce:

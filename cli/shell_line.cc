@@ -12,19 +12,20 @@ namespace walrus::cli {
 namespace {
 
 constexpr std::string_view kBlanks = " \t\r\n";
-constexpr std::array<std::string_view, 45> kVerbs = {
-    "REGISTER", "PUT",    "GET",      "STATE",        "METRICS", "APPEND",  "EXPECT",     "FETCH",   "READ",
-    "COMMIT",   "SEEK",   "CURSORS",  "FORGET",       "QUEUE",   "LEASE",   "ACK",        "NACK",    "EXTEND",
-    "TOPICS",   "NODES",  "DESCRIBE", "ALTER",        "TRIM",    "DELETE",  "DRAIN",      "MPUT",    "FENCE",
-    "PRODUCER", "HELLO",  "RECOVER",  "REMOVE",       "AUTH",    "USERS",   "SETUSER",    "DELUSER", "RIGHTS",
-    "GRANT",    "REVOKE", "STATS",    "TRANSACTIONS", "ABORT",   "RESTORE", "CHECKPOINT", "MIRRORS", "MIRROR"};
+constexpr std::array<std::string_view, 46> kVerbs = {
+    "REGISTER", "PUT",     "GET",        "STATE",   "METRICS", "APPEND", "EXPECT", "FETCH",    "READ",   "COMMIT",
+    "SEEK",     "CURSORS", "FORGET",     "QUEUE",   "LEASE",   "ACK",    "NACK",   "EXTEND",   "TOPICS", "NODES",
+    "DESCRIBE", "ALTER",   "TRIM",       "DELETE",  "DRAIN",   "MPUT",   "FENCE",  "PRODUCER", "HELLO",  "RECOVER",
+    "REMOVE",   "AUTH",    "USERS",      "SETUSER", "DELUSER", "RIGHTS", "GRANT",  "REVOKE",   "STATS",  "TRANSACTIONS",
+    "ABORT",    "RESTORE", "CHECKPOINT", "MIRRORS", "MIRROR",  "SCRUB"};
 /// Their lines have passwords.
 constexpr std::array<std::string_view, 2> kSecretVerbs = {"AUTH", "SETUSER"};
 constexpr std::array<std::string_view, 9> kGroupVerbs = {"READ",  "COMMIT", "SEEK", "FORGET", "QUEUE",
                                                          "LEASE", "ACK",    "NACK", "EXTEND"};
-constexpr std::array<std::string_view, 20> kVerbsWithoutTopic = {
-    "METRICS", "NODES",  "TOPICS", "DRAIN",  "PRODUCER", "HELLO",        "REMOVE", "AUTH",       "USERS",   "SETUSER",
-    "DELUSER", "RIGHTS", "GRANT",  "REVOKE", "STATS",    "TRANSACTIONS", "ABORT",  "CHECKPOINT", "MIRRORS", "MIRROR"};
+constexpr std::array<std::string_view, 21> kVerbsWithoutTopic = {
+    "METRICS", "NODES",        "TOPICS",  "DRAIN",      "PRODUCER", "HELLO",  "REMOVE",
+    "AUTH",    "USERS",        "SETUSER", "DELUSER",    "RIGHTS",   "GRANT",  "REVOKE",
+    "STATS",   "TRANSACTIONS", "ABORT",   "CHECKPOINT", "MIRRORS",  "MIRROR", "SCRUB"};
 
 template <std::size_t size>
 bool is_one_of(std::string_view verb, const std::array<std::string_view, size>& verbs) {
@@ -178,6 +179,7 @@ GET <topic>              the next record, or EMPTY; moves the cursor that all re
 STATE <topic>            segments, leaders, counts and the cursor, as JSON
 METRICS                  the node's Raft state, as JSON
 STATS                    the cluster's health, rates and lags, as JSON
+SCRUB                    has this node check all its files
 help, exit (or quit, q, Ctrl-C, Ctrl-D)
 )";
 }

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
-#include <future>
 #include <set>
 #include <thread>
 #include <utility>
@@ -22,68 +21,9 @@ namespace {
 using OrderedJson = nlohmann::ordered_json;
 using namespace std::chrono_literals;
 
-constexpr std::chrono::milliseconds kTimeout = 3s;  // with one node
 constexpr std::chrono::milliseconds kPause = 500ms;
 constexpr std::int64_t kClockToleranceMs = 2'000;
-
-std::int64_t now_ms() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
-
-NodeReply ask_node(client::Options options, const client::Endpoint& node) {
-  // Advertised addresses have no tls:// prefix.
-  if (std::ranges::any_of(options.endpoints, &client::Endpoint::tls)) options.security.tls = true;
-  options.endpoints = {node};
-  options.connect_timeout = std::min(options.connect_timeout, kTimeout);
-  options.reply_timeout = std::min(options.reply_timeout, kTimeout);
-  NodeReply reply{.address = node.text()};
-  client::Connection connection(options);
-  const std::int64_t asked = now_ms();
-  const auto metrics = connection.metrics();
-  const std::int64_t answered = now_ms();
-  if (!metrics) {
-    reply.failure = metrics.error().text;
-    return reply;
-  }
-  reply.metrics = *metrics;
-  const OrderedJson json = OrderedJson::parse(*metrics, nullptr, false);
-  const std::int64_t clock = json.is_object() ? json.value("clock_ms", std::int64_t{0}) : 0;
-  if (clock != 0) reply.ahead_ms = clock < asked ? clock - asked : std::max<std::int64_t>(clock - answered, 0);
-  return reply;
-}
-
-/// Queries the nodes on the command line, and then the other nodes that they report.
-std::vector<NodeReply> ask_all(const client::Options& connection) {
-  std::vector<NodeReply> replies;
-  std::set<std::string> asked;
-  std::set<std::uint64_t> heard;
-  std::vector<client::Endpoint> next = connection.endpoints;
-  while (!next.empty()) {
-    std::vector<std::future<NodeReply>> in_flight;
-    for (const client::Endpoint& node : std::exchange(next, {})) {
-      if (!asked.insert(node.text()).second) continue;
-      in_flight.push_back(std::async(std::launch::async, ask_node, connection, node));
-    }
-    std::vector<OrderedJson> named;
-    for (auto& one : in_flight) {
-      NodeReply reply = one.get();
-      const OrderedJson metrics = OrderedJson::parse(reply.metrics, nullptr, false);
-      const bool known = metrics.is_object() && !heard.insert(metrics.value("node_id", std::uint64_t{0})).second;
-      if (known) continue;  // the same node under another name
-      if (metrics.is_object()) named.push_back(metrics.value("nodes", OrderedJson::array()));
-      replies.push_back(std::move(reply));
-    }
-    for (const OrderedJson& nodes : named) {
-      for (const OrderedJson& node : nodes) {
-        if (heard.contains(node.value("node_id", std::uint64_t{0}))) continue;
-        const auto address = client::parse_endpoints(node.value("client_address", std::string()));
-        if (address) next.insert(next.end(), address->begin(), address->end());
-      }
-    }
-  }
-  return replies;
-}
+constexpr std::int64_t kLevelRisesWithinMs = 2'000;
 
 /// The node whose metadata is the newest speaks for the cluster.
 const OrderedJson* newest(const std::vector<OrderedJson>& nodes) {
@@ -100,6 +40,35 @@ void add_count(OrderedJson& problems, const OrderedJson& cluster, const char* fi
   if (count > 0) problems.push_back(fmt::format("{}: {}", what, count));
 }
 
+/// `list`: as METRICS has them. `reporter` begins each line.
+void add_reported(OrderedJson& problems, const OrderedJson& list, const std::string& reporter) {
+  for (const OrderedJson& problem : list) {
+    if (!problem.is_object()) continue;
+    problems.push_back(fmt::format("{}{}. {}", reporter, problem.value("text", ""), problem.value("advice", "")));
+  }
+}
+
+/// Which node to continue from, should the others be lost: Raft's own rule. Empty while a node knows a leader.
+std::string newest_log_line(const std::vector<OrderedJson>& nodes) {
+  const auto log_of = [](const OrderedJson& node) {
+    return std::pair(node.value("last_log_term", std::uint64_t{0}), node.value("last_log_index", std::uint64_t{0}));
+  };
+  const auto can_compare = [](const OrderedJson& node) {
+    return node.value("leader_id", OrderedJson()).is_null() && node.contains("last_log_term");
+  };
+  if (nodes.empty() || !std::ranges::all_of(nodes, can_compare)) return {};
+  const OrderedJson& best = *std::ranges::max_element(nodes, {}, log_of);
+  return fmt::format("Of the nodes that answer, node {} has the newest Raft log (term {}, index {}).",
+                     best.value("node_id", std::uint64_t{0}), log_of(best).first, log_of(best).second);
+}
+
+std::string scrub_text(const OrderedJson& scrub) {
+  if (!scrub.is_object()) return "-";
+  const OrderedJson finished = scrub.value("finished_ms", OrderedJson());
+  const std::string last = finished.is_number() ? backup::time_text(finished.get<std::int64_t>()) : "never";
+  return scrub.value("running", false) ? last + ", running" : last;
+}
+
 void add_problems_of_node(OrderedJson& problems, const NodeReply& reply, const OrderedJson& node) {
   const auto id = node.value("node_id", std::uint64_t{0});
   const bool has_leader = !node.value("leader_id", OrderedJson()).is_null();
@@ -112,6 +81,7 @@ void add_problems_of_node(OrderedJson& problems, const NodeReply& reply, const O
   if (const std::string error = node.value("oidc_error", ""); !error.empty()) {
     problems.push_back(fmt::format("node {} cannot read the keys of the identity provider: {}", id, error));
   }
+  add_reported(problems, node.value("problems", OrderedJson::array()), fmt::format("node {}: ", id));
 }
 
 /// A warning about the racks, if any node has one. Not listed as a problem: the cluster does the best it can.
@@ -181,16 +151,24 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
                     {"raft", node.value("state", std::string())},
                     {"version", node.value("version", std::string())},
                     {"disk_free_bytes", node.value("disk_free_bytes", std::uint64_t{0})},
-                    {"clock_ahead_ms", reply.ahead_ms}});
+                    {"clock_ahead_ms", reply.ahead_ms},
+                    {"scrub", node.value("scrub", OrderedJson())}});
     metrics.push_back(node);
   }
   OrderedJson status{{"well", false}, {"problems", OrderedJson::array()}, {"nodes", std::move(rows)}};
   if (const OrderedJson* const cluster = newest(metrics)) {
-    for (const OrderedJson& node : cluster->value("nodes", OrderedJson::array())) {
+    const OrderedJson members = cluster->value("nodes", OrderedJson::array());
+    const auto serves = [](const OrderedJson& node) {
+      return node.value("up", true) && node.value("trouble", "").empty();
+    };
+    const bool most_serve = 2 * static_cast<std::size_t>(std::ranges::count_if(members, serves)) > members.size();
+    for (const OrderedJson& node : members) {
       const auto id = node.value("node_id", std::uint64_t{0});
       const std::string degraded_reason = node.value("trouble", std::string());
       if (!node.value("up", true)) problems.push_back(fmt::format("node {} is down", id));
-      if (!degraded_reason.empty()) problems.push_back(fmt::format("node {} leads no topics: {}", id, degraded_reason));
+      if (degraded_reason.empty()) continue;
+      problems.push_back(
+          fmt::format("node {} {}: {}", id, most_serve ? "leads no topics" : "is degraded", degraded_reason));
     }
     if (const std::string warning = rack_warning(cluster->value("nodes", OrderedJson::array())); !warning.empty()) {
       status["rack_warning"] = warning;
@@ -214,13 +192,25 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
       status["mirrors"].push_back(mirror);
       if (!mirror.value("problem", "").empty()) problems.push_back(mirror.value("problem", "") + " See: mirror status");
     }
-    add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
+    add_reported(problems, cluster->value("cluster_problems", OrderedJson::array()), "");
+    if (!cluster->contains("cluster_problems")) {  // an older version, which only counts
+      add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
+    }
     add_count(problems, *cluster, "partitions_short_of_copies", "partitions with fewer copies than they want");
     add_count(problems, *cluster, "lost_segments", "lost segments, which no node has any more");
     for (const char* field : {"cluster_id", "topics", "metadata_level", "groups_behind"}) {
       status[field] = cluster->value(field, OrderedJson());
     }
+    const bool is_loaded = cluster->value("metadata_version", std::uint64_t{1}) > 0;
+    if (!is_loaded) status["topics"] = nullptr;
+    const auto level = cluster->value("metadata_level", 0U);
+    if (const auto known = cluster->value("known_metadata_level", 0U);
+        is_loaded && level < known && cluster->value("uptime_ms", std::int64_t{0}) > kLevelRisesWithinMs) {
+      status["level_warning"] = fmt::format(
+          "The metadata level is held at {} of {}, by an older node or by --max-metadata-level.", level, known);
+    }
   }
+  if (const std::string line = newest_log_line(metrics); !line.empty()) status["newest_log"] = line;
   status["versions"] = versions;
   status["well"] = problems.empty();
   status["problems"] = std::move(problems);
@@ -228,24 +218,27 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
 }
 
 std::string status_text(const OrderedJson& status) {
-  std::vector<TableRow> rows{{"NODE", "ADDRESS", "RAFT", "VERSION", "DISK FREE", "CLOCK"}};
+  std::vector<TableRow> rows{{"NODE", "ADDRESS", "RAFT", "VERSION", "DISK FREE", "CLOCK", "LAST SCRUB"}};
   for (const OrderedJson& node : status.at("nodes")) {
     if (!node.at("answers").get<bool>()) {
-      rows.push_back({"?", node.at("address"), "-", "-", "-", "-"});
+      rows.push_back({"?", node.at("address"), "-", "-", "-", "-", "-"});
       continue;
     }
     rows.push_back(
         {node.at("node_id").dump(), node.at("address"), node.at("raft"), node.at("version"),
          size_text(node.at("disk_free_bytes")),
-         fmt::format("{:+.1f} s", static_cast<double>(node.at("clock_ahead_ms").get<std::int64_t>()) / 1'000)});
+         fmt::format("{:+.1f} s", static_cast<double>(node.at("clock_ahead_ms").get<std::int64_t>()) / 1'000),
+         scrub_text(node.at("scrub"))});
   }
   std::string text = table_text(rows);
-  if (status.contains("topics")) {
+  const bool knows_topics = status.contains("topics") && !status.at("topics").is_null();
+  if (status.contains("topics") && !knows_topics) text += "\nThe topics are unknown until there is a Raft leader.\n";
+  if (knows_topics) {
     text += fmt::format("\n{} topics", status.at("topics").dump());
     const OrderedJson& behind = status.at("groups_behind");
     text += behind == 0 ? "\n" : fmt::format("; {} cursors or queues are at least a segment behind\n", behind.dump());
   }
-  if (status.contains("metadata")) text += metadata_line(status.at("metadata"));
+  if (knows_topics && status.contains("metadata")) text += metadata_line(status.at("metadata"));
   if (status.contains("backup")) {
     text += backup_line(status.at("backup"));
     for (const OrderedJson& notice : status.at("backup").value("notices", OrderedJson::array())) {
@@ -257,7 +250,9 @@ std::string status_text(const OrderedJson& status) {
                         mirror.value("lag_records", std::uint64_t{0}), mirror.value("lag_seconds", std::int64_t{0}));
   }
   if (status.at("versions").size() > 1) text += "The nodes run different versions.\n";
-  if (status.contains("rack_warning")) text += status.at("rack_warning").get<std::string>() + "\n";
+  for (const char* notice : {"rack_warning", "level_warning", "newest_log"}) {
+    if (status.contains(notice)) text += status.at(notice).get<std::string>() + "\n";
+  }
   if (status.at("well").get<bool>()) return text + "All is well.\n";
   for (const OrderedJson& problem : status.at("problems")) text += "! " + problem.get<std::string>() + "\n";
   return text;
@@ -266,7 +261,7 @@ std::string status_text(const OrderedJson& status) {
 ExitStatus run_status(const client::Options& connection, const StatusOptions& options) {
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(options.wait_seconds);
   for (;;) {
-    const std::vector<NodeReply> replies = ask_all(connection);
+    const std::vector<NodeReply> replies = ask_all_nodes(connection);
     const OrderedJson status = evaluate_cluster(replies);
     const bool well = status.at("well").get<bool>();
     if (!well && std::chrono::steady_clock::now() < deadline) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/all_nodes.h"
 #include "cli/exit_status.h"
 #include "walrus/client/connection.h"
 
@@ -17,14 +18,6 @@ namespace walrus::cli {
 struct StatusOptions {
   bool json = false;
   unsigned wait_seconds = 0;
-};
-
-/// One node's reply to METRICS, or why there is none.
-struct NodeReply {
-  std::string address;
-  std::string failure;
-  std::string metrics;        ///< JSON
-  std::int64_t ahead_ms = 0;  ///< how far its clock is ahead of this machine's
 };
 
 /// The status as JSON: `well`, `problems` and a summary of each node.

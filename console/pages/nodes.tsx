@@ -138,6 +138,7 @@ function ReportFacts({ report }: { report: NonNullable<Node["report"]> }) {
         "Copies made by repair": whole(report.copies_made),
         "Copies failed": whole(report.copies_failed),
         "Damage found": whole(report.damage_found),
+        "Last scrub": report.scrubbed_ms === null ? "never" : dateTime(report.scrubbed_ms, false),
       }} />
     </>
   );

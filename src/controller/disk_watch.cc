@@ -30,6 +30,18 @@ void DiskWatch::on_error(const Error& error) {
   if (status_ || lacks_space(status_) != (error.code == ErrorCode::kDiskFull)) set_status(fail(error));
 }
 
+void DiskWatch::report(Problems& problems) const {
+  if (store_ == nullptr) return;
+  const auto add = [&problems](const std::string& cause) {
+    problems.add({ProblemKind::kDiskFailing, cause,
+                  "Check the disk and the kernel's log. The node goes on by itself when writes succeed again."});
+  };
+  if (!status_ && !lacks_space(status_)) add("its disk refuses writes: " + status_.error().detail);
+  const auto since = store_->writing_since();
+  const bool hangs = since && shard_.loop.now() - *since >= kProblemAfter;
+  if (hangs && status_) add("a write to its disk hangs");
+}
+
 void DiskWatch::set_status(Status status) {
   if (lacks_space(status) != lacks_space(status_)) shard_.volume.note_refusal(lacks_space(status));
   if (!status && !lacks_space(status)) {

@@ -12,6 +12,7 @@
 #include <memory>
 #include <string>
 
+#include "base/problems.h"
 #include "io/flow.h"
 #include "storage/shard_store.h"
 #include "storage/volume.h"
@@ -39,8 +40,8 @@ class DiskWatch {
 
   /// For storage::EngineOptions::on_write_error.
   void on_error(const Error& error);
-  /// The last error, until the disk works again.
-  const Status& status() const { return status_; }
+  /// An error other than a lack of space until the disk works again, and a write that hangs.
+  void report(Problems& problems) const;
 
  private:
   io::Flow<> watch();
@@ -49,7 +50,7 @@ class DiskWatch {
 
   const Shard shard_;
   storage::ShardStore* store_ = nullptr;
-  Status status_;
+  Status status_;  // the last error, until the disk works again
   io::RunningFlow watch_;
 };
 

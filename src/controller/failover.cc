@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "controller/failover_rules.h"
+#include "metadata/state/nodes/health.h"
 #include "metadata/state/partitions/changed_partitions.h"
 #include "metadata/state/partitions/sealing.h"
 
@@ -62,6 +63,20 @@ void Failover::stop() {
   on_incomplete_ = nullptr;
 }
 
+void Failover::report(Problems& problems) const {
+  const metadata::ViewPtr view = metadata_.view();
+  for (const auto& [id, since] : sealing_since_) {
+    const metadata::PartitionPtr partition = view->find_partition(id);
+    if (!partition || loop_.now() - since < kProblemAfter || !metadata::is_available(*view, *partition)) continue;
+    const auto& replicas = partition->last().replicas;
+    const auto reporter = std::ranges::find_if(replicas, [&](NodeId node) { return view->is_up(node); });
+    if (reporter == replicas.end() || *reporter != self_) continue;
+    problems.add(ProblemKind::kUnwritable, partition->name, "a failover does not find the end of the open segment",
+                 "Start the nodes that are down. If all are up, their logs tell why; when replicas are damaged, "
+                 "`walrus-cli topic recover --lose-data` goes on with what the others have.");
+  }
+}
+
 void Failover::follow(const metadata::View* before, const metadata::View& now) {
   if (before == nullptr || &before->deleted_partitions() != &now.deleted_partitions()) drop_deleted_partitions(now);
   metadata::each_changed_partition(
@@ -74,6 +89,7 @@ void Failover::drop_deleted_partitions(const metadata::View& now) {
   const auto deleted = [&](const auto& entry) { return now.find_partition(entry.first) == nullptr; };
   std::erase_if(hand_overs_, deleted);
   std::erase_if(turns_, deleted);
+  std::erase_if(sealing_since_, deleted);
 }
 
 void Failover::follow_partition(const metadata::PartitionInfo* before, const metadata::PartitionInfo& partition) {
@@ -82,7 +98,12 @@ void Failover::follow_partition(const metadata::PartitionInfo* before, const met
   if (turn != turns_.end() && (!is_recoverer(partition, self_) || turn->second.seal_epoch != last.seal_epoch)) {
     turns_.erase(turn);
   }
-  if (last.state != metadata::SegmentState::kSealing) hand_overs_.erase(partition.id);
+  if (last.state == metadata::SegmentState::kSealing) {
+    sealing_since_.try_emplace(partition.id, loop_.now());
+  } else {
+    sealing_since_.erase(partition.id);
+    hand_overs_.erase(partition.id);
+  }
   if (is_recoverer(partition, self_) && !turns_.contains(partition.id)) {
     Turn& begun = turns_[partition.id];
     begun.seal_epoch = last.seal_epoch;

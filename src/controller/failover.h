@@ -18,6 +18,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/problems.h"
 #include "io/callback_guard.h"
 #include "io/flow.h"
 #include "io/transport.h"
@@ -40,6 +41,8 @@ class Failover {
   void on_incomplete(std::function<void(storage::SegmentKey)> found) { on_incomplete_ = std::move(found); }
   void start();
   void stop();
+  /// The segments whose end has not been found for long. Of each, only the first replica that is up reports it.
+  void report(Problems& problems) const;
 
  private:
   /// Stays until the view names another recoverer or shows the segment sealed, even when its flow has ended before.
@@ -68,6 +71,7 @@ class Failover {
   const bool weaker_fsync_;
   std::map<PartitionId, Turn> turns_;           // partitions whose last segment this node must seal
   std::map<PartitionId, unsigned> hand_overs_;  // by this node, of the partition's last segment
+  std::map<PartitionId, io::TimePoint> sealing_since_;
   metadata::MetadataClient::Subscription subscription_;
   std::function<void(storage::SegmentKey)> on_incomplete_;
   io::CallbackGuard guard_;

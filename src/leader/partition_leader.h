@@ -30,6 +30,7 @@
 #include "leader/append_conditions.h"
 #include "leader/high_watermark_waiters.h"
 #include "leader/leader_context.h"
+#include "leader/leader_problems.h"
 #include "leader/partition_state.h"
 #include "leader/roll_policy.h"
 #include "leader/segment_placement.h"
@@ -133,6 +134,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   void freeze_groups() { groups_.freeze(); }
 
  private:
+  friend void report_problems(const PartitionLeader& leader, const metadata::View& view, Problems& problems);
+
   PartitionLeader(const LeaderContext& context, const metadata::PartitionInfo& partition, storage::Segment& segment);
   cursors::GroupCursor::Source records();
   Result<Offset> append_marker(std::string marker);
@@ -218,6 +221,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   std::optional<Error> missing_records_;  // the error of appends, if records are missing here
   std::vector<NodeId> avoid_;             // as the leader of the next segment
   State state_ = State::kLeading;
+  io::TimePoint leading_until_{};  // when the last roll began
   io::TimePoint no_roll_before_{};
   io::TimePoint idle_from_{};
   bool followers_full_ = false;    // when it was last checked

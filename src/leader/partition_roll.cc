@@ -110,6 +110,7 @@ void PartitionLeader::on_progress() {
 
 io::Flow<> PartitionLeader::roll() {
   state_ = State::kDraining;
+  leading_until_ = context_.loop.now();
   if (!co_await next_can_open()) {
     no_roll_before_ = context_.loop.now() + limits::kSuspectAfter;
     state_ = State::kLeading;

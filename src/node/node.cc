@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "metadata/state/budget.h"
+#include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/placement.h"
 #include "node/node_table.h"
 #include "node/quorum_query.h"
@@ -23,6 +24,8 @@ constexpr auto kStepDownTimeout = std::chrono::milliseconds(500);
 /// Before this node leaves Raft: nodes that stop at the same moment need a majority to commit their last cursors.
 constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
 constexpr auto kStopTimeout = std::chrono::seconds(15);
+/// With less, a batch of the usual size is refused, or the first one of a segment.
+constexpr storage::Space kSpaceForWriters{2 * limits::kMiB, 4};
 
 /// How much longer the steps of a stop may take with many partitions. The shipped files kill a node after 30 s.
 io::Duration extra_stop_time(const metadata::View& view) {
@@ -41,7 +44,11 @@ bool is_only_voter(const metadata::View& view, NodeId self, bool may_join) {
 }  // namespace
 
 Node::Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport)
-    : options_(std::move(options)), loop_(loop), disk_(disk), transport_(transport) {
+    : options_(std::move(options)),
+      loop_(loop),
+      disk_(disk),
+      transport_(transport),
+      survey_(loop, options_.shards, std::bind_front(&Node::ask_for_problems, this)) {
   options_.leader.disk_lags = std::make_shared<std::atomic<bool>>(false);
   options_.engine.volume = std::make_shared<storage::Volume>(disk, options_.directory, options_.disk_reserve_bytes);
 }
@@ -56,6 +63,7 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
               report.log_files, report.log_bytes, report.torn_bytes_cut);
   }
   for (const std::string& damage : report.damage) log::error("damage: {}", damage);
+  self->repair_counters_.damage_found += report.damage.size();
   self->options_.leader.may_have_lost = report.weaker_fsync;
 
   cluster.node_id = self->id();
@@ -70,6 +78,9 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
       loop, transport, metadata.client(), self->id(), [&metadata] { return metadata.status().leader_id; },
       self->options_.leader.restart_grace);
   transport.set_handler(std::bind_front(&Node::on_message, self.get()));
+  self->scrub_.emplace(NodeScrub::Parts{loop, disk, metadata, self->repair_counters_, self->options_.directory,
+                                        self->options_.scrub_interval,
+                                        [node = self.get()] { return node->on_each_shard(&Shard::scrub); }});
 
   // Parts ask which shard has a name while the later shards are not open yet.
   const std::uint32_t shards = self->options_.shards;
@@ -117,6 +128,54 @@ void Node::start() {
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
       [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();
+  scrub_->start(!recovery_.damage.empty() || recovery_.promises_lost);
+}
+
+void Node::find_problems(PartitionCount led, ProblemSurvey::Done done) {
+  survey_.get([this, led = std::move(led), done = std::move(done)](Problems problems) mutable {
+    add_own_problems(led, problems);
+    done(std::move(problems));
+  });
+}
+
+std::set<NodeId> Node::unreachable_nodes() const {
+  std::set<NodeId> unreachable;
+  if (metadata_->status().leader_id) return unreachable;
+  for (const metadata::ViewPtr now = view(); const auto& [other, node] : now->nodes()) {
+    if (other != id() && !transport_.connected(other)) unreachable.insert(other);
+  }
+  return unreachable;
+}
+
+void Node::ask_for_problems(std::size_t shard, ProblemSurvey::Done done) {
+  shards_.post(shard, [answer = io::on_loop(loop_, std::move(done))](Shard& asked) mutable {
+    asked.find_problems(std::move(answer));
+  });
+}
+
+void Node::add_own_problems(const PartitionCount& led, Problems& problems) const {
+  const auto stops_writes = [&](const char* cause, std::string_view advice) {
+    if (led.count > 0) problems.add({ProblemKind::kUnwritable, cause, std::string(advice), led});
+  };
+  const metadata::ViewPtr now = view();
+  const metadata::NodeInfo* self = now->find_node(id());
+  if (const auto left = volume().left_after(kSpaceForWriters); !left) {
+    const std::string& refusal = left.error().detail;  // ends in a short advice of its own
+    problems.add({ProblemKind::kDiskFull, "its disk is full: " + refusal.substr(0, refusal.rfind(';')),
+                  std::string(metadata::kFullDiskAdvice)});
+    stops_writes("the leader's disk is full", metadata::kFullDiskAdvice);
+  } else if (self != nullptr && self->degradation == metadata::Degradation::kDiskFull) {
+    problems.add({ProblemKind::kDiskFull, "its disk is full: little more than the reserve is free",
+                  std::string(metadata::kFullDiskAdvice)});
+  }
+  if (problems.count(ProblemKind::kDiskFailing) > 0) {
+    stops_writes("the leader's disk fails", "Other replicas take over by themselves, if there are any.");
+  }
+  if (const std::string why = metadata_->status().suspended; !why.empty()) {
+    problems.add({ProblemKind::kRaftSuspended, "it takes no part in Raft: " + why,
+                  "Free some space on its volume, or raise its limit of open files. It goes on by itself."});
+  }
+  scrub_->report(problems);
 }
 
 /// A snapshot is smaller than what the metadata takes of its budget, which is known before the snapshot is written.
@@ -145,10 +204,16 @@ void Node::pause_cleaning(bool paused) {
   cleaners_.paused = paused;
 }
 
+void Node::set_retention_times(const metadata::RetentionTimes& times) {
+  controller_->set_retention_times(times);
+  shards_.post_to_all([times](Shard& shard) { shard.kafka().options.retention_times = times; });
+}
+
 io::Duration Node::stop_timeout() const { return kStopTimeout + extra_stop_time(*view()); }
 
 // Shards hand requests to each other, so all finish a step before the next begins.
 io::Flow<> Node::stop(StopSteps steps) {
+  scrub_->stop();
   co_await hand_partitions_over();
   if (has_peers()) metadata_->step_down();
   if (steps.refuse_connections) steps.refuse_connections();

@@ -12,6 +12,8 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,8 +25,11 @@
 #include "controller/repair/repair.h"
 #include "io/flow.h"
 #include "metadata/service/metadata_service.h"
+#include "metadata/state/nodes/health.h"
 #include "node/lost_promises.h"
+#include "node/node_scrub.h"
 #include "node/options.h"
+#include "node/problem_survey.h"
 #include "storage/shard_store.h"
 #include "storage/volume.h"
 
@@ -63,6 +68,12 @@ class Node {
   /// Runs `step` on the loop of each shard, concurrently, until each has called its `done`.
   io::Flow<> on_each_shard(std::function<void(Shard& shard, io::Task done)> step);
   void pause_cleaning(bool paused);
+  void set_retention_times(const metadata::RetentionTimes& times);
+  /// What this node knows to be wrong, beyond metadata::PartitionHealth. `led`: from there.
+  void find_problems(PartitionCount led, ProblemSurvey::Done done);
+  /// For metadata::PartitionHealth::add().
+  std::set<NodeId> unreachable_nodes() const;
+  NodeScrub& scrub() { return *scrub_; }
 
   NodeId id() const { return options_.leader.self; }
   metadata::MetadataService& metadata() const { return *metadata_; }
@@ -87,6 +98,8 @@ class Node {
   Status find_unknown_segments(bool may_join);
   void on_message(NodeId from, io::Message message, io::Reply reply);
   void size_reserve(const metadata::View& view);
+  void ask_for_problems(std::size_t shard, ProblemSurvey::Done done);
+  void add_own_problems(const PartitionCount& led, Problems& problems) const;
   /// By how much the disk is fuller than Options::evict_above_percent.
   std::uint64_t excess_bytes() const;
   io::Flow<> hand_partitions_over();
@@ -108,6 +121,8 @@ class Node {
   metadata::ViewPtr stored_view_;
   std::vector<storage::SegmentKey> unknown_segments_;  // to the stored view; until start()
   io::RunningFlow segment_check_;
+  std::optional<NodeScrub> scrub_;
+  ProblemSurvey survey_;
 
   // Shared with the shards.
   controller::RepairCounters repair_counters_;

@@ -7,6 +7,7 @@
 
 #include "base/log.h"
 #include "consumer_groups/handover.h"
+#include "metadata/scan.h"
 #include "node/node_table.h"
 #include "node/quorum_query.h"
 #include "peer.pb.h"
@@ -33,6 +34,9 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
     return node.lost_promises_.is_newer(*client.view(), key);
   };
   store.engine.on_write_error = std::bind_front(&controller::DiskWatch::on_error, &self->disk_watch_);
+  store.engine.on_read_error = [shard = self.get()](storage::SegmentKey key) {
+    if (shard->scrubber_) shard->scrubber_->suspect(key);
+  };
   WALRUS_ASSIGN(self->store_, storage::open_shard_store(node.disk_, loop, store));
   self->disk_watch_.start(*self->store_);
   leader::LeaderOptions leader = node.options_.leader;
@@ -99,9 +103,7 @@ void Shard::open_background_work() {
                                   .replicas = broker_->replicas(),
                                   .owns = owns,
                                   .on_quarantined = [this](storage::SegmentKey key) { repair_->note_damaged(key); }},
-      controller::ScrubOptions{
-          .self = self, .interval = options.scrub_interval, .bytes_per_second = limits::kScrubBytesPerSecond},
-      node_.repair_counters_);
+      controller::ScrubOptions{.self = self, .bytes_per_second = limits::kScrubBytesPerSecond}, node_.repair_counters_);
   file_deletion_.emplace(
       controller::DeletionContext{.loop = loop,
                                   .metadata = metadata,
@@ -132,6 +134,12 @@ void Shard::open_background_work() {
 
 void Shard::open_text_side() {
   router_.emplace(number_, node_.brokers_, environment_.metrics, environment_.stats);
+  router_->set_scrub_starter([this](io::Task started) {
+    node_.loop_.post([this, started = io::on_loop(environment_.loop, std::move(started))]() mutable {
+      node_.scrub().begin_round();
+      started();
+    });
+  });
   if (!node_.backup_) return;
   router_->set_restorer([this](std::string topic, std::string name, std::int64_t at_ms, auto done) {
     node_.backup_loop_->post([this, request = backup::TopicRestore{std::move(topic), std::move(name), at_ms},
@@ -202,6 +210,20 @@ void Shard::follow_cluster_size() {
   set_write_mode(*environment_.metadata.view());
   cluster_size_ = environment_.metadata.subscribe(
       [set_write_mode](const metadata::ViewPtr&, const metadata::ViewPtr& now) { set_write_mode(*now); });
+}
+
+io::Flow<> Shard::survey(ProblemSurvey::Done done) {
+  Problems problems;
+  disk_watch_.report(problems);
+  scrubber_->report(problems);
+  failover_->report(problems);
+  for (std::size_t page = 0; broker_->check_accepting();) {
+    const metadata::ViewPtr view = environment_.metadata.view();
+    page = broker_->leaders().for_some(page, [&](const auto& leader) { report_problems(leader, *view, problems); });
+    if (page == 0) break;
+    co_await io::delay(environment_.loop, metadata::kScanPause);
+  }
+  done(std::move(problems));
 }
 
 void Shard::stop_requests(io::Task done) {

@@ -45,6 +45,11 @@ class Shard {
   void stop_background_work(io::Task done);
   void close_store(io::Task done);
 
+  /// One round; see controller::Scrubber::begin_round().
+  void scrub(io::Task done) { scrubber_->begin_round(std::move(done)); }
+  /// REQUIRES: `done` of the call before has run.
+  void find_problems(ProblemSurvey::Done done) { survey_.start(survey(std::move(done))); }
+
   std::uint32_t number() const { return number_; }
   const std::shared_ptr<Counters>& counters() const { return counters_; }
   storage::ShardStore& store() const { return *store_; }
@@ -60,6 +65,7 @@ class Shard {
   void open_kafka_side();
   void open_mirrors();
   void follow_cluster_size();
+  io::Flow<> survey(ProblemSurvey::Done done);
 
   Node& node_;
   const std::uint32_t number_;
@@ -84,6 +90,7 @@ class Shard {
   std::optional<kafka::Context> kafka_;
   metadata::MetadataClient::Subscription node_table_;
   metadata::MetadataClient::Subscription cluster_size_;
+  io::RunningFlow survey_;
 };
 
 }  // namespace walrus::node

@@ -148,6 +148,7 @@ constexpr VerbRule kVerbs[] = {
     {"RECOVER", Verb::kRecover, parse_recover},
     {"RESTORE", Verb::kRestore, parse_restore},
     {"CHECKPOINT", Verb::kCheckpoint, parse_checkpoint},
+    {"SCRUB", Verb::kScrub, parse_nothing},
     {"MIRRORS", Verb::kMirrors, parse_nothing},
     {"MIRROR", Verb::kMirror, parse_mirror},
     {"NODES", Verb::kNodes, parse_nothing},

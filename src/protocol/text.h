@@ -54,6 +54,7 @@ enum class Verb : std::uint8_t {
   kRecover,
   kRestore,
   kCheckpoint,
+  kScrub,
   kMirrors,
   kMirror,
   kNodes,

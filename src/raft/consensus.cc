@@ -374,7 +374,8 @@ void Consensus::suspend_or_fail(const Error& error) {
     host_.failed(error);
     return;
   }
-  log::error("raft: suspended, retrying every second: {}", error.message());
+  suspended_ = error.message();
+  log::error("raft: suspended, retrying every second: {}", suspended_);
   restart_after(kSuspension);
 }
 
@@ -385,7 +386,7 @@ void Consensus::restart_after(io::Duration pause) {
   timer_ = loop_.after(pause, [this] {
     if (auto status = load(); !status) return suspend_or_fail(status.error());
     start();
-    if (core_) log::info("raft: works again");
+    if (core_ && !std::exchange(suspended_, {}).empty()) log::info("raft: works again");
   });
 }
 
@@ -412,12 +413,18 @@ std::optional<std::uint64_t> Consensus::match_index(RaftId member) const {
 
 std::uint64_t Consensus::commit_index() const { return core_ ? core_->commit_index() : applied_.index(); }
 
-std::uint64_t Consensus::last_index() const {
-  return stored_.has_log() ? stored_.log().last_index() : applied_.index();
-}
-
-std::uint64_t Consensus::log_length() const {
-  return stored_.has_log() ? stored_.log().last_index() + 1 - stored_.log().first_index() : 0;
+Metrics Consensus::metrics() const {
+  return {.node_id = options_.node_id,
+          .state = state(),
+          .current_term = vote().term,
+          .commit_index = commit_index(),
+          .last_applied = applied_index(),
+          .last_log_index = last_index(),
+          .last_log_term = stored_.has_log() ? stored_.term_of(last_index()) : 0,
+          .log_length = stored_.has_log() ? stored_.log().entries().size() : 0,
+          .cluster_size = members_.size(),
+          .snapshot_bytes = stored_.snapshot_bytes(),
+          .suspended = suspended_};
 }
 
 std::vector<std::string_view> Consensus::commands_in_log() const {

@@ -37,6 +37,7 @@
 #include "raft/snapshot_schedule.h"
 #include "raft/snapshot_writer.h"
 #include "raft/state_machine.h"
+#include "raft/status.h"
 
 namespace walrus::raft {
 
@@ -123,12 +124,12 @@ class Consensus {
   std::optional<io::TimePoint> heard(RaftId member) const { return contacts_.heard(member); }
   std::uint64_t commit_index() const;
   std::uint64_t applied_index() const { return applied_.index(); }
-  std::uint64_t last_index() const;
-  std::uint64_t log_length() const;
+  std::uint64_t last_index() const { return stored_.has_log() ? stored_.log().last_index() : applied_.index(); }
+  /// Without what only the caller knows: the nodes of members, and the changes of the leader.
+  Metrics metrics() const;
   /// Those in the log, committed or not: all that is known before a leader has announced its commit index.
   std::vector<std::string_view> commands_in_log() const;
   std::uint64_t snapshot_index() const { return stored_.snapshot().index; }
-  std::size_t snapshot_bytes() const { return stored_.snapshot_bytes(); }
 
  private:
   Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host& host, ConsensusOptions options);
@@ -186,6 +187,7 @@ class Consensus {
   LeaderCommit leader_commit_;  // by the leader of that term
   std::uint64_t last_index_at_start_ = 0;
   bool ready_ = false;
+  std::string suspended_;  // why, the last time
   io::Timer timer_;
 };
 

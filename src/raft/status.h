@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "base/ids.h"
@@ -27,11 +28,13 @@ struct Metrics {
   std::optional<NodeId> leader_id;
   std::optional<NodeId> voted_for;
   std::uint64_t last_log_index = 0;
+  std::uint64_t last_log_term = 0;
   std::uint64_t log_length = 0;      ///< entries in the log after the part that a snapshot replaced
   std::uint64_t cluster_size = 0;    ///< members of the Raft configuration, whatever their role
   std::vector<Peer> peers;           ///< filled on the leader only
   std::uint64_t leader_changes = 0;  ///< terms with a leader that this node has seen, after the first
   std::uint64_t snapshot_bytes = 0;  ///< of the newest one
+  std::string suspended = {};        ///< why the member does not take part for now; empty when it does
 };
 
 }  // namespace walrus::raft

@@ -92,6 +92,7 @@ io::Flow<Result<storage::Batches>> SegmentCopier::ask_source(Offset from) {
 io::Flow<Status> SegmentCopier::fetch(Offset from) {
   const bool has_source = source_ < options_.sources.size();
   if (!has_source && !options_.read_bucket) {
+    if (source_ > 0 && damaged_sources_ == source_) co_return fail(ErrorCode::kCorrupt, "every replica is damaged");
     co_return fail(ErrorCode::kUnavailable, "no node that holds the segment could send it");
   }
   Result<storage::Batches> batches;
@@ -136,6 +137,7 @@ Status SegmentCopier::append(const storage::Batches& batches) {
 void SegmentCopier::next_source(const Error& error) {
   code_probe<"a copy continues from another holder">();
   const NodeId source = options_.sources[source_++];
+  if (error.code == ErrorCode::kCorrupt) ++damaged_sources_;
   log::warn("topic {} segment {}: node {} did not send the segment: {}",
             PartitionNames::of(options_.segment.key.partition), options_.segment.key.segment, source, error.message());
 }

@@ -74,7 +74,8 @@ class SegmentCopier {
   const CopyOptions options_;
   io::Done done_;
   std::size_t source_ = 0;
-  bool left_over_ = false;  // this node had records before this attempt
+  std::size_t damaged_sources_ = 0;  // of those before source_
+  bool left_over_ = false;           // this node had records before this attempt
   std::uint64_t bytes_ = 0;
   io::RunningFlow flow_;
 };

@@ -2,25 +2,30 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
-
-#include "base/limits.h"
-#include "storage/segment/content_hash.h"
 
 namespace walrus::replication {
 
-SegmentVerifier::SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::RateLimit& limit,
-                                 SealedSegment segment, io::Done done)
-    : loop_(loop), store_(store), limit_(limit), segment_(segment), done_(std::move(done)), next_(segment.base) {}
+io::Flow<Status> SegmentVerifier::verify_stored() {
+  stored_ = true;
+  return verify();
+}
+
+io::Flow<Status> SegmentVerifier::verify_stored_from(Offset from) {
+  partial_ = true;
+  next_ = from;
+  return verify_stored();
+}
 
 io::Flow<Status> SegmentVerifier::verify() {
   co_await io::delay(loop_, io::Duration(0));
-  while (next_ != segment_.end) {
+  while (next_ < segment_.end) {
     const std::uint64_t before = bytes_;
     WALRUS_CO_TRY(co_await check_next());
     co_await io::delay(loop_, limit_.charge(static_cast<std::size_t>(bytes_ - before), loop_.now()));
   }
-  if (segment_.hash == 0 || hash_ == segment_.hash) co_return Status();
+  if (partial_ || segment_.hash == 0 || index_.hash() == segment_.hash) co_return Status();
   co_return fail(ErrorCode::kCorrupt, "the content differs from the sealed one");
 }
 
@@ -32,18 +37,23 @@ io::Flow<Status> SegmentVerifier::check_next() {
     co_return fail(ErrorCode::kIo, status.error().message());
   }
   if (replica->durable_end() < segment_.end) {
+    next_ = std::max(next_, replica->durable_end());
     co_return fail(ErrorCode::kCorrupt, fmt::format("it ends at {}, not at {}", replica->end(), segment_.end));
   }
-  const auto read = [&](auto done) { replica->read(next_, segment_.end, limits::kRepairChunkBytes, std::move(done)); };
+  const auto read = [&](auto done) {
+    stored_ ? replica->read_stored(next_, segment_.end, limits::kRepairChunkBytes, std::move(done))
+            : replica->read(next_, segment_.end, limits::kRepairChunkBytes, std::move(done));
+  };
   WALRUS_CO_ASSIGN(const auto batches, co_await io::completion<Result<storage::Batches>>(read));
   if (batches.empty()) co_return fail(ErrorCode::kCorrupt, fmt::format("no batch at offset {}", next_));
   for (const SharedBytes& batch : batches) {
     WALRUS_CO_ASSIGN(const auto header, storage::check_batch(batch.view()));
-    if (header.base_offset != next_ || header.end_offset() > segment_.end) {
+    const bool follows = header.base_offset == next_ || (partial_ && bytes_ == 0 && header.base_offset < next_);
+    if (!follows || header.end_offset() > segment_.end) {
       co_return fail(ErrorCode::kCorrupt, fmt::format("the batch at offset {2} has offsets {0} to {1}",
                                                       header.base_offset, header.end_offset(), next_));
     }
-    hash_ = storage::extend_hash(hash_, header);
+    index_.note(header, bytes_);
     next_ = header.end_offset();
     bytes_ += header.size;
   }

@@ -1,8 +1,7 @@
 // Verifies this node's replica of a sealed segment: the CRC of each batch, offsets without a gap, the hash of the whole
 // content. Used by the scrubber, and for each new replica before it counts.
 //
-// Happy path: verify() reads the segment in pieces, at the pace of the rate limit. For a caller that is no flow,
-// start() runs it and passes the result to `done`: once, never before start() returns, and never after stop().
+// Happy path: verify() reads the segment in pieces, at the pace of the rate limit.
 //
 // Failure: kCorrupt, with the offset, if a batch is damaged, records are missing or the hash differs. After any other
 // error nothing is known about the content; for instance the disk could not be read.
@@ -10,10 +9,10 @@
 // Loop thread only.
 #pragma once
 
-#include <utility>
-
+#include "base/limits.h"
 #include "io/flow.h"
 #include "io/rate_limit.h"
+#include "storage/segment/segment_index.h"
 #include "storage/shard_store.h"
 
 namespace walrus::replication {
@@ -29,29 +28,34 @@ struct SealedSegment {
 
 class SegmentVerifier {
  public:
-  /// `loop`, `store` and `limit` outlive the verifier, or stop() comes first.
-  SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::RateLimit& limit, SealedSegment segment,
-                  io::Done done = {});
+  /// `loop`, `store` and `limit` outlive the verifier.
+  SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::RateLimit& limit, SealedSegment segment)
+      : loop_(loop), store_(store), limit_(limit), segment_(segment), next_(segment.base) {}
 
+  // Each of these is called at most once.
   io::Flow<Status> verify();
-  void start() { flow_.start(run(std::move(done_))); }
-  void stop() { flow_.cancel(); }
+  /// Reads past all caches, and builds index().
+  io::Flow<Status> verify_stored();
+  /// The same for the batches from this offset on, without the hash and the index.
+  io::Flow<Status> verify_stored_from(Offset from);
+
   /// Verified so far.
   std::uint64_t bytes() const { return bytes_; }
+  Offset verified_end() const { return next_; }
+  const storage::SegmentIndex& index() const { return index_; }
 
  private:
-  io::Flow<> run(io::Done done) { done(co_await verify()); }
   io::Flow<Status> check_next();
 
   io::Loop& loop_;
   storage::ShardStore& store_;
   io::RateLimit& limit_;
   const SealedSegment segment_;
-  io::Done done_;
+  bool stored_ = false;
+  bool partial_ = false;  // the first batch may begin before next_
   Offset next_;
-  std::uint64_t hash_ = 0;  // of the content before next_
+  storage::SegmentIndex index_{segment_.key, segment_.base, limits::kIndexIntervalBytes};  // of the batches so far
   std::uint64_t bytes_ = 0;
-  io::RunningFlow flow_;
 };
 
 }  // namespace walrus::replication

@@ -160,11 +160,7 @@ void SealedReader::read_local(PartitionId partition, const metadata::SegmentInfo
                               std::size_t max_bytes, storage::BatchesDone done) {
   auto opened = open_local(partition, segment, from);
   if (!opened) return done(fail(opened.error()));
-  (*opened)->read(from, std::min(segment.end, (*opened)->end()), max_bytes,
-                  [this, key = (*opened)->key(), done = std::move(done)](Result<storage::Batches> batches) mutable {
-                    if (!batches && batches.error().code == ErrorCode::kCorrupt) damaged_(key);
-                    done(std::move(batches));
-                  });
+  (*opened)->read(from, std::min(segment.end, (*opened)->end()), max_bytes, std::move(done));
 }
 
 void SealedReader::read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,

@@ -13,21 +13,19 @@ constexpr auto kLeadersHeardAfter = std::chrono::seconds(2);
 
 }  // namespace
 
-CatchUp::CatchUp(io::Loop& loop, metadata::MetadataClient& metadata, NodeId self, std::atomic<bool>& behind,
-                 io::Task on_done)
-    : loop_(loop),
-      metadata_(metadata),
-      self_(self),
-      behind_(behind),
-      on_done_(std::move(on_done)),
-      behind_at_(loop.now()) {
-  metadata.view()->nodes().size() > 1 ? check() : on_done_();
+CatchUp::CatchUp(io::Loop& loop, node::Node& node, io::Task on_done)
+    : loop_(loop), node_(node), on_done_(std::move(on_done)), behind_at_(loop.now()) {
+  node.view()->nodes().size() > 1 ? check() : on_done_();
 }
 
 void CatchUp::check() {
-  const metadata::ViewPtr view = metadata_.view();
-  if (behind_.exchange(false) || !metadata_.in_contact() || !view->is_up(self_)) behind_at_ = loop_.now();
-  if (loop_.now() - behind_at_ >= kLeadersHeardAfter && !metadata::lacks_replicas(*view, self_)) return on_done_();
+  const metadata::ViewPtr view = node_.view();
+  const bool is_member = node_.metadata().client().in_contact() && view->is_up(node_.id());
+  if (node_.replica_behind().exchange(false) || !is_member) behind_at_ = loop_.now();
+  if (loop_.now() - behind_at_ >= kLeadersHeardAfter &&
+      metadata::count_lacking_replicas(*view, node_.id()) <= node_.repair_counters().without_source) {
+    return on_done_();
+  }
   next_check_ = loop_.after(kCatchUpCheckInterval, [this] { check(); });
 }
 

@@ -2,20 +2,19 @@
 //
 // That is so when no segment lacks a replica that this node could hold, and no leader has lately shown one of its
 // replicas of an open segment to be behind. From then on it stays so: a later loss of another node must not make this
-// one unready. Node loop only.
+// one unready. Nor must another node's damage: a segment of which no intact replica is left does not count. Node loop
+// only.
 #pragma once
 
-#include <atomic>
-
 #include "io/loop.h"
-#include "metadata/metadata_client.h"
+#include "node/node.h"
 
 namespace walrus::server {
 
 class CatchUp {
  public:
-  /// The shards set `behind`. `on_done` may run within the constructor. REQUIRES: the metadata has reached this node.
-  CatchUp(io::Loop& loop, metadata::MetadataClient& metadata, NodeId self, std::atomic<bool>& behind, io::Task on_done);
+  /// `on_done` may run within the constructor. REQUIRES: the metadata has reached the node.
+  CatchUp(io::Loop& loop, node::Node& node, io::Task on_done);
 
   bool done() const { return !next_check_.armed(); }
 
@@ -23,9 +22,7 @@ class CatchUp {
   void check();
 
   io::Loop& loop_;
-  metadata::MetadataClient& metadata_;
-  const NodeId self_;
-  std::atomic<bool>& behind_;
+  node::Node& node_;
   io::Task on_done_;
   io::TimePoint behind_at_;
   io::Timer next_check_;

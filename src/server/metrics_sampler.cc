@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <chrono>
 #include <ranges>
-#include <set>
 #include <utility>
 
 #include "metadata/state/access/access.h"
@@ -18,19 +17,24 @@ constexpr auto kProbeInterval = std::chrono::seconds(1);
 }  // namespace
 
 void MetricsSampler::sample(std::move_only_function<void(stats::NodeMetrics)> done) {
-  const metadata::ViewPtr view = context_.node.view();
-  const bool knows_leader = context_.node.metadata().status().leader_id.has_value();
-  std::set<NodeId> unreachable;
-  for (const auto& [id, node] : view->nodes()) {
-    if (!knows_leader && id != context_.config.node_id && !transport_.connected(id)) unreachable.insert(id);
-  }
-  health_.get(view, std::move(unreachable),
-              [this, done = std::move(done)](metadata::PartitionHealth health) mutable { done(metrics(health)); });
+  auto on_health = [this, done = std::move(done)](const metadata::PartitionHealth& health) mutable {
+    context_.node.find_problems(health.led, [this, health, done = std::move(done)](Problems problems) mutable {
+      done(metrics(health, std::move(problems)));
+    });
+  };
+  health_.get(context_.node.view(), context_.node.unreachable_nodes(), std::move(on_health));
 }
 
-stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) const {
+stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health, Problems problems) const {
   const metadata::ViewPtr view = context_.node.view();
-  if (view->version() == 0) health.unavailable = stored_partitions_;
+  if (view->version() == 0 && stored_partitions_ > 0) {
+    health.unavailable = stored_partitions_;
+    health.problems.add({ProblemKind::kUnwritable,
+                         "no Raft leader has confirmed the metadata since the node's start",
+                         "Start nodes until a majority of the voters is up.",
+                         {.count = stored_partitions_}});
+  }
+  const node::NodeScrub& scrub = context_.node.scrub();
   raft::Metrics raft = context_.node.metadata().status();
   if (view->version() == 0) raft.leader_id.reset();  // a leader in METRICS means that requests are served
   const io::DiskSpace space = context_.node.volume().space();
@@ -58,8 +62,14 @@ stats::NodeMetrics MetricsSampler::metrics(metadata::PartitionHealth health) con
       .voters = static_cast<std::uint64_t>(std::ranges::count_if(
           std::views::values(view->nodes()), [](const metadata::NodeInfo& node) { return node.voter; })),
       .members = stats::members_of(*view),
-      .health = health,
+      .health = std::move(health),
+      .problems = std::move(problems),
+      .scrub = {.running = scrub.running(),
+                .finished_ms = scrub.finished_ms(),
+                .interval_seconds = std::chrono::floor<std::chrono::seconds>(scrub.interval()).count()},
       .disk_free_bytes = space.size_bytes == 0 ? 0 : space.free_bytes,
+      .disk_free_inodes = space.free_inodes == UINT64_MAX ? std::nullopt : std::optional(space.free_inodes),
+      .disk_reserve_bytes = context_.node.volume().reserve(),
       .clock_ms = loop_.wall_ms(),
       .connections = context_.connections->open.load(std::memory_order_relaxed),
       .shards = context_.config.shards,

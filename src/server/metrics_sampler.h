@@ -24,7 +24,7 @@ class MetricsSampler {
   std::map<NodeId, stats::NodeMetrics::Peer> sample_peers();
 
  private:
-  stats::NodeMetrics metrics(metadata::PartitionHealth health) const;
+  stats::NodeMetrics metrics(metadata::PartitionHealth health, Problems problems) const;
 
   io::Loop& loop_;
   io::PosixDisk& disk_;
@@ -33,7 +33,7 @@ class MetricsSampler {
   const std::size_t stored_partitions_;
   const io::TimePoint started_ = loop_.now();
   const std::int64_t started_ms_ = loop_.wall_ms();
-  stats::HealthScan health_{loop_};
+  stats::HealthScan health_{loop_, context_.config.node_id};
   std::map<NodeId, io::Duration> round_trips_;
   io::TimePoint next_probe_{};
 };

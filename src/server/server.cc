@@ -128,10 +128,9 @@ void Server::log_when_ready() {
   if (ready_logged_ || !node_->metadata().ready()) return;
   ready_logged_ = true;
   const std::string status = "READY=1\nSTATUS=serves clients at " + client_address_;
-  catch_up_ = std::make_unique<CatchUp>(loop_, node_->metadata().client(), config_.node_id, node_->replica_behind(),
-                                        [this, status] {
-                                          if (!stop_.in_flight()) notify_systemd(status);
-                                        });
+  catch_up_ = std::make_unique<CatchUp>(loop_, *node_, [this, status] {
+    if (!stop_.in_flight()) notify_systemd(status);
+  });
   if (!catch_up_->done()) notify_systemd(status + ", catching up");  // Debian's postinst waits while it says so
   log::info("node {} is ready: clients {}, peers {}, data {}, cluster {}", config_.node_id, client_address_,
             peer_address_, config_.node_directory(), node_->view()->cluster_id());
@@ -233,6 +232,7 @@ void Server::reload_settings() {
   if (!note_changed_settings(in_force_, now->origins)) return;
   log::set_level(now->log_level);
   node_->pause_cleaning(now->cleaner_paused);
+  node_->set_retention_times(now->retention_times);
   node_->volume().set_reserve(now->disk_reserve_bytes);
   const std::size_t client_limit = max_clients(now->max_connections);
   listener_->set_max_connections(client_limit);

@@ -118,10 +118,8 @@ Status Server::open_node() {
       [this](NodeId, io::Message message, io::Reply reply) { admin_->handle(std::move(message), std::move(reply)); });
   const metadata::View* const stored = node_->stored_view();
   WALRUS_ASSIGN(status_only_, mark_status_only(disk_, config_.node_directory(), identity_, stored));
-  const auto metrics = [this](ThreadContext::TextDone done) {
-    loop_.post([this, done = std::move(done)]() mutable {
-      sampler_->sample([done = std::move(done)](const auto& sampled) mutable { done(stats::metrics_json(sampled)); });
-    });
+  const auto metrics = [this](std::move_only_function<void(stats::NodeMetrics)> done) {
+    loop_.post([this, done = std::move(done)]() mutable { sampler_->sample(std::move(done)); });
   };
   thread_context_ = std::make_unique<ThreadContext>(ThreadContext{
       .config = config_,

@@ -338,9 +338,15 @@ const std::vector<Setting>& settings() {
 }
 
 bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now) {
-  constexpr std::string_view kReloaded[] = {"log-level",       "max-connections",
-                                            "max-frame-bytes", "client-bytes-per-second",
-                                            "pause-cleaner",   "disk-reserve-bytes"};
+  constexpr std::string_view kReloaded[] = {"log-level",
+                                            "max-connections",
+                                            "max-frame-bytes",
+                                            "client-bytes-per-second",
+                                            "pause-cleaner",
+                                            "disk-reserve-bytes",
+                                            "offsets-retention-ms",
+                                            "share-group-retention-ms",
+                                            "transactional-id-expiration-ms"};
   bool any = false;
   for (std::size_t i = 0; i < now.size(); ++i) {
     if (now[i].value == in_force[i].value) continue;

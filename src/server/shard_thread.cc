@@ -36,7 +36,14 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
       .transport = *self->transport_,
       .metadata = metadata,
       .sources = *self->sources_,
-      .metrics = [&](auto done) { context.metrics(io::on_loop(loop, std::move(done))); },
+      .metrics =
+          [&](text::TopicFilter may_see, auto done) {
+            context.metrics(io::on_loop(loop, [may_see, done = std::move(done)](stats::NodeMetrics sampled) mutable {
+              stats::hide_topics(sampled.problems, may_see);
+              stats::hide_topics(sampled.health.problems, may_see);
+              done(stats::metrics_json(sampled));
+            }));
+          },
       .stats = [&](access::Caller client,
                    auto done) { context.stats(std::move(client), io::on_loop(loop, std::move(done))); }};
   WALRUS_ASSIGN(self->shard_, node::Shard::open(context.node, number, environment));

@@ -22,6 +22,7 @@
 #include "server/kafka_listeners.h"
 #include "server/mirror_network.h"
 #include "server/node_security.h"
+#include "stats/node_metrics.h"
 #include "text/connection.h"
 
 namespace walrus::server {
@@ -38,8 +39,8 @@ struct ThreadContext {
   NodeSecurity& security;
   access::AtStart access_at_start;
   // Any thread may call these, and any may run `done`.
-  std::function<void(TextDone done)> metrics;                       ///< builds the reply to METRICS
-  std::function<void(access::Caller client, TextDone done)> stats;  ///< to STATS
+  std::function<void(std::move_only_function<void(stats::NodeMetrics)> done)> metrics;
+  std::function<void(access::Caller client, TextDone done)> stats;  ///< builds the reply to STATS
   std::function<void(const net::PeerRefusal&)> on_refused;
 };
 

@@ -93,7 +93,12 @@ void Collector::sample_loops(std::function<void()> done) {
     awaited_[shard] = true;
     sample_shard(shard, std::move(idle[shard]), 0, [responded, shard] { responded(shard); });
   }
+  if (awaited_.back() && sources_.loop.now() - node_asked_at_ >= kProblemAfter) {
+    node_.problems.add({ProblemKind::kNotResponding, "the thread that runs Raft does not respond",
+                        "It probably waits for the disk. Check that, and restart the node if it stays so."});
+  }
   if (awaited_.back()) return;
+  node_asked_at_ = sources_.loop.now();
   awaited_.back() = true;
   sources_.node([this, responded, shards](NodeMetrics node) {
     node_ = std::move(node);
@@ -207,6 +212,15 @@ Report Collector::report() const {
   report.set_copies_made(node_.repair.copies_made);
   report.set_copies_failed(node_.repair.copies_failed);
   report.set_damage_found(node_.repair.damage_found);
+  report.set_scrubbed_ms(node_.scrub.finished_ms);
+  for (const Problem& problem : node_.problems.list()) {
+    ReportedProblem& reported = *report.add_problems();
+    reported.set_kind(std::to_underlying(problem.kind));
+    reported.set_cause(problem.cause);
+    reported.set_advice(problem.advice);
+    reported.set_partition_count(problem.partitions.count);
+    for (const std::string& name : problem.partitions.names) reported.add_partitions(name);
+  }
   report.set_resident_bytes(process_figures().resident_bytes);
   report.mutable_rates()->Add(rates_.begin(), rates_.end());
   for (const TopicFigures& topic : led_figures_.topics) *report.add_topics() = topic;

@@ -1,8 +1,8 @@
 // Collects this node's figures on the admin loop: the counters of the shards, the sizes and lags of the partitions that
 // it leads, and the state of the node loop. It samples at each tick, for the history, and whenever somebody looks.
 //
-// Failure: a loop that does not respond in time is left out, and its last figures stand. It needs no Raft majority.
-// Loop thread only.
+// Failure: a loop that does not respond in time is left out, and its last figures stand; if it stays silent, that is
+// among the node's problems. It needs no Raft majority. Loop thread only.
 #pragma once
 
 #include <cstddef>
@@ -85,6 +85,7 @@ class Collector {
   History group_history_;
   std::vector<bool> awaited_;  // for each shard, then the node loop: it has not responded to the last sample
   std::vector<std::move_only_function<void()>> waiting_;
+  io::TimePoint node_asked_at_{};
   io::TimePoint sampled_at_{};
   io::TimePoint looked_at_{};
   io::TimePoint next_measure_{};

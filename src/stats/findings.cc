@@ -61,41 +61,52 @@ void check_node(const metadata::NodeInfo& node, const ClusterFigures& figures, s
         {.text = fmt::format("Node {} does not answer.", node.id),
          .advice = "Check that it runs and can be reached. A node of an older version reports no figures."});
   } else if (node.degradation != metadata::Degradation::kNone) {
-    findings.push_back(
-        {.text = fmt::format("Node {} leads no partitions: {}.", node.id, metadata::reason_of(node.degradation)),
-         .advice = "It leads again by itself once the cause is gone."});
+    findings.push_back({.text = fmt::format("Node {} is degraded: {}.", node.id, metadata::reason_of(node.degradation)),
+                        .advice = "Where they can, other nodes lead its partitions until the cause is gone."});
   }
   if (report != figures.reports.end()) check_report(node.id, report->second, figures, findings);
 }
 
 }  // namespace
 
-std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures) {
+Problems problems_in(const Report& report) {
+  Problems problems;
+  for (const ReportedProblem& reported : report.problems()) {
+    const bool is_known = reported.kind() < kProblemKindNames.size();
+    problems.add({is_known ? static_cast<ProblemKind>(reported.kind()) : ProblemKind::kNotResponding,
+                  reported.cause(),
+                  reported.advice(),
+                  {reported.partition_count(), {reported.partitions().begin(), reported.partitions().end()}}});
+  }
+  return problems;
+}
+
+std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
+                                   const std::function<bool(std::string_view)>& may_see) {
   std::vector<Finding> findings;
+  const auto add_all = [&](Problems problems, const std::string& reporter) {
+    hide_topics(problems, may_see);
+    for (const Problem& problem : problems.list()) {
+      findings.push_back({.critical = problem.critical(),
+                          .text = reporter + problem.text() + ".",
+                          .advice = problem.advice,
+                          .subject = problem.partitions.count > 0 ? "topics" : "nodes"});
+    }
+  };
   if (!own.raft.leader_id) {
     findings.push_back(
         {.critical = true,
          .text = "This node knows no Raft leader.",
          .advice = "Start nodes until a majority of the voters is up. Until then nothing can be changed."});
   }
-  if (own.health.unavailable > 0) {
-    findings.push_back({.critical = true,
-                        .text = counted(own.health.unavailable, "partition", "partitions") + " cannot be written to.",
-                        .advice = "Too few of the replicas are up. Start the missing nodes.",
-                        .subject = "topics"});
-  }
+  add_all(own.health.problems, "");
+  for (const auto& [id, report] : figures.reports) add_all(problems_in(report), fmt::format("Node {}: ", id));
   if (own.backup && !own.backup->error.empty()) {
     findings.push_back({.text = "The backup is held up: " + own.backup->error + ".",
                         .advice = "Writes go on, and it continues by itself once the cause is gone."});
   }
   for (const std::string& problem : own.backup ? own.backup->problems : std::vector<std::string>()) {
     findings.push_back({.text = problem, .advice = "`walrus-cli bucket list` shows what the bucket has."});
-  }
-  if (own.lost_segments > 0) {
-    findings.push_back({.critical = true,
-                        .text = counted(own.lost_segments, "segment is", "segments are") + " lost.",
-                        .advice = "No node has the records any more. Trim the topics past them.",
-                        .subject = "topics"});
   }
   for (const auto& [id, node] : view.nodes()) {
     if (node.state != metadata::NodeState::kRemoved) check_node(node, figures, findings);

@@ -1,6 +1,7 @@
 // What is wrong with the cluster, and what to do about it: the sentences at the top of the console. Pure.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,10 @@ struct Finding {
 };
 
 /// The critical ones first; none when all is well. `own`: of the node that has asked the others.
-std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures);
+std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
+                                   const std::function<bool(std::string_view topic)>& may_see);
+
+/// A kind that only a later version knows counts as a thread that does not respond: the node's state is unknown.
+Problems problems_in(const Report& report);
 
 }  // namespace walrus::stats

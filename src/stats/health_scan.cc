@@ -26,7 +26,7 @@ void HealthScan::get(metadata::ViewPtr view, std::set<NodeId> unreachable, Done 
 
 io::Flow<> HealthScan::scan(metadata::ViewPtr view) {
   const io::TimePoint begun = loop_.now();
-  health_ = {};
+  health_ = {.self = health_.self};
   co_await metadata::scan_partitions(
       loop_, view, [&](const metadata::PartitionInfo& partition) { health_.add(*view, partition, unreachable_); });
   next_scan_ = begun + std::min<io::Duration>(20 * (loop_.now() - begun), kMaxHealthAge);

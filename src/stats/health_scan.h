@@ -15,7 +15,8 @@ class HealthScan {
  public:
   using Done = std::move_only_function<void(metadata::PartitionHealth)>;
 
-  explicit HealthScan(io::Loop& loop) : loop_(loop) {}
+  /// `self` as in metadata::PartitionHealth.
+  explicit HealthScan(io::Loop& loop, NodeId self = {}) : loop_(loop), health_{.self = self} {}
 
   /// `done` may run within the call. For `unreachable` see metadata::PartitionHealth::add().
   void get(metadata::ViewPtr view, std::set<NodeId> unreachable, Done done);

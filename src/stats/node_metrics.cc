@@ -9,6 +9,7 @@
 
 #include "api/mirrors.h"
 #include "api/shared_forms.h"
+#include "metadata/state/feature_level.h"
 
 namespace walrus::stats {
 namespace {
@@ -74,7 +75,26 @@ Json replication_json(const raft::Metrics& raft) {
   return members;
 }
 
+Json problems_json(const Problems& problems) {
+  Json list = Json::array();
+  for (const Problem& problem : problems.list()) {
+    list.push_back({{"kind", kProblemKindNames[std::to_underlying(problem.kind)]},
+                    {"critical", problem.critical()},
+                    {"text", problem.text()},
+                    {"advice", problem.advice},
+                    {"partition_count", problem.partitions.count},
+                    {"partitions", problem.partitions.names}});
+  }
+  return list;
+}
+
 }  // namespace
+
+void hide_topics(Problems& problems, const std::function<bool(std::string_view)>& may_see) {
+  problems.keep_names_if([&](std::string_view partition) {
+    return may_see(metadata::topic_of_partition_name(partition).value_or(partition));
+  });
+}
 
 std::vector<metadata::NodeInfo> members_of(const metadata::View& view) {
   std::vector<metadata::NodeInfo> members;
@@ -112,6 +132,8 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"cluster_id", metrics.cluster_id.is_nil() ? Json(nullptr) : Json(metrics.cluster_id.hex())},
                {"metadata_version", metrics.metadata_version},
                {"metadata_level", metrics.metadata_level},
+               {"known_metadata_level", metadata::kKnownLevel},
+               {"last_log_term", raft.last_log_term},
                {"topics", metrics.topics},
                {"connections", metrics.connections},
                {"shards", metrics.shards},
@@ -120,10 +142,17 @@ std::string metrics_json(const NodeMetrics& metrics) {
                {"uptime_ms", metrics.uptime_ms},
                {"version", WALRUS_VERSION},
                {"lost_segments", metrics.lost_segments},
-               {"partitions_unavailable", metrics.health.unavailable},
+               {"partitions_unavailable", metrics.partitions_unavailable()},
                {"partitions_short_of_copies", metrics.health.under_replicated},
                {"groups_behind", metrics.health.groups_behind},
                {"disk_free_bytes", metrics.disk_free_bytes},
+               {"disk_free_inodes", metrics.disk_free_inodes ? Json(*metrics.disk_free_inodes) : Json(nullptr)},
+               {"disk_reserve_bytes", metrics.disk_reserve_bytes},
+               {"problems", problems_json(metrics.problems)},
+               {"cluster_problems", problems_json(metrics.health.problems)},
+               {"scrub",
+                {{"running", metrics.scrub.running},
+                 {"finished_ms", metrics.scrub.finished_ms == 0 ? Json(nullptr) : Json(metrics.scrub.finished_ms)}}},
                {"clock_ms", metrics.clock_ms},
                {"oidc_error", metrics.oidc_error},
                {"nodes", nodes_json(metrics.members)},

@@ -6,6 +6,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -31,7 +32,15 @@ struct NodeMetrics {
   std::uint64_t voters = 0;                      ///< members of the Raft group that vote
   std::vector<metadata::NodeInfo> members = {};  ///< of the Raft group
   metadata::PartitionHealth health = {};
+  Problems problems = {};  ///< those that only this node knows; `health` has the others
+  struct Scrub {
+    bool running = false;
+    std::int64_t finished_ms = 0;  ///< since 1970; 0: never
+    std::int64_t interval_seconds = 0;
+  } scrub = {};
   std::uint64_t disk_free_bytes = 0;
+  std::optional<std::uint64_t> disk_free_inodes = {};  ///< nothing: the file system has no limit
+  std::uint64_t disk_reserve_bytes = 0;
   std::int64_t clock_ms = 0;  ///< since 1970
   std::uint64_t connections = 0;
   std::uint32_t shards = 0;
@@ -73,7 +82,13 @@ struct NodeMetrics {
   std::map<NodeId, Peer> peers = {};
   std::optional<BackupFigures> backup = {};        ///< also in METRICS
   std::vector<admin::MirrorSummary> mirrors = {};  ///< likewise
+
+  /// By the metadata, and as this node sees those that it leads.
+  std::uint64_t partitions_unavailable() const { return health.unavailable + problems.count(ProblemKind::kUnwritable); }
 };
+
+/// Takes the names of partitions out of the problems, unless their topics may be seen.
+void hide_topics(Problems& problems, const std::function<bool(std::string_view topic)>& may_see);
 
 std::vector<metadata::NodeInfo> members_of(const metadata::View& view);
 

@@ -10,6 +10,7 @@
 
 #include "admin/nodes.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
+#include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/health.h"
 #include "stats/findings.h"
 
@@ -32,7 +33,32 @@ Json report_json(const Report& report) {
           {"copies_made", report.copies_made()},
           {"copies_failed", report.copies_failed()},
           {"damage_found", report.damage_found()},
+          {"scrubbed_ms", report.scrubbed_ms() == 0 ? Json() : Json(report.scrubbed_ms())},
           {"rates", rates_json(rates)}};
+}
+
+/// As far as the metadata shows.
+bool takes_writes(const metadata::View& view, const metadata::PartitionInfo& partition) {
+  const metadata::NodeInfo* leader = view.find_node(partition.last().leader);
+  const bool disk_refuses = leader != nullptr && (leader->degradation == metadata::Degradation::kDiskFull ||
+                                                  leader->degradation == metadata::Degradation::kDiskFailing);
+  return !disk_refuses && metadata::is_available(view, partition) && metadata::check_follower_space(view, partition);
+}
+
+/// Of the problems that the nodes report; empty if they name none of its partitions.
+std::string_view reported_health(const metadata::TopicInfo& topic, const ClusterFigures& figures) {
+  std::string_view health;
+  for (const auto& [id, report] : figures.reports) {
+    for (const ReportedProblem& problem : report.problems()) {
+      const auto is_of_topic = [&topic](const std::string& name) {
+        return metadata::topic_of_partition_name(name).value_or(name) == topic.name;
+      };
+      if (std::ranges::none_of(problem.partitions(), is_of_topic)) continue;
+      if (problem.kind() != std::to_underlying(ProblemKind::kBadReplica)) return "unavailable";
+      health = "under_replicated";
+    }
+  }
+  return health;
 }
 
 Json busiest_topics(const metadata::View& view, const ClusterFigures& figures, const Viewer& viewer) {
@@ -67,12 +93,15 @@ Json rates_json(std::span<const float> rates) {
   return json;
 }
 
-std::string_view health_of(const metadata::View& view, const metadata::TopicInfo& topic) {
-  std::string_view health = "healthy";
+std::string_view health_of(const metadata::View& view, const metadata::TopicInfo& topic,
+                           const ClusterFigures& figures) {
+  std::string_view health = reported_health(topic, figures);
+  if (health == "unavailable") return health;
+  if (health.empty()) health = "healthy";
   for (std::uint32_t index = 0; index < topic.partitions; ++index) {
     const metadata::PartitionPtr partition = view.find_partition(topic, index);
     const auto segments = partition->segments.local();
-    if (!metadata::is_available(view, *partition)) return "unavailable";
+    if (!takes_writes(view, *partition)) return "unavailable";
     if (metadata::replicas_up(view, *partition) >= metadata::expected_replicas(view, topic) || health == "lost") {
       continue;
     }
@@ -89,7 +118,7 @@ Json topic_row(const metadata::View& view, const metadata::TopicInfo& topic, con
   return {{"name", topic.name},
           {"partitions", topic.partitions},
           {"replicas", topic.replicas_wanted},
-          {"health", health_of(view, topic)},
+          {"health", health_of(view, topic, figures)},
           {"bytes", sums.bytes},
           {"records", sums.records},
           {"rates", rates_json(sums.rates)},
@@ -155,7 +184,8 @@ Json coverage_json(const metadata::View& view, const ClusterFigures& figures) {
 Json overview_json(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
                    const Viewer& viewer) {
   Json findings = Json::array();
-  for (const Finding& finding : find_problems(view, own, figures)) {
+  const auto may_see = [&viewer](std::string_view topic) { return viewer.sees(topic); };
+  for (const Finding& finding : find_problems(view, own, figures, may_see)) {
     findings.push_back({{"severity", finding.critical ? "critical" : "warning"},
                         {"text", finding.text},
                         {"advice", finding.advice},

@@ -22,7 +22,7 @@ Json rounded(double value);
 /// Of a row with TrafficColumn or NodeColumn.
 Json rates_json(std::span<const float> rates);
 /// "healthy", "under_replicated", "unavailable" or "lost": the worst of its partitions.
-std::string_view health_of(const metadata::View& view, const metadata::TopicInfo& topic);
+std::string_view health_of(const metadata::View& view, const metadata::TopicInfo& topic, const ClusterFigures& figures);
 Json topic_row(const metadata::View& view, const metadata::TopicInfo& topic, const ClusterFigures& figures,
                const Viewer& viewer);
 Json group_row(const metadata::View& view, const GroupFigures& group);

@@ -7,6 +7,7 @@
 #include <functional>
 #include <iterator>
 #include <map>
+#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -134,6 +135,24 @@ void add_metadata_series(Exposition& out, const NodeMetrics& metrics) {
   out.gauge("raft_snapshot_bytes", "size of this node's newest Raft snapshot", metrics.raft.snapshot_bytes);
 }
 
+void add_problem_series(Exposition& out, const NodeMetrics& metrics, const Viewer& viewer) {
+  Problems problems = metrics.problems;
+  problems.add(metrics.health.problems);
+  out.family("problems", "gauge", "partitions with this kind of problem; of the other kinds, their causes");
+  for (std::size_t kind = 0; kind < kProblemKindNames.size(); ++kind) {
+    out.sample(label("kind", kProblemKindNames[kind]), problems.count(static_cast<ProblemKind>(kind)));
+  }
+  hide_topics(problems, [&viewer](std::string_view topic) { return viewer.sees(topic); });
+  std::set<std::string> named;
+  for (const Problem& problem : problems.list()) {
+    for (const std::string& name : problem.partitions.names) {
+      named.insert(label("kind", kProblemKindNames[std::to_underlying(problem.kind)]) + "," + label("partition", name));
+    }
+  }
+  out.family("partition_problem", "gauge", "1 for the first partitions with each cause of a problem");
+  for (const std::string& labels : named) out.sample(labels, 1);
+}
+
 void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   // The names without _total remain for compatibility.
   const auto counter = [&out](const std::string& name, const char* help, std::uint64_t value) {
@@ -155,11 +174,19 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   out.gauge("client_connections", "client connections of this node", metrics.connections);
   out.gauge("shards", "threads that serve topics", metrics.shards);
   out.gauge("lost_segments", "sealed segments of the cluster that nobody has any more", metrics.lost_segments);
-  out.gauge("partitions_unavailable", "partitions that cannot be written to", metrics.health.unavailable);
+  out.gauge("partitions_unavailable", "partitions that cannot be written to", metrics.partitions_unavailable());
   out.gauge("partitions_short_of_copies", "partitions with fewer copies than they want",
             metrics.health.under_replicated);
   out.gauge("groups_behind", "groups that have not come to the newest segment", metrics.health.groups_behind);
   out.gauge("disk_free_bytes", "space that is left for this node's data", metrics.disk_free_bytes);
+  out.gauge("disk_reserve_bytes", "free space at which writers are refused", metrics.disk_reserve_bytes);
+  if (metrics.disk_free_inodes) {
+    out.gauge("disk_free_inodes", "files that can still be made there", *metrics.disk_free_inodes);
+  }
+  out.gauge("scrub_running", "1 while a scrub is in progress", metrics.scrub.running ? 1 : 0);
+  out.gauge("scrub_finished_timestamp_seconds", "when the last scrub was finished; 0: never",
+            metrics.scrub.finished_ms / 1'000);
+  out.gauge("scrub_interval_seconds", "how often a scrub begins; 0: only by hand", metrics.scrub.interval_seconds);
   const auto self = std::ranges::find(metrics.members, metrics.raft.node_id, &metadata::NodeInfo::id);
   const bool is_degraded = self != metrics.members.end() && self->degradation != metadata::Degradation::kNone;
   out.gauge("in_trouble", "1 while this node leads no topics; /healthz says why", is_degraded ? 1 : 0);
@@ -168,7 +195,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
   counter("repair_copied_bytes", "bytes fetched for copies", repair.copied_bytes);
   counter("scrubbed_segments", "segments read and checked", repair.scrubbed_segments);
   counter("scrubbed_bytes", "bytes read and checked", repair.scrubbed_bytes);
-  counter("damage_found", "copies that were not what they should be", repair.damage_found);
+  counter("damage_found", "damaged files that were found", repair.damage_found);
   counter("damage_healed", "damaged copies replaced by a good one here", repair.healed);
   if (metrics.backup) add_backup_series(out, *metrics.backup);
   const NodeMetrics::Cleaner& cleaner = metrics.cleaner;
@@ -188,6 +215,7 @@ void add_node_series(Exposition& out, const NodeMetrics& metrics) {
     out.gauge("certificate_expires_timestamp_seconds", "when the node's certificate ends",
               static_cast<std::uint64_t>(metrics.certificate_expires));
   }
+  out.gauge("clock_timestamp_seconds", "the time by this node's clock", metrics.clock_ms / 1'000);
   out.gauge("uptime_seconds", "seconds since the start", static_cast<std::uint64_t>(metrics.uptime_ms / 1000));
   out.gauge("disk_size_bytes", "size of the volume of this node's data", metrics.disk_size_bytes);
   out.gauge("raft_has_leader", "1 while this node knows a Raft leader", raft.leader_id ? 1 : 0);
@@ -342,6 +370,7 @@ void add_group_series(Exposition& out, const Collector& collector, const metadat
 std::string prometheus_text(const Collector& collector, const metadata::View& view, const Viewer& viewer) {
   Exposition out;
   add_node_series(out, collector.node());
+  add_problem_series(out, collector.node(), viewer);
   const admin::OpenTransactions open = collector.transactions();
   out.gauge("transactions_open", "open transactions of the cluster", open.count);
   out.gauge("oldest_transaction_age_seconds", "for how long the oldest of them has been open",

@@ -98,6 +98,16 @@ constexpr bool concerns_mirrors(protocol::Verb verb) {
   return verb == protocol::Verb::kMirrors || verb == protocol::Verb::kMirror;
 }
 
+/// The node's own view decides who may, since a scrub is wanted most when the cluster has no Raft leader.
+void start_scrub(const ScrubStarter& starter, const admin::Call& call, auto reply) {
+  if (const Status allowed = call.authorize(action_of(protocol::Verb::kScrub)); !allowed) {
+    return reply(fail(allowed.error()));
+  }
+  if (!starter) return reply(fail(ErrorCode::kUnsupported, "SCRUB"));
+  call.audit({});
+  starter([reply] { reply(std::string()); });
+}
+
 void call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpointer, const admin::Call& call,
                  const protocol::Request& request, auto reply) {
   const auto audited = [call, reply](const Result<std::string>& result) {
@@ -126,7 +136,7 @@ Router::Router(std::uint32_t shard, const broker::ShardDirectory& directory, Met
 
 void Router::submit(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink, std::uint64_t slot) {
   if (request.verb == protocol::Verb::kMetrics || request.verb == protocol::Verb::kStats ||
-      needs_bucket(request.verb) || concerns_mirrors(request.verb)) {
+      request.verb == protocol::Verb::kScrub || needs_bucket(request.verb) || concerns_mirrors(request.verb)) {
     return submit_administrative(request, sink, slot);
   }
   const std::uint32_t owner = needs_owner(request.verb) ? directory_.shard_of(request.topic) : shard_;
@@ -136,13 +146,19 @@ void Router::submit(const protocol::Request& request, const std::shared_ptr<Repl
 
 void Router::submit_administrative(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink,
                                    std::uint64_t slot) {
-  if (request.verb == protocol::Verb::kMetrics) return metrics_(reply_with_json(sink, slot));
   admin::Call call = sink->admin_call(directory_.shards[shard_].service->metadata());
+  if (request.verb == protocol::Verb::kMetrics) {
+    const auto may_see = [call](std::string_view topic) {
+      return call.may_describe(metadata::Resource::kTopic, topic);
+    };
+    return metrics_(may_see, reply_with_json(sink, slot));
+  }
   if (request.verb == protocol::Verb::kStats) {
     return stats_ && call.caller ? stats_(*call.caller, reply_with_json(sink, slot))
                                  : reply_with_json(sink, slot)(fail(ErrorCode::kUnsupported, "STATS"));
   }
   call.change = change_of(request);
+  if (request.verb == protocol::Verb::kScrub) return start_scrub(scrub_starter_, call, reply_with_json(sink, slot));
   if (concerns_mirrors(request.verb)) {
     return execute_mirror_request(call, request, mirror_sources_, *directory_.shards[shard_].loop,
                                   reply_with_json(sink, slot));

@@ -15,8 +15,10 @@
 
 namespace walrus::text {
 
+/// Whether the client may see the name of a topic. On the shard's loop only.
+using TopicFilter = std::function<bool(std::string_view topic)>;
 /// Serves METRICS: called on the shard's loop, and calls back there with the JSON.
-using MetricsSource = std::function<void(std::move_only_function<void(Result<std::string>)> done)>;
+using MetricsSource = std::function<void(TopicFilter, std::move_only_function<void(Result<std::string>)> done)>;
 /// Serves STATS likewise, with what the client may see.
 using StatsSource = std::function<void(access::Caller client, std::move_only_function<void(Result<std::string>)> done)>;
 
@@ -26,6 +28,9 @@ using TopicRestorer = std::function<void(std::string topic, std::string new_name
 /// Serves CHECKPOINT likewise.
 using Checkpointer = std::function<void(io::Duration timeout, std::move_only_function<void(Result<std::string>)> done)>;
 
+/// Serves SCRUB likewise.
+using ScrubStarter = std::function<void(io::Task started)>;
+
 class Router : public RequestSink {
  public:
   Router(std::uint32_t shard, const broker::ShardDirectory& directory, MetricsSource metrics, StatsSource stats = {});
@@ -34,6 +39,7 @@ class Router : public RequestSink {
   void flush() override;
   void set_restorer(TopicRestorer restorer) { restorer_ = std::move(restorer); }
   void set_checkpointer(Checkpointer checkpointer) { checkpointer_ = std::move(checkpointer); }
+  void set_scrub_starter(ScrubStarter starter) { scrub_starter_ = std::move(starter); }
   /// `sources` outlives the router.
   void set_mirror_sources(admin::MirrorSources& sources) { mirror_sources_ = &sources; }
 
@@ -60,9 +66,10 @@ class Router : public RequestSink {
   const std::uint32_t shard_;
   const broker::ShardDirectory& directory_;
   MetricsSource metrics_;
-  StatsSource stats_;          // empty: STATS is refused
-  TopicRestorer restorer_;     // empty: the node has no bucket
-  Checkpointer checkpointer_;  // likewise
+  StatsSource stats_;           // empty: STATS is refused
+  TopicRestorer restorer_;      // empty: the node has no bucket
+  Checkpointer checkpointer_;   // likewise
+  ScrubStarter scrub_starter_;  // empty: SCRUB is refused
   admin::MirrorSources* mirror_sources_ = nullptr;
   std::vector<Crossing> crossings_;  // by shard
 };

@@ -90,6 +90,7 @@ Action action_of(Verb verb) {
     case Verb::kRecover:
     case Verb::kRestore:
     case Verb::kCheckpoint:
+    case Verb::kScrub:
     case Verb::kMirror:
     case Verb::kDrain:
     case Verb::kRemove:

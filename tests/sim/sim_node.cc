@@ -87,12 +87,22 @@ Status SimNode::open(io::SimWorld& world, io::SimNetwork& network, io::SimDisk& 
     Shard& shard = shards_.emplace_back();
     shard.transport = make_transport(network, io::Channel::shard(number));
     shard.metadata = std::make_unique<FaultyMetadata>(loop_, metadata().client_for(clock_));
-    const auto no_metrics = [](auto done) { done(fail(ErrorCode::kUnsupported)); };
+    const auto no_metrics = [](const auto&, auto done) { done(fail(ErrorCode::kUnsupported)); };
     WALRUS_ASSIGN(shard.parts,
                   node::Shard::open(*node_, number, {clock_, *shard.transport, *shard.metadata, sources_, no_metrics}));
   }
   node_->start();
   return {};
+}
+
+void SimNode::find_problems(node::ProblemSurvey::Done done) {
+  loop_.post([this, done = std::move(done)]() mutable {
+    const metadata::PartitionHealth health = metadata::judge_topics(*view(), id(), node_->unreachable_nodes());
+    node_->find_problems(health.led, [of_cluster = health.problems, done = std::move(done)](Problems own) mutable {
+      own.add(of_cluster);
+      done(std::move(own));
+    });
+  });
 }
 
 void SimNode::stop() {

@@ -106,6 +106,10 @@ class SimNode {
   }
   bool ready() const { return metadata().ready(); }
   const controller::RepairCounters& repair_counters() const { return node_->repair_counters(); }
+  storage::Volume& volume() const { return node_->volume(); }
+  node::NodeScrub& scrub() const { return node_->scrub(); }
+  /// As the node's METRICS has them, its own and those of the cluster.
+  void find_problems(node::ProblemSurvey::Done done);
   cleaner::SharedState& cleaners() { return node_->cleaners(); }
   backup::NodeBackup& backup() { return *node_->backup(); }
   const backup::BucketCounters& bucket_counters() const { return node_->bucket_counters(); }

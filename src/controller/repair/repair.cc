@@ -51,6 +51,7 @@ void Repair::stop_copying(storage::SegmentKey key) {
   for (auto* noted : {&not_before_, &missing_since_}) noted->erase(key);
   checked_.erase(key);
   damaged_.erase(key);
+  note_source(key, false);
 }
 
 void Repair::tick() {
@@ -114,6 +115,7 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   if (plan.missing == 0) {
     missing_since_.erase(key);
     not_before_.erase(key);
+    note_source(key, false);
     return false;
   }
   if (running_.contains(key)) return true;
@@ -159,6 +161,8 @@ void Repair::forget_removed(const metadata::View& view) {
     return !partition || partition->find(noted.first.segment) == nullptr;
   };
   std::erase_if(not_before_, gone);
+  counters_.without_source -=
+      std::erase_if(without_source_, [this](storage::SegmentKey key) { return !not_before_.contains(key); });
   if (std::erase_if(missing_since_, gone) > 0) {
     walk_.wake();  // visits segments again that did not fit into missing_since_
   }
@@ -231,7 +235,13 @@ void Repair::list_later(storage::SegmentKey key) {
   });
 }
 
+void Repair::note_source(storage::SegmentKey key, bool all_damaged) {
+  if (all_damaged && without_source_.insert(key).second) ++counters_.without_source;
+  if (!all_damaged && without_source_.erase(key) > 0) --counters_.without_source;
+}
+
 void Repair::end_copy(storage::SegmentKey key, const Status& status) {
+  note_source(key, !status && status.error().code == ErrorCode::kCorrupt);
   running_.erase(key);
   unsure_.erase(key);
   if (!status) {

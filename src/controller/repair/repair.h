@@ -84,6 +84,7 @@ class Repair {
   void list_as_holder(storage::SegmentKey key, metadata::Version seen);
   void list_later(storage::SegmentKey key);
   void end_copy(storage::SegmentKey key, const Status& status);
+  void note_source(storage::SegmentKey key, bool all_damaged);
 
   Shard shard_;
   const RepairOptions options_;
@@ -97,6 +98,7 @@ class Repair {
   std::map<storage::SegmentKey, io::TimePoint> missing_since_;  // where this node is a later candidate
   std::set<storage::SegmentKey> checked_;                       // without a holder that is up; own replica was checked
   std::set<storage::SegmentKey> damaged_;
+  std::set<storage::SegmentKey> without_source_;  // see RepairCounters
   io::TimePoint next_forgetting_{};
   io::TimePoint next_rebalance_{};
   io::TimePoint hurry_until_{};

@@ -1,5 +1,7 @@
 #include "controller/repair/scrubber.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -7,137 +9,235 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "controller/repair/repair_plan.h"
+#include "metadata/scan.h"
 #include "metadata/state/nodes/placement.h"
+#include "metadata/state/partitions/sealing.h"
 
 namespace walrus::controller {
 
 namespace {
 
-constexpr io::Duration kLatestStart = std::chrono::hours(1);
 constexpr io::Duration kRecheckDelay = std::chrono::minutes(1);
+constexpr io::Duration kScrubRetryDelay = std::chrono::seconds(1);
 constexpr io::Duration kFailedFilesInterval = std::chrono::seconds(10);
-constexpr std::size_t kMaxUrgent = 1'000;
+constexpr std::size_t kMaxSuspects = 1'000;
+constexpr std::size_t kPartitionsPerTurn = 64;
 
 }  // namespace
 
 Scrubber::Scrubber(Shard shard, ScrubOptions options, RepairCounters& counters)
     : shard_(std::move(shard)), options_(options), counters_(counters), limit_(options.bytes_per_second) {}
 
-void Scrubber::start() {
-  check_failed_files();
-  if (options_.interval <= io::Duration(0)) return;
-  const io::Duration latest = std::min(options_.interval, kLatestStart);
-  const auto delay = shard_.loop.random() % static_cast<std::uint64_t>(latest.count());
-  round_ = shard_.loop.after(io::Duration(static_cast<std::int64_t>(delay)), [this] { begin_round(); });
-}
-
 void Scrubber::stop() {
+  stopped_ = true;
   failed_files_check_.cancel();
+  damage_check_.cancel();
   round_.cancel();
-  step_.cancel();
-  recheck_.cancel();
-  if (verifier_) verifier_->stop();
-  verifier_.reset();
+  suspects_check_.cancel();
 }
 
-void Scrubber::suspect(storage::SegmentKey key) {
-  if (urgent_.size() >= kMaxUrgent || std::ranges::find(urgent_, key) != urgent_.end()) return;
-  urgent_.push_back(key);
-  if (!verifier_) check_next();
+// What is checked, and when.
+
+void Scrubber::begin_round(io::Task done) {
+  round_.cancel();
+  if (!stopped_) round_.start(run_round(std::move(done)));
 }
 
-void Scrubber::check_failed_files() {
-  failed_files_check_ = shard_.loop.after(kFailedFilesInterval, [this] { check_failed_files(); });
-  const metadata::ViewPtr view = shard_.metadata.view();
-  for (const storage::SegmentKey& key : shard_.store.poisoned()) {
-    const Target target = target_of(key);
-    if (target.segment == nullptr || !metadata::held_beside(*view, *target.segment, options_.self)) continue;
-    if (std::ranges::find(damaged_, key) == damaged_.end()) suspect(key);
-  }
-}
-
-void Scrubber::begin_round() {
-  round_began_ = shard_.loop.now();
-  bucket_ = 0;
-  partition_.clear();
-  next_segment_ = SegmentId();
-  if (!verifier_) check_next();
-}
-
-void Scrubber::check_next() {
-  while (!urgent_.empty()) {
-    const storage::SegmentKey key = urgent_.front();
-    urgent_.pop_front();
-    if (const Target target = target_of(key); target.segment != nullptr) return check(target);
-  }
-  if (bucket_ == metadata::View::kBuckets) return;
-  if (const Target target = next_target(); target.segment != nullptr) return check(target);
-  const io::Duration passed = shard_.loop.now() - round_began_;
-  round_ = shard_.loop.after(std::max(io::Duration(0), options_.interval - passed), [this] { begin_round(); });
-}
-
-/// The next segment of the round that this node holds. Partitions and segments may come and go meanwhile.
-Scrubber::Target Scrubber::next_target() {
-  const metadata::ViewPtr view = shard_.metadata.view();
-  for (; bucket_ < metadata::View::kBuckets; ++bucket_, partition_.clear(), next_segment_ = SegmentId()) {
-    const auto& partitions = view->bucket(bucket_).partitions;
-    for (auto partition = partitions.lower_bound(partition_); partition != partitions.end(); ++partition) {
-      if (std::exchange(partition_, partition->first) != partition->first) next_segment_ = SegmentId();
-      if (!shard_.owns(partition->first)) continue;
-      const metadata::SegmentList& segments = partition->second->segments;
-      const auto from = static_cast<std::size_t>(segments.from_number(next_segment_) - segments.begin());
-      for (const metadata::SegmentInfo& segment : segments.local(from)) {
-        if (!segment.sealed() || !segment.has_replica(options_.self)) continue;
-        next_segment_ = SegmentId(segment.number().value() + 1);
-        return {.partition = partition->second, .segment = &segment};
+/// Partitions and segments may come and go meanwhile.
+io::Flow<> Scrubber::run_round(io::Task done) {
+  co_await check_wal();
+  std::size_t visited = 0;
+  for (std::size_t bucket = 0; bucket < metadata::View::kBuckets; ++bucket) {
+    std::vector<PartitionId> partitions;
+    for (const auto view = shard_.metadata.view(); const auto& [name, partition] : view->bucket(bucket).partitions) {
+      if (shard_.owns(name)) partitions.push_back(partition->id);
+    }
+    for (const PartitionId id : partitions) {
+      if (++visited % kPartitionsPerTurn == 0) co_await io::delay(shard_.loop, metadata::kScanPause);
+      const std::vector<storage::SegmentKey> keys = replicas_of(id);
+      for (const storage::SegmentKey key : keys) {
+        for (bool checked = co_await check(key); !checked; checked = co_await check(key)) {
+          co_await io::delay(shard_.loop, kScrubRetryDelay);
+        }
       }
     }
   }
-  return {};
+  done();
 }
 
+io::Flow<> Scrubber::check_wal() {
+  for (;;) {
+    const Status checked = co_await shard_.store.check_wal(limit_);
+    if (checked) co_return;
+    if (storage::is_fault_of_file(checked.error())) {
+      ++counters_.damage_found;
+      log::error("write-ahead log: {}; no record is lost, and it continues in new files", checked.error().message());
+      co_return;
+    }
+    co_await io::delay(shard_.loop, kScrubRetryDelay);
+  }
+}
+
+/// Most open segments of a large cluster have no file, and are not opened for a round.
+std::vector<storage::SegmentKey> Scrubber::replicas_of(PartitionId id) const {
+  std::vector<storage::SegmentKey> keys;
+  const metadata::PartitionPtr partition = shard_.metadata.view()->find_partition(id);
+  if (!partition) return keys;
+  for (const metadata::SegmentInfo& segment : partition->segments.local()) {
+    if (!segment.has_replica(options_.self)) continue;
+    const storage::SegmentKey key{id, segment.id};
+    if (!segment.sealed() && shard_.store.find(key) == nullptr) {
+      const auto files = shard_.store.list(id);
+      if (files && std::ranges::count(*files, key) == 0) continue;
+    }
+    keys.push_back(key);
+  }
+  return keys;
+}
+
+void Scrubber::suspect(storage::SegmentKey key) {
+  if (stopped_ || suspects_.size() >= kMaxSuspects || std::ranges::count(suspects_, key) > 0) return;
+  suspects_.push_back(key);
+  if (!suspects_check_.in_flight()) suspects_check_.start(check_suspects());
+}
+
+io::Flow<> Scrubber::check_suspects() {
+  co_await io::delay(shard_.loop, io::Duration(0));
+  while (!suspects_.empty()) {
+    const storage::SegmentKey key = suspects_.front();
+    suspects_.pop_front();
+    co_await check(key);
+  }
+}
+
+/// A replica that cannot be replaced is checked only once: it may be whole.
+void Scrubber::check_failed_files() {
+  failed_files_check_ = shard_.loop.after(kFailedFilesInterval, [this] { check_failed_files(); });
+  const metadata::ViewPtr view = shard_.metadata.view();
+  const std::vector<storage::SegmentKey> before = std::exchange(failed_files_, shard_.store.poisoned());
+  for (const storage::SegmentKey& key : failed_files_) {
+    const Target target = target_of(key);
+    if (target.segment == nullptr || damaged_.contains(key)) continue;
+    const bool replaceable = target.segment->sealed() && metadata::held_beside(*view, *target.segment, options_.self);
+    if (replaceable || !std::ranges::binary_search(before, key)) suspect(key);
+  }
+}
+
+void Scrubber::follow_damage() {
+  std::erase_if(damaged_, [this](const auto& known) { return target_of(known.first).segment == nullptr; });
+  if (damaged_.empty()) return;
+  damage_check_ = shard_.loop.after(kScrubRetryDelay, [this] { follow_damage(); });
+  for (auto& [key, damage] : damaged_) {
+    const Target target = target_of(key);
+    if (!target.segment->sealed()) ask_for_seal(target);
+    const bool changed = damage.was_sealed != target.segment->sealed() || damage.start != target.partition->start();
+    if (!changed && shard_.loop.now() < damage.next_check) continue;
+    damage = {damage.from, target.partition->start(), target.segment->sealed(), shard_.loop.now() + kRecheckDelay};
+    suspect(key);
+  }
+}
+
+// The check of one replica.
+
 Scrubber::Target Scrubber::target_of(storage::SegmentKey key) const {
-  metadata::PartitionPtr partition = shard_.metadata.view()->find_partition(key.partition);
+  const metadata::ViewPtr view = shard_.metadata.view();
+  metadata::PartitionPtr partition = view->find_partition(key.partition);
   const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
-  if (segment == nullptr || !segment->sealed() || !segment->has_replica(options_.self)) return {};
+  if (segment == nullptr || !segment->has_replica(options_.self)) return {};
+  if (!segment->sealed() && !view->original(*segment, options_.self)) return {};
   return {.partition = std::move(partition), .segment = segment};
 }
 
-void Scrubber::check(const Target& target) {
-  const metadata::SegmentInfo& segment = *target.segment;
-  const storage::SegmentKey key{target.partition->id, segment.id};
-  const bool only_copy = !metadata::held_beside(*shard_.metadata.view(), segment, options_.self);
-  verifier_ = std::make_shared<replication::SegmentVerifier>(
-      shard_.loop, shard_.store, limit_,
-      replication::SealedSegment{
-          .key = key, .base = segment.base, .end = segment.end, .hash = segment.hash, .only_copy = only_copy},
-      [this, key](const Status& status) { on_checked(key, status); });
-  verifier_->start();
-}
-
-void Scrubber::on_checked(storage::SegmentKey key, const Status& status) {
+io::Flow<bool> Scrubber::check(storage::SegmentKey key) {
+  const Target before = target_of(key);
+  if (before.segment == nullptr) co_return true;
+  Offset damaged_from = before.segment->base;
+  const Status status = co_await verify(before, damaged_from);
+  std::erase(suspects_, key);  // its own reads have reported the damage, too
   ++counters_.scrubbed_segments;
-  counters_.scrubbed_bytes += verifier_->bytes();
-  // Destroyed later: this runs inside one of its callbacks.
-  shard_.loop.post([checked = std::exchange(verifier_, {})] {});
-  const bool kept = target_of(key).segment != nullptr;  // otherwise it was trimmed or deleted meanwhile
-  if (kept && !status && (status.error().code == ErrorCode::kCorrupt || status.error().code == ErrorCode::kIo)) {
-    code_probe<"the scrubber finds damage">();
-    ++counters_.damage_found;
-    give_up(key, status.error());
+  const Target target = target_of(key);
+  if (target.segment == nullptr) co_return true;  // trimmed or deleted meanwhile
+  if (target.segment->sealed() != before.segment->sealed()) co_return co_await check(key);
+  if (status) {
+    damaged_.erase(key);
+    if (target.segment->sealed()) finish_file(target);
+    co_return true;
   }
-  if (status) logged_.erase(key);
-  if (kept && status) cut_at_end(key);
-  step_ = shard_.loop.after(io::Duration(0), [this] {
-    if (!verifier_) check_next();
-  });
+  if (!before.segment->sealed() && may_have_been_cut(before)) co_return true;
+  const bool is_damage = storage::is_fault_of_file(status.error()) || status.error().code == ErrorCode::kNotFound;
+  if (is_damage) on_damage(target, status.error(), damaged_from);
+  co_return is_damage;
 }
 
-/// A whole replica may have records past the end: a node that was away when the segment was sealed has not cut it yet.
-void Scrubber::cut_at_end(storage::SegmentKey key) {
-  const Target target = target_of(key);
-  const storage::Segment* replica = shard_.store.find(key);
-  if (replica == nullptr || replica->sealed() || target.segment->replicas.size() < 2) return;
+io::Flow<Status> Scrubber::verify(Target target, Offset& damaged_from) {
+  co_await io::delay(shard_.loop, io::Duration(0));
+  const storage::SegmentKey key{target.partition->id, target.segment->id};
+  if (target_of(key).segment == nullptr) co_return Status();
+  const auto extent = extent_of(target);
+  if (const storage::Segment* replica = shard_.store.find(key); replica != nullptr) damaged_from = replica->end();
+  if (!extent) co_return fail(extent.error());
+  replication::SegmentVerifier whole(shard_.loop, shard_.store, limit_, *extent);
+  const Status status = co_await whole.verify_stored();
+  counters_.scrubbed_bytes += whole.bytes();
+  damaged_from = whole.verified_end() == extent->end ? extent->base : whole.verified_end();
+  if (status) mend_index(key, whole.index());
+  // Damage that cannot be repaired does not count once the partition is trimmed past it.
+  const bool is_alone = !metadata::held_beside(*shard_.metadata.view(), *target.segment, options_.self);
+  if (status || !is_alone || target.partition->start() <= whole.verified_end()) co_return status;
+  replication::SegmentVerifier rest(shard_.loop, shard_.store, limit_, *extent);
+  const Status of_rest = co_await rest.verify_stored_from(target.partition->start());
+  damaged_from = rest.verified_end();
+  co_return of_rest;
+}
+
+/// Of a segment that is not sealed: as far as it is durable now.
+Result<replication::SealedSegment> Scrubber::extent_of(const Target& target) const {
+  const metadata::SegmentInfo& segment = *target.segment;
+  replication::SealedSegment extent{
+      .key = {target.partition->id, segment.id}, .base = segment.base, .end = segment.end, .hash = segment.hash};
+  extent.only_copy = !segment.sealed() || !metadata::held_beside(*shard_.metadata.view(), segment, options_.self);
+  if (segment.sealed()) return extent;
+  WALRUS_ASSIGN(const storage::Segment* replica, shard_.store.open_segment(extent.key, segment.base));
+  // Without damage, kCorrupt means that promises were lost. Those matter only among several replicas.
+  const Status usable = replica->status();
+  if (replica->damaged() || (!usable && usable.error().code == ErrorCode::kCorrupt && segment.replicas.size() > 1)) {
+    return fail(usable.error());
+  }
+  extent.end = replica->logged_end();
+  extent.hash = replica->hash_at(extent.end).value_or(0);
+  return extent;
+}
+
+/// A failover may have changed the records of an open segment while they were read.
+bool Scrubber::may_have_been_cut(const Target& before) const {
+  const storage::Segment* replica = shard_.store.find({before.partition->id, before.segment->id});
+  return replica != nullptr && !replica->damaged() && replica->promised() > before.segment->epoch;
+}
+
+void Scrubber::mend_index(storage::SegmentKey key, const storage::SegmentIndex& rebuilt) {
+  storage::Segment* const replica = shard_.store.find(key);
+  if (replica == nullptr) return;
+  const auto damage = replica->mend_index(rebuilt);
+  if (!damage) {
+    log::warn("topic {} segment {}: its index cannot be rebuilt: {}", PartitionNames::of(key.partition), key.segment,
+              damage.error().message());
+  } else if (!damage->empty()) {
+    ++counters_.damage_found;
+    ++counters_.healed;
+    log::error("topic {} segment {}: its index was rebuilt: {}", PartitionNames::of(key.partition), key.segment,
+               *damage);
+  }
+}
+
+/// A node that was away when the segment was sealed has neither cut the records past its end nor completed its index.
+void Scrubber::finish_file(const Target& target) {
+  const storage::SegmentKey key{target.partition->id, target.segment->id};
+  storage::Segment* const replica = shard_.store.find(key);
+  if (replica == nullptr || replica->sealed()) return;
+  if (target.segment->replicas.size() < 2) {
+    if (replica->status() && replica->end() == target.segment->end) replica->seal();
+    return;
+  }
   shard_.replicas.seal_at(key, target.segment->base, target.segment->end,
                           target.partition->after(*target.segment).opened(),
                           [name = target.partition->name, key](const Result<bool>& whole) {
@@ -147,32 +247,57 @@ void Scrubber::cut_at_end(storage::SegmentKey key) {
                           });
 }
 
-void Scrubber::give_up(storage::SegmentKey key, const Error& damage) {
-  const metadata::ViewPtr view = shard_.metadata.view();
-  const Target target = target_of(key);
-  if (target.segment == nullptr) return;
-  const bool only_copy = !metadata::held_beside(*view, *target.segment, options_.self);
-  if (logged_.size() >= kMaxUrgent) logged_.clear();
-  if (logged_.insert(key).second) {
+// What is done about damage.
+
+void Scrubber::on_damage(const Target& target, const Error& error, Offset from) {
+  code_probe<"the scrubber finds damage">();
+  const storage::SegmentKey key{target.partition->id, target.segment->id};
+  const bool only_copy = !metadata::held_beside(*shard_.metadata.view(), *target.segment, options_.self);
+  if (!damaged_.contains(key)) {
+    ++counters_.damage_found;
     log::error("topic {} segment {}: the copy here is damaged: {}{}", target.partition->name, key.segment,
-               damage.message(),
+               error.message(),
                only_copy ? "; no other holder is up, and it is kept"
                          : "; it is copied again. After a restore from a backup this is no fault of the disk");
   }
-  if (only_copy) return check_later(key);
-  // Dropped as a holder first, since every listed holder must have a whole replica. And only once: a second time could
-  // quarantine the next replica.
+  if (damaged_.size() < kMaxSuspects || damaged_.contains(key)) {
+    damaged_[key] = {from, target.partition->start(), target.segment->sealed(), shard_.loop.now() + kRecheckDelay};
+  }
+  if (!damage_check_.armed()) follow_damage();
+  if (!only_copy && target.segment->sealed()) give_up(target);
+}
+
+/// Only a sealed segment can be read from another replica, be copied, or be trimmed. A replica that has failed does not
+/// count for the search of the end, which then needs all others; the only one waits for an operator.
+void Scrubber::ask_for_seal(const Target& target) {
+  const metadata::ViewPtr view = shard_.metadata.view();
+  const metadata::SegmentInfo& segment = *target.segment;
+  const storage::Segment* replica = shard_.store.find({target.partition->id, segment.id});
+  const auto up = static_cast<std::size_t>(std::ranges::count_if(
+      segment.replicas, [&](NodeId node) { return metadata::can_work_on(*view, segment, node); }));
+  const bool counts = replica != nullptr && replica->status();
+  const bool is_alone = segment.replicas.size() == 1;
+  const bool can_end = counts ? up > segment.replicas.size() / 2 : !is_alone && up == segment.replicas.size();
+  const auto recoverer = is_alone ? options_.self : metadata::choose_recoverer(*view, segment);
+  if (segment.state != metadata::SegmentState::kOpen || !can_end || !recoverer) return;
+  shard_.metadata.propose(metadata::begin_seal(*target.partition, *recoverer), [](const Result<metadata::Applied>&) {});
+}
+
+/// Dropped as a holder first, since every listed holder must have a whole replica. And only once: a second time could
+/// quarantine the next replica.
+void Scrubber::give_up(const Target& target) {
+  const storage::SegmentKey key{target.partition->id, target.segment->id};
   if (!giving_up_.insert(key).second) return;
   shard_.metadata.propose(
-      drop_holder(*view, *target.partition, *target.segment, options_.self),
+      drop_holder(*shard_.metadata.view(), *target.partition, *target.segment, options_.self),
       guard_.wrap([this, key, base = target.segment->base](const Result<metadata::Applied>& applied) {
         giving_up_.erase(key);
-        if (metadata::outcome_of(applied)) return quarantine(key, base);
-        check_later(key);
+        if (metadata::outcome_of(applied)) quarantine(key, base);
       }));
 }
 
 void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
+  damaged_.erase(key);
   shard_.replicas.forget(key);
   if (const Status aside = shard_.store.set_aside(key, base); !aside) {
     log::error("topic {} segment {}: the damaged replica cannot be moved to the quarantine: {}",
@@ -181,13 +306,33 @@ void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
   if (shard_.on_quarantined) shard_.on_quarantined(key);
 }
 
-void Scrubber::check_later(storage::SegmentKey key) {
-  if (damaged_.size() >= kMaxUrgent || std::ranges::find(damaged_, key) != damaged_.end()) return;
-  damaged_.push_back(key);
-  if (recheck_.armed()) return;
-  recheck_ = shard_.loop.after(kRecheckDelay, [this] {
-    for (const storage::SegmentKey& again : std::exchange(damaged_, {})) suspect(again);
-  });
+void Scrubber::report(Problems& problems) const {
+  const metadata::ViewPtr view = shard_.metadata.view();
+  for (const auto& [key, damage] : damaged_) {
+    const Target target = target_of(key);
+    if (target.segment == nullptr) continue;
+    const metadata::SegmentInfo& segment = *target.segment;
+    const std::string& name = target.partition->name;
+    const bool held_beside = metadata::held_beside(*view, segment, options_.self);
+    if (held_beside && !segment.sealed() && segment.leader == options_.self) {
+      problems.add(ProblemKind::kUnreadable, name, "the leader's replica of the open segment is damaged",
+                   "Another replica takes over by itself. If it does not, start the nodes that are down.");
+    } else if (held_beside) {
+      problems.add(ProblemKind::kBadReplica, name, "the replica here is damaged",
+                   "It is replaced by itself, once the other replicas and a Raft leader are up. Check the disk.");
+    } else if (segment.sealed() && segment.fully_uploaded()) {
+      problems.add(ProblemKind::kBadReplica, name, "the only replica on a node is damaged; readers use the bucket",
+                   "Check the disk, and keep the bucket.");
+    } else {
+      const std::string way_out = segment.sealed() ? fmt::format("topic trim <partition> {}", segment.end)
+                                                   : "topic recover <partition> --lose-data";
+      problems.add(ProblemKind::kUnreadable, name,
+                   fmt::format("the only replica that is up is damaged from offset {} on, in a segment that {}",
+                               damage.from, segment.sealed() ? fmt::format("ends at {}", segment.end) : "is open"),
+                   "Start the other nodes that have it, or stop this one and put the file back from a copy. Else give "
+                   "the records up with `walrus-cli " + way_out + "`.");
+    }
+  }
 }
 
 }  // namespace walrus::controller

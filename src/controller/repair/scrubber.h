@@ -1,25 +1,27 @@
-// Periodically reads every sealed segment that this node holds, and compares it with the hash that was sealed. So
-// damage is found while other nodes still have good replicas. For the partitions of one shard.
+// Reads the replicas and the WAL of one shard from the disk, so that damage is found while other nodes still have good
+// replicas (docs/internals/paths/repair.md). node/node_scrub.h says when.
 //
-// Happy path: a round begins every `interval` and goes from segment to segment, one at a time, at the pace of the rate
-// limit. If a replica is damaged and another node that is up holds the segment, this node is removed from the holders;
-// then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. Readers that find damage
-// call suspect(), which checks the segment at once. Segments whose file failed a write or sync are checked in the same
-// way: otherwise their WAL files would be kept until the next start.
+// Happy path: a round goes from segment to segment at the pace of the rate limit, and compares each with the hash that
+// was sealed. If a replica is damaged and another node that is up holds the segment, this node is removed from the
+// holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. An open segment
+// is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
+//
+// suspect() checks a segment at once. Segments whose file failed a write or sync are checked in the same way: otherwise
+// their WAL files would be kept until the next start.
 //
 // Failure: while no other holder is up the damaged replica stays listed and in place, because its readable part may be
-// all that is left. It is checked again a minute later. A replica whose file failed a write or sync is checked like any
-// other in that case: it may be whole.
+// all that is left. It is checked again each minute, and report() names it.
 //
 // Loop thread of the shard.
 #pragma once
 
 #include <deque>
 #include <functional>
-#include <memory>
+#include <map>
 #include <set>
-#include <string>
+#include <vector>
 
+#include "base/problems.h"
 #include "controller/repair/repair_counters.h"
 #include "io/callback_guard.h"
 #include "metadata/metadata_client.h"
@@ -30,7 +32,6 @@ namespace walrus::controller {
 
 struct ScrubOptions {
   NodeId self;
-  io::Duration interval{};  ///< 0: no rounds
   std::uint64_t bytes_per_second = 0;
 };
 
@@ -46,52 +47,67 @@ class Scrubber {
   };
   /// Everything passed in outlives the object.
   Scrubber(Shard shard, ScrubOptions options, RepairCounters& counters);
-  ~Scrubber() { stop(); }
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
 
-  /// The first round begins at some time within the first interval (an hour at most): not all nodes at once.
-  void start();
+  void start() { check_failed_files(); }
   void stop();
 
-  /// A reader found damage in this replica: it is checked next.
+  /// Ends a round that is in flight, whose `done` then never runs.
+  void begin_round(io::Task done);
+  /// A reader found damage in this replica: it is checked next. Does not call the store.
   void suspect(storage::SegmentKey key);
+  /// The damage that is known and not repaired yet.
+  void report(Problems& problems) const;
 
  private:
   struct Target {
     metadata::PartitionPtr partition;
     const metadata::SegmentInfo* segment = nullptr;
   };
-  void begin_round();
+  struct Damage {
+    Offset from;
+    // As of the last check.
+    Offset start;  ///< of the partition
+    bool was_sealed = false;
+    io::TimePoint next_check;
+  };
+
+  io::Flow<> run_round(io::Task done);
+  io::Flow<> check_wal();
+  std::vector<storage::SegmentKey> replicas_of(PartitionId id) const;
+  io::Flow<> check_suspects();
   void check_failed_files();
-  void check_next();
-  Target next_target();
+  void follow_damage();
+
+  /// Null unless this node holds the segment.
   Target target_of(storage::SegmentKey key) const;
-  void check(const Target& target);
-  void on_checked(storage::SegmentKey key, const Status& status);
-  void cut_at_end(storage::SegmentKey key);
-  void give_up(storage::SegmentKey key, const Error& damage);
+  /// False if nothing was learned, as when no file can be opened.
+  io::Flow<bool> check(storage::SegmentKey key);
+  io::Flow<Status> verify(Target target, Offset& damaged_from);
+  Result<replication::SealedSegment> extent_of(const Target& target) const;
+  bool may_have_been_cut(const Target& before) const;
+  void mend_index(storage::SegmentKey key, const storage::SegmentIndex& rebuilt);
+  void finish_file(const Target& target);
+
+  void on_damage(const Target& target, const Error& error, Offset from);
+  void ask_for_seal(const Target& target);
+  void give_up(const Target& target);
   void quarantine(storage::SegmentKey key, Offset base);
-  void check_later(storage::SegmentKey key);
 
   Shard shard_;
   const ScrubOptions options_;
   RepairCounters& counters_;
   io::RateLimit limit_;
-  std::shared_ptr<replication::SegmentVerifier> verifier_;  // one at a time
-  std::deque<storage::SegmentKey> urgent_;
-  // The position of the round; past the last bucket when no round is in flight.
-  std::size_t bucket_ = metadata::View::kBuckets;
-  std::string partition_;
-  SegmentId next_segment_;
-  io::TimePoint round_began_;
-  io::Timer round_;
-  io::Timer step_;
-  io::Timer recheck_;
-  io::Timer failed_files_check_;
+  bool stopped_ = false;
+  std::deque<storage::SegmentKey> suspects_;
+  std::vector<storage::SegmentKey> failed_files_;  // at the last look; sorted
+  std::map<storage::SegmentKey, Damage> damaged_;
   std::set<storage::SegmentKey> giving_up_;  // proposed to drop this node as their holder
-  std::set<storage::SegmentKey> logged_;     // damage that was logged; at most kMaxUrgent
-  std::deque<storage::SegmentKey> damaged_;  // the only replica that is up: to be checked again
+  io::Timer damage_check_;
+  io::Timer failed_files_check_;
+  io::RunningFlow round_;
+  io::RunningFlow suspects_check_;
   io::CallbackGuard guard_;
 };
 

@@ -26,7 +26,7 @@ constexpr std::string_view kOptionNames =
 double rank_of(std::string_view sort, const metadata::View& view, const metadata::TopicInfo& topic,
                const stats::ClusterFigures& figures, const stats::Viewer& viewer) {
   if (sort == "partitions") return topic.partitions;
-  if (sort == "health") return stats::health_of(view, topic) == "healthy" ? 0 : 1;
+  if (sort == "health") return stats::health_of(view, topic, figures) == "healthy" ? 0 : 1;
   const auto found = figures.topics.find(topic.name);
   if (sort == "name" || found == figures.topics.end()) return 0;
   const stats::ClusterFigures::Topic& sums = found->second;

@@ -158,18 +158,8 @@ void MetadataCore::on_removed() {
 
 raft::Metrics MetadataCore::status() const {
   const raft::Vote vote = member_->vote();
-  raft::Metrics status{.node_id = options_.node_id,
-                       .state = member_->state(),
-                       .current_term = vote.term,
-                       .commit_index = member_->commit_index(),
-                       .last_applied = member_->applied_index(),
-                       .leader_id = std::nullopt,
-                       .voted_for = std::nullopt,
-                       .last_log_index = member_->last_index(),
-                       .log_length = member_->log_length(),
-                       .cluster_size = member_->members().size(),
-                       .leader_changes = leader_changes_,
-                       .snapshot_bytes = member_->snapshot_bytes()};
+  raft::Metrics status = member_->metrics();
+  status.leader_changes = leader_changes_;
   if (const auto leader = member_->leader()) status.leader_id = node_of(*leader);
   if (vote.voted_for != RaftId()) status.voted_for = node_of(vote.voted_for);
   if (!member_->leads()) return status;

@@ -147,6 +147,8 @@ std::string write_out(const protocol::Request& request) {
       return "CHECKPOINT wait=" + std::to_string(request.get<protocol::CheckpointWait>().ms);
     case protocol::Verb::kDelete:
       return "DELETE " + topic;
+    case protocol::Verb::kScrub:
+      return "SCRUB";
     case protocol::Verb::kNodes:
       return "NODES";
     case protocol::Verb::kRead:

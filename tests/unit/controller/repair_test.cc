@@ -39,7 +39,7 @@ class RepairTest : public broker::BrokerTest {
                     .replicas = node.broker.replicas(),
                     .owns = [](std::string_view) { return true; },
                     .on_quarantined = [this](storage::SegmentKey key) { repair.note_damaged(key); }},
-                   {.self = id, .interval = 1h}, counters) {}
+                   {.self = id}, counters) {}
     testing_fakes::FakeMetadataClient metadata;
     RepairCounters counters;
     std::vector<PartitionId> left_over;
@@ -389,14 +389,14 @@ TEST_F(RepairTest, AReplicaThatTurnsOutToBeWholeSavesALostSegment) {
 
 TEST_F(RepairTest, ScrubbingFindsRotStrikesTheCopyOffAndItIsMadeAnew) {
   seal(3, {1, 2, 3});
+  worker(3).scrubber.begin_round([] {});
   run_for(1s);
-  for (auto& each : workers_) each->scrubber.start();
-  run_for(2h);
-  EXPECT_GE(worker(3).counters.scrubbed_segments, 1u);
+  EXPECT_EQ(worker(3).counters.scrubbed_segments, 1u);
   EXPECT_EQ(worker(3).counters.damage_found, 0u);
 
   copy(3)->rot(6);
-  run_for(61min);
+  worker(3).scrubber.begin_round([] {});
+  run_for(1s);
   EXPECT_EQ(worker(3).counters.damage_found, 1u);
   EXPECT_THAT(holders(), ElementsAre(1, 2));
   EXPECT_EQ(copy(3), nullptr) << "it was set aside";
@@ -435,13 +435,13 @@ TEST_F(RepairTest, AnOnlyCopyWhoseFileFailedIsDamagedOnlyWhenItCannotBeRead) {
   worker(1).scrubber.start();
   copy(1)->poison();
   run_for(61min);
-  EXPECT_GE(worker(1).counters.scrubbed_segments, 1u);
-  EXPECT_LE(worker(1).counters.scrubbed_segments, 2u);
+  EXPECT_EQ(worker(1).counters.scrubbed_segments, 1u);
   EXPECT_EQ(worker(1).counters.damage_found, 0u);
 
   copy(1)->rot(6);
+  worker(1).scrubber.begin_round([] {});
   run_for(61min);
-  EXPECT_GE(worker(1).counters.damage_found, 1u);
+  EXPECT_EQ(worker(1).counters.damage_found, 1u) << "it is checked again, and counted once";
   EXPECT_THAT(holders(), ElementsAre(1));
   EXPECT_NE(copy(1), nullptr);
 }

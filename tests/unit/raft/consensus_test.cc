@@ -76,7 +76,7 @@ TEST(Consensus, RestartsFromItsOwnSnapshotAndLog) {
   }
   ASSERT_TRUE(group.run_until([&] { return group.converged(); }));
   EXPECT_EQ(group.node(1).machine.applied.size(), 165u);
-  EXPECT_LT(group.node(1).member->log_length(), 100u);
+  EXPECT_LT(group.node(1).member->metrics().log_length, 100u);
   group.expect_acknowledged_exactly_once(group.members_up());
 }
 

@@ -31,7 +31,8 @@ class Findings : public testing::Test {
   /// Critical ones begin with "!".
   std::vector<std::string> texts() {
     std::vector<std::string> found;
-    for (const Finding& finding : find_problems(*cluster_.view(), own_, figures_)) {
+    const auto may_see = [](std::string_view topic) { return topic != "secret"; };
+    for (const Finding& finding : find_problems(*cluster_.view(), own_, figures_, may_see)) {
       EXPECT_FALSE(finding.advice.empty());
       found.push_back((finding.critical ? "!" : "") + finding.text);
     }
@@ -72,15 +73,27 @@ TEST_F(Findings, ACertificateIsNamedInItsLastThirtyDaysAndIsCriticalAfterThem) {
   EXPECT_THAT(texts(), ElementsAre("!The certificate of node 1 has expired."));
 }
 
+TEST_F(Findings, ANodesProblemNamesOnlyThePartitionsThatTheViewerMaySee) {
+  ReportedProblem& problem = *report_.add_problems();
+  problem.set_cause("the leader's disk is full");
+  problem.set_advice("Add space.");
+  problem.set_partition_count(2);
+  problem.add_partitions("secret");
+  problem.add_partitions("logs");
+  EXPECT_THAT(texts(),
+              ElementsAre("!Node 1: 2 partitions cannot be written to (logs, and others): the leader's disk is full."));
+}
+
 TEST_F(Findings, TheCriticalOnesComeFirst) {
   cluster_.add_node(NodeId(2));
   own_.raft.leader_id.reset();
   own_.backup.emplace().error = "no space";
-  own_.lost_segments = 1;
+  own_.health.problems.add(ProblemKind::kUnreadable, "logs", "it is lost", "Trim it.");
   own_.health.under_replicated = 2;
-  EXPECT_THAT(texts(),
-              ElementsAre("!This node knows no Raft leader.", "!1 segment is lost.", "The backup is held up: no space.",
-                          "Node 2 does not answer.", "2 partitions are under-replicated."));
+  EXPECT_THAT(
+      texts(),
+      ElementsAre("!This node knows no Raft leader.", "!1 partition cannot be read in full (logs): it is lost.",
+                  "The backup is held up: no space.", "Node 2 does not answer.", "2 partitions are under-replicated."));
 }
 
 }  // namespace

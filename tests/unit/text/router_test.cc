@@ -35,7 +35,7 @@ class RouterTest : public testing::Test {
       directory_.shards.push_back({&shards_[k]->loop, &shards_[k]->broker});
     }
     for (auto& shard : shards_) shard->broker.start();
-    router_ = std::make_unique<text::Router>(0, directory_, [](auto done) { done("{}"); });
+    router_ = std::make_unique<text::Router>(0, directory_, [](const auto&, auto done) { done("{}"); });
   }
 
   void submit(Verb verb, std::string_view topic, std::string_view payload = {}) {

@@ -50,6 +50,7 @@ const std::map<Verb, std::string>& requests() {
                                                   {Verb::kRecover, "RECOVER logs lose-data"},
                                                   {Verb::kRestore, "RESTORE logs at=1"},
                                                   {Verb::kCheckpoint, "CHECKPOINT"},
+                                                  {Verb::kScrub, "SCRUB"},
                                                   {Verb::kNodes, "NODES"},
                                                   {Verb::kDrain, "DRAIN 1"},
                                                   {Verb::kTransactions, "TRANSACTIONS"},

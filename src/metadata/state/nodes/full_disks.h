@@ -2,11 +2,15 @@
 #pragma once
 
 #include <span>
+#include <string_view>
 
 #include "base/result.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
+
+inline constexpr std::string_view kFullDiskAdvice =
+    "Trim or delete a topic, lower its retention_ms, or enlarge the disks. Writes resume by themselves.";
 
 bool any_disk_is_full(const View& view);
 

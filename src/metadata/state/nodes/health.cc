@@ -5,6 +5,7 @@
 #include <ranges>
 
 #include "metadata.pb.h"
+#include "metadata/state/nodes/full_disks.h"
 
 namespace walrus::metadata {
 namespace {
@@ -22,6 +23,35 @@ std::uint64_t count_groups_behind(const View& view, const PartitionInfo& partiti
     return !unused && group.second.offset < partition.last().base;
   };
   return static_cast<std::uint64_t>(std::ranges::count_if(*view.groups(partition), is_behind));
+}
+
+/// True if it has added one.
+bool add_write_problem(const View& view, const PartitionInfo& partition, const std::set<NodeId>& unreachable,
+                       Problems& problems) {
+  const auto add = [&](std::string_view cause, std::string_view advice) {
+    problems.add(ProblemKind::kUnwritable, partition.name, cause, advice);
+    return true;
+  };
+  const SegmentInfo& open = partition.last();
+  const std::size_t up = count_replicas_up(view, open, unreachable);
+  if (up <= open.replicas.size() / 2 || unreachable.contains(open.leader)) {
+    return add("too few of the replicas are up", "Start the missing nodes.");
+  }
+  if (up < partition.topic->effective.min_insync_replicas) {
+    return add("fewer replicas are up than min.insync.replicas", "Start the missing nodes, or lower that config.");
+  }
+  if (check_follower_space(view, partition)) return false;
+  return add("too few of the replicas have disk space", kFullDiskAdvice);
+}
+
+void add_read_problem(const PartitionInfo& partition, const SegmentInfo& segment, Problems& problems) {
+  if (segment.lost()) {
+    problems.add(ProblemKind::kUnreadable, partition.name, "no node has one of the segments any more",
+                 "`walrus-cli topic describe` shows which. Trim the partition past it.");
+  } else {
+    problems.add(ProblemKind::kUnreadable, partition.name, "no node that holds one of the segments is up",
+                 "Start the missing nodes.");
+  }
 }
 
 }  // namespace
@@ -54,7 +84,8 @@ bool is_available(const View& view, const PartitionInfo& partition) {
   return count_replicas_up(view, partition.last()) > partition.last().replicas.size() / 2;
 }
 
-bool lacks_replicas(const View& view, NodeId node) {
+std::uint64_t count_lacking_replicas(const View& view, NodeId node) {
+  std::uint64_t lacking = 0;
   const auto can_hold = [](const NodeInfo& one) {
     return one.stays() && one.degradation != Degradation::kDiskFull && one.degradation != Degradation::kDiskFailing;
   };
@@ -63,18 +94,22 @@ bool lacks_replicas(const View& view, NodeId node) {
     for (const auto& [name, partition] : bucket.partitions) {
       for (const SegmentInfo& segment : partition->segments.local()) {
         if (segment.has_replica(node) && (segment.sealed() || view.original(segment, node))) continue;
+        if (segment.state == SegmentState::kSealing) continue;
         const std::size_t up = count_replicas_up(view, segment);  // without one there is nothing to copy
-        if (up > 0 && up < std::min<std::size_t>(partition->topic->replicas_wanted, nodes)) return true;
+        if (up > 0 && up < std::min<std::size_t>(partition->topic->replicas_wanted, nodes)) ++lacking;
       }
     }
   }
-  return false;
+  return lacking;
 }
 
 void PartitionHealth::add(const View& view, const PartitionInfo& partition, const std::set<NodeId>& unreachable) {
-  const SegmentInfo& open = partition.last();
-  const bool has_quorum = count_replicas_up(view, open, unreachable) > open.replicas.size() / 2;
-  if (!has_quorum || unreachable.contains(open.leader)) ++unavailable;
+  if (add_write_problem(view, partition, unreachable, problems)) {
+    ++unavailable;
+  } else if (partition.last().leader == self) {
+    led.add(partition.name);
+  }
+  const SegmentInfo* unreadable = nullptr;
   const std::size_t expected = expected_replicas(view, *partition.topic);
   bool lacks_replicas = false;
   remote_bytes += partition.segments.evicted_bytes();
@@ -86,18 +121,25 @@ void PartitionHealth::add(const View& view, const PartitionInfo& partition, cons
     if (!segment.lost()) {
       backlog_bytes += segment.bytes - std::min(segment.bytes, segment.upload ? segment.upload->bytes() : 0);
     }
-    const std::size_t missing = expected - std::min(expected, count_replicas_up(view, segment, unreachable));
+    const std::size_t up = count_replicas_up(view, segment, unreachable);
+    const bool has_records = !segment.sealed() || segment.end > std::max(segment.base, partition.start());
+    if (segment.lost() ||
+        (up == 0 && has_records && !(segment.sealed() && segment.fully_uploaded()) && unreadable == nullptr)) {
+      unreadable = &segment;
+    }
+    const std::size_t missing = expected - std::min(expected, up);
     lacks_replicas = lacks_replicas || missing > 0;
     if (!segment.lost()) missing_bytes += missing * segment.bytes;
   }
   if (lacks_replicas) ++under_replicated;
+  if (unreadable != nullptr) add_read_problem(partition, *unreadable, problems);
   groups_behind += count_groups_behind(view, partition);
 }
 
-PartitionHealth judge_topics(const View& view) {
-  PartitionHealth health;
+PartitionHealth judge_topics(const View& view, NodeId self, const std::set<NodeId>& unreachable) {
+  PartitionHealth health{.self = self};
   for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) health.add(view, *partition, {});
+    for (const auto& [name, partition] : bucket.partitions) health.add(view, *partition, unreachable);
   }
   return health;
 }

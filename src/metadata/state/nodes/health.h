@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <set>
 
+#include "base/problems.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
@@ -21,7 +22,10 @@ bool is_available(const View& view, const PartitionInfo& partition);
 
 /// Counts of partitions; `groups_behind` counts groups.
 struct PartitionHealth {
-  std::uint64_t unavailable = 0;       ///< too few replicas are up to write to them
+  NodeId self = {};                    ///< for `led`
+  Problems problems = {};              ///< the same on every node with this view
+  PartitionCount led = {};             ///< by `self`, and not unavailable
+  std::uint64_t unavailable = 0;       ///< too few replicas are up, or have space, to write to them
   std::uint64_t under_replicated = 0;  ///< with fewer replicas of a segment on nodes that are up than the topic wants
   std::uint64_t groups_behind = 0;     ///< groups that have not reached the newest segment
   std::uint64_t missing_bytes = 0;     ///< that repair has to copy until every sealed segment has its replicas
@@ -34,9 +38,10 @@ struct PartitionHealth {
 };
 
 /// Scans every segment of the cluster.
-PartitionHealth judge_topics(const View& view);
+PartitionHealth judge_topics(const View& view, NodeId self = {}, const std::set<NodeId>& unreachable = {});
 
-/// Some segment has fewer replicas than the nodes that are up could give it, and none on `node`.
-bool lacks_replicas(const View& view, NodeId node);
+/// The segments that have fewer replicas than the nodes that are up could give them, and none on `node`. Not those in a
+/// failover: one that is stuck waits for other nodes.
+std::uint64_t count_lacking_replicas(const View& view, NodeId node);
 
 }  // namespace walrus::metadata

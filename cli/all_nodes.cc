@@ -1,0 +1,80 @@
+#include "cli/all_nodes.h"
+
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <set>
+#include <utility>
+
+namespace walrus::cli {
+namespace {
+
+constexpr std::chrono::milliseconds kNodeTimeout = std::chrono::seconds(3);
+
+std::int64_t now_ms() {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+NodeReply ask_node(const client::Options& options, const client::Endpoint& node) {
+  NodeReply reply{.address = node.text()};
+  client::Connection connection(options_for_node(options, node));
+  const std::int64_t asked = now_ms();
+  const auto metrics = connection.metrics();
+  const std::int64_t answered = now_ms();
+  if (!metrics) {
+    reply.failure = metrics.error().text;
+    return reply;
+  }
+  reply.metrics = *metrics;
+  const nlohmann::json json = nlohmann::json::parse(*metrics, nullptr, false);
+  const std::int64_t clock = json.is_object() ? json.value("clock_ms", std::int64_t{0}) : 0;
+  if (clock != 0) reply.ahead_ms = clock < asked ? clock - asked : std::max<std::int64_t>(clock - answered, 0);
+  return reply;
+}
+
+}  // namespace
+
+client::Options options_for_node(client::Options options, const client::Endpoint& node) {
+  // Advertised addresses have no tls:// prefix.
+  if (std::ranges::any_of(options.endpoints, &client::Endpoint::tls)) options.security.tls = true;
+  options.endpoints = {node};
+  options.connect_timeout = std::min(options.connect_timeout, kNodeTimeout);
+  options.reply_timeout = std::min(options.reply_timeout, kNodeTimeout);
+  return options;
+}
+
+std::vector<NodeReply> ask_all_nodes(const client::Options& connection) {
+  std::vector<NodeReply> replies;
+  std::set<std::string> asked;
+  std::set<std::uint64_t> heard;
+  std::vector<client::Endpoint> next = connection.endpoints;
+  while (!next.empty()) {
+    std::vector<std::future<NodeReply>> in_flight;
+    for (const client::Endpoint& node : std::exchange(next, {})) {
+      if (!asked.insert(node.text()).second) continue;
+      in_flight.push_back(std::async(std::launch::async, ask_node, connection, node));
+    }
+    std::vector<nlohmann::json> named;
+    for (auto& one : in_flight) {
+      NodeReply reply = one.get();
+      const nlohmann::json metrics = nlohmann::json::parse(reply.metrics, nullptr, false);
+      const bool known = metrics.is_object() && !heard.insert(metrics.value("node_id", std::uint64_t{0})).second;
+      if (known) continue;  // the same node under another name
+      if (metrics.is_object()) named.push_back(metrics.value("nodes", nlohmann::json::array()));
+      replies.push_back(std::move(reply));
+    }
+    for (const nlohmann::json& nodes : named) {
+      for (const nlohmann::json& node : nodes) {
+        if (heard.contains(node.value("node_id", std::uint64_t{0}))) continue;
+        const auto address = client::parse_endpoints(node.value("client_address", std::string()));
+        if (address) next.insert(next.end(), address->begin(), address->end());
+      }
+    }
+  }
+  return replies;
+}
+
+}  // namespace walrus::cli

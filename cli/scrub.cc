@@ -1,0 +1,101 @@
+#include "cli/scrub.h"
+
+#include <fmt/core.h>
+#include <nlohmann/json.hpp>
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "cli/all_nodes.h"
+#include "cli/console.h"
+#include "cli/one_off.h"
+
+namespace walrus::cli {
+namespace {
+
+constexpr auto kScrubPoll = std::chrono::milliseconds(250);
+
+struct BegunScrub {
+  client::Options node;
+  nlohmann::json before;  // its METRICS
+};
+
+nlohmann::json value_at(const nlohmann::json& metrics, const char* pointer) {
+  const nlohmann::json::json_pointer path(pointer);
+  return metrics.is_object() && metrics.contains(path) ? metrics.at(path) : nlohmann::json();
+}
+
+std::uint64_t number_at(const nlohmann::json& metrics, const char* pointer) {
+  const nlohmann::json value = value_at(metrics, pointer);
+  return value.is_number_unsigned() ? value.get<std::uint64_t>() : 0;
+}
+
+/// Damage that an earlier scrub has found is not counted again, but it is still among the problems.
+bool has_known_damage(const nlohmann::json& metrics) {
+  const nlohmann::json problems = value_at(metrics, "/problems");
+  return std::ranges::any_of(problems, [](const nlohmann::json& problem) {
+    const nlohmann::json kind = value_at(problem, "/kind");
+    return kind == "damaged_file" || kind == "unreadable" || kind == "bad_replica";
+  });
+}
+
+/// What became of the scrub; `clean` is set if it was finished and has found nothing.
+std::string await_scrub(const BegunScrub& begun, bool& clean) {
+  client::Connection connection(begun.node);
+  for (;; std::this_thread::sleep_for(kScrubPoll)) {
+    const auto reply = connection.metrics();
+    if (!reply) return "it is unknown how far the scrub has come: " + reply.error().text;
+    const auto now = nlohmann::json::parse(*reply, nullptr, false);
+    if (number_at(now, "/uptime_ms") < number_at(begun.before, "/uptime_ms")) return "a restart has ended the scrub";
+    if (value_at(now, "/scrub/running") == true) {
+      if (number_at(now, "/metadata_version") > 0) continue;
+      return "the scrub waits for a Raft leader before it reads the segments";
+    }
+    if (value_at(now, "/scrub/finished_ms") == value_at(begun.before, "/scrub/finished_ms"))
+      return "the scrub was stopped";
+    const char* const found = "/repair/damage_found";
+    const std::uint64_t damaged = number_at(now, found) - number_at(begun.before, found);
+    clean = damaged == 0 && !has_known_damage(now);
+    const std::string verdict = damaged > 0 ? fmt::format("damaged files: {}; see its log, and `status`", damaged)
+                                : clean     ? "no damage"
+                                            : "no new damage, but `status` names some that is not repaired";
+    return "finished; " + verdict;
+  }
+}
+
+}  // namespace
+
+ExitStatus run_scrub(const client::Options& connection, const ScrubOptions& options) {
+  const std::vector<NodeReply> replies = ask_all_nodes(connection);
+  std::vector<BegunScrub> begun;
+  for (const NodeReply& reply : replies) {
+    std::string failure = reply.failure;
+    const auto address = client::parse_endpoints(reply.address);
+    if (failure.empty() && !address) failure = "its address cannot be read";
+    if (failure.empty()) {
+      const client::Options node = options_for_node(connection, address->front());
+      client::Connection to_node(node);
+      const auto started = ask(to_node, "SCRUB");
+      if (started) begun.push_back({node, nlohmann::json::parse(reply.metrics, nullptr, false)});
+      if (!started) failure = started.error().text;
+      if (failure == "unknown command") failure = "its version scrubs only by itself";
+    }
+    if (!failure.empty()) print_error(fmt::format("{} does not scrub: {}", reply.address, failure));
+  }
+  bool all_clean = begun.size() == replies.size();
+  for (const BegunScrub& scrub : begun) {
+    bool clean = !options.wait;
+    const std::string outcome = options.wait ? await_scrub(scrub, clean) : "the scrub has begun";
+    const ExitStatus printed = print_text(fmt::format("node {}: {}\n", number_at(scrub.before, "/node_id"), outcome));
+    if (printed != ExitStatus::kOk) return printed;
+    all_clean = all_clean && clean;
+  }
+  if (all_clean) return ExitStatus::kOk;
+  const bool any = std::ranges::any_of(replies, [](const NodeReply& reply) { return reply.failure.empty(); });
+  return any ? ExitStatus::kRefused : ExitStatus::kUnreachable;
+}
+
+}  // namespace walrus::cli

@@ -1,0 +1,155 @@
+#include "node/node_scrub.h"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "base/checksummed_text.h"
+#include "base/log.h"
+#include "raft/file_check.h"
+#include "raft/snapshot.h"
+#include "storage/layout.h"
+
+namespace walrus::node {
+namespace {
+
+constexpr io::Duration kLatestFirstRound = std::chrono::hours(1);
+constexpr io::Duration kFileRecheckDelay = std::chrono::minutes(1);
+constexpr io::Duration kScrubWait = std::chrono::seconds(1);
+constexpr std::string_view kScrubTimeName = "scrubbed";
+
+}  // namespace
+
+void NodeScrub::start(bool at_once) {
+  const std::string saved = parts_.disk.read_file(storage::layout::scrub_time(parts_.directory)).value_or("");
+  finished_ms_ = static_cast<std::int64_t>(parse_number_file(kScrubTimeName, saved).value_or(0));
+  (void)small_files();
+  if (at_once) return begin_round();
+  if (parts_.interval <= io::Duration(0)) return;
+  const auto latest = static_cast<std::uint64_t>(std::min(parts_.interval, kLatestFirstRound).count());
+  const io::Duration delay(static_cast<std::int64_t>(parts_.loop.random() % latest));
+  next_round_ = parts_.loop.after(delay, [this] { begin_round(); });
+}
+
+void NodeScrub::stop() {
+  stopped_ = true;
+  next_round_.cancel();
+  round_.cancel();
+  recheck_.cancel();
+}
+
+void NodeScrub::begin_round() {
+  next_round_.cancel();
+  round_.cancel();
+  if (!stopped_) round_.start(run_round());
+}
+
+Result<std::vector<storage::SmallFile>> NodeScrub::small_files() {
+  WALRUS_ASSIGN(auto files, storage::list_small_files(parts_.disk, parts_.directory));
+  for (const storage::SmallFile& file : expected_) {
+    if (std::ranges::count(files, file.path, &storage::SmallFile::path) == 0) files.push_back(file);
+  }
+  expected_ = files;
+  std::erase_if(expected_, [](const storage::SmallFile& file) {
+    return file.kind == storage::SmallFileKind::kText && !file.path.ends_with("/identity");
+  });
+  return files;
+}
+
+io::Flow<> NodeScrub::run_round() {
+  const io::TimePoint began = parts_.loop.now();
+  co_await check_own_files();
+  while (!parts_.metadata.ready()) co_await io::delay(parts_.loop, kScrubWait);
+  co_await parts_.scrub_shards();
+  finished_ms_ = parts_.loop.wall_ms();
+  const Status saved = parts_.disk.replace_file(storage::layout::scrub_time(parts_.directory),
+                                                number_file(kScrubTimeName, static_cast<std::uint64_t>(finished_ms_)));
+  if (!saved) log::warn("scrub: cannot save when it was finished: {}", saved.error().message());
+  if (!damage_.empty()) co_await check_own_files();  // some may have been written anew
+  const io::Duration passed = parts_.loop.now() - began;
+  log::debug("scrub: finished after {} s", std::chrono::floor<std::chrono::seconds>(passed).count());
+  if (parts_.interval <= io::Duration(0)) co_return;
+  next_round_ = parts_.loop.after(std::max(io::Duration(0), parts_.interval - passed), [this] { begin_round(); });
+}
+
+io::Flow<> NodeScrub::check_own_files() {
+  std::vector<Error> errors = co_await find_errors();
+  while (std::ranges::count(errors, ErrorCode::kOverloaded, &Error::code) > 0) {
+    co_await io::delay(parts_.loop, kScrubWait);
+    errors = co_await find_errors();
+  }
+  const std::set<std::string> known = std::exchange(damage_, {});
+  for (const Error& error : errors) {
+    if (!damage_.insert(error.detail).second || known.contains(error.detail)) continue;
+    ++parts_.counters.damage_found;
+    log::error("scrub: {}", error.detail);
+  }
+  if (!damage_.empty() && !recheck_.in_flight()) recheck_.start(recheck_while_damaged());
+}
+
+io::Flow<> NodeScrub::recheck_while_damaged() {
+  while (!damage_.empty()) {
+    co_await io::delay(parts_.loop, kFileRecheckDelay);
+    co_await check_own_files();
+  }
+}
+
+/// The checks block. So each file is first read from the disk into the page cache, in the background.
+io::Flow<std::vector<Error>> NodeScrub::find_errors() {
+  io::Disk& disk = parts_.disk;
+  std::vector<Error> errors;
+  const auto files = small_files();
+  if (!files) co_return std::vector{files.error()};
+  const auto ignore = [](std::string_view) {};
+  for (const storage::SmallFile& file : *files) {
+    (void)co_await read_from_disk(file.path, ignore);
+    if (const Status checked = storage::check_small_file(disk, file); !checked) errors.push_back(checked.error());
+  }
+
+  const std::string raft = parts_.directory + "/raft";
+  if (const std::uint64_t index = raft::newest_snapshot_index(disk, raft).value_or(0); index > 0) {
+    const std::string path = raft::snapshot_path(raft, index);
+    raft::SnapshotCheck check;
+    Status checked = co_await read_from_disk(path, [&check](std::string_view piece) { check.add(piece); });
+    if (checked) checked = check.finish(path);
+    if (!checked && raft::newest_snapshot_index(disk, raft) == index) errors.push_back(checked.error());
+  }
+  const std::vector<std::string> names = disk.list(raft).value_or(std::vector<std::string>());
+  for (const std::string& name : names) {
+    if (!name.starts_with("snapshot-")) (void)co_await read_from_disk(raft + "/" + name, ignore);
+  }
+  const raft::Metrics member = parts_.metadata.status();
+  for (Error& error : raft::check_vote_and_log(disk, raft, member.suspended.empty() ? member.last_log_index : 0)) {
+    errors.push_back(std::move(error));
+  }
+  co_return errors;
+}
+
+io::Flow<Status> NodeScrub::read_from_disk(std::string path, std::function<void(std::string_view)> visit) {
+  WALRUS_CO_ASSIGN(const std::shared_ptr<io::File> file, parts_.disk.open(path, {}, &parts_.loop));
+  WALRUS_CO_ASSIGN(const std::uint64_t size, file->size());
+  const auto piece = std::make_shared<std::string>(std::min<std::uint64_t>(size, limits::kRepairChunkBytes), '\0');
+  for (std::uint64_t at = 0; at < size; at += piece->size()) {
+    file->drop_cached(at, limits::kRepairChunkBytes);
+    // The callback holds the file and the memory, since the flow may be cancelled.
+    const auto read = co_await io::completion<Result<std::size_t>>([&](auto done) {
+      file->async_read(at, piece->data(), piece->size(),
+                       [file, piece, done](Result<std::size_t> bytes) { done(std::move(bytes)); });
+    });
+    if (!read) co_return fail(read.error());
+    visit(std::string_view(*piece).substr(0, *read));
+    parts_.counters.scrubbed_bytes += *read;
+    co_await io::delay(parts_.loop, limit_.charge(*read, parts_.loop.now()));
+  }
+  co_return Status();
+}
+
+void NodeScrub::report(Problems& problems) const {
+  for (const std::string& damage : damage_) {
+    problems.add({ProblemKind::kDamagedFile, "a file that the next start reads is damaged: " + damage,
+                  "Before this node stops, follow \"The scrub reports a damaged file\" in the troubleshooting guide."});
+  }
+}
+
+}  // namespace walrus::node

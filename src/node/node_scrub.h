@@ -1,0 +1,74 @@
+// The scrub of a whole node: when its rounds begin, and the check of the files that belong to no shard. Those are
+// Raft's files and the small ones, which otherwise only the next start would read. controller/repair/scrubber.h does
+// the rest.
+//
+// Failure: a damaged file of this kind is logged and reported, and checked again each minute. A round cannot end before
+// the metadata has reached the node.
+//
+// The node's loop only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/problems.h"
+#include "controller/repair/repair_counters.h"
+#include "io/flow.h"
+#include "io/rate_limit.h"
+#include "metadata/service/metadata_service.h"
+#include "storage/small_files.h"
+
+namespace walrus::node {
+
+class NodeScrub {
+ public:
+  /// The references outlive the object.
+  struct Parts {
+    io::Loop& loop;
+    io::Disk& disk;
+    metadata::MetadataService& metadata;
+    controller::RepairCounters& counters;
+    std::string directory;
+    io::Duration interval;                     ///< 0: rounds begin only by hand
+    std::function<io::Flow<>()> scrub_shards;  ///< a round of each shard's scrubber
+  };
+  explicit NodeScrub(Parts parts) : parts_(std::move(parts)) {}
+
+  /// The first round begins `at_once`, or at some time within the first interval (an hour at most): not on all nodes
+  /// together.
+  void start(bool at_once);
+  void stop();
+  /// A round in flight begins anew, so that the next one to finish has read every file after this call.
+  void begin_round();
+
+  bool running() const { return round_.in_flight(); }
+  io::Duration interval() const { return parts_.interval; }
+  /// When the last round was finished, since 1970; also one before this start. 0: none is known.
+  std::int64_t finished_ms() const { return finished_ms_; }
+  void report(Problems& problems) const;
+
+ private:
+  /// Those that are there, and those that should be.
+  Result<std::vector<storage::SmallFile>> small_files();
+  io::Flow<> run_round();
+  io::Flow<> check_own_files();
+  /// The errors of each file, including those that say nothing about it.
+  io::Flow<std::vector<Error>> find_errors();
+  io::Flow<Status> read_from_disk(std::string path, std::function<void(std::string_view)> visit);
+  io::Flow<> recheck_while_damaged();
+
+  const Parts parts_;
+  io::RateLimit limit_{limits::kScrubBytesPerSecond};
+  std::vector<storage::SmallFile> expected_;  // were there, and a start needs them
+  std::set<std::string> damage_;
+  std::int64_t finished_ms_ = 0;
+  bool stopped_ = false;
+  io::Timer next_round_;
+  io::RunningFlow round_;
+  io::RunningFlow recheck_;
+};
+
+}  // namespace walrus::node
