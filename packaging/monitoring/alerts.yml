@@ -26,7 +26,24 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} cannot be written to."
-          description: "Too few of their replicas are up. Start the missing nodes."
+          description: "walrus-cli status names them, with the cause and the next step."
+      - alert: WalrusPartitionsUnreadable
+        expr: >-
+          max by (job, partition) (walrus_partition_problem{kind="unreadable"} and on (job, instance) walrus_raft_has_leader == 1)
+          or (max by (job) (walrus_problems{kind="unreadable"} and on (job, instance) walrus_raft_has_leader == 1) > 0
+          unless on (job) walrus_partition_problem{kind="unreadable"})
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "Records of {{ or $labels.partition \"some partitions\" }} in {{ $labels.job }} cannot be read."
+          description: "walrus-cli status names the cause and the next step."
+      - alert: WalrusNodeProblem
+        expr: walrus_problems{kind=~"disk_full|disk_failing|damaged_file|raft_suspended|not_responding"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports {{ $labels.kind }}."
+          description: "walrus-cli status names the cause and the next step."
       - alert: WalrusSegmentsLost
         expr: max by (job) (walrus_lost_segments) > 0
         labels: {severity: critical}
@@ -47,6 +64,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
           description: "Shorten the retention of large topics, or enlarge the disk."
+      - alert: WalrusInodesNearlyGone
+        expr: walrus_disk_free_inodes < 2000
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} has {{ $value }} inodes left."
+          description: "Each segment takes two. Trim topics, or give them larger segments."
       - alert: WalrusDiskFillsUp
         expr: >-
           walrus_disk_free_bytes / walrus_disk_size_bytes < 0.4
@@ -116,6 +140,30 @@ groups:
         annotations:
           summary: "{{ $value }} partitions of {{ $labels.job }} are under-replicated."
           description: "The next failure may stop them. The cluster restores the replicas once enough nodes are up."
+      - alert: WalrusBadReplicas
+        expr: walrus_problems{kind="bad_replica"} > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} knows of {{ $value }} partitions with a damaged, failed or lagging replica."
+          description: "walrus-cli status names them, with the cause and the next step."
+      - alert: WalrusScrubLate
+        # A node that has never finished one counts from its start.
+        expr: >-
+          ((time() - (walrus_scrub_finished_timestamp_seconds > 0)) or walrus_uptime_seconds)
+          > 2 * (walrus_scrub_interval_seconds > 0)
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has finished no scrub for {{ $value | humanizeDuration }}."
+          description: "Damage may go unnoticed. It is restarted too often, or has more data than a scrub reads in --scrub-interval-s."
+      - alert: WalrusClockOff
+        expr: abs(walrus_clock_timestamp_seconds - timestamp(walrus_clock_timestamp_seconds)) > 10
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}."
+          description: "Synchronize the clocks. A node that is an hour behind refuses the records of Kafka's clients."
       - alert: WalrusRepairFailing
         expr: increase(walrus_repair_copies_failed_total[15m]) > 0
         for: 30m

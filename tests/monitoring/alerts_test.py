@@ -122,9 +122,11 @@ class WithPrometheus(NodeCase):
             os.posix_fallocate(file.fileno(), 0, disk.f_bavail * disk.f_frsize - (1 << 20))
         self.await_alert("DiskNearlyFull", instance=instance(node), severity="critical")
         self.await_alert("NodeDegraded", instance=instance(node))
+        self.await_alert("NodeProblem", instance=instance(node), kind="disk_full")
+        self.await_alert("PartitionsUnavailable")
         self.assertEqual([get(node.admin_port, probe)[0] for probe in ("/healthz", "/readyz")], [503, 200])
         ballast.unlink()
-        self.await_silence("DiskNearlyFull", nodes=1)
+        self.await_silence("DiskNearlyFull", "NodeProblem", "PartitionsUnavailable", "ClockOff", nodes=1)
 
     def test_a_backup_never_begins_and_a_group_stalls_and_the_board_has_data(self):
         bucket = self.folder / "bucket"
@@ -156,6 +158,10 @@ class WithPrometheus(NodeCase):
         self.cli(source, "register", "copied")
         self.await_alert("MirrorStopped", mirror="old")
         self.await_alert("MirrorBehind", mirror="old")
+
+        client.ask("REGISTER lone replicas=1 partitions=6")
+        nodes[2].process.kill()
+        self.assertRegex(self.await_alert("PartitionsUnreadable", severity="critical"), "^Records of lone")
 
         self.assertEqual({rule["health"] for group in self.api("rules")["groups"] for rule in group["rules"]}, {"ok"})
         named = set(re.findall(r"walrus_\w+", (SHIPPED / "alerts.yml").read_text()))

@@ -10,6 +10,8 @@ from scraping import SHIPPED, needs_prometheus
 
 GROUP = '{topic="t",group="g",kind="kafka"}'
 IDS = 'walrus_metadata_bytes{table="transactional_ids"}'
+PROBLEMS = 'walrus_problems{{kind="{}"}}'
+NAMED = 'walrus_partition_problem{kind="unreadable",partition="t"}'
 WRITES = 'walrus_request_duration_seconds_bucket{{op="write",le="{}"}}'
 # Two hours, a sample a minute. A number is a constant, and a pair is a first value and a step.
 HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable": 0, "walrus_lost_segments": 0,
@@ -22,7 +24,10 @@ HEALTHY = {"up": 1, "walrus_raft_has_leader": 1, "walrus_partitions_unavailable"
            "walrus_metadata_budget_bytes": 1000, IDS: 400, 'walrus_metadata_bytes{table="offsets"}': 390,
            "walrus_backup_late": 0, "walrus_backup_failing": 0, "walrus_backup_successors": 0, "walrus_backup_held": 0,
            "walrus_oldest_transaction_age_seconds": 200, "walrus_cleaner_failed_passes_total": 3, "walrus_cleaner_paused": 0,
-           "walrus_certificate_expires_timestamp_seconds": 40 * 86400, "walrus_oidc_keys_failing": 0}
+           "walrus_certificate_expires_timestamp_seconds": 40 * 86400, "walrus_oidc_keys_failing": 0,
+           **{PROBLEMS.format(kind): 0 for kind in ("unreadable", "bad_replica", "disk_full")}, "walrus_disk_free_inodes": 50000,
+           "walrus_scrub_finished_timestamp_seconds": (1, 60), "walrus_scrub_interval_seconds": 600,
+           "walrus_clock_timestamp_seconds": (2, 60)}
 # The alerts that fire, and how the first of two nodes differs from a healthy one; with BOTH, so does the second.
 BOTH = True
 CASES = [("", {}, BOTH),
@@ -31,6 +36,16 @@ CASES = [("", {}, BOTH),
          ("", {"walrus_raft_has_leader": 0, "walrus_partitions_unavailable": 7, 'walrus_peer_up{peer="3"}': 0}, not BOTH),
          ("NoRaftLeader PartitionsUnavailable", {"walrus_raft_has_leader": 0, "walrus_partitions_unavailable": 7}, BOTH),
          ("PartitionsUnavailable", {"walrus_partitions_unavailable": 1}, not BOTH),
+         ("PartitionsUnreadable", {PROBLEMS.format("unreadable"): 1, NAMED: 1}, not BOTH),
+         ("PartitionsUnreadable", {PROBLEMS.format("unreadable"): 1}, not BOTH),
+         ("", {PROBLEMS.format("unreadable"): 1, NAMED: 1, "walrus_raft_has_leader": 0}, not BOTH),
+         ("NodeProblem", {PROBLEMS.format("disk_full"): 1}, not BOTH),
+         ("BadReplicas", {PROBLEMS.format("bad_replica"): 3}, not BOTH),
+         ("InodesNearlyGone", {"walrus_disk_free_inodes": 500}, not BOTH),
+         ("ScrubLate", {"walrus_scrub_finished_timestamp_seconds": 1}, not BOTH),
+         ("ScrubLate", {"walrus_scrub_finished_timestamp_seconds": 0}, not BOTH),
+         ("", {"walrus_scrub_finished_timestamp_seconds": 0, "walrus_scrub_interval_seconds": 0}, BOTH),
+         ("ClockOff", {"walrus_clock_timestamp_seconds": (-7200, 60)}, not BOTH),
          ("SegmentsLost", {"walrus_lost_segments": 1}, not BOTH),
          ("DiskNearlyFull", {"walrus_disk_free_bytes": 900}, not BOTH),
          ("DiskFillsUp", {"walrus_disk_free_bytes": (6000, -30)}, not BOTH),
