@@ -1,4 +1,4 @@
-add_library(walrus_sim STATIC bucket_checks.cc chaos.cc consumers.cc fault_plan.cc group_clients.cc history.cc invariants.cc
+add_library(walrus_sim STATIC bucket_checks.cc chaos.cc consumers.cc fault_plan.cc group_clients.cc health_checks.cc history.cc invariants.cc
   keyed_clients.cc nemesis.cc newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc
   topic_checks.cc topic_clients.cc topic_scan.cc view_checks.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
@@ -44,5 +44,6 @@ walrus_compile_as(walrus-sim-planted data_path)
 
 walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc degraded_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
+walrus_test(sim_disks_test SOURCES damage_test.cc full_disk_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_transactions_test SOURCES transactions/stories_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_bucket_test SOURCES bucket_site.cc bucket_fork_test.cc bucket_test.cc LIBS walrus_sim TIMEOUT 300)

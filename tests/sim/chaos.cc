@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "peer.pb.h"
+#include "tests/sim/health_checks.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/workloads/workload.h"
 
@@ -54,6 +55,7 @@ class Chaos {
     if (wrong.empty()) wrong = run_with_faults();
     if (wrong.empty()) wrong = each(&Workload::stop);
     if (wrong.empty()) wrong = check_copies();
+    if (wrong.empty()) wrong = check_health();
     if (wrong.empty()) wrong = each(&Workload::check);
     if (wrong.empty()) wrong = check_copies();
     if (wrong.empty()) wrong = each(&Workload::violation);
@@ -106,6 +108,11 @@ class Chaos {
     if (!uncut.empty()) return "I8: " + uncut;
     const std::string surplus = run_.until_none([this] { return cluster_.surplus_copy(); }, kSpaceIsBack);
     return surplus.empty() ? "" : "L2: " + surplus;
+  }
+
+  std::string check_health() {
+    const std::string told = run_.until_none([this] { return health_of(cluster_).text(); }, kWholeAgain);
+    return told.empty() ? "" : "H2: without a fault, not all is well: " + told;
   }
 
   void on_sent(const io::SimSent& sent) {

@@ -53,6 +53,47 @@ class RecordsWorkload : public Workload {
   TopicClients clients_;
 };
 
+/// In the middle of the run every disk has little more than its reserve. Then the operator enlarges them.
+class FullDisksWorkload : public RecordsWorkload {
+ public:
+  explicit FullDisksWorkload(SimRun& run)
+      : RecordsWorkload(
+            run, {.producers = 1, .idempotent = 0, .readers = 0, .topics = 1, .name = "filler", .padding = 48'000},
+            kIdlePause),
+        cluster_(run.cluster),
+        until_full_(run.options.duration / 3) {}
+
+  void tick() override {
+    until_full_ -= 1s;
+    const bool is_small = until_full_ <= 0s && until_full_ > -kFullFor;
+    clients().set_pause(is_small ? io::Duration(20ms) : kIdlePause);
+    for (const NodeId id : cluster_.ids()) is_small ? shrink(id) : enlarge(id);
+  }
+  std::string stop() override {
+    clients().set_pause(kIdlePause);
+    return RecordsWorkload::stop();
+  }
+
+ private:
+  static constexpr io::Duration kIdlePause = 1s;
+  static constexpr io::Duration kFullFor = 6s;
+
+  /// Not a disk that a fault has filled.
+  void shrink(NodeId id) {
+    constexpr std::uint64_t kAmple = 512 * limits::kMiB;
+    io::SimDisk& disk = cluster_.disk(id);
+    if (disk.capacity() != UINT64_MAX || !cluster_.is_up(id)) return;
+    disk.set_capacity(disk.used_bytes() + kAmple);
+    disk.set_capacity(disk.capacity() - cluster_.node(id)->volume().available().bytes + 9 * limits::kMiB);
+  }
+  void enlarge(NodeId id) {
+    if (cluster_.disk(id).capacity() > 1) cluster_.disk(id).set_capacity(UINT64_MAX);
+  }
+
+  SimCluster& cluster_;
+  io::Duration until_full_;
+};
+
 class CursorsWorkload : public Workload {
  public:
   explicit CursorsWorkload(SimRun& run) : records_(*run.records), clients_(run.cluster, records_.topics().front()) {}
@@ -116,6 +157,8 @@ std::unique_ptr<Workload> idle_partitions_workload(SimRun& run) {
   const TopicClientsOptions options{.producers = 4, .idempotent = 1, .readers = 1, .topics = 4, .name = "idle"};
   return std::make_unique<RecordsWorkload>(run, options, 2500ms);
 }
+
+std::unique_ptr<Workload> full_disks_workload(SimRun& run) { return std::make_unique<FullDisksWorkload>(run); }
 
 std::unique_ptr<Workload> cursors_workload(SimRun& run) { return std::make_unique<CursorsWorkload>(run); }
 

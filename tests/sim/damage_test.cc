@@ -1,0 +1,273 @@
+// Disks that fail and files that rot: what is repaired by itself, and that health names the rest.
+#include "storage/layout.h"
+#include "tests/sim/disk_story.h"
+
+namespace walrus::sim {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::HasSubstr;
+using Operation = io::SimDisk::Operation;
+
+template <std::uint32_t nodes>
+class DamageStory : public DiskStory, public testing::TestWithParam<std::uint64_t> {
+ protected:
+  DamageStory() : DiskStory(GetParam(), nodes, 40) {}
+
+  /// Topic "a" has two sealed segments, and half an open one.
+  void SetUp() override {
+    ASSERT_TRUE(form());
+    ASSERT_EQ(request("REGISTER a"), "OK");
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(put("a", 3'000), "OK");
+    cluster_.world().run_for(1s);
+  }
+  /// The records of the open segment are then in its file, and in no WAL.
+  void stop_cleanly(NodeId id) {
+    cluster_.node(id)->stop();
+    ASSERT_TRUE(soon([&] { return cluster_.node(id)->has_stopped(); }));
+    cluster_.kill_process(id);
+  }
+  void until_written_out(NodeId id) {
+    ASSERT_TRUE(soon([&] { return cluster_.disk(id).read_file(open_file()).value_or("").size() > 50'000; }, 120s));
+  }
+  std::string file(std::size_t segment) const { return file_of({partition("a")->id, SegmentId(segment)}); }
+  std::string open_file() const { return file(partition("a")->last().id.value()); }
+  NodeId leader() const { return leader_of(cluster_, "a"); }
+  NodeId follower() const { return NodeId(leader().value() % nodes + 1); }
+
+  void scrub(NodeId id) {
+    ASSERT_THAT(ask(cluster_, id, "SCRUB"), "OK");
+    ASSERT_TRUE(soon([&] { return !cluster_.node(id)->scrub().running(); }));
+  }
+  std::uint64_t damage_found(NodeId id) { return cluster_.node(id)->repair_counters().damage_found; }
+  /// A record that is too small to bypass the WAL, and some after it.
+  std::string put_into_wal() {
+    EXPECT_EQ(put("a"), "OK");
+    const std::string record = last_acknowledged("a");
+    for (int i = 0; i < 5; ++i) EXPECT_EQ(put("a"), "OK");
+    return record;
+  }
+  void expect_replaced_once(NodeId id) {
+    expect_well();
+    EXPECT_TRUE(soon([&] { return cluster_.missing_copy().empty(); })) << cluster_.missing_copy();
+    scrub(id);
+    EXPECT_EQ(damage_found(id), 1U);
+  }
+  void fail_wal_of(NodeId id) { cluster_.disk(id).fail_nth(Operation::kWrite, 1, "/wal", UINT64_MAX); }
+};
+using OneNode = DamageStory<1>;
+using ThreeNodes = DamageStory<3>;
+constexpr NodeId kOnly(1);
+
+TEST_P(ThreeNodes, ALeaderWhoseWalFailsHandsOverAndLeadsAgainWhenItWorks) {
+  const NodeId victim = leader();
+  const std::uint64_t before = segments_made("a");
+  fail_wal_of(victim);
+  expect_writable("a");
+  for (int i = 0; i < 30; ++i, cluster_.world().run_for(1s)) ASSERT_EQ(put("a"), "OK");
+  EXPECT_NE(leader(), victim);
+  EXPECT_LE(segments_made("a"), before + 5);
+  EXPECT_GT(health_of(cluster_).problems.count(ProblemKind::kDiskFailing), 0U) << told();
+  cluster_.disk(victim).clear_faults();
+  expect_well();
+  expect_readable("a");
+}
+
+TEST_P(ThreeNodes, FailingWalsOnAllNodesMakeNoSegmentsInALoop) {
+  const std::uint64_t before = segments_made("a");
+  for (const NodeId id : cluster_.ids()) fail_wal_of(id);
+  EXPECT_FALSE(soon([&] { return put("a") == "OK"; }, 60s));
+  EXPECT_LE(segments_made("a"), before + 12);
+  expect_named(ProblemKind::kUnwritable, "a");
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).clear_faults();
+  expect_writable("a");
+  expect_readable("a");
+  expect_well();
+}
+
+TEST_P(OneNode, AFailingWalIsNamedAndMakesNoSegmentsInALoop) {
+  const std::uint64_t before = segments_made("a");
+  fail_wal_of(kOnly);
+  EXPECT_FALSE(soon([&] { return put("a") == "OK"; }, 60s));
+  EXPECT_LE(segments_made("a"), before + 12);
+  expect_named(ProblemKind::kUnwritable, "a");
+  expect_readable("a");
+  cluster_.disk(kOnly).clear_faults();
+  expect_writable("a");
+  expect_readable("a");
+  expect_well();
+}
+
+TEST_P(ThreeNodes, ReadersGetPastDamageInTheLeadersOpenSegment) {
+  until_written_out(leader());
+  const NodeId victim = leader();
+  cluster_.disk(victim).flip_bits(open_file(), 10'000);
+  EXPECT_TRUE(soon([&] { return unread("a").empty(); }, 3s)) << unread("a");
+  expect_replaced_once(victim);
+}
+
+TEST_P(ThreeNodes, ReadersGetPastABadSectorInTheLeadersOpenSegment) {
+  until_written_out(leader());
+  cluster_.disk(leader()).fail_nth(Operation::kRead, 1, open_file(), UINT64_MAX);
+  EXPECT_TRUE(soon([&] { return unread("a").empty(); }, 3s)) << unread("a");
+}
+
+TEST_P(ThreeNodes, TheScrubReplacesAFollowersOpenSegmentThatNobodyReads) {
+  const NodeId victim = follower();
+  until_written_out(victim);
+  cluster_.disk(victim).flip_bits(open_file(), 10'000);
+  scrub(victim);
+  EXPECT_EQ(damage_found(victim), 1U);
+  expect_replaced_once(victim);
+  expect_readable("a");
+}
+
+TEST_P(ThreeNodes, AFailoverThatDamageBlocksIsNamed) {
+  for (const NodeId id : cluster_.ids()) until_written_out(id);
+  const std::string path = open_file();
+  for (const NodeId id : cluster_.ids()) cluster_.kill_process(id);
+  for (const NodeId id : {NodeId(1), NodeId(2)}) {
+    (void)cluster_.rot_in_log(id, "record-");
+    ASSERT_TRUE(cluster_.disk(id).replace_file(path.substr(0, path.size() - 3) + "suspect", "damaged on purpose"));
+  }
+  for (const NodeId id : cluster_.ids()) restart(id);
+  ASSERT_FALSE(soon([&] { return put("a") == "OK"; }, 10s));
+  expect_named(ProblemKind::kUnwritable, "a");
+  ASSERT_THAT(request("RECOVER a lose-data"), testing::StartsWith("OK"));
+  expect_writable("a");
+  expect_well();
+}
+
+TEST_P(ThreeNodes, WithoutARaftLeaderTheLastNodeNamesThePartition) {
+  const NodeId last = follower();
+  for (const NodeId id : cluster_.ids()) {
+    if (id != last) cluster_.kill_process(id);
+  }
+  ASSERT_FALSE(soon([&] { return put("a") == "OK"; }, 5s));
+  expect_named(ProblemKind::kUnwritable, "a");
+}
+
+TEST_P(ThreeNodes, ANodeThatHasLostPromisesTakesPartInLaterSegments) {
+  const NodeId victim = follower();
+  const std::string record = put_into_wal();
+  cluster_.world().run_for(300ms);
+  cluster_.kill_process(victim);
+  ASSERT_TRUE(cluster_.rot_in_log(victim, record));
+  restart(victim);
+  EXPECT_GT(damage_found(victim), 0U);
+  const std::uint64_t before = segments_made("a");
+  for (int i = 0; i < 30; ++i, cluster_.world().run_for(500ms)) expect_writable("a");
+  EXPECT_LE(segments_made("a"), before + 6);
+  expect_well();
+  const auto& replicas = partition("a")->last().replicas;
+  cluster_.kill_process(replicas[0] == victim ? replicas[1] : replicas[0]);
+  expect_writable("a");
+  expect_readable("a");
+}
+
+TEST_P(OneNode, DamageInTheOnlyReplicaIsNamedUntilItIsTrimmed) {
+  cluster_.disk(kOnly).flip_bits(file(0), 10'000);
+  scrub(kOnly);
+  ASSERT_THAT(unread("a"), HasSubstr("ERR"));
+  expect_named(ProblemKind::kUnreadable, "a");
+  EXPECT_THAT(told(), HasSubstr("damaged from offset 3 on, in a segment that ends at 40"));
+  metadata::Command delete_records;
+  delete_records.mutable_trim_topic()->set_topic_id(partition("a")->id.value());
+  delete_records.mutable_trim_topic()->set_before(4);
+  delete_records.mutable_trim_topic()->set_exact(true);
+  cluster_.node(kOnly)->metadata().client().propose(delete_records, [](const auto&) {});
+  expect_well();
+  EXPECT_EQ(unread("a", 4), "");
+  EXPECT_EQ(damage_found(kOnly), 1U);
+}
+
+TEST_P(OneNode, AnOpenSegmentWithDamageIsSealedSoThatItCanBeTrimmed) {
+  until_written_out(kOnly);
+  cluster_.disk(kOnly).flip_bits(open_file(), 10'000);
+  ASSERT_THAT(unread("a"), HasSubstr("ERR"));
+  EXPECT_TRUE(soon([&] { return told().contains("damaged from offset 83 on, in a segment that ends at 100"); }));
+  ASSERT_EQ(put("a"), "OK");
+  ASSERT_EQ(request("TRIM a 100"), "OK100");
+  expect_well();
+  EXPECT_EQ(unread("a", 100), "");
+}
+
+TEST_P(OneNode, TheScrubFindsAFileThatIsGoneThoughItIsOpenAndCached) {
+  ASSERT_EQ(unread("a"), "");
+  ASSERT_TRUE(cluster_.disk(kOnly).remove(file(1)));
+  scrub(kOnly);
+  expect_named(ProblemKind::kUnreadable, "a");
+}
+
+TEST_P(OneNode, TheScrubRebuildsAnIndex) {
+  const std::string index = storage::layout::segment_index("/node", {partition("a")->id, SegmentId(0)});
+  ASSERT_TRUE(soon([&] { return cluster_.disk(kOnly).exists(index).value_or(false); }));
+  cluster_.disk(kOnly).flip_bits(index, 3);
+  scrub(kOnly);
+  scrub(kOnly);
+  EXPECT_EQ(damage_found(kOnly), 1U);
+  expect_well();
+  expect_readable("a");
+}
+
+TEST_P(OneNode, DamageThatTheScrubFindsInTheWalCostsNoRecordAtTheNextCrash) {
+  const std::string record = put_into_wal();
+  ASSERT_TRUE(cluster_.rot_in_log(kOnly, record));
+  scrub(kOnly);
+  EXPECT_EQ(damage_found(kOnly), 1U);
+  cluster_.world().run_for(5s);
+  cluster_.cut_power(kOnly, io::CrashModel::kLoseUnsynced);
+  restart(kOnly);
+  EXPECT_EQ(damage_found(kOnly), 0U);
+  expect_readable("a");
+}
+
+TEST_P(OneNode, TheScrubNamesEachFileThatOnlyAStartReads) {
+  for (int i = 0; i < 100; ++i) ASSERT_THAT(request(fmt::format("SEEK a readers {}", i)), testing::StartsWith("OK"));
+  stop_cleanly(kOnly);
+  restart(kOnly);
+  expect_readable("a");
+  io::SimDisk& disk = cluster_.disk(kOnly);
+  std::vector<std::string> paths{log_of(0) + "/checkpoint", log_of(1) + "/checkpoint", "/node/promises"};
+  for (const auto names = disk.list("/node/raft"); const std::string& name : *names) {
+    paths.push_back("/node/raft/" + name);
+  }
+  ASSERT_THAT(paths, testing::IsSupersetOf({HasSubstr("vote"), HasSubstr("snapshot-"), HasSubstr("log-")}));
+  for (const std::string& path : paths) {
+    disk.flip_bits(path, 10);
+    scrub(kOnly);
+    EXPECT_THAT(health_of(cluster_).text(), HasSubstr(path));
+    disk.flip_bits(path, 10);
+    scrub(kOnly);
+    EXPECT_EQ(health_of(cluster_).text(), "");
+  }
+  EXPECT_EQ(damage_found(kOnly), paths.size());
+}
+
+TEST_P(OneNode, TheScrubNoticesThatTheEndOfTheRaftLogIsZeroed) {
+  io::SimDisk& disk = cluster_.disk(kOnly);
+  const auto names = disk.list("/node/raft").value();
+  const std::string path = "/node/raft/" + *std::ranges::find_if(names.rbegin(), names.rend(), [](const auto& name) {
+                             return name.starts_with("log-");
+                           });
+  const std::size_t end = disk.read_file(path).value().find_last_not_of('\0');
+  const auto log = disk.open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr).value();
+  ASSERT_TRUE(log->write(end - 200, std::string(201, '\0')));
+  scrub(kOnly);
+  EXPECT_THAT(health_of(cluster_).text(), HasSubstr(path));
+}
+
+TEST_P(OneNode, TheTimeOfTheLastScrubOutlivesTheProcess) {
+  scrub(kOnly);
+  const std::int64_t finished_ms = cluster_.node(kOnly)->scrub().finished_ms();
+  EXPECT_GT(finished_ms, 0);
+  cluster_.cut_power(kOnly, io::CrashModel::kLoseUnsynced);
+  restart(kOnly);
+  EXPECT_EQ(cluster_.node(kOnly)->scrub().finished_ms(), finished_ms);
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, OneNode, testing::Range<std::uint64_t>(1, 3));
+INSTANTIATE_TEST_SUITE_P(Seeds, ThreeNodes, testing::Range<std::uint64_t>(1, 4));
+
+}  // namespace
+}  // namespace walrus::sim
