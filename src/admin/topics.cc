@@ -228,6 +228,17 @@ Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange
     metadata::write_configs(configs, *set.mutable_configs());
     return command;
   }
+  const metadata::TopicSettings& wanted = change.settings;
+  const bool sets_retention =
+      wanted.retention_ms() > 0 || wanted.retention_bytes() > 0 || wanted.retention_records() > 0;
+  const metadata::TopicConfigs configs = configs_of(topic, defaults);
+  const auto policy = configs.find("cleanup.policy");
+  if (sets_retention && policy != configs.end() && !policy->second.contains("delete") && topic.options.compacted &&
+      topic.options.retention_records == 0) {
+    return fail(ErrorCode::kRefused,
+                "retention would delete the newest values of keys; to allow that, first set "
+                "cleanup.policy=compact,delete");
+  }
   *set.mutable_settings() = change.settings;
   if (change.segment_entries) set.set_segment_entries(*change.segment_entries);
   if (change.replicas) {

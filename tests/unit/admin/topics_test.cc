@@ -120,6 +120,18 @@ TEST_F(TopicsOfAnyProtocol, LoseExactlyTheRecordsThatAreDeleted) {
   EXPECT_THAT(beyond.error().detail, HasSubstr("ends at 10"));
 }
 
+TEST_F(TopicsOfAnyProtocol, GetNoRetentionByAnOptionIfTheyAreOnlyCompacted) {
+  ASSERT_TRUE(create({.name = "logs", .configs = {{"cleanup.policy", "compact"}}}));
+  const auto set_retention = [this] {
+    TopicChange change;
+    change.settings.set_retention_ms(1'000);
+    return alter("logs", std::move(change));
+  };
+  EXPECT_THAT(set_retention().error().detail, HasSubstr("cleanup.policy=compact,delete"));
+  ASSERT_TRUE(configure("logs", {.set = {{"cleanup.policy", "compact,delete"}}}));
+  EXPECT_TRUE(set_retention());
+}
+
 TEST_F(TopicsOfAnyProtocol, LoseNoRecordsByOffsetIfTheyAreOnlyCompacted) {
   ASSERT_TRUE(create({.name = "logs", .partitions = 2, .configs = {{"cleanup.policy", "compact"}}}));
   EXPECT_EQ(delete_before("logs#1", 7, 10).error().code, ErrorCode::kRefused);
