@@ -26,9 +26,16 @@ Result<std::string> parse_field(std::istringstream& lines, const std::string& na
 }
 
 /// Whether a node's directory contains data, which it must not before it has an identity.
-bool holds_data(const std::vector<std::string>& names) {
-  return std::ranges::any_of(
-      names, [](const std::string& name) { return name == "raft" || name == "topics" || name.starts_with("shard_"); });
+/// `topics` may be an empty volume that was mounted there for a new node.
+Result<bool> holds_data(io::Disk& disk, const std::string& directory) {
+  WALRUS_ASSIGN(const auto names, disk.list(directory));
+  if (std::ranges::any_of(names,
+                          [](const std::string& name) { return name == "raft" || name.starts_with("shard_"); })) {
+    return true;
+  }
+  if (std::ranges::count(names, "topics") == 0) return false;
+  WALRUS_ASSIGN(const auto partitions, disk.list(directory + "/topics"));
+  return std::ranges::any_of(partitions, [](const std::string& name) { return name != "lost+found"; });
 }
 
 }  // namespace
@@ -77,8 +84,8 @@ Result<Identity> open_identity(io::Disk& disk, const std::string& directory, Nod
     }
     return identity;
   }
-  WALRUS_ASSIGN(const auto names, disk.list(directory));
-  if (holds_data(names)) {
+  WALRUS_ASSIGN(const bool is_used, holds_data(disk, directory));
+  if (is_used) {
     return fail(ErrorCode::kCorrupt, directory + " holds data, but its identity file is missing");
   }
   const Identity identity{.node_id = node_id, .disk_id = fresh_disk_id};
