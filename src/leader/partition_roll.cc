@@ -24,8 +24,8 @@ bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> r
   followers_full_ = !placement_.check_follower_space();
   if (missing_records_ || state_ != State::kLeading || leader_.ended() || !may_roll()) return false;
   if (!idle()) restarting = {};
-  const bool better_placement = placement_.better_exists(regrow_delay, restarting) ||
-                                (followers_full_ && placement_.failover_needs_space(segment_.bytes()));
+  const bool better_placement =
+      placement_.better_exists(regrow_delay, restarting) || placement_.should_seal_on_full_disks(segment_.bytes());
   const Roll decided = policy_.at_check({.fill = fill(),
                                          .may_roll_when_full = may_roll_when_full(),
                                          .better_placement = better_placement,

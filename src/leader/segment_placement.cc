@@ -14,6 +14,7 @@ namespace {
 constexpr auto kSameReplicasDelay = std::chrono::minutes(1);
 /// The reserve has space for failovers of hundreds of segments of this size.
 constexpr std::uint64_t kSmallCopyBytes = 16 * limits::kKiB;
+constexpr std::uint64_t kWorthFreeingBytes = limits::kMiB;
 
 }  // namespace
 
@@ -66,9 +67,15 @@ bool SegmentPlacement::can_leave_full_disks(bool own_is_full) const {
          may_end_after_failure();
 }
 
-bool SegmentPlacement::failover_needs_space(std::uint64_t bytes) const {
+bool SegmentPlacement::should_seal_on_full_disks(std::uint64_t bytes) const {
+  if (bytes <= kSmallCopyBytes || !leader_.drained()) return false;
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::NodeInfo* self = view->find_node(context_.options.self);
+  const bool own_is_full = self != nullptr && self->degradation == metadata::Degradation::kDiskFull;
+  const bool followers_are_full = !check_follower_space();
+  if (bytes >= kWorthFreeingBytes) return own_is_full || followers_are_full;
   const bool needs_spare = leader_.replicas() % 2 == 0;
-  return bytes > kSmallCopyBytes && leader_.drained() && (needs_spare || leader_.holders().size() < leader_.replicas());
+  return followers_are_full && (needs_spare || leader_.holders().size() < leader_.replicas());
 }
 
 /// When a healthy node takes over from a degraded one, the failure does not repeat.

@@ -26,9 +26,10 @@ class SegmentPlacement {
   Status check_follower_space() const;
   /// A roll would lead to disks with space, and may begin now. `own_is_full`: this node's disk has refused a batch.
   bool can_leave_full_disks(bool own_is_full) const;
-  /// A failover would have to copy much of the segment, to a follower that lags or to a spare. Full disks could not
-  /// take that, and an empty segment needs no copy. `bytes`: of the segment.
-  bool failover_needs_space(std::uint64_t bytes) const;
+  /// Disks of the segment are full, and it is better sealed. Trimming, compaction and eviction free only sealed
+  /// segments. And a failover might have to copy much of it, to a follower that lags or to a spare, while an empty
+  /// segment needs no copy. `bytes`: of the segment.
+  bool should_seal_on_full_disks(std::uint64_t bytes) const;
 
   /// The segment has failed or stalled, and RollBackoff lets it end now.
   bool may_end_after_failure() const;

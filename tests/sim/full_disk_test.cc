@@ -40,6 +40,7 @@ class FullDisks : public DiskStory, public testing::TestWithParam<std::tuple<std
 
 TEST_P(FullDisks, WritersAreToldWhyAndMakeNoSegments) {
   fill();
+  cluster_.world().run_for(11s);  // large open segments are sealed once
   const std::uint64_t before = segments_made("a");
   for (int attempt = 0; attempt < 200; ++attempt) {
     ASSERT_THAT(put("a", 60'000), HasSubstr("disk full"));
@@ -102,6 +103,21 @@ TEST_P(FullDisks, WritesResumeWhenRetentionHasMadeRoom) {
 INSTANTIATE_TEST_SUITE_P(OneAndThreeNodes, FullDisks,
                          testing::Combine(testing::Values(1U, 3U), testing::Values(Scarce::kBytes, Scarce::kInodes),
                                           testing::Range<std::uint64_t>(1, 3)));
+
+class OneLargeSegment : public DiskStory, public testing::TestWithParam<std::uint32_t> {
+ protected:
+  OneLargeSegment() : DiskStory(1, GetParam(), 1'000'000) {}
+};
+
+TEST_P(OneLargeSegment, IsSealedOnFullDisksSoThatItCanBeTrimmed) {
+  ASSERT_TRUE(form());
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).set_capacity(56 * limits::kMiB);
+  ASSERT_EQ(request("REGISTER a"), "OK");
+  ASSERT_TRUE(soon([&] { return put("a", 60'000).contains("disk full"); }, 120s));
+  EXPECT_TRUE(soon([&] { return request("TRIM a 1000000") != "OK0" && put("a", 60'000) == "OK"; })) << told();
+}
+
+INSTANTIATE_TEST_SUITE_P(OneAndThreeNodes, OneLargeSegment, testing::Values(1U, 3U));
 
 class HiddenQuota : public DiskStory, public testing::TestWithParam<std::uint32_t> {
  protected:

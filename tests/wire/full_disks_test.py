@@ -56,7 +56,7 @@ class FullDisks(NodeCase):
         before = self.segments(nodes[0])
         for _ in range(500):
             self.assertIn(b"disk full", client.once("PUT filler ", value))
-        self.assertEqual(self.segments(nodes[0]), before)
+        self.assertLessEqual(self.segments(nodes[0]), before + 1, "only a large open segment is sealed")
         status = self.try_cli(nodes[0], "status")
         self.assertEqual(status.returncode, 1)
         self.assertRegex(status.stdout, r"cannot be written to \([^)]*filler.*Trim or delete a topic")
