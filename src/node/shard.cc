@@ -98,11 +98,13 @@ void Shard::open_background_work() {
       node_.repair_counters_);
   scrubber_.emplace(
       controller::Scrubber::Shard{.loop = loop,
+                                  .transport = transport,
                                   .metadata = metadata,
                                   .store = *store_,
                                   .replicas = broker_->replicas(),
                                   .owns = owns,
-                                  .on_quarantined = [this](storage::SegmentKey key) { repair_->note_damaged(key); }},
+                                  .on_quarantined = [this](storage::SegmentKey key) { repair_->note_damaged(key); },
+                                  .marks = {node_.disk_, options.directory}},
       controller::ScrubOptions{.self = self, .bytes_per_second = limits::kScrubBytesPerSecond}, node_.repair_counters_);
   file_deletion_.emplace(
       controller::DeletionContext{.loop = loop,

@@ -6,9 +6,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/partition_names.h"
-#include "io/message.h"
-#include "peer.pb.h"
-#include "replication/batch_body.h"
+#include "replication/holder_check.h"
 #include "storage/record_batch.h"
 
 namespace walrus::replication {
@@ -75,20 +73,6 @@ io::Flow<Status> SegmentCopier::fill() {
   }
 }
 
-io::Flow<Result<storage::Batches>> SegmentCopier::ask_source(Offset from) {
-  peer::Fetch request;
-  request.set_topic_id(options_.segment.key.partition.value());
-  request.set_segment_id(options_.segment.key.segment.value());
-  request.set_from(from.value());
-  request.set_max_bytes(limits::kRepairChunkBytes);
-  request.set_version(options_.version);
-  const auto reply = co_await io::completion<Result<io::Message>>([&](auto done) {
-    context_.transport.call(options_.sources[source_], io::make_message(peer::FETCH, request), limits::kCallTimeout,
-                            std::move(done));
-  });
-  co_return reply ? split_batches(reply->body) : fail(reply.error());
-}
-
 io::Flow<Status> SegmentCopier::fetch(Offset from) {
   const bool has_source = source_ < options_.sources.size();
   if (!has_source && !options_.read_bucket) {
@@ -97,7 +81,8 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
   }
   Result<storage::Batches> batches;
   if (has_source) {
-    batches = co_await ask_source(from);
+    batches = co_await fetch_from_holder(context_.transport, options_.sources[source_], options_.segment.key, from,
+                                         options_.version);
   } else {
     batches = co_await io::completion<Result<storage::Batches>>(
         [&](auto done) { options_.read_bucket(from, std::move(done)); });

@@ -63,7 +63,6 @@ class SegmentCopier {
   io::Flow<Status> fill();
   /// Asks the current source for one chunk. Fails only if the copy cannot go on.
   io::Flow<Status> fetch(Offset from);
-  io::Flow<Result<storage::Batches>> ask_source(Offset from);
   Status append(const storage::Batches& batches);
   void next_source(const Error& error);
   Status delete_own(Status status);

@@ -8,6 +8,7 @@
 //   topics/<partition>/<segment>.idx         its sparse index (docs/internals/format/index.md)
 //   topics/<partition>/<segment>.suspect     what is damaged in the segment, if anything is
 //   shard_<k>/wal/probe, topics/probe_<k>    for a moment, to try a disk that has failed
+//   damaged/<partition>-<segment>.log        empty; the scrub has found that replica damaged (damage_marks.h)
 //   quarantine/                              damaged data that recovery has taken out of use
 #pragma once
 

@@ -122,6 +122,24 @@ TEST_P(ThreeNodes, TheScrubReplacesAFollowersOpenSegmentThatNobodyReads) {
   expect_readable("a");
 }
 
+TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInDifferentPlacesStayAndServeEveryRecord) {
+  ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 10'000 + 30'600 * id.value());
+  for (const NodeId id : cluster_.ids()) scrub(id);
+  cluster_.world().run_for(70s);
+  EXPECT_THAT(partition("a")->segments.front().replicas, testing::SizeIs(3));
+  EXPECT_EQ(unread("a"), "");
+  expect_named(ProblemKind::kBadReplica, "a");
+  EXPECT_EQ(health_of(cluster_).problems.count(ProblemKind::kUnreadable), 0U) << told();
+}
+
+TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInOnePlaceAreNamedUnreadable) {
+  ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 10'000);
+  ASSERT_THAT(unread("a"), HasSubstr("ERR"));
+  expect_named(ProblemKind::kUnreadable, "a");
+}
+
 TEST_P(ThreeNodes, AFailoverThatDamageBlocksIsNamed) {
   for (const NodeId id : cluster_.ids()) until_written_out(id);
   const std::string path = open_file();
@@ -181,6 +199,21 @@ TEST_P(OneNode, DamageInTheOnlyReplicaIsNamedUntilItIsTrimmed) {
   EXPECT_EQ(damage_found(kOnly), 1U);
 }
 
+TEST_P(OneNode, ARestartDoesNotForgetDamage) {
+  const std::string damaged = file(0);
+  cluster_.disk(kOnly).flip_bits(damaged, 10'000);
+  scrub(kOnly);
+  for (const bool is_put_back : {false, true}) {
+    cluster_.cut_power(kOnly, io::CrashModel::kLoseUnsynced);
+    if (is_put_back) cluster_.disk(kOnly).flip_bits(damaged, 10'000);
+    restart(kOnly);
+    ASSERT_TRUE(cluster_.world().run_until([&] { return cluster_.node(kOnly)->ready(); }, 5s));
+    if (!is_put_back) EXPECT_TRUE(health_of(cluster_).names(ProblemKind::kUnreadable, "a"));
+  }
+  expect_well();
+  EXPECT_THAT(cluster_.disk(kOnly).list("/node/damaged").value(), testing::IsEmpty());
+}
+
 TEST_P(OneNode, AnOpenSegmentWithDamageIsSealedSoThatItCanBeTrimmed) {
   until_written_out(kOnly);
   cluster_.disk(kOnly).flip_bits(open_file(), 10'000);
@@ -215,7 +248,6 @@ TEST_P(OneNode, DamageThatTheScrubFindsInTheWalCostsNoRecordAtTheNextCrash) {
   ASSERT_TRUE(cluster_.rot_in_log(kOnly, record));
   scrub(kOnly);
   EXPECT_EQ(damage_found(kOnly), 1U);
-  cluster_.world().run_for(5s);
   cluster_.cut_power(kOnly, io::CrashModel::kLoseUnsynced);
   restart(kOnly);
   EXPECT_EQ(damage_found(kOnly), 0U);

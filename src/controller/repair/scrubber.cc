@@ -1,13 +1,13 @@
 #include "controller/repair/scrubber.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "base/code_probe.h"
 #include "base/log.h"
 #include "base/partition_names.h"
+#include "controller/repair/damage_problem.h"
 #include "controller/repair/repair_plan.h"
 #include "metadata/scan.h"
 #include "metadata/state/nodes/placement.h"
@@ -18,6 +18,7 @@ namespace walrus::controller {
 namespace {
 
 constexpr io::Duration kRecheckDelay = std::chrono::minutes(1);
+constexpr io::Duration kGiveUpRetryDelay = std::chrono::seconds(5);
 constexpr io::Duration kScrubRetryDelay = std::chrono::seconds(1);
 constexpr io::Duration kFailedFilesInterval = std::chrono::seconds(10);
 constexpr std::size_t kMaxSuspects = 1'000;
@@ -27,6 +28,12 @@ constexpr std::size_t kPartitionsPerTurn = 64;
 
 Scrubber::Scrubber(Shard shard, ScrubOptions options, RepairCounters& counters)
     : shard_(std::move(shard)), options_(options), counters_(counters), limit_(options.bytes_per_second) {}
+
+void Scrubber::start() {
+  for (const storage::SegmentKey key : shard_.marks.list()) damaged_.try_emplace(key);
+  follow_damage();
+  check_failed_files();
+}
 
 void Scrubber::stop() {
   stopped_ = true;
@@ -124,15 +131,23 @@ void Scrubber::check_failed_files() {
 }
 
 void Scrubber::follow_damage() {
-  std::erase_if(damaged_, [this](const auto& known) { return target_of(known.first).segment == nullptr; });
   if (damaged_.empty()) return;
   damage_check_ = shard_.loop.after(kScrubRetryDelay, [this] { follow_damage(); });
+  const metadata::ViewPtr view = shard_.metadata.view();
+  if (view->version() == 0) return;
+  std::erase_if(damaged_, [&](const auto& known) {
+    if (target_of(known.first).segment != nullptr) return false;
+    const metadata::PartitionPtr partition = view->find_partition(known.first.partition);
+    if (!partition || shard_.owns(partition->name)) shard_.marks.remove(known.first);
+    return true;
+  });
   for (auto& [key, damage] : damaged_) {
     const Target target = target_of(key);
-    if (!target.segment->sealed()) ask_for_seal(target);
-    const bool changed = damage.was_sealed != target.segment->sealed() || damage.start != target.partition->start();
-    if (!changed && shard_.loop.now() < damage.next_check) continue;
-    damage = {damage.from, target.partition->start(), target.segment->sealed(), shard_.loop.now() + kRecheckDelay};
+    if (target.segment == nullptr) continue;
+    if (!target.segment->sealed() && damage.from) ask_for_seal(target);
+    const Circumstances now = circumstances_of(target);
+    if (now == std::exchange(damage.checked_in, now) && shard_.loop.now() < damage.next_check) continue;
+    damage.next_check = shard_.loop.now() + kRecheckDelay;
     suspect(key);
   }
 }
@@ -143,9 +158,14 @@ Scrubber::Target Scrubber::target_of(storage::SegmentKey key) const {
   const metadata::ViewPtr view = shard_.metadata.view();
   metadata::PartitionPtr partition = view->find_partition(key.partition);
   const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
-  if (segment == nullptr || !segment->has_replica(options_.self)) return {};
+  if (segment == nullptr || !segment->has_replica(options_.self) || !shard_.owns(partition->name)) return {};
   if (!segment->sealed() && !view->original(*segment, options_.self)) return {};
   return {.partition = std::move(partition), .segment = segment};
+}
+
+Scrubber::Circumstances Scrubber::circumstances_of(const Target& target) const {
+  return {target.partition->start(), target.segment->sealed(),
+          metadata::held_beside(*shard_.metadata.view(), *target.segment, options_.self)};
 }
 
 io::Flow<bool> Scrubber::check(storage::SegmentKey key) {
@@ -159,13 +179,13 @@ io::Flow<bool> Scrubber::check(storage::SegmentKey key) {
   if (target.segment == nullptr) co_return true;  // trimmed or deleted meanwhile
   if (target.segment->sealed() != before.segment->sealed()) co_return co_await check(key);
   if (status) {
-    damaged_.erase(key);
+    forget_damage(key);
     if (target.segment->sealed()) finish_file(target);
     co_return true;
   }
   if (!before.segment->sealed() && may_have_been_cut(before)) co_return true;
   const bool is_damage = storage::is_fault_of_file(status.error()) || status.error().code == ErrorCode::kNotFound;
-  if (is_damage) on_damage(target, status.error(), damaged_from);
+  if (is_damage) co_await on_damage(target, status.error(), damaged_from);
   co_return is_damage;
 }
 
@@ -182,7 +202,7 @@ io::Flow<Status> Scrubber::verify(Target target, Offset& damaged_from) {
   damaged_from = whole.verified_end() == extent->end ? extent->base : whole.verified_end();
   if (status) mend_index(key, whole.index());
   // Damage that cannot be repaired does not count once the partition is trimmed past it.
-  const bool is_alone = !metadata::held_beside(*shard_.metadata.view(), *target.segment, options_.self);
+  const bool is_alone = !circumstances_of(target).held_beside;
   if (status || !is_alone || target.partition->start() <= whole.verified_end()) co_return status;
   replication::SegmentVerifier rest(shard_.loop, shard_.store, limit_, *extent);
   const Status of_rest = co_await rest.verify_stored_from(target.partition->start());
@@ -249,22 +269,46 @@ void Scrubber::finish_file(const Target& target) {
 
 // What is done about damage.
 
-void Scrubber::on_damage(const Target& target, const Error& error, Offset from) {
+io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
+  using replication::OtherHolders;
   code_probe<"the scrubber finds damage">();
-  const storage::SegmentKey key{target.partition->id, target.segment->id};
-  const bool only_copy = !metadata::held_beside(*shard_.metadata.view(), *target.segment, options_.self);
-  if (!damaged_.contains(key)) {
+  const metadata::SegmentInfo& segment = *target.segment;
+  const storage::SegmentKey key{target.partition->id, segment.id};
+  const Circumstances now = circumstances_of(target);
+  const auto known = damaged_.find(key);
+  if (known == damaged_.end() || !known->second.from) {
     ++counters_.damage_found;
     log::error("topic {} segment {}: the copy here is damaged: {}{}", target.partition->name, key.segment,
                error.message(),
-               only_copy ? "; no other holder is up, and it is kept"
-                         : "; it is copied again. After a restore from a backup this is no fault of the disk");
+               now.held_beside ? "; it is copied again. After a restore from a backup this is no fault of the disk"
+                               : "; no other holder is up, and it is kept");
   }
-  if (damaged_.size() < kMaxSuspects || damaged_.contains(key)) {
-    damaged_[key] = {from, target.partition->start(), target.segment->sealed(), shard_.loop.now() + kRecheckDelay};
+  if (known == damaged_.end() && damaged_.size() < kMaxSuspects) shard_.marks.add(key);
+  if (known != damaged_.end() || damaged_.size() < kMaxSuspects) {
+    Damage& damage = damaged_[key];
+    damage = {from, damage.others, now, shard_.loop.now() + kRecheckDelay};
   }
   if (!damage_check_.armed()) follow_damage();
-  if (!only_copy && target.segment->sealed()) give_up(target);
+  if (!now.held_beside || !now.sealed) co_return;
+
+  const metadata::ViewPtr view = shard_.metadata.view();
+  std::vector<NodeId> holders;
+  std::ranges::copy_if(segment.replicas, std::back_inserter(holders),
+                       [&](NodeId node) { return node != options_.self && view->is_up(node); });
+  const OtherHolders others = co_await replication::check_holders(
+      {shard_.loop, shard_.transport, {key, segment.base, segment.end, segment.hash}, holders, view->version(), from});
+  if (const auto damage = damaged_.find(key); damage != damaged_.end()) {
+    damage->second.others = others;
+    if (others >= OtherHolders::kUnknown) damage->second.next_check = shard_.loop.now() + kGiveUpRetryDelay;
+  }
+  // A second check may have given the replica up meanwhile, and repair may have made a new one.
+  const bool is_the_same = damaged_.contains(key) || damaged_.size() >= kMaxSuspects;
+  target = target_of(key);
+  if (others == OtherHolders::kOneIsIntact && is_the_same && target.segment != nullptr) give_up(target);
+}
+
+void Scrubber::forget_damage(storage::SegmentKey key) {
+  if (damaged_.erase(key) > 0) shard_.marks.remove(key);
 }
 
 /// Only a sealed segment can be read from another replica, be copied, or be trimmed. A replica that has failed does not
@@ -297,7 +341,7 @@ void Scrubber::give_up(const Target& target) {
 }
 
 void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
-  damaged_.erase(key);
+  forget_damage(key);
   shard_.replicas.forget(key);
   if (const Status aside = shard_.store.set_aside(key, base); !aside) {
     log::error("topic {} segment {}: the damaged replica cannot be moved to the quarantine: {}",
@@ -307,31 +351,16 @@ void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
 }
 
 void Scrubber::report(Problems& problems) const {
-  const metadata::ViewPtr view = shard_.metadata.view();
   for (const auto& [key, damage] : damaged_) {
     const Target target = target_of(key);
     if (target.segment == nullptr) continue;
-    const metadata::SegmentInfo& segment = *target.segment;
-    const std::string& name = target.partition->name;
-    const bool held_beside = metadata::held_beside(*view, segment, options_.self);
-    if (held_beside && !segment.sealed() && segment.leader == options_.self) {
-      problems.add(ProblemKind::kUnreadable, name, "the leader's replica of the open segment is damaged",
-                   "Another replica takes over by itself. If it does not, start the nodes that are down.");
-    } else if (held_beside) {
-      problems.add(ProblemKind::kBadReplica, name, "the replica here is damaged",
-                   "It is replaced by itself, once the other replicas and a Raft leader are up. Check the disk.");
-    } else if (segment.sealed() && segment.fully_uploaded()) {
-      problems.add(ProblemKind::kBadReplica, name, "the only replica on a node is damaged; readers use the bucket",
-                   "Check the disk, and keep the bucket.");
-    } else {
-      const std::string way_out = segment.sealed() ? fmt::format("topic trim <partition> {}", segment.end)
-                                                   : "topic recover <partition> --lose-data";
-      problems.add(ProblemKind::kUnreadable, name,
-                   fmt::format("the only replica that is up is damaged from offset {} on, in a segment that {}",
-                               damage.from, segment.sealed() ? fmt::format("ends at {}", segment.end) : "is open"),
-                   "Start the other nodes that have it, or stop this one and put the file back from a copy. Else give "
-                   "the records up with `walrus-cli " + way_out + "`.");
-    }
+    Problem problem = problem_of_damage({.segment = *target.segment,
+                                         .self = options_.self,
+                                         .held_beside = circumstances_of(target).held_beside,
+                                         .others = damage.others,
+                                         .from = damage.from.value_or(target.segment->base)});
+    problem.partitions.add(target.partition->name);
+    problems.add(problem);
   }
 }
 

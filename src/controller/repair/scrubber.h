@@ -2,15 +2,15 @@
 // replicas (docs/internals/paths/repair.md). node/node_scrub.h says when.
 //
 // Happy path: a round goes from segment to segment at the pace of the rate limit, and compares each with the hash that
-// was sealed. If a replica is damaged and another node that is up holds the segment, this node is removed from the
-// holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. An open segment
-// is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
+// was sealed. If a replica is damaged and another node has sent all of the segment intact, this node is removed from
+// the holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. An open
+// segment is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
 //
 // suspect() checks a segment at once. Segments whose file failed a write or sync are checked in the same way: otherwise
 // their WAL files would be kept until the next start.
 //
-// Failure: while no other holder is up the damaged replica stays listed and in place, because its readable part may be
-// all that is left. It is checked again each minute, and report() names it.
+// Failure: without such a node the damaged replica stays listed and in place, because its readable part may be all that
+// is left. It is checked again each minute and after a restart, and report() names it.
 //
 // Loop thread of the shard.
 #pragma once
@@ -18,6 +18,7 @@
 #include <deque>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <vector>
 
@@ -25,8 +26,9 @@
 #include "controller/repair/repair_counters.h"
 #include "io/callback_guard.h"
 #include "metadata/metadata_client.h"
+#include "replication/holder_check.h"
 #include "replication/replica_table.h"
-#include "replication/segment_verifier.h"
+#include "storage/damage_marks.h"
 
 namespace walrus::controller {
 
@@ -39,18 +41,20 @@ class Scrubber {
  public:
   struct Shard {
     io::Loop& loop;
+    io::Transport& transport;
     metadata::MetadataClient& metadata;
     storage::ShardStore& store;
     replication::ReplicaTable& replicas;
     std::function<bool(std::string_view partition)> owns;          ///< which partitions are this shard's
     std::function<void(storage::SegmentKey)> on_quarantined = {};  ///< a new replica is needed
+    storage::DamageMarks marks = {};
   };
   /// Everything passed in outlives the object.
   Scrubber(Shard shard, ScrubOptions options, RepairCounters& counters);
   Scrubber(const Scrubber&) = delete;
   Scrubber& operator=(const Scrubber&) = delete;
 
-  void start() { check_failed_files(); }
+  void start();
   void stop();
 
   /// Ends a round that is in flight, whose `done` then never runs.
@@ -65,12 +69,18 @@ class Scrubber {
     metadata::PartitionPtr partition;
     const metadata::SegmentInfo* segment = nullptr;
   };
-  struct Damage {
-    Offset from;
-    // As of the last check.
+  /// When one of these changes, known damage is checked again at once.
+  struct Circumstances {
     Offset start;  ///< of the partition
-    bool was_sealed = false;
-    io::TimePoint next_check;
+    bool sealed = false;
+    bool held_beside = false;
+    friend bool operator==(const Circumstances&, const Circumstances&) = default;
+  };
+  struct Damage {
+    std::optional<Offset> from = {};  ///< nothing: it was found before the restart
+    replication::OtherHolders others = replication::OtherHolders::kUnknown;
+    Circumstances checked_in = {};
+    io::TimePoint next_check = {};
   };
 
   io::Flow<> run_round(io::Task done);
@@ -80,8 +90,9 @@ class Scrubber {
   void check_failed_files();
   void follow_damage();
 
-  /// Null unless this node holds the segment.
+  /// Null unless this shard holds the segment.
   Target target_of(storage::SegmentKey key) const;
+  Circumstances circumstances_of(const Target& target) const;
   /// False if nothing was learned, as when no file can be opened.
   io::Flow<bool> check(storage::SegmentKey key);
   io::Flow<Status> verify(Target target, Offset& damaged_from);
@@ -90,7 +101,8 @@ class Scrubber {
   void mend_index(storage::SegmentKey key, const storage::SegmentIndex& rebuilt);
   void finish_file(const Target& target);
 
-  void on_damage(const Target& target, const Error& error, Offset from);
+  io::Flow<> on_damage(Target target, Error error, Offset from);
+  void forget_damage(storage::SegmentKey key);
   void ask_for_seal(const Target& target);
   void give_up(const Target& target);
   void quarantine(storage::SegmentKey key, Offset base);

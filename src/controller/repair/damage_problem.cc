@@ -1,0 +1,42 @@
+#include "controller/repair/damage_problem.h"
+
+#include <fmt/core.h>
+
+#include <string>
+
+namespace walrus::controller {
+
+Problem problem_of_damage(const DamageFacts& facts) {
+  using replication::OtherHolders;
+  const metadata::SegmentInfo& segment = facts.segment;
+  if (facts.held_beside && !segment.sealed() && segment.leader == facts.self) {
+    return {ProblemKind::kUnreadable, "the leader's replica of the open segment is damaged",
+            "Another replica takes over by itself. If it does not, start the nodes that are down."};
+  }
+  if (facts.held_beside && facts.others >= OtherHolders::kUnknown) {
+    return {ProblemKind::kBadReplica, "the replica here is damaged",
+            "It is replaced by itself, once the other replicas and a Raft leader are up. Check the disk."};
+  }
+  if (segment.sealed() && segment.fully_uploaded()) {
+    return {ProblemKind::kBadReplica, "no replica on a node that is up is intact; readers use the bucket",
+            "Check the disks, and keep the bucket."};
+  }
+  if (facts.held_beside && facts.others == OtherHolders::kDamagedElsewhere) {
+    return {ProblemKind::kBadReplica, "the replicas of a segment are all damaged, in different places",
+            "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
+  }
+  const bool others_are_down = !facts.held_beside && segment.replicas.size() > 1;
+  const std::string way_out =
+      segment.sealed() ? fmt::format("topic trim <partition> {}`, which deletes all before that offset", segment.end)
+                       : "topic recover <partition> --lose-data`";
+  return {ProblemKind::kUnreadable,
+          fmt::format("{} that is up is damaged from offset {} on, in a segment that {}",
+                      facts.held_beside ? "every replica" : "the only replica", facts.from,
+                      segment.sealed() ? fmt::format("ends at {}", segment.end) : "is open"),
+          others_are_down
+              ? "Start the other nodes that have it."
+              : "Stop the node and put the file back from a copy, or give the records up with `walrus-cli " + way_out +
+                    "."};
+}
+
+}  // namespace walrus::controller

@@ -1,0 +1,64 @@
+#include "replication/holder_check.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "io/message.h"
+#include "peer.pb.h"
+#include "replication/batch_body.h"
+#include "storage/segment/content_hash.h"
+
+namespace walrus::replication {
+namespace {
+
+io::Flow<Status> read_whole_segment(const HolderCheck& check, NodeId holder) {
+  io::RateLimit limit(limits::kRepairBytesPerSecond);
+  const SealedSegment& segment = check.segment;
+  std::uint64_t hash = 0;
+  for (Offset next = segment.base; next < segment.end;) {
+    WALRUS_CO_ASSIGN(const auto batches,
+                     co_await fetch_from_holder(check.transport, holder, segment.key, next, check.version));
+    if (batches.empty()) co_return fail(ErrorCode::kCorrupt);
+    std::size_t bytes = 0;
+    for (const SharedBytes& batch : batches) {
+      WALRUS_CO_ASSIGN(const auto header, storage::check_batch(batch.view()));
+      if (header.base_offset != next) co_return fail(ErrorCode::kCorrupt);
+      hash = storage::extend_hash(hash, header);
+      next = header.end_offset();
+      bytes += header.size;
+    }
+    co_await io::delay(check.loop, limit.charge(bytes, check.loop.now()));
+  }
+  co_return segment.hash == 0 || hash == segment.hash ? Status() : fail(ErrorCode::kCorrupt);
+}
+
+}  // namespace
+
+io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
+                                                     Offset from, std::uint64_t version) {
+  peer::Fetch request;
+  request.set_topic_id(key.partition.value());
+  request.set_segment_id(key.segment.value());
+  request.set_from(from.value());
+  request.set_max_bytes(limits::kRepairChunkBytes);
+  request.set_version(version);
+  const auto reply = co_await io::completion<Result<io::Message>>([&](auto done) {
+    transport.call(holder, io::make_message(peer::FETCH, request), limits::kCallTimeout, std::move(done));
+  });
+  co_return reply ? split_batches(reply->body) : fail(reply.error());
+}
+
+io::Flow<OtherHolders> check_holders(HolderCheck check) {
+  OtherHolders best = OtherHolders::kDamagedThereToo;
+  for (const NodeId holder : check.holders) {
+    const Status whole = co_await read_whole_segment(check, holder);
+    if (whole) co_return OtherHolders::kOneIsIntact;
+    if (!storage::is_fault_of_file(whole.error())) best = OtherHolders::kUnknown;
+    const auto there =
+        co_await fetch_from_holder(check.transport, holder, check.segment.key, check.damaged_here, check.version);
+    if (there) best = std::max(best, OtherHolders::kDamagedElsewhere);
+  }
+  co_return best;
+}
+
+}  // namespace walrus::replication

@@ -1,0 +1,39 @@
+// Finds out whether other nodes have a sealed segment intact, before this node gives its damaged replica up. Replicas
+// that are damaged in different places still have every record between them, and all of them must stay.
+//
+// Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "io/transport.h"
+#include "replication/segment_verifier.h"
+
+namespace walrus::replication {
+
+/// One FETCH of a sealed segment from a holder. `version`: of the metadata that names it.
+io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
+                                                     Offset from, std::uint64_t version);
+
+/// From the worst to the best.
+enum class OtherHolders : std::uint8_t {
+  kDamagedThereToo,   ///< none is intact, and none has the batch that is damaged here
+  kDamagedElsewhere,  ///< none is intact, but one has that batch
+  kUnknown,           ///< one does not respond
+  kOneIsIntact,
+};
+
+struct HolderCheck {
+  io::Loop& loop;
+  io::Transport& transport;
+  SealedSegment segment;
+  std::vector<NodeId> holders;
+  std::uint64_t version = 0;
+  Offset damaged_here;
+};
+
+/// Reads the segment from one holder after the other, at the pace of repair, until one has sent all of it.
+io::Flow<OtherHolders> check_holders(HolderCheck check);
+
+}  // namespace walrus::replication
