@@ -1,6 +1,7 @@
 #include "replication/holder_check.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "io/message.h"
@@ -32,6 +33,15 @@ io::Flow<Status> read_whole_segment(const HolderCheck& check, NodeId holder) {
   co_return segment.hash == 0 || hash == segment.hash ? Status() : fail(ErrorCode::kCorrupt);
 }
 
+bool are_whole_from(const storage::Batches& batches, Offset next) {
+  for (const SharedBytes& batch : batches) {
+    const auto header = storage::check_batch(batch.view());
+    if (!header || header->base_offset != next) return false;
+    next = header->end_offset();
+  }
+  return !batches.empty();
+}
+
 }  // namespace
 
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
@@ -46,6 +56,32 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
     transport.call(holder, io::make_message(peer::FETCH, request), limits::kCallTimeout, std::move(done));
   });
   co_return reply ? split_batches(reply->body) : fail(reply.error());
+}
+
+io::Flow<Offset> mend_from_holders(HolderCheck check, storage::ShardStore& store) {
+  const SealedSegment& segment = check.segment;
+  // The hash is that of the batches as they were appended. With another one, more than their bytes would change.
+  const auto replica = [&]() -> storage::Segment* {
+    storage::Segment* const own = store.find(segment.key);
+    return own != nullptr && own->status() && own->end() == segment.end && own->hash() == segment.hash ? own : nullptr;
+  };
+  io::RateLimit limit(limits::kRepairBytesPerSecond);
+  SegmentVerifier verifier(check.loop, store, limit, segment);
+  for (std::optional<Offset> overwritten; replica() != nullptr;) {
+    const Status verified = co_await verifier.verify_stored();
+    const Offset from = verifier.verified_end();
+    if (verified) co_return from;
+    if (from == segment.end) break;
+    if (!storage::is_fault_of_file(verified.error()) || overwritten == from) co_return from;
+    for (const NodeId holder : check.holders) {
+      const auto batches = co_await fetch_from_holder(check.transport, holder, segment.key, from, check.version);
+      if (!batches || !are_whole_from(*batches, from) || replica() == nullptr) continue;
+      if (replica()->overwrite(verifier.bytes(), *batches)) overwritten = from;
+      break;
+    }
+    if (overwritten != from) co_return from;
+  }
+  co_return segment.base;
 }
 
 io::Flow<OtherHolders> check_holders(HolderCheck check) {

@@ -1,5 +1,5 @@
-// Finds out whether other nodes have a sealed segment intact, before this node gives its damaged replica up. Replicas
-// that are damaged in different places still have every record between them, and all of them must stay.
+// What the other holders of a sealed segment can do for a damaged replica here, before it is given up. Replicas that
+// are damaged in different places still have every record between them: each takes the batches that it lacks.
 //
 // Loop thread only.
 #pragma once
@@ -35,5 +35,9 @@ struct HolderCheck {
 
 /// Reads the segment from one holder after the other, at the pace of repair, until one has sent all of it.
 io::Flow<OtherHolders> check_holders(HolderCheck check);
+
+/// Overwrites each damaged batch of the replica in `store` with that of a holder. Stops at one that none has. Returns
+/// up to where the replica is intact then: the segment's end only if all of it is.
+io::Flow<Offset> mend_from_holders(HolderCheck check, storage::ShardStore& store);
 
 }  // namespace walrus::replication

@@ -39,6 +39,11 @@ io::Flow<Status> SegmentCopier::copy() {
     if (verified.error().code != ErrorCode::kCorrupt) co_return verified;
     log::warn("topic {} segment {}: the replica here differs from the sealed segment: {}",
               PartitionNames::of(sealed.key.partition), sealed.key.segment, verified.error().message());
+    // The replica that was here may have batches that are damaged on all sources.
+    if (left_over_) {
+      const HolderCheck others{context_.loop, context_.transport, sealed, options_.sources, options_.version, {}};
+      if (co_await mend_from_holders(others, context_.store) == sealed.end && sealed.end > sealed.base) break;
+    }
     // If all records came from the sources, the last one has sent wrong records.
     if (!left_over_ && ++source_ >= options_.sources.size()) co_return verified;
     WALRUS_CO_TRY(co_await quarantine_own());

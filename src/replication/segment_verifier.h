@@ -32,7 +32,7 @@ class SegmentVerifier {
   SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::RateLimit& limit, SealedSegment segment)
       : loop_(loop), store_(store), limit_(limit), segment_(segment), next_(segment.base) {}
 
-  // Each of these is called at most once.
+  // After an error, another call continues where that one has stopped.
   io::Flow<Status> verify();
   /// Reads past all caches, and builds index().
   io::Flow<Status> verify_stored();

@@ -109,6 +109,11 @@ class Segment {
   virtual void read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
     read(from, limit, max_bytes, std::move(done));
   }
+  /// Blocking. Writes batches that the segment has already over their damaged bytes in its file; durable when it
+  /// returns. REQUIRES: they are the same batches, and `position` is that of the first.
+  virtual Status overwrite(std::uint64_t /*position*/, const Batches& /*batches*/) {
+    return fail(ErrorCode::kUnsupported);
+  }
   /// Blocking. Checks the index file, and replaces a damaged one. `rebuilt` has noted the batches from base() on.
   /// Returns what was damaged; empty when nothing was.
   virtual Result<std::string> mend_index(const SegmentIndex& /*rebuilt*/) { return {}; }

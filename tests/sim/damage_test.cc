@@ -122,22 +122,28 @@ TEST_P(ThreeNodes, TheScrubReplacesAFollowersOpenSegmentThatNobodyReads) {
   expect_readable("a");
 }
 
-TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInDifferentPlacesStayAndServeEveryRecord) {
+TEST_P(ThreeNodes, ReplicasThatAreAllDamagedMendEachOtherIfEachBatchIsIntactOnOne) {
   ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
-  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 10'000 + 30'600 * id.value());
+  for (const NodeId id : cluster_.ids()) until_written_out(id);
+  for (const std::string& path : {file(0), open_file()}) {
+    for (const NodeId id : cluster_.ids()) {
+      for (const NodeId other : cluster_.ids()) {
+        if (other != id) cluster_.disk(id).flip_bits(path, 15'000 * other.value());
+      }
+    }
+  }
   for (const NodeId id : cluster_.ids()) scrub(id);
-  cluster_.world().run_for(70s);
-  EXPECT_THAT(partition("a")->segments.front().replicas, testing::SizeIs(3));
-  EXPECT_EQ(unread("a"), "");
-  expect_named(ProblemKind::kBadReplica, "a");
-  EXPECT_EQ(health_of(cluster_).problems.count(ProblemKind::kUnreadable), 0U) << told();
+  EXPECT_TRUE(soon([&] { return health_of(cluster_).well() && cluster_.missing_copy().empty(); }, 150s)) << told();
+  expect_readable("a");
 }
 
 TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInOnePlaceAreNamedUnreadable) {
   ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
   for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 10'000);
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(file(0), 3'100 * id.value() - 1'000);
   ASSERT_THAT(unread("a"), HasSubstr("ERR"));
   expect_named(ProblemKind::kUnreadable, "a");
+  EXPECT_THAT(told(), HasSubstr("every replica that is up is damaged from offset 3 on"));
 }
 
 TEST_P(ThreeNodes, AFailoverThatDamageBlocksIsNamed) {

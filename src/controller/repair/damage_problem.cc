@@ -25,7 +25,6 @@ Problem problem_of_damage(const DamageFacts& facts) {
     return {ProblemKind::kBadReplica, "the replicas of a segment are all damaged, in different places",
             "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
   }
-  const bool others_are_down = !facts.held_beside && segment.replicas.size() > 1;
   const std::string way_out =
       segment.sealed() ? fmt::format("topic trim <partition> {}`, which deletes all before that offset", segment.end)
                        : "topic recover <partition> --lose-data`";
@@ -33,7 +32,7 @@ Problem problem_of_damage(const DamageFacts& facts) {
           fmt::format("{} that is up is damaged from offset {} on, in a segment that {}",
                       facts.held_beside ? "every replica" : "the only replica", facts.from,
                       segment.sealed() ? fmt::format("ends at {}", segment.end) : "is open"),
-          others_are_down
+          !facts.all_holders_up
               ? "Start the other nodes that have it."
               : "Stop the node and put the file back from a copy, or give the records up with `walrus-cli " + way_out +
                     "."};

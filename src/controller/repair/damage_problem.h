@@ -11,6 +11,7 @@ struct DamageFacts {
   const metadata::SegmentInfo& segment;
   NodeId self;
   bool held_beside = false;  ///< another holder is up
+  bool all_holders_up = false;
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
   Offset from;
 };

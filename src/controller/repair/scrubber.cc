@@ -102,7 +102,12 @@ std::vector<storage::SegmentKey> Scrubber::replicas_of(PartitionId id) const {
   return keys;
 }
 
+/// Known damage has its own times. Else two nodes that read each other's damaged replicas would never stop.
 void Scrubber::suspect(storage::SegmentKey key) {
+  if (!damaged_.contains(key) && damaged_.size() < kMaxSuspects) check_soon(key);
+}
+
+void Scrubber::check_soon(storage::SegmentKey key) {
   if (stopped_ || suspects_.size() >= kMaxSuspects || std::ranges::count(suspects_, key) > 0) return;
   suspects_.push_back(key);
   if (!suspects_check_.in_flight()) suspects_check_.start(check_suspects());
@@ -148,7 +153,7 @@ void Scrubber::follow_damage() {
     const Circumstances now = circumstances_of(target);
     if (now == std::exchange(damage.checked_in, now) && shard_.loop.now() < damage.next_check) continue;
     damage.next_check = shard_.loop.now() + kRecheckDelay;
-    suspect(key);
+    check_soon(key);
   }
 }
 
@@ -280,8 +285,9 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
     ++counters_.damage_found;
     log::error("topic {} segment {}: the copy here is damaged: {}{}", target.partition->name, key.segment,
                error.message(),
-               now.held_beside ? "; it is copied again. After a restore from a backup this is no fault of the disk"
-                               : "; no other holder is up, and it is kept");
+               now.held_beside
+                   ? "; it is repaired from the other nodes. After a restore from a backup this is no fault of the disk"
+                   : "; no other holder is up, and it is kept");
   }
   if (known == damaged_.end() && damaged_.size() < kMaxSuspects) shard_.marks.add(key);
   if (known != damaged_.end() || damaged_.size() < kMaxSuspects) {
@@ -295,8 +301,17 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
   std::vector<NodeId> holders;
   std::ranges::copy_if(segment.replicas, std::back_inserter(holders),
                        [&](NodeId node) { return node != options_.self && view->is_up(node); });
-  const OtherHolders others = co_await replication::check_holders(
-      {shard_.loop, shard_.transport, {key, segment.base, segment.end, segment.hash}, holders, view->version(), from});
+  const replication::HolderCheck check{shard_.loop, shard_.transport, {key, segment.base, segment.end, segment.hash},
+                                       holders,     view->version(),  from};
+  const OtherHolders others = co_await replication::check_holders(check);
+  Offset intact = from;
+  if (others == OtherHolders::kDamagedElsewhere) intact = co_await replication::mend_from_holders(check, shard_.store);
+  if (intact > from) {
+    log::info("topic {} segment {}: the damaged batches before offset {} were taken from other nodes",
+              target.partition->name, key.segment, intact);
+    if (intact == segment.end) ++counters_.healed;
+    co_return check_soon(key);
+  }
   if (const auto damage = damaged_.find(key); damage != damaged_.end()) {
     damage->second.others = others;
     if (others >= OtherHolders::kUnknown) damage->second.next_check = shard_.loop.now() + kGiveUpRetryDelay;
@@ -351,12 +366,14 @@ void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
 }
 
 void Scrubber::report(Problems& problems) const {
+  const auto is_up = [view = shard_.metadata.view()](NodeId node) { return view->is_up(node); };
   for (const auto& [key, damage] : damaged_) {
     const Target target = target_of(key);
     if (target.segment == nullptr) continue;
     Problem problem = problem_of_damage({.segment = *target.segment,
                                          .self = options_.self,
                                          .held_beside = circumstances_of(target).held_beside,
+                                         .all_holders_up = std::ranges::all_of(target.segment->replicas, is_up),
                                          .others = damage.others,
                                          .from = damage.from.value_or(target.segment->base)});
     problem.partitions.add(target.partition->name);

@@ -3,13 +3,14 @@
 //
 // Happy path: a round goes from segment to segment at the pace of the rate limit, and compares each with the hash that
 // was sealed. If a replica is damaged and another node has sent all of the segment intact, this node is removed from
-// the holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. An open
-// segment is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
+// the holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. If no other
+// replica is intact, this one takes the batches that it lacks from those. An open segment is sealed first. A damaged
+// index is rebuilt, and a damaged WAL continues in new files.
 //
 // suspect() checks a segment at once. Segments whose file failed a write or sync are checked in the same way: otherwise
 // their WAL files would be kept until the next start.
 //
-// Failure: without such a node the damaged replica stays listed and in place, because its readable part may be all that
+// Failure: a replica that cannot be repaired stays listed and in place, because its readable part may be all that
 // is left. It is checked again each minute and after a restart, and report() names it.
 //
 // Loop thread of the shard.
@@ -86,6 +87,7 @@ class Scrubber {
   io::Flow<> run_round(io::Task done);
   io::Flow<> check_wal();
   std::vector<storage::SegmentKey> replicas_of(PartitionId id) const;
+  void check_soon(storage::SegmentKey key);
   io::Flow<> check_suspects();
   void check_failed_files();
   void follow_damage();

@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/partition_names.h"
+#include "storage/layout.h"
 #include "storage/segment/content_hash.h"
 #include "storage/segment/index_mending.h"
 #include "storage/segment/segment_flusher.h"
@@ -178,6 +179,18 @@ void LocalSegment::read_stored(Offset from, Offset limit, std::size_t max_bytes,
   if (!in_file) return read(from, limit, max_bytes, std::move(done));
   std::make_shared<SegmentRead>(file_, from, std::min(limit, written().offset), max_bytes, std::move(done))
       ->start_uncached();
+}
+
+Status LocalSegment::overwrite(std::uint64_t position, const Batches& batches) {
+  if (closed_) return fail(*closed_);
+  std::string bytes;
+  for (const SharedBytes& batch : batches) bytes.append(batch.view());
+  if (position >= written().position || cutting()) return fail(ErrorCode::kConflict, "the file ends before them");
+  bytes.resize(std::min<std::uint64_t>(bytes.size(), written().position - position));
+  WALRUS_ASSIGN(const auto file, context_->disk.open(layout::segment_log(context_->directory, key_),
+                                                     {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
+  WALRUS_TRY(file->write(position, bytes));
+  return file->sync();
 }
 
 Result<std::string> LocalSegment::mend_index(const SegmentIndex& rebuilt) {

@@ -59,6 +59,7 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   void watch(std::move_only_function<void()> changed) override { watcher_.set(std::move(changed)); }
   void read(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
   void read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) override;
+  Status overwrite(std::uint64_t position, const Batches& batches) override;
   Result<std::string> mend_index(const SegmentIndex& rebuilt) override;
   std::optional<TimeRange> times() const override;
   void find_time(std::int64_t timestamp_ms, Offset limit, OffsetDone done) override;
