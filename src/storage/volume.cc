@@ -11,6 +11,7 @@ namespace walrus::storage {
 namespace {
 
 constexpr std::uint64_t kClaimBytes = 8 * limits::kMiB;
+constexpr std::uint64_t kClaimInodes = 1'024;
 /// Shards may claim at the same moment: each takes only a part of what is left.
 constexpr std::uint64_t kClaimShares = limits::kMaxShards;
 
@@ -92,19 +93,22 @@ void SpaceClaim::settle(Space owes) {
   volume_->claimed_bytes_ += owes.bytes - claimed_.bytes;
   volume_->claimed_inodes_ += owes.inodes - claimed_.inodes;
   claimed_ = owes;
-  left_ = 0;
+  left_ = {};
 }
 
 Status SpaceClaim::renew(Space owes, Space needed, SpaceUse use) {
   if (!volume_) {
-    left_ = UINT64_MAX;
+    left_ = {UINT64_MAX, UINT64_MAX};
     return {};
   }
   settle(owes);
   WALRUS_ASSIGN(const Space left, volume_->left_after(needed, use));
   // Writers would take what another use has claimed ahead.
-  const std::uint64_t more = use == SpaceUse::kRecords ? std::min(kClaimBytes, left.bytes / kClaimShares) : 0;
-  settle({owes.bytes + needed.bytes + more, owes.inodes + needed.inodes});
+  Space more;
+  if (use == SpaceUse::kRecords) {
+    more = {std::min(kClaimBytes, left.bytes / kClaimShares), std::min(kClaimInodes, left.inodes / kClaimShares)};
+  }
+  settle({owes.bytes + needed.bytes + more.bytes, owes.inodes + needed.inodes + more.inodes});
   left_ = more;
   return {};
 }

@@ -84,10 +84,10 @@ class SpaceClaim {
   /// Without a volume every claim succeeds.
   explicit SpaceClaim(std::shared_ptr<Volume> volume) : volume_(std::move(volume)) {}
 
-  /// Uses `bytes` of the existing claim; false when too little is left.
-  bool take(std::uint64_t bytes) {
-    if (bytes > left_) return false;
-    left_ -= bytes;
+  /// Uses a part of the existing claim; false when too little is left.
+  bool take(Space needed) {
+    if (!left_.covers(needed)) return false;
+    left_ = {left_.bytes - needed.bytes, left_.inodes - needed.inodes};
     return true;
   }
   /// Claims what the shard `owes` for earlier records, `needed`, and some more. kDiskFull when `needed` does not fit.
@@ -98,7 +98,7 @@ class SpaceClaim {
  private:
   const std::shared_ptr<Volume> volume_;
   Space claimed_;
-  std::uint64_t left_ = 0;
+  Space left_;
 };
 
 }  // namespace walrus::storage

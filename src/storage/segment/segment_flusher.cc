@@ -316,13 +316,14 @@ void SegmentFlusher::owes_no_file(LocalSegment& segment) {
 
 Status SegmentFlusher::admit(LocalSegment& segment, std::uint64_t bytes, SpaceUse use) {
   if (no_space_) (void)retry();
-  const std::uint64_t needed = 2 * bytes;  // in the WAL, and in the segment's file
-  if (segment.bytes() == 0 && !segment.flush_state().owes_file) {
-    WALRUS_TRY(space_.renew(owed_space(), {needed + kSegmentBlocksBytes, kSegmentInodes}, use));
+  const bool needs_file = !segment.flush_state().owes_file && segment.end() == segment.base();
+  Space needed{.bytes = 2 * bytes};  // in the WAL, and in the segment's file
+  if (needs_file) needed = {needed.bytes + kSegmentBlocksBytes, kSegmentInodes};
+  // Without inodes no segment takes records: its roll would need some.
+  if (!space_.take(needed)) WALRUS_TRY(space_.renew(owed_space(), {needed.bytes, kSegmentInodes}, use));
+  if (needs_file) {
     segment.flush_state().owes_file = true;
     ++owed_files_;
-  } else if (!space_.take(needed)) {
-    WALRUS_TRY(space_.renew(owed_space(), {needed, kSegmentInodes}, use));  // a roll will need those
   }
   if (unwritten_bytes_ + held_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
   if (no_space_) return walrus::fail(*no_space_);
