@@ -54,8 +54,9 @@ std::string await_scrub(const BegunScrub& begun, bool& clean) {
       if (number_at(now, "/metadata_version") > 0) continue;
       return "the scrub waits for a Raft leader before it reads the segments";
     }
-    if (value_at(now, "/scrub/finished_ms") == value_at(begun.before, "/scrub/finished_ms"))
+    if (value_at(now, "/scrub/finished_ms") == value_at(begun.before, "/scrub/finished_ms")) {
       return "the scrub was stopped";
+    }
     const char* const found = "/repair/damage_found";
     const std::uint64_t damaged = number_at(now, found) - number_at(begun.before, found);
     clean = damaged == 0 && !has_known_damage(now);

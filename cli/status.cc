@@ -84,6 +84,21 @@ void add_problems_of_node(OrderedJson& problems, const NodeReply& reply, const O
   add_reported(problems, node.value("problems", OrderedJson::array()), fmt::format("node {}: ", id));
 }
 
+void add_problems_of_members(OrderedJson& problems, const OrderedJson& members) {
+  const auto serves = [](const OrderedJson& node) {
+    return node.value("up", true) && node.value("trouble", "").empty();
+  };
+  const bool most_serve = 2 * static_cast<std::size_t>(std::ranges::count_if(members, serves)) > members.size();
+  for (const OrderedJson& node : members) {
+    const auto id = node.value("node_id", std::uint64_t{0});
+    const std::string degraded_reason = node.value("trouble", std::string());
+    if (!node.value("up", true)) problems.push_back(fmt::format("node {} is down", id));
+    if (degraded_reason.empty()) continue;
+    problems.push_back(
+        fmt::format("node {} {}: {}", id, most_serve ? "leads no topics" : "is degraded", degraded_reason));
+  }
+}
+
 /// A warning about the racks, if any node has one. Not listed as a problem: the cluster does the best it can.
 std::string rack_warning(const OrderedJson& nodes) {
   std::set<std::string> racks;
@@ -157,19 +172,7 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
   }
   OrderedJson status{{"well", false}, {"problems", OrderedJson::array()}, {"nodes", std::move(rows)}};
   if (const OrderedJson* const cluster = newest(metrics)) {
-    const OrderedJson members = cluster->value("nodes", OrderedJson::array());
-    const auto serves = [](const OrderedJson& node) {
-      return node.value("up", true) && node.value("trouble", "").empty();
-    };
-    const bool most_serve = 2 * static_cast<std::size_t>(std::ranges::count_if(members, serves)) > members.size();
-    for (const OrderedJson& node : members) {
-      const auto id = node.value("node_id", std::uint64_t{0});
-      const std::string degraded_reason = node.value("trouble", std::string());
-      if (!node.value("up", true)) problems.push_back(fmt::format("node {} is down", id));
-      if (degraded_reason.empty()) continue;
-      problems.push_back(
-          fmt::format("node {} {}: {}", id, most_serve ? "leads no topics" : "is degraded", degraded_reason));
-    }
+    add_problems_of_members(problems, cluster->value("nodes", OrderedJson::array()));
     if (const std::string warning = rack_warning(cluster->value("nodes", OrderedJson::array())); !warning.empty()) {
       status["rack_warning"] = warning;
     }

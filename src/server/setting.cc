@@ -163,6 +163,17 @@ std::vector<Setting> metadata_settings() {
   };
 }
 
+std::vector<Setting> disk_settings() {
+  using std::to_string;
+  return {
+      {"disk-reserve-bytes", "", "BYTES", "0",
+       "free space at which writers are refused, at least 28 MiB; 0: a hundredth of the volume, up to 256 MiB",
+       number(&Config::disk_reserve_bytes, 0, std::uint64_t{1} << 50)},
+      {"scrub-interval-s", "", "S", to_string(std::chrono::seconds(limits::kScrubInterval).count()),
+       "how often all files are read and checked; 0: only by hand", seconds(&Config::scrub_interval)},
+  };
+}
+
 std::vector<Setting> cleaner_settings() {
   return {
       {"pause-cleaner", "", "", "", "compacted topics are not cleaned; set it on all nodes",
@@ -290,11 +301,6 @@ std::vector<Setting> make_settings() {
        milliseconds(&Config::election_timeout, 50)},
       {"repair-grace-s", "", "S", to_string(std::chrono::seconds(limits::kRepairGrace).count()),
        "how long a node is down before its replicas are rebuilt on other nodes", seconds(&Config::repair_grace)},
-      {"disk-reserve-bytes", "", "BYTES", "0",
-       "free space at which writers are refused, at least 28 MiB; 0: a hundredth of the volume, up to 256 MiB",
-       number(&Config::disk_reserve_bytes, 0, std::uint64_t{1} << 50)},
-      {"scrub-interval-s", "", "S", to_string(std::chrono::seconds(limits::kScrubInterval).count()),
-       "how often everything stored is read and checked; 0: never", seconds(&Config::scrub_interval)},
       {"fsync", "", "POLICY", "always",
        "when a record of a new topic counts as durable: always, or weaker: interval:<ms>, never", assign_fsync},
       {"disable-io-uring", "", "", "", "plain system calls instead of io_uring", flag(&Config::use_io_uring, false)},
@@ -311,6 +317,7 @@ std::vector<Setting> make_settings() {
       {"metrics-topics", "", "N", std::to_string(limits::kMetricsTopics),
        "how many topics get series of their own in /metrics", number(&Config::metrics_topics, 0, 100'000)},
   };
+  std::ranges::move(disk_settings(), std::back_inserter(all));
   std::ranges::move(metadata_settings(), std::back_inserter(all));
   std::ranges::move(cleaner_settings(), std::back_inserter(all));
   std::ranges::move(bucket_settings(), std::back_inserter(all));
