@@ -46,6 +46,7 @@ bool update_partition(metadata::Snapshot::Topic& frozen, const metadata::Partiti
     const metadata::SegmentInfo* const segment = latest_of(now, partition, SegmentId(each.id()));
     if (segment == nullptr) continue;  // trimmed
     if (segment->upload) *each.mutable_upload() = *segment->upload;
+    if (each.evicted()) each.set_hash(segment->hash);  // a recall may have corrected it, and that of the upload
     if (segment->lost() && &each != &open) each.clear_replicas();
     const Offset end = &each == &open ? cut.value_or(Offset(UINT64_MAX)) : segment->end;
     if (gap || segment->lost() || end <= std::max(start, segment->base) || segment->uploaded_end() >= end) continue;

@@ -53,6 +53,30 @@ TEST_F(CheckpointPlan, EndsAtTheFirstGapUntilTheBucketHasAllUpToTheCut) {
   EXPECT_EQ(reach(), "0..15");
 }
 
+TEST_F(CheckpointPlan, CanBeRestoredAfterARecallHasCorrectedTheHashOfAnEvictedSegment) {
+  roll(10);
+  upload(0, 10);
+  apply([](metadata::Command& command) {
+    command.mutable_change_backup()->mutable_begin_claim()->set_timeline(kTimeline);
+    command.mutable_change_backup()->mutable_begin_claim()->set_token(1);
+  });
+  apply([](metadata::Command& command) { command.mutable_change_backup()->set_confirm_claim(1); });
+  apply([&](metadata::Command& command) {
+    command.mutable_change_backup()->mutable_evict()->set_partition(id_);
+    command.mutable_change_backup()->mutable_evict()->add_segments(0);
+  });
+  ASSERT_TRUE(partition()->segments.front().evicted);
+  begin_checkpoint();
+  report_cut(10);
+  apply([&](metadata::Command& command) {
+    command.mutable_change_backup()->mutable_recall()->set_partition(id_);
+    command.mutable_change_backup()->mutable_recall()->set_hash(7);
+  });
+  EXPECT_EQ(reach(), "0..10");
+  const auto restored = restored_state(checkpoint_, 0);
+  EXPECT_TRUE(restored) << restored.error().message();
+}
+
 TEST_F(CheckpointPlan, WithoutACutTheEndOfTheSealedSegmentIsAsGood) {
   begin_checkpoint();
   upload(0, 5);
