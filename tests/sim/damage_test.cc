@@ -146,6 +146,22 @@ TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInOnePlaceAreNamedUnreadable) {
   EXPECT_THAT(told(), HasSubstr("every replica that is up is damaged from offset 3 on"));
 }
 
+TEST_P(ThreeNodes, NoTrimIsAdvisedWhileANodeIsDownAndItsReturnMendsTheOthers) {
+  for (const NodeId id : cluster_.ids()) until_written_out(id);
+  const std::string path = open_file();
+  cluster_.kill_process(NodeId(3));
+  for (const NodeId id : cluster_.up()) cluster_.disk(id).flip_bits(path, 10'000);
+  expect_writable("a");
+  for (const NodeId id : cluster_.up()) scrub(id);
+  expect_named(ProblemKind::kUnreadable, "a");
+  for (const Health health = health_of(cluster_); const Problem& problem : health.problems.list()) {
+    EXPECT_THAT(problem.advice, testing::Not(HasSubstr("trim")));
+  }
+  restart(NodeId(3));
+  EXPECT_TRUE(soon([&] { return health_of(cluster_).well(); }, 8s)) << told();
+  expect_readable("a");
+}
+
 TEST_P(ThreeNodes, AFailoverThatDamageBlocksIsNamed) {
   for (const NodeId id : cluster_.ids()) until_written_out(id);
   const std::string path = open_file();

@@ -32,8 +32,8 @@ Problem problem_of_damage(const DamageFacts& facts) {
           fmt::format("{} that is up is damaged from offset {} on, in a segment that {}",
                       facts.held_beside ? "every replica" : "the only replica", facts.from,
                       segment.sealed() ? fmt::format("ends at {}", segment.end) : "is open"),
-          !facts.all_holders_up
-              ? "Start the other nodes that have it."
+          facts.any_node_is_down
+              ? "Start the nodes that are down: they may have the records."
               : "Stop the node and put the file back from a copy, or give the records up with `walrus-cli " + way_out +
                     "."};
 }

@@ -10,8 +10,8 @@ namespace walrus::controller {
 struct DamageFacts {
   const metadata::SegmentInfo& segment;
   NodeId self;
-  bool held_beside = false;  ///< another holder is up
-  bool all_holders_up = false;
+  bool held_beside = false;       ///< another holder is up
+  bool any_node_is_down = false;  ///< also one that is no holder may have a replica, from before the seal
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
   Offset from;
 };

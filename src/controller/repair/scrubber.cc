@@ -169,8 +169,10 @@ Scrubber::Target Scrubber::target_of(storage::SegmentKey key) const {
 }
 
 Scrubber::Circumstances Scrubber::circumstances_of(const Target& target) const {
+  const metadata::ViewPtr view = shard_.metadata.view();
+  const auto is_other = [&](NodeId node) { return node != options_.self && view->is_up(node); };
   return {target.partition->start(), target.segment->sealed(),
-          metadata::held_beside(*shard_.metadata.view(), *target.segment, options_.self)};
+          static_cast<std::size_t>(std::ranges::count_if(target.segment->replicas, is_other))};
 }
 
 io::Flow<bool> Scrubber::check(storage::SegmentKey key) {
@@ -207,7 +209,7 @@ io::Flow<Status> Scrubber::verify(Target target, Offset& damaged_from) {
   damaged_from = whole.verified_end() == extent->end ? extent->base : whole.verified_end();
   if (status) mend_index(key, whole.index());
   // Damage that cannot be repaired does not count once the partition is trimmed past it.
-  const bool is_alone = !circumstances_of(target).held_beside;
+  const bool is_alone = circumstances_of(target).other_holders == 0;
   if (status || !is_alone || target.partition->start() <= whole.verified_end()) co_return status;
   replication::SegmentVerifier rest(shard_.loop, shard_.store, limit_, *extent);
   const Status of_rest = co_await rest.verify_stored_from(target.partition->start());
@@ -285,7 +287,7 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
     ++counters_.damage_found;
     log::error("topic {} segment {}: the copy here is damaged: {}{}", target.partition->name, key.segment,
                error.message(),
-               now.held_beside
+               now.other_holders > 0
                    ? "; it is repaired from the other nodes. After a restore from a backup this is no fault of the disk"
                    : "; no other holder is up, and it is kept");
   }
@@ -295,7 +297,7 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
     damage = {from, damage.others, now, shard_.loop.now() + kRecheckDelay};
   }
   if (!damage_check_.armed()) follow_damage();
-  if (!now.held_beside || !now.sealed) co_return;
+  if (now.other_holders == 0 || !now.sealed) co_return;
 
   const metadata::ViewPtr view = shard_.metadata.view();
   std::vector<NodeId> holders;
@@ -366,14 +368,16 @@ void Scrubber::quarantine(storage::SegmentKey key, Offset base) {
 }
 
 void Scrubber::report(Problems& problems) const {
-  const auto is_up = [view = shard_.metadata.view()](NodeId node) { return view->is_up(node); };
+  const metadata::ViewPtr view = shard_.metadata.view();
+  const bool any_node_is_down = std::ranges::any_of(
+      view->nodes(), [](const auto& node) { return node.second.state == metadata::NodeState::kDown; });
   for (const auto& [key, damage] : damaged_) {
     const Target target = target_of(key);
     if (target.segment == nullptr) continue;
     Problem problem = problem_of_damage({.segment = *target.segment,
                                          .self = options_.self,
-                                         .held_beside = circumstances_of(target).held_beside,
-                                         .all_holders_up = std::ranges::all_of(target.segment->replicas, is_up),
+                                         .held_beside = circumstances_of(target).other_holders > 0,
+                                         .any_node_is_down = any_node_is_down,
                                          .others = damage.others,
                                          .from = damage.from.value_or(target.segment->base)});
     problem.partitions.add(target.partition->name);

@@ -74,7 +74,7 @@ class Scrubber {
   struct Circumstances {
     Offset start;  ///< of the partition
     bool sealed = false;
-    bool held_beside = false;
+    std::size_t other_holders = 0;  ///< that are up
     friend bool operator==(const Circumstances&, const Circumstances&) = default;
   };
   struct Damage {
