@@ -20,6 +20,7 @@ constexpr std::uint64_t kPromiseAttempts = 10;
 bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> restarting) {
   groups_.drop_idle();
   producers_.forget_silent(context_.options.producer_life);
+  producers_.retry_failed_read();
   policy_.follow_budget(*context_.metadata.view(), partition_);
   followers_full_ = !placement_.check_follower_space();
   if (missing_records_ || state_ != State::kLeading || leader_.ended() || !may_roll()) return false;

@@ -58,6 +58,10 @@ void PartitionProducers::forget_silent(io::Duration life) {
   count_kafka_producers();
 }
 
+void PartitionProducers::retry_failed_read() {
+  if (failing_ && loop_.now() - failing_->last >= kProblemAfter) read_history();
+}
+
 void PartitionProducers::note(const ProducerStamp& stamp, std::uint32_t records, Offset first) {
   WALRUS_ASSERT(table_, "check() comes first");
   const auto registered = registration(stamp);
@@ -101,9 +105,13 @@ void PartitionProducers::read_partition(const metadata::PartitionPtr& partition,
     reading_ = false;
     if (table) {
       table_ = std::move(*table);
+      failing_.reset();
       count_kafka_producers();
       loaded_();
-    } else if (!std::exchange(warned_, true)) {
+    } else if (failing_) {
+      failing_->last = loop_.now();
+    } else {
+      failing_ = {.first = loop_.now(), .last = loop_.now()};
       log::warn("topic {}: the last batches of its producers cannot be read: {}", name, table.error().message());
     }
   };

@@ -11,6 +11,7 @@
 #include <optional>
 
 #include "base/limits.h"
+#include "base/problems.h"
 #include "producers/producer_handover.h"
 #include "producers/producer_history.h"
 
@@ -50,6 +51,10 @@ class PartitionProducers {
   void on_loaded(std::function<void()> loaded) { loaded_ = std::move(loaded); }
   /// Forgets Kafka producers that have expired. To be called periodically.
   void forget_silent(io::Duration life = limits::kKafkaProducerLife);
+  /// Reads the partition again if the last read has failed, also when no producer asks. To be called periodically.
+  void retry_failed_read();
+  /// Each read of the partition has failed for kProblemAfter, so every batch of a producer is refused.
+  bool cannot_be_read() const { return failing_ && failing_->last - failing_->first >= kProblemAfter; }
 
  private:
   /// The Raft index at which the producer got its epoch; 0 for a Kafka producer. kUnknownProducer, kProducerFenced.
@@ -72,7 +77,11 @@ class PartitionProducers {
   std::size_t kafka_producers_ = 0;     // as counted last
   std::function<void()> loaded_ = [] {};
   bool reading_ = false;
-  bool warned_ = false;  // each retry of a producer begins another read
+  struct FailedReads {
+    io::TimePoint first;
+    io::TimePoint last;
+  };
+  std::optional<FailedReads> failing_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -146,6 +146,24 @@ TEST_P(ThreeNodes, ReplicasThatAreAllDamagedInOnePlaceAreNamedUnreadable) {
   EXPECT_THAT(told(), HasSubstr("every replica that is up is damaged from offset 3 on"));
 }
 
+TEST_P(ThreeNodes, ProducersThatWaitForUnreadableBatchesAreNamed) {
+  ASSERT_TRUE(soon([&] { return cluster_.missing_copy().empty(); }));
+  const std::string path = file(1);
+  for (const NodeId id : cluster_.ids()) stop_cleanly(id);
+  for (const NodeId id : {NodeId(1), NodeId(2)}) {
+    cluster_.disk(id).flip_bits(path, 10'000);
+    restart(id);
+  }
+  expect_writable("a");
+  const std::string write =
+      fmt::format("MPUT a 1 producer={}:0\n{}", request("PRODUCER p").substr(2), std::string("\2\0\0\0\0x", 6));
+  ASSERT_THAT(request(write), HasSubstr("not carried out"));
+  EXPECT_TRUE(soon([&] { return told().contains("idempotent producers are refused"); })) << told();
+  restart(NodeId(3));
+  expect_well();
+  EXPECT_THAT(request(write), testing::StartsWith("OK"));
+}
+
 TEST_P(ThreeNodes, NoTrimIsAdvisedWhileANodeIsDownAndItsReturnMendsTheOthers) {
   for (const NodeId id : cluster_.ids()) until_written_out(id);
   const std::string path = open_file();
@@ -309,6 +327,13 @@ TEST_P(OneNode, TheScrubNoticesThatTheEndOfTheRaftLogIsZeroed) {
   ASSERT_TRUE(log->write(end - 200, std::string(201, '\0')));
   scrub(kOnly);
   EXPECT_THAT(health_of(cluster_).text(), HasSubstr(path));
+}
+
+TEST_P(OneNode, AScrubRecursByItself) {
+  for (const std::size_t segment : {0, 1}) {
+    cluster_.disk(kOnly).flip_bits(file(segment), 10'000);
+    EXPECT_TRUE(soon([&] { return damage_found(kOnly) == segment + 1; }, 30s));
+  }
 }
 
 TEST_P(OneNode, TheTimeOfTheLastScrubOutlivesTheProcess) {
