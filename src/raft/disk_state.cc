@@ -1,10 +1,9 @@
 #include "raft/disk_state.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 
 #include "base/limits.h"
+#include "raft/stored_state.h"
 
 namespace walrus::raft {
 
@@ -15,35 +14,14 @@ Result<std::optional<Snapshot>> DiskState::load() {
   WALRUS_ASSIGN(auto snapshot, load_snapshot(disk_, directory_));
   WALRUS_ASSIGN(log_,
                 Log::open(disk_, {.directory = directory_, .salt = loop_.random(), .file_bytes = log_file_bytes_}));
-  WALRUS_TRY(check(snapshot));
+  WALRUS_TRY(check_stored_state({.vote = vote_,
+                                 .snapshot_index = snapshot ? snapshot->index : 0,
+                                 .snapshot_term = snapshot ? snapshot->term : 0,
+                                 .first_index = log_->first_index(),
+                                 .entries = log_->entries()},
+                                directory_));
   if (snapshot) WALRUS_TRY(adopt_snapshot(*snapshot, snapshot->data.size()));
   return snapshot;
-}
-
-/// libraft does not check these, and files may be missing.
-Status DiskState::check(const std::optional<Snapshot>& snapshot) const {
-  const auto corrupt = [&](const std::string& what) { return fail(ErrorCode::kCorrupt, directory_ + ": " + what); };
-  const bool used = snapshot.has_value() || !log_->empty();
-  if (used && !vote_) return corrupt("there is a log or a snapshot, but no vote file");
-  const std::uint64_t first_needed = snapshot ? snapshot->index + 1 : 1;
-  if (log_->first_index() > first_needed) {
-    return corrupt(fmt::format("entries {} to {} are missing", first_needed, log_->first_index() - 1));
-  }
-  if (log_->first_index() == 1 && !log_->empty() && log_->find(1)->type != EntryType::kChange) {
-    return corrupt("entry 1 does not name the members");
-  }
-  for (std::uint64_t index = log_->first_index(); index <= log_->last_index(); ++index) {
-    const Entry& entry = *log_->find(index);
-    const bool valid = entry.type == EntryType::kChange    ? decode_members(entry.payload).has_value()
-                       : entry.type == EntryType::kCommand ? command_of_payload(entry.payload).has_value()
-                                                           : true;
-    if (!valid) return corrupt(fmt::format("entry {} cannot be read", index));
-  }
-  const std::uint64_t newest_term = std::max(log_->term_of(log_->last_index()), snapshot ? snapshot->term : 0);
-  if (used && newest_term > vote_->term) {
-    return corrupt(fmt::format("the vote file has term {}, the log term {}", vote_->term, newest_term));
-  }
-  return {};
 }
 
 /// A log without the snapshot's last entry was about to be replaced by a snapshot that came from the leader.

@@ -68,7 +68,6 @@ class DiskState {
   const std::string& directory() const { return directory_; }
 
  private:
-  Status check(const std::optional<Snapshot>& snapshot) const;
   Status adopt_snapshot(const Snapshot& snapshot, std::size_t data_bytes);
 
   io::Loop& loop_;

@@ -7,22 +7,24 @@
 #include "base/limits.h"
 #include "raft/log_files.h"
 #include "raft/snapshot.h"
+#include "raft/stored_state.h"
 #include "raft/vote.h"
 
 namespace walrus::raft {
 namespace {
 
-Status check_stored_log(io::Disk& disk, const std::string& directory, bool has_no_vote, std::uint64_t last_index) {
-  const auto corrupt = [&](const std::string& what) { return fail(ErrorCode::kCorrupt, directory + ": " + what); };
+/// A damaged vote is reported by itself, and says nothing against the log.
+Status check_stored_log(io::Disk& disk, const std::string& directory, const Result<std::optional<Vote>>& read_vote,
+                        std::uint64_t last_index) {
+  const std::optional<Vote> vote = read_vote.value_or(Vote{.term = UINT64_MAX, .voted_for = {}});
   WALRUS_ASSIGN(const std::uint64_t snapshot, newest_snapshot_index(disk, directory));
   WALRUS_ASSIGN(const LogFiles log, read_log_files(disk, directory));
-  if (log.files.empty()) return has_no_vote && last_index == 0 ? Status() : corrupt("the files of the log are missing");
-  if (has_no_vote && (snapshot > 0 || !log.entries.empty())) {
-    return corrupt("there is a log or a snapshot, but no vote file");
+  if (log.files.empty()) {
+    if (!vote && last_index == 0) return {};
+    return fail(ErrorCode::kCorrupt, directory + ": the files of the log are missing");
   }
-  if (log.first_index > snapshot + 1) {
-    return corrupt(fmt::format("entries {} to {} are missing", snapshot + 1, log.first_index - 1));
-  }
+  WALRUS_TRY(check_stored_state(
+      {.vote = vote, .snapshot_index = snapshot, .first_index = log.first_index, .entries = log.entries}, directory));
   const std::string last_path = log_file_path(directory, log.files.back().sequence);
   const std::uint64_t stored = std::max(snapshot, log.first_index + log.entries.size() - 1);
   if (stored < last_index) {
@@ -55,7 +57,7 @@ std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directo
   std::vector<Error> errors;
   const auto vote = load_vote(disk, directory);
   if (!vote) errors.push_back(vote.error());
-  const Status log = check_stored_log(disk, directory, vote && !vote->has_value(), last_index);
+  const Status log = check_stored_log(disk, directory, vote, last_index);
   if (!log) errors.push_back(log.error());
   return errors;
 }
