@@ -30,7 +30,6 @@ const std::vector<Setting>& settings();
 /// if it copied any.
 bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now);
 
-/// Half of the machine's cores, from 1 to limits::kMaxShards.
 /// For this process.
 const SizedDefaults& sized_defaults();
 

@@ -67,8 +67,7 @@ void check_node(const metadata::NodeInfo& node, const ClusterFigures& figures, s
   if (report != figures.reports.end()) check_report(node.id, report->second, figures, findings);
 }
 
-}  // namespace
-
+/// A kind that only a later version knows counts as a thread that does not respond: the node's state is unknown.
 Problems problems_in(const Report& report) {
   Problems problems;
   for (const ReportedProblem& reported : report.problems()) {
@@ -80,6 +79,8 @@ Problems problems_in(const Report& report) {
   }
   return problems;
 }
+
+}  // namespace
 
 std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
                                    const std::function<bool(std::string_view)>& may_see) {

@@ -22,7 +22,4 @@ struct Finding {
 std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
                                    const std::function<bool(std::string_view topic)>& may_see);
 
-/// A kind that only a later version knows counts as a thread that does not respond: the node's state is unknown.
-Problems problems_in(const Report& report);
-
 }  // namespace walrus::stats

@@ -168,7 +168,6 @@ void WalWriter::release_below(std::uint64_t number) {
   post_start();
 }
 
-/// Once the WAL has gone on to a new file, the listener syncs the segments of the old ones, and those are released.
 std::vector<WalFiles::LiveFile> WalWriter::written_files() const {
   std::vector<WalFiles::LiveFile> files = files_.live_files();
   for (const WalGroupPtr& group : window_.groups()) {
@@ -178,6 +177,7 @@ std::vector<WalFiles::LiveFile> WalWriter::written_files() const {
   return files;
 }
 
+/// Once the WAL has gone on to a new file, the listener syncs the segments of the old ones, and those are released.
 void WalWriter::replace_files() {
   code_probe<"the files of a WAL are replaced after a deletion">();
   erased_below_ = files_.next_number();
