@@ -6,6 +6,7 @@
 #include "base/checksummed_text.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/partition_id.h"
 #include "storage/layout.h"
 
 namespace walrus::node {
@@ -17,25 +18,31 @@ constexpr std::string_view kBoundName = "promises lost at";
 
 void LostPromises::find_bound(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
                               const std::string& directory) {
-  std::string path = storage::layout::promises_lost_at(directory);
+  const std::string path = storage::layout::promises_lost_at(directory);
   bound_ = parse_number_file(kBoundName, disk.read_file(path).value_or("")).value_or(0);
-  if (bound_ == 0) asking_.start(ask_cluster(loop, disk, metadata, std::move(path)));
+  if (bound_ == 0) asking_.start(ask_cluster(loop, disk, metadata, directory));
+}
+
+Status LostPromises::save(io::Disk& disk, const std::string& directory) const {
+  if (bound_ == 0) return {};
+  return disk.replace_file(storage::layout::promises_lost_at(directory), number_file(kBoundName, bound_));
 }
 
 io::Flow<> LostPromises::ask_cluster(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
-                                     std::string path) {
+                                     std::string directory) {
   while (!co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); })) {
     co_await io::delay(loop, limits::kHeartbeatInterval);
   }
   bound_ = metadata.view()->version();
-  log::warn("promises were lost with a damaged file: the replicas here of all open segments are replaced");
-  if (const Status saved = disk.replace_file(path, number_file(kBoundName, bound_)); !saved) {
+  log::warn("after the loss of a file, the replicas here of all open segments are replaced where others exist");
+  if (const Status saved = save(disk, directory); !saved) {
     log::warn("{}; the next start replaces them once more", saved.error().message());
   }
 }
 
 bool LostPromises::is_newer(const metadata::View& view, storage::SegmentKey key) const {
   const metadata::Version bound = bound_;
+  if (bound != 0 && created_at(key.partition) > bound) return true;
   const metadata::PartitionPtr partition = bound != 0 ? view.find_partition(key.partition) : nullptr;
   if (!partition) return false;
   if (const metadata::SegmentInfo* segment = partition->find(key.segment)) return segment->opened().value() > bound;

@@ -116,7 +116,8 @@ void Node::start() {
   size_reserve(stored_view_ ? *stored_view_ : *view());
   stored_view_.reset();
   metadata_->start();
-  if (recovery_.promises_lost) lost_promises_.find_bound(loop_, disk_, metadata_->client(), options_.directory);
+  const bool has_lost = recovery_.promises_lost || recovery_.records_lost;
+  if (has_lost) lost_promises_.find_bound(loop_, disk_, metadata_->client(), options_.directory);
   if (!unknown_segments_.empty()) {
     segment_check_.start(
         expect_cluster_to_know(loop_, metadata_->client(), options_.directory, std::exchange(unknown_segments_, {})));

@@ -33,6 +33,11 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   store.engine.is_newer_than_loss = [&node, &client = metadata](storage::SegmentKey key) {
     return node.lost_promises_.is_newer(*client.view(), key);
   };
+  store.engine.has_recorded_end = [&client = metadata](storage::SegmentKey key) {
+    const metadata::PartitionPtr partition = client.view()->find_partition(key.partition);
+    const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
+    return segment != nullptr && segment->sealed();
+  };
   store.engine.on_write_error = std::bind_front(&controller::DiskWatch::on_error, &self->disk_watch_);
   store.engine.on_read_error = [shard = self.get()](storage::SegmentKey key) {
     if (shard->scrubber_) shard->scrubber_->suspect(key);

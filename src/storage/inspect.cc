@@ -3,10 +3,13 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <set>
 
 #include "base/limits.h"
 #include "storage/layout.h"
+#include "storage/lengths/node_lengths.h"
 #include "storage/promises/promise_table.h"
+#include "storage/recovery/recovery.h"
 #include "storage/segment/content_hash.h"
 #include "storage/segment/segment_index.h"
 #include "storage/segment/segment_scan.h"
@@ -30,10 +33,9 @@ class Inspector {
         WALRUS_TRY(read_promises(layout::shard_promises(directory_, *shard)));
       }
     }
-    for (const std::string& name : names) {
-      if (const auto shard = layout::parse_shard(name)) WALRUS_TRY(inspect_wal(*shard));
-    }
-    std::ranges::sort(result_.logs, {}, &LogInspection::shard);
+    WALRUS_ASSIGN(const auto shards, list_wals(disk_, directory_));
+    WALRUS_TRY(lengths_.load(shards, result_.damage));
+    for (const std::uint64_t shard : shards) WALRUS_TRY(inspect_wal(shard));
     for (const auto& [key, epoch] : promises_.entries()) {
       if (epoch != Epoch()) result_.promises.promised[key] = epoch;
     }
@@ -42,6 +44,7 @@ class Inspector {
     WALRUS_TRY(find_unknown());
     WALRUS_ASSIGN(const auto keys, list_segments(disk_, directory_));
     for (const SegmentKey key : keys) WALRUS_TRY(inspect_segment(key));
+    find_short_segments();
     if (auto quarantined = disk_.list(layout::quarantine_directory(directory_))) result_.quarantined = *quarantined;
     return std::move(result_);
   }
@@ -75,9 +78,22 @@ class Inspector {
     return {};
   }
 
+  /// Batches that are still in a WAL need not be in their file yet. Of those, replay finds what is missing.
+  void find_short_segments() {
+    for (const auto& [key, synced] : lengths_.table()) {
+      const auto found = std::ranges::lower_bound(result_.segments, key, {}, &SegmentInspection::key);
+      const bool has_file = found != result_.segments.end() && found->key == key;
+      if (logged_.contains(key) || (has_file && (found->sealed || found->bytes >= synced))) continue;
+      result_.short_segments.push_back(fmt::format("{}: {} of {} synced bytes are left",
+                                                   layout::segment_log(directory_, key), has_file ? found->bytes : 0,
+                                                   synced));
+    }
+  }
+
   /// The newest promises and batches are in the WALs only.
   Status take_entry(const wal::EntryView& entry) {
     const SegmentKey key = entry.header.key;
+    if (entry.header.kind != wal::EntryKind::kPromise) logged_.insert(key);
     switch (entry.header.kind) {
       case wal::EntryKind::kBatch:
         if (const auto batch = parse_batch_header(entry.batch)) result_.logged_ends[key] = batch->end_offset();
@@ -103,28 +119,21 @@ class Inspector {
   Status inspect_wal(std::uint64_t shard) {
     LogInspection log{.shard = shard};
     const std::string directory = layout::wal_directory(directory_, shard);
-    WALRUS_ASSIGN(const bool there, disk_.exists(directory));
-    if (!there) return {};
-    WALRUS_ASSIGN(const auto names, disk_.list(directory));
-    for (const std::string& name : names) {
+    for (const std::string& name : disk_.list(directory).value_or(std::vector<std::string>())) {
       if (!layout::parse_slot(name)) continue;
       ++log.files;
       WALRUS_ASSIGN(auto file, disk_.open(directory + "/" + name, {.mode = io::OpenOptions::Mode::kRead}, nullptr));
       WALRUS_ASSIGN(const std::uint64_t size, file->size());
       log.bytes += size;
     }
-    WALRUS_ASSIGN(const wal::Survey survey, wal::survey(disk_, directory));
+    WALRUS_ASSIGN(const wal::Survey survey, wal::survey_shard(disk_, directory_, shard));
     const wal::Plan plan = wal::plan(survey);
     log.groups = plan.replay.size();
     for (const wal::GroupLocation& location : plan.replay) log.batches += location.header.entries;
     log.torn_bytes = plan.torn_bytes;
     log.unsynced = survey.checkpoint.unsynced;
     log.damage = survey.damage;
-    for (const wal::Damage& damage : plan.damage) {
-      log.damage.push_back(fmt::format("{} at {}: groups {} to {} are missing, though they were durable",
-                                       damage.path.empty() ? directory : damage.path, damage.position,
-                                       damage.first_group, damage.last_group));
-    }
+    for (const wal::Damage& damage : plan.damage) log.damage.push_back(damage.text(directory));
     result_.logs.push_back(std::move(log));
     return wal::replay(disk_, survey, plan, [this](const wal::EntryView& entry) { return take_entry(entry); });
   }
@@ -214,6 +223,8 @@ class Inspector {
   const InspectOptions& options_;
   Inspection result_;
   PromiseTable promises_;
+  NodeLengths lengths_{disk_, directory_};
+  std::set<SegmentKey> logged_;                    // a WAL changes their files
   std::map<SegmentKey, std::uint64_t> torn_from_;  // where a run may begin that a crash has interrupted
 };
 
@@ -229,7 +240,7 @@ Offset Inspection::end_of(SegmentKey key, Offset base) const {
 
 bool Inspection::damaged() const {
   const auto has_damage = [](const auto& part) { return !part.damage.empty(); };
-  return !damage.empty() || has_damage(promises) || std::ranges::any_of(logs, has_damage) ||
+  return !damage.empty() || !short_segments.empty() || has_damage(promises) || std::ranges::any_of(logs, has_damage) ||
          std::ranges::any_of(segments, has_damage) ||
          std::ranges::any_of(segments, [](const SegmentInspection& segment) { return !segment.suspect.empty(); });
 }

@@ -59,7 +59,9 @@ struct Inspection {
   std::vector<LogInspection> logs;           ///< by shard
   std::map<SegmentKey, Offset> logged_ends;  ///< end of a segment's last batch in the WALs
   PromisesInspection promises;
-  std::vector<std::string> damage;       ///< of the other files (small_files.h)
+  std::vector<std::string> damage;  ///< of the other files (small_files.h)
+  std::vector<std::string>
+      short_segments;                    ///< a sentence for each unsealed one whose file has lost its end, or is gone
   std::vector<std::string> quarantined;  ///< names in quarantine/
   std::vector<std::string> unknown;      ///< paths of files that are not the engine's
   std::uint64_t bytes_read = 0;          ///< of segment files

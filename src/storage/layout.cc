@@ -41,6 +41,20 @@ std::string shard_promises(const std::string& node, std::uint64_t shard) {
   return shard_directory(node, shard) + "/promises";
 }
 
+std::string node_lengths(const std::string& node) { return node + "/lengths"; }
+std::string shard_lengths(const std::string& node, std::uint64_t shard) {
+  return shard_directory(node, shard) + "/lengths";
+}
+
+std::string witness_directory(const std::string& node) { return node + "/witness"; }
+std::string shard_witness(const std::string& node, std::uint64_t shard) {
+  return shard_directory(witness_directory(node), shard);
+}
+std::string raft_witness(const std::string& node) { return witness_directory(node) + "/raft"; }
+
+std::string identity(const std::string& node) { return node + "/identity"; }
+std::string identity_copy(const std::string& node) { return witness_directory(node) + "/identity"; }
+
 std::string scrub_time(const std::string& node) { return node + "/scrubbed"; }
 
 std::string topics_directory(const std::string& node) { return node + "/topics"; }

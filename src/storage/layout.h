@@ -2,6 +2,9 @@
 //
 //   promises, shard_<k>/promises             the promises of its replicas (docs/internals/format/promises.md)
 //   promises_lost_at                         which segments may have lost a promise (node/lost_promises.h)
+//   lengths, shard_<k>/lengths               synced bytes of unsealed segments (docs/internals/format/lengths.md)
+//   witness/shard_<k>, witness/raft          how far the logs must reach (docs/internals/format/witness.md)
+//   identity, witness/identity               who the node is, twice (docs/internals/format/identity.md)
 //   scrubbed                                 when the last scrub was finished (node/node_scrub.h)
 //   shard_<k>/wal/<slot>.wal, checkpoint     write-ahead log of one shard (docs/internals/format/wal.md)
 //   topics/<partition>/<segment>.log         the batches of a segment (docs/internals/format/segment.md)
@@ -29,6 +32,16 @@ std::string wal_checkpoint(const std::string& wal_directory);
 std::string node_promises(const std::string& node);
 std::string promises_lost_at(const std::string& node);
 std::string shard_promises(const std::string& node, std::uint64_t shard);
+
+std::string node_lengths(const std::string& node);
+std::string shard_lengths(const std::string& node, std::uint64_t shard);
+
+std::string witness_directory(const std::string& node);
+std::string shard_witness(const std::string& node, std::uint64_t shard);
+std::string raft_witness(const std::string& node);
+
+std::string identity(const std::string& node);
+std::string identity_copy(const std::string& node);
 
 std::string scrub_time(const std::string& node);
 

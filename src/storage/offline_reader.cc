@@ -19,6 +19,7 @@ Result<OfflineReader> OfflineReader::open(io::Disk& disk, const std::string& dir
   OfflineReader reader(disk, directory);
   WALRUS_ASSIGN(const Inspection found, inspect(disk, directory, {}));
   for (const SegmentInspection& segment : found.segments) reader.add_file(segment);
+  reader.damage_ = found.short_segments;
   for (const LogInspection& log : found.logs) {
     reader.damage_.insert(reader.damage_.end(), log.damage.begin(), log.damage.end());
     WALRUS_TRY(reader.read_wal(log.shard));
@@ -52,7 +53,7 @@ void OfflineReader::add_file(const SegmentInspection& segment) {
 }
 
 Status OfflineReader::read_wal(std::uint64_t shard) {
-  WALRUS_ASSIGN(const wal::Survey survey, wal::survey(disk_, layout::wal_directory(directory_, shard)));
+  WALRUS_ASSIGN(const wal::Survey survey, wal::survey_shard(disk_, directory_, shard));
   return wal::replay(disk_, survey, wal::plan(survey), [this](const wal::EntryView& entry) -> Status {
     if (entry.header.kind == wal::EntryKind::kPromise) return {};
     if (only_ && entry.header.key.partition != *only_) {

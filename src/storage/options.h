@@ -41,8 +41,10 @@ struct EngineOptions {
   std::uint64_t wal_kept_bytes = 16 * limits::kDirectAlignment;  ///< WAL space reserved for Segment::set_vital()
   LoopWrites loop_writes = LoopWrites::kNone;
   bool fenced = true;  ///< leaders fence segments; otherwise lost promises do not matter
-  /// After a loss of promises: whether the segment was opened later, and so cannot have lost one.
+  /// After a loss of promises or of groups of a WAL: whether the segment was opened later, and so has lost nothing.
   std::function<bool(SegmentKey)> is_newer_than_loss = [](SegmentKey) { return false; };
+  /// The segment's end is recorded elsewhere, and the replica is checked against that.
+  std::function<bool(SegmentKey)> has_recorded_end = [](SegmentKey) { return false; };
   std::size_t segment_write_bytes = limits::kSegmentWriteBytes;
   std::size_t segment_direct_bytes = limits::kSegmentDirectBytes;  ///< SIZE_MAX: all writes use the page cache
   std::size_t segment_worth_sync_bytes = limits::kSegmentWorthSyncBytes;

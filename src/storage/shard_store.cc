@@ -13,6 +13,7 @@
 #include "base/partition_names.h"
 #include "storage/layout.h"
 #include "storage/segment/local_segment.h"
+#include "storage/segment/lost_records.h"
 #include "storage/segment/segment_flusher.h"
 #include "storage/segment/wal_bypass.h"
 #include "storage/wal/wal_check.h"
@@ -27,8 +28,9 @@ class LocalShardStore final : public ShardStore, private WalListener {
       : context_(std::make_shared<SegmentContext>(
             disk, loop, options.directory, options.engine,
             FileCache(disk, loop, options.engine.open_segment_files, options.engine.max_segment_files),
-            ShardPromises(disk, options.directory, options.shard))),
-        wal_(disk, loop, layout::wal_directory(options.directory, options.shard), options.engine, *this),
+            ShardPromises(disk, options.directory, options.shard),
+            ShardLengths(disk, options.directory, options.shard))),
+        wal_(disk, loop, options.directory, options.shard, options.engine, *this),
         flusher_(context_, wal_),
         bypass_(context_, wal_, flusher_),
         shard_directory_(layout::shard_directory(options.directory, options.shard)) {
@@ -47,6 +49,8 @@ class LocalShardStore final : public ShardStore, private WalListener {
     WALRUS_TRY(context_->disk.make_durable_directories(layout::topics_directory(context_->directory)));
     WALRUS_TRY(context_->disk.make_durable_directories(shard_directory_ + "/wal"));
     WALRUS_TRY(context_->promises.open());
+    WALRUS_TRY(context_->lengths.open());
+    wal_.witness().set_promise_files(context_->promises.files());
     return wal_.open();
   }
 
@@ -92,7 +96,8 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   Result<std::vector<SegmentKey>> list(PartitionId partition) override {
-    std::set<SegmentKey> keys;
+    const std::vector<SegmentKey> with_length = context_->lengths.list(partition);
+    std::set<SegmentKey> keys(with_length.begin(), with_length.end());
     const auto first = segments_.lower_bound({partition, SegmentId(0)});
     for (auto known = first; known != segments_.end() && known->first.partition == partition; ++known) {
       keys.insert(known->first);
@@ -105,8 +110,11 @@ class LocalShardStore final : public ShardStore, private WalListener {
     return std::vector<SegmentKey>(keys.begin(), keys.end());
   }
 
+  bool may_have_lost(SegmentKey key) const override { return was_open_at_loss(*context_, key); }
+
   Status remove_topic(PartitionId partition) override {
     bypass_.forget(partition);
+    for (const SegmentKey key : context_->lengths.list(partition)) context_->lengths.lower(key, 0);
     const std::string directory = layout::topic_directory(context_->directory, partition);
     const auto names = context_->disk.list(directory);
     if (!names && names.error().code == ErrorCode::kNotFound) return {};
@@ -154,6 +162,14 @@ class LocalShardStore final : public ShardStore, private WalListener {
 
   io::Flow<Status> check_wal(io::RateLimit& limit) override {
     return check_live_wal(context_->loop, context_->disk, wal_, limit);
+  }
+
+  Status rewrite_small_files() override {
+    if (closing_) return {};
+    WALRUS_TRY(wal_.rewrite_small_files());
+    WALRUS_TRY(context_->files.sync_directories());
+    context_->lengths.rewrite();
+    return context_->promises.rewrite();
   }
 
   void enable_wal_bypass() override { bypass_.enable(); }

@@ -53,8 +53,10 @@ class ShardStore {
   /// Deletes the segment with its promise. REQUIRES: it is recorded elsewhere that the segment is deleted.
   virtual Status remove(SegmentKey key) = 0;
 
-  /// Every segment of the partition that this store has open, or that has a file in the node's directory.
+  /// Every segment of the partition that this store has open, or that has or must have a file in the node's directory.
   virtual Result<std::vector<SegmentKey>> list(PartitionId partition);
+  /// A lost part of a WAL may have held records of this unsealed segment, even if list() does not have it.
+  virtual bool may_have_lost(SegmentKey /*key*/) const { return false; }
   /// Deletes the directory of a partition whose segments were all removed. Durable when it returns. Can be repeated.
   virtual Status remove_topic(PartitionId /*partition*/) { return {}; }
 
@@ -84,6 +86,8 @@ class ShardStore {
   /// Reads what a recovery would need of the WAL. After damage (is_fault_of_file()) its files are replaced, and nothing
   /// is lost. The flow ends before close().
   virtual io::Flow<Status> check_wal(io::RateLimit& limit);
+  /// Blocking. Writes anew, from memory, the shard's files that only a start reads (small_files.h).
+  virtual Status rewrite_small_files() { return {}; }
 
   /// From now on large batches are written once (segment/wal_bypass.h). Versions before metadata level 6 cannot recover
   /// such a WAL.
@@ -110,6 +114,8 @@ struct RecoveryReport {
   /// Promises were lost with damaged data, now or at an earlier start. Segments that may have had one are opened as
   /// corrupt, unless they are sealed. A segment that was removed (ShardStore::remove) begins anew.
   bool promises_lost = false;
+  /// A WAL has lost groups, now or at an earlier start. Segments that were open then are opened as damaged.
+  bool records_lost = false;
   /// A WAL was written with a weaker policy than `always`, and not closed: acknowledged records may be lost.
   bool weaker_fsync = false;
   std::vector<std::string> damage;  ///< a sentence for each: file, position, offsets, and what recovery has done

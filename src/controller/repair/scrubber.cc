@@ -93,7 +93,7 @@ std::vector<storage::SegmentKey> Scrubber::replicas_of(PartitionId id) const {
   for (const metadata::SegmentInfo& segment : partition->segments.local()) {
     if (!segment.has_replica(options_.self)) continue;
     const storage::SegmentKey key{id, segment.id};
-    if (!segment.sealed() && shard_.store.find(key) == nullptr) {
+    if (!segment.sealed() && shard_.store.find(key) == nullptr && !shard_.store.may_have_lost(key)) {
       const auto files = shard_.store.list(id);
       if (files && std::ranges::count(*files, key) == 0) continue;
     }

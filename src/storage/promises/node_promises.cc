@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/partition_id.h"
+#include "io/stored_file.h"
 #include "storage/layout.h"
 
 namespace walrus::storage {
@@ -12,24 +13,44 @@ namespace walrus::storage {
 NodePromises::NodePromises(io::Disk& disk, const std::string& directory, RecoveryReport& report)
     : disk_(disk), directory_(directory), report_(report) {}
 
-Status NodePromises::load() {
+Status NodePromises::load(const std::map<std::uint64_t, wal::PromiseFiles>& witnessed) {
   WALRUS_ASSIGN(const auto keys, list_segments(disk_, directory_));
   for (const SegmentKey key : keys) note(key);
-  WALRUS_TRY(take(layout::node_promises(directory_)));
+  std::optional<std::uint32_t> crc;
+  std::map<std::uint64_t, bool> shards;  // whether each must have a file
+  for (const auto& [shard, files] : witnessed) {
+    if (files.node_crc) crc = files.node_crc;
+    shards[shard] = files.has_shard_file;
+  }
+  WALRUS_TRY(take(layout::node_promises(directory_), crc.has_value(), crc));
   saved_ = table_;
   WALRUS_ASSIGN(const auto names, disk_.list(directory_));
   for (const std::string& name : names) {
-    if (const auto shard = layout::parse_shard(name)) WALRUS_TRY(take(layout::shard_promises(directory_, *shard)));
+    if (const auto shard = layout::parse_shard(name)) shards.try_emplace(*shard, false);
+  }
+  for (const auto& [shard, must_exist] : shards) {
+    WALRUS_TRY(take(layout::shard_promises(directory_, shard), must_exist, std::nullopt));
   }
   for (const auto& [key, epoch] : table_.entries()) note(key, epoch);
   return {};
 }
 
-Status NodePromises::take(const std::string& path) {
-  WALRUS_ASSIGN(const bool there, disk_.exists(path));
-  if (!there) return {};
-  WALRUS_ASSIGN(const std::string bytes, disk_.read_file(path));
-  const auto table = PromiseTable::decode(bytes);
+Status NodePromises::take(const std::string& path, bool must_exist, std::optional<std::uint32_t> crc) {
+  const auto read = io::read_stored_file(disk_, path);
+  if (!read) {
+    const bool is_missing = read.error().code == ErrorCode::kNotFound;
+    if (is_missing && !must_exist) return {};
+    if (!is_missing && read.error().code != ErrorCode::kCorrupt) return fail(read.error());
+    report_.damage.push_back(fmt::format("{}: {}; the promises of replicas here are lost", path,
+                                         is_missing ? "it is missing" : read.error().detail));
+    lose();
+    return {};
+  }
+  const std::string& bytes = *read;
+  auto table = PromiseTable::decode(bytes);
+  if (table && crc && *crc != PromiseTable::crc_of(bytes)) {
+    table = fail(ErrorCode::kCorrupt, "it is not the file that the last start has left");
+  }
   if (table) {
     table_.merge(*table);
     return {};
@@ -64,14 +85,16 @@ void NodePromises::remove(SegmentKey key) {
 }
 
 Status NodePromises::save() {
-  if (losing_) {
+  if (losing_ || losing_records_) {
     // The bound of an earlier loss does not hold for this one.
     const Status removed = disk_.remove(layout::promises_lost_at(directory_));
     if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
     if (removed) WALRUS_TRY(disk_.sync_directory(directory_));
-    table_.lose(youngest_);
   }
+  if (losing_) table_.lose(youngest_);
+  if (losing_records_) table_.lose_records();
   report_.promises_lost = table_.has_lost();
+  report_.records_lost = table_.has_lost_records();
   table_.compact();
   if (table_ == saved_) return {};
   WALRUS_TRY(disk_.replace_file(layout::node_promises(directory_), table_.encode()));

@@ -5,17 +5,21 @@
 // that WAL is emptied. All of it may be killed anywhere and run again: a shard's file is deleted only when the node's
 // file has its content, and before the shard's WAL is emptied.
 //
-// Failure: a file that cannot be read is moved to quarantine/, and its promises count as lost.
+// Failure: a file that cannot be read is moved to quarantine/, and its promises count as lost. So do those of a file
+// that a shard's witness names, and that is missing or another one.
 //
 // Blocking; any one thread.
 #pragma once
 
 #include <cstdint>
+#include <map>
+#include <optional>
 #include <string>
 
 #include "io/file.h"
 #include "storage/promises/promise_table.h"
 #include "storage/shard_store.h"
+#include "storage/wal/witness.h"
 
 namespace walrus::storage {
 
@@ -23,7 +27,8 @@ class NodePromises {
  public:
   NodePromises(io::Disk& disk, const std::string& directory, RecoveryReport& report);
 
-  Status load();
+  /// `witnessed`: by shard.
+  Status load(const std::map<std::uint64_t, wal::PromiseFiles>& witnessed);
 
   void promise(SegmentKey key, Epoch epoch);
   void remove(SegmentKey key);
@@ -31,6 +36,9 @@ class NodePromises {
   void note(SegmentKey key, Epoch epoch = Epoch());
   /// Records that WAL groups which may have held promises are lost.
   void lose() { losing_ = true; }
+  /// Records that WAL groups are lost, which may have held records of any open segment.
+  void lose_records() { losing_records_ = true; }
+  bool losing() const { return losing_; }
   bool any() const { return !table_.empty(); }
 
   /// Writes the node's file with everything that is known.
@@ -38,7 +46,7 @@ class NodePromises {
   Status drop_shard(std::uint64_t shard);
 
  private:
-  Status take(const std::string& path);
+  Status take(const std::string& path, bool must_exist, std::optional<std::uint32_t> crc);
 
   io::Disk& disk_;
   const std::string& directory_;
@@ -47,6 +55,7 @@ class NodePromises {
   PromiseTable saved_;    // the content of the node's file
   PartitionId youngest_;  // the youngest partition that may have had a promise here
   bool losing_ = false;   // save() records that promises are lost
+  bool losing_records_ = false;
 };
 
 }  // namespace walrus::storage

@@ -10,6 +10,7 @@ namespace {
 constexpr std::uint32_t kPromisesMagic = 0x4d525057;  // "WPRM"
 constexpr std::uint32_t kFormat = 1;
 constexpr std::uint64_t kFlagLost = 1;
+constexpr std::uint64_t kFlagLostRecords = 2;
 constexpr std::size_t kHeaderBytes = 32;
 constexpr std::size_t kEntryBytes = 24;
 constexpr std::size_t kCrcBytes = 4;
@@ -33,6 +34,7 @@ void PromiseTable::promise(SegmentKey key, Epoch epoch) {
 void PromiseTable::merge(const PromiseTable& newer) {
   for (const auto& [key, epoch] : newer.entries_) entries_[key] = epoch;
   if (newer.lost_through_) lose(*newer.lost_through_);
+  lost_records_ |= newer.lost_records_;
 }
 
 void PromiseTable::compact() {
@@ -44,7 +46,7 @@ std::string PromiseTable::encode() const {
   bytes.reserve(kHeaderBytes + entries_.size() * kEntryBytes + kCrcBytes);
   append_little<std::uint32_t>(bytes, kPromisesMagic);
   append_little<std::uint32_t>(bytes, kFormat);
-  append_little<std::uint64_t>(bytes, has_lost() ? kFlagLost : 0);
+  append_little<std::uint64_t>(bytes, (has_lost() ? kFlagLost : 0) | (lost_records_ ? kFlagLostRecords : 0));
   append_little<std::uint64_t>(bytes, lost_through_.value_or(PartitionId()).value());
   append_little<std::uint64_t>(bytes, entries_.size());
   for (const auto& [key, epoch] : entries_) {
@@ -54,6 +56,10 @@ std::string PromiseTable::encode() const {
   }
   append_little<std::uint32_t>(bytes, crc32c(bytes));
   return bytes;
+}
+
+std::uint32_t PromiseTable::crc_of(std::string_view bytes) {
+  return load_little<std::uint32_t>(bytes.data() + bytes.size() - kCrcBytes);
 }
 
 Result<PromiseTable> PromiseTable::decode(std::string_view bytes) {
@@ -76,6 +82,7 @@ Result<PromiseTable> PromiseTable::decode(std::string_view bytes) {
   if ((load_little<std::uint64_t>(at + 8) & kFlagLost) != 0) {
     table.lost_through_ = PartitionId(load_little<std::uint64_t>(at + 16));
   }
+  table.lost_records_ = (load_little<std::uint64_t>(at + 8) & kFlagLostRecords) != 0;
   at += kHeaderBytes;
   for (std::uint64_t i = 0; i < count; ++i, at += kEntryBytes) {
     const SegmentKey key{PartitionId(load_little<std::uint64_t>(at)), SegmentId(load_little<std::uint64_t>(at + 8))};

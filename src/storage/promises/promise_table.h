@@ -6,7 +6,8 @@
 // order. An entry with epoch 0 says that the segment was removed, and its promise with it.
 //
 // When one of these places was damaged, promises may be lost. That is not the same as none: look_up() says that a
-// promise may be lost for every segment that could have had one, unless something newer is known of it.
+// promise may be lost for every segment that could have had one, unless something newer is known of it. The node's file
+// also remembers that a WAL has lost records, since those may be of segments that have no file to mark.
 //
 // A plain value; one thread.
 #pragma once
@@ -40,6 +41,9 @@ class PromiseTable {
   void lose(PartitionId through) { lost_through_ = std::max(lost_through_.value_or(through), through); }
   bool has_lost() const { return lost_through_.has_value(); }
   std::optional<PartitionId> lost_through() const { return lost_through_; }
+  /// Groups of a WAL are lost: any segment that was open then may lack records.
+  void lose_records() { lost_records_ = true; }
+  bool has_lost_records() const { return lost_records_; }
   /// Entries of `newer` replace those of this table.
   void merge(const PromiseTable& newer);
   /// Drops entries of removed segments that are not needed any more.
@@ -51,6 +55,8 @@ class PromiseTable {
 
   std::string encode() const;
   static Result<PromiseTable> decode(std::string_view bytes);
+  /// REQUIRES: decode() accepts the bytes.
+  static std::uint32_t crc_of(std::string_view bytes);
 
   friend bool operator==(const PromiseTable&, const PromiseTable&) = default;
 
@@ -59,6 +65,7 @@ class PromiseTable {
 
   std::map<SegmentKey, Epoch> entries_;
   std::optional<PartitionId> lost_through_;
+  bool lost_records_ = false;
 };
 
 }  // namespace walrus::storage

@@ -7,11 +7,13 @@
 namespace walrus::storage {
 namespace {
 
-Result<PromiseTable> read_table(io::Disk& disk, const std::string& path) {
+/// Returns the file's CRC; nothing if there is no file.
+Result<std::optional<std::uint32_t>> read_table(io::Disk& disk, const std::string& path, PromiseTable& table) {
   WALRUS_ASSIGN(const bool there, disk.exists(path));
-  if (!there) return PromiseTable();
+  if (!there) return std::nullopt;
   WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
-  return PromiseTable::decode(bytes);
+  WALRUS_ASSIGN(table, PromiseTable::decode(bytes));
+  return PromiseTable::crc_of(bytes);
 }
 
 }  // namespace
@@ -19,13 +21,20 @@ Result<PromiseTable> read_table(io::Disk& disk, const std::string& path) {
 ShardPromises::ShardPromises(io::Disk& disk, std::string node_directory, std::uint64_t shard)
     : disk_(disk),
       node_path_(layout::node_promises(node_directory)),
-      shard_path_(layout::shard_promises(node_directory, shard)) {}
+      shard_path_(layout::shard_promises(node_directory, shard)),
+      is_first_shard_(shard == 0) {}
 
 /// A damaged file is an error here, since recovery has replaced all of them.
 Status ShardPromises::open() {
-  WALRUS_ASSIGN(node_, read_table(disk_, node_path_));
-  WALRUS_ASSIGN(changed_, read_table(disk_, shard_path_));
+  WALRUS_ASSIGN(files_.node_crc, read_table(disk_, node_path_, node_));
+  WALRUS_ASSIGN(const auto shard_crc, read_table(disk_, shard_path_, changed_));
+  files_.has_shard_file = shard_crc.has_value();
   return {};
+}
+
+Status ShardPromises::rewrite() {
+  if (is_first_shard_ && files_.node_crc) WALRUS_TRY(disk_.replace_file(node_path_, node_.encode()));
+  return files_.has_shard_file ? disk_.replace_file(shard_path_, changed_.encode()) : Status();
 }
 
 PromiseTable::Promise ShardPromises::look_up(SegmentKey key) const {
@@ -47,6 +56,7 @@ bool ShardPromises::remove(SegmentKey key) {
 Status ShardPromises::before_release(std::uint64_t below) {
   if (!first_unsaved_ || *first_unsaved_ >= below) return {};
   WALRUS_TRY(disk_.replace_file(shard_path_, changed_.encode()));
+  files_.has_shard_file = true;
   first_unsaved_.reset();
   return {};
 }

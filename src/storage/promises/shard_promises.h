@@ -14,6 +14,7 @@
 
 #include "io/file.h"
 #include "storage/promises/promise_table.h"
+#include "storage/wal/witness.h"
 
 namespace walrus::storage {
 
@@ -24,6 +25,7 @@ class ShardPromises {
   Status open();
 
   PromiseTable::Promise look_up(SegmentKey key) const;
+  bool has_lost_records() const { return node_.has_lost_records(); }
   void promise(SegmentKey key, Epoch epoch) { changed_.promise(key, epoch); }
   /// False when the segment had no promise.
   bool remove(SegmentKey key);
@@ -35,10 +37,16 @@ class ShardPromises {
   /// WAL files below this number are about to be released.
   Status before_release(std::uint64_t below);
 
+  const wal::PromiseFiles& files() const { return files_; }
+  /// Blocking. For files that may be damaged or gone. Shard 0 also writes the node's.
+  Status rewrite();
+
  private:
   io::Disk& disk_;
   const std::string node_path_;
   const std::string shard_path_;
+  const bool is_first_shard_;
+  wal::PromiseFiles files_;
   PromiseTable node_;                           // the node's file
   PromiseTable changed_;                        // changes since recovery has written it
   std::optional<std::uint64_t> first_unsaved_;  // first WAL file with a change that the shard's file lacks

@@ -20,9 +20,13 @@ constexpr std::uint64_t kStartBytes = 2 * limits::kMiB;
 constexpr std::uint64_t kMinWalFileBytes = 256 * limits::kKiB;
 
 /// Frees the WAL space that holds no valid group: zeros written ahead, and spare files. A damaged WAL stays as it is.
-Status shrink_wal(io::Disk& disk, const std::string& wal_directory) {
-  WALRUS_ASSIGN(const wal::Survey survey, wal::survey(disk, wal_directory));
+Status shrink_wal(io::Disk& disk, const std::string& directory, std::uint64_t shard) {
+  WALRUS_ASSIGN(wal::Survey survey, wal::survey_shard(disk, directory, shard));
   if (!survey.damage.empty() || !wal::plan(survey).damage.empty()) return {};
+  if (survey.witness && !survey.witness->files.empty()) {
+    for (wal::Witness::File& file : survey.witness->files) file.bytes = 0;
+    WALRUS_TRY(wal::write_witness(disk, directory, shard, *survey.witness));
+  }
   std::vector<std::uint64_t> ends(survey.files.size(), kMinWalFileBytes);
   for (const wal::GroupLocation& group : survey.groups) {
     ends[group.file_index] = std::max<std::uint64_t>(ends[group.file_index], group.position + group.header.size());
@@ -37,45 +41,81 @@ Status shrink_wal(io::Disk& disk, const std::string& wal_directory) {
   return {};
 }
 
+/// What the shards' witnesses say of the files of promises. A damaged witness is reported with its WAL.
+std::map<std::uint64_t, wal::PromiseFiles> witnessed_promise_files(io::Disk& disk, const std::string& directory,
+                                                                   const std::vector<std::uint64_t>& shards) {
+  std::map<std::uint64_t, wal::PromiseFiles> witnessed;
+  for (const std::uint64_t shard : shards) {
+    const auto witness = wal::read_witness(disk, directory, shard).value_or(std::nullopt);
+    const auto bytes = disk.read_file(layout::wal_checkpoint(layout::wal_directory(directory, shard)));
+    const auto checkpoint = wal::decode_checkpoint(bytes.value_or("")).value_or(wal::Checkpoint());
+    if (witness && witness->describes(checkpoint)) witnessed[shard] = witness->promises;
+  }
+  return witnessed;
+}
+
+/// Before recovery changes the files of promises, the witnesses stop naming them.
+Status forget_promise_files(io::Disk& disk, const std::string& directory, const std::vector<std::uint64_t>& shards) {
+  for (const std::uint64_t shard : shards) {
+    auto witness = wal::read_witness(disk, directory, shard);
+    if (!witness && witness.error().code != ErrorCode::kCorrupt) return fail(witness.error());
+    if (!witness || !*witness || (*witness)->promises == wal::PromiseFiles()) continue;
+    (*witness)->promises = {};
+    WALRUS_TRY(wal::write_witness(disk, directory, shard, **witness));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<std::vector<std::uint64_t>> list_wals(io::Disk& disk, const std::string& directory) {
-  std::vector<std::uint64_t> shards;
+  std::set<std::uint64_t> shards;
   WALRUS_ASSIGN(const auto names, disk.list(directory));
   for (const std::string& name : names) {
     const auto shard = layout::parse_shard(name);
     if (!shard) continue;
     WALRUS_ASSIGN(const bool has_wal, disk.exists(layout::wal_directory(directory, *shard)));
-    if (has_wal) shards.push_back(*shard);
+    if (has_wal) shards.insert(*shard);
   }
-  return shards;
+  const auto witnesses = disk.list(layout::witness_directory(directory));
+  if (!witnesses && witnesses.error().code != ErrorCode::kNotFound) return fail(witnesses.error());
+  for (const std::string& name : witnesses.value_or(std::vector<std::string>())) {
+    if (const auto shard = layout::parse_shard(name)) shards.insert(*shard);
+  }
+  return std::vector<std::uint64_t>(shards.begin(), shards.end());
 }
 
 WalRecovery::WalRecovery(io::Disk& disk, const std::string& directory, std::uint64_t shard, NodePromises& promises,
-                         RecoveryReport& report)
+                         NodeLengths& lengths, RecoveryReport& report)
     : disk_(disk),
       directory_(directory),
       wal_directory_(layout::wal_directory(directory, shard)),
       shard_(shard),
       promises_(promises),
+      lengths_(lengths),
       report_(report) {}
 
 Status WalRecovery::run() {
-  WALRUS_ASSIGN(wal::Survey survey, wal::survey(disk_, wal_directory_));
+  WALRUS_ASSIGN(wal::Survey survey, wal::survey_shard(disk_, directory_, shard_));
   std::ranges::copy(survey.damage, std::back_inserter(report_.damage));
   const wal::Plan plan = wal::plan(survey);
-  const bool empty = survey.groups.empty() && survey.damage.empty();
+  const bool empty = survey.groups.empty() && survey.damage.empty() && plan.damage.empty();
   if (!empty) WALRUS_TRY(replay_wal(survey, plan));
   report_.weaker_fsync |= survey.checkpoint.unsynced;
   if (survey.checkpoint.unsynced) WALRUS_TRY(cut_unsynced());
   WALRUS_TRY(promises_.save());
   WALRUS_TRY(promises_.drop_shard(shard_));
+  WALRUS_TRY(lengths_.save(shard_));
   if (empty && !survey.checkpoint.unsynced) return {};
+  if (!survey.damage.empty()) WALRUS_TRY(disk_.make_durable_directories(wal_directory_));
   const wal::Checkpoint checkpoint{.log_id = survey.checkpoint.log_id,
                                    .first_file = plan.next_file,
                                    .first_group = plan.next_group,
                                    .unsynced = false};
   WALRUS_TRY(disk_.replace_file(layout::wal_checkpoint(wal_directory_), wal::encode_checkpoint(checkpoint)));
+  if (survey.witness || !survey.damage.empty()) {
+    WALRUS_TRY(wal::write_witness(disk_, directory_, shard_, {.checkpoint = checkpoint}));
+  }
   // Only now: until the WAL counts as empty a second run needs all of it.
   return plan.damage.empty() && refused_.empty() ? Status() : quarantine(survey);
 }
@@ -88,11 +128,7 @@ Status WalRecovery::replay_wal(const wal::Survey& survey, const wal::Plan& plan)
   }
   report_.log_files += files.size();
   report_.torn_bytes_cut += plan.torn_bytes;
-  for (const wal::Damage& damage : plan.damage) {
-    report_.damage.push_back(fmt::format("{} at {}: groups {} to {} of the log are missing, though they were durable",
-                                         damage.path.empty() ? wal_directory_ : damage.path, damage.position,
-                                         damage.first_group, damage.last_group));
-  }
+  for (const wal::Damage& damage : plan.damage) report_.damage.push_back(damage.text(wal_directory_));
 
   const bool lost_groups = !plan.damage.empty();
   WALRUS_TRY(
@@ -101,6 +137,7 @@ Status WalRecovery::replay_wal(const wal::Survey& survey, const wal::Plan& plan)
   WALRUS_TRY(finish_segments(lost_groups, survey.checkpoint.unsynced));
   if (lost_groups) {
     WALRUS_TRY(mark_others_suspect());
+    promises_.lose_records();
     const auto holds_promises = [](const wal::GroupLocation& location) {
       return (location.header.flags & wal::kFlagPromises) != 0;
     };
@@ -112,6 +149,7 @@ Status WalRecovery::replay_wal(const wal::Survey& survey, const wal::Plan& plan)
 Status WalRecovery::replay_entry(const wal::EntryView& entry, bool lost_groups) {
   const SegmentKey key = entry.header.key;
   promises_.note(key);
+  lengths_.note(entry);
   if (entry.header.kind == wal::EntryKind::kPromise) {
     promises_.promise(key, Epoch(entry.header.position));
     return {};
@@ -236,20 +274,25 @@ Result<RecoveryReport> recover(io::Disk& disk, const std::string& directory) {
   RecoveryReport report;
   WALRUS_ASSIGN(const bool there, disk.exists(directory));
   if (!there) return report;
-  NodePromises promises(disk, directory, report);
-  WALRUS_TRY(promises.load());
   WALRUS_ASSIGN(const auto shards, list_wals(disk, directory));
+  NodePromises promises(disk, directory, report);
+  WALRUS_TRY(promises.load(witnessed_promise_files(disk, directory, shards)));
+  NodeLengths lengths(disk, directory);
+  WALRUS_TRY(lengths.load(shards, report.damage));
   const auto shrink_wals = [&]() -> Status {
-    for (const std::uint64_t shard : shards) WALRUS_TRY(shrink_wal(disk, layout::wal_directory(directory, shard)));
+    for (const std::uint64_t shard : shards) WALRUS_TRY(shrink_wal(disk, directory, shard));
     return {};
   };
+  const auto with_space = [&](const auto& step) -> Status {
+    const Status done = step();
+    if (done || done.error().code != ErrorCode::kDiskFull) return done;
+    WALRUS_TRY(shrink_wals());
+    return step();
+  };
+  if (promises.losing()) WALRUS_TRY(with_space([&] { return promises.save(); }));  // while the witnesses prove it
+  WALRUS_TRY(forget_promise_files(disk, directory, shards));
   for (const std::uint64_t shard : shards) {
-    Status replayed = WalRecovery(disk, directory, shard, promises, report).run();
-    if (!replayed && replayed.error().code == ErrorCode::kDiskFull) {
-      WALRUS_TRY(shrink_wals());
-      replayed = WalRecovery(disk, directory, shard, promises, report).run();
-    }
-    WALRUS_TRY(replayed);
+    WALRUS_TRY(with_space([&] { return WalRecovery(disk, directory, shard, promises, lengths, report).run(); }));
   }
   if (disk.free_bytes(directory).value_or(kStartBytes) < kStartBytes) WALRUS_TRY(shrink_wals());
   WALRUS_TRY(promises.save());

@@ -5,7 +5,7 @@
 //   1. The WAL's groups are read in order. Each batch is written to its segment file, at the position in its entry.
 //   2. Each of these files is checked from the last index entry before the first batch replayed, its index is
 //      completed, and it is synced.
-//   3. The promises go to the node's file.
+//   3. The promises and the lengths of the segments go to the node's files.
 //   4. A new checkpoint says that the WAL is empty.
 // Until the checkpoint is durable a second run does the same again, so recovery may be killed anywhere.
 //
@@ -13,7 +13,9 @@
 //   a torn tail of the WAL          cuts it; counted in torn_bytes_cut
 //   a torn end of a segment file that was not synced, after a reference or with a weaker policy (sync_policy.h)
 //                                   cuts it at the first batch that is not whole; counted in torn_bytes_cut
-//   durable groups are missing in the WAL
+//   a checkpoint that is damaged, missing or outdated
+//                                   reports it, and takes the copy in the shard's witness
+//   durable groups are missing in the WAL, or a file of it is missing, short or unreadable at its end
 //                                   reports them and moves the WAL files to quarantine/; open segments, which
 //                                   may have lost records, are marked suspect, and promises count as lost
 //   missing or damaged batches in a segment
@@ -21,7 +23,7 @@
 //   bytes after a segment's end that are no batch
 //                                   moves them to quarantine/ (zeros are just cut)
 //   entries of a segment whose file is gone
-//                                   drops them: the segment was removed
+//                                   drops them: the segment was removed. If it was not, its length says so
 //   a file of promises that cannot be read
 //                                   reports it and moves it to quarantine/; its promises are lost (promise_table.h)
 //
@@ -36,6 +38,7 @@
 #include <vector>
 
 #include "io/file.h"
+#include "storage/lengths/node_lengths.h"
 #include "storage/promises/node_promises.h"
 #include "storage/segment/segment_scan.h"
 #include "storage/shard_store.h"
@@ -43,7 +46,7 @@
 
 namespace walrus::storage {
 
-/// The shards that have a WAL.
+/// The shards that have a WAL, or the witness of one.
 Result<std::vector<std::uint64_t>> list_wals(io::Disk& disk, const std::string& directory);
 
 class SegmentReplay {
@@ -75,6 +78,7 @@ class SegmentReplay {
 
  private:
   Status find_size(std::uint64_t position, bool lost_groups);
+  Status on_read_error(io::File& data_file, const Error& error, RecoveryReport& report);
   Status mark_suspect(const std::string& why, RecoveryReport& report);
   Status cut_tail(io::File& data_file, std::uint64_t from, std::uint64_t size, RecoveryReport& report);
   Status walk_damage(io::File& data_file, ScanEnd scan, std::uint64_t size, RecoveryReport& report);
@@ -102,7 +106,7 @@ class SegmentReplay {
 class WalRecovery {
  public:
   WalRecovery(io::Disk& disk, const std::string& directory, std::uint64_t shard, NodePromises& promises,
-              RecoveryReport& report);
+              NodeLengths& lengths, RecoveryReport& report);
   Status run();
 
  private:
@@ -122,6 +126,7 @@ class WalRecovery {
   const std::string wal_directory_;
   const std::uint64_t shard_;
   NodePromises& promises_;
+  NodeLengths& lengths_;
   RecoveryReport& report_;
   std::map<SegmentKey, SegmentReplay> segments_;
   // Segments of which nothing more is replayed, and why. A later removal or truncation in the WAL clears the entry: it

@@ -9,6 +9,7 @@
 #include "storage/layout.h"
 #include "storage/segment/content_hash.h"
 #include "storage/segment/index_mending.h"
+#include "storage/segment/lost_records.h"
 #include "storage/segment/segment_flusher.h"
 #include "storage/segment/segment_read.h"
 #include "storage/segment/time_search.h"
@@ -30,7 +31,10 @@ LocalSegment::LocalSegment(std::shared_ptr<SegmentContext> context, WalBypass& b
       weak_durable_end_(base) {}
 
 Status LocalSegment::open() {
-  const auto opened = file_->open();
+  auto opened = file_->open();
+  if (opened && opened->damage.empty() && !opened->sealed) {
+    opened->damage = find_lost_records(*context_, key_, opened->end);
+  }
   if (opened ? !opened->damage.empty() : is_fault_of_file(opened.error())) context_->options.on_read_error(key_);
   if (!opened) return fail(opened.error());
   const SegmentFile::Found& found = *opened;
@@ -43,6 +47,8 @@ Status LocalSegment::open() {
   seal_ = found.sealed ? Seal::kIndexed : Seal::kOpen;
   logged_ = found.end.offset > base_;
   damaged_ = !found.damage.empty();
+  if (!damaged_) context_->lengths.lower(key_, found.sealed ? 0 : found.end.position);
+  if (!damaged_ && !found.sealed) context_->lengths.raise(key_, found.end.position);
   const auto promise = context_->promises.look_up(key_);
   promised_ = promise.epoch;
   std::string why = found.damage;
@@ -256,6 +262,7 @@ bool LocalSegment::wants_footer() const {
 
 void LocalSegment::write_footer(io::Done done) {
   seal_ = Seal::kIndexed;
+  context_->lengths.lower(key_, 0);
   file_->complete([self = shared_from_this(), done = std::move(done)](Status status) mutable {
     // The footer only makes the next start faster.
     if (!status) log::warn("segment index: {}", status.error().message());

@@ -66,7 +66,10 @@ void NeededLogFiles::release() {
 Status NeededLogFiles::before_release(std::uint64_t number) {
   // The names of new segment files must be durable before the WAL forgets what is in them.
   WALRUS_TRY(context_->files.sync_directories());
-  return context_->promises.before_release(number);
+  context_->lengths.save();
+  WALRUS_TRY(context_->promises.before_release(number));
+  wal_.witness().set_promise_files(context_->promises.files());
+  return {};
 }
 
 std::uint64_t NeededLogFiles::first() const {

@@ -30,7 +30,8 @@ class NeededLogFiles {
 
   /// Releases the WAL files that are not needed, after the names of new segment files are durable.
   void release();
-  /// Makes durable what else only the WAL files below `number` hold: names of segment files, and promises.
+  /// Makes durable what else only the WAL files below `number` hold: names of segment files, their lengths, and
+  /// promises.
   Status before_release(std::uint64_t number);
 
   /// The oldest file that a segment needs, or may still need.

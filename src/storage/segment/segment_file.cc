@@ -138,6 +138,7 @@ Result<std::string> SegmentFile::write_now(const std::vector<SharedBytes>& batch
 void SegmentFile::on_synced_together(const std::vector<SharedBytes>& batches) {
   finish_append(batches, {}, [](const Status&) {});
   synced_ = written_;
+  context_->lengths.raise(key_, synced_.position);
 }
 
 void SegmentFile::append(std::vector<SharedBytes> batches, io::Done done) {
@@ -195,6 +196,7 @@ void SegmentFile::sync(io::Done done) {
           return done(std::move(status));
         }
         self->synced_ = location;
+        self->context_->lengths.raise(self->key_, location.position);
         self->cut_unsynced_ = false;
         if (self->written_.position == location.position && !self->appending_) {
           self->dirty_.reset();
@@ -337,6 +339,7 @@ void SegmentFile::remember(OffsetPosition location) {
 Status SegmentFile::remove() {
   const std::string directory = layout::topic_directory(context_->directory, key_.partition);
   failure_ = Error{ErrorCode::kNotFound, data_path_ + " was removed"};
+  context_->lengths.lower(key_, 0);
   dirty_.reset();
   direct_.reset();
   Status result;

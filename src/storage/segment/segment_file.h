@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "io/file.h"
+#include "storage/lengths/shard_lengths.h"
 #include "storage/options.h"
 #include "storage/promises/shard_promises.h"
 #include "storage/segment.h"
@@ -39,6 +40,7 @@ struct SegmentContext {
   EngineOptions options;
   FileCache files;
   ShardPromises promises;
+  ShardLengths lengths;
   std::shared_ptr<WriteBuffers> buffers = std::make_shared<WriteBuffers>();
   ReadCache read_cache{loop, options.read_cache_bytes};
   Status takes_appends = {};  ///< ShardStore::refuse_appends()

@@ -41,6 +41,7 @@ Status SegmentFile::cut(OffsetPosition to) {
 
 /// The index is deleted first: no entry may outlive the batch that it names.
 Status SegmentFile::cut_files(OffsetPosition to) {
+  context_->lengths.lower(key_, to.position);
   WALRUS_TRY(load_index_now());
   context_->files.forget(index_path_);
   if (const Status removed = context_->disk.remove(index_path_); removed) {

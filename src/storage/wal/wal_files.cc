@@ -47,6 +47,7 @@ Status WalFiles::open(std::uint64_t first_file) {
     if (!number) continue;
     next_slot_ = std::max(next_slot_, *number + 1);
     auto slot = std::make_shared<Slot>();
+    slot->id = *number;
     slot->path = directory_ + "/" + name;
     if (spare_.size() == spare_files_) {
       discard(slot);
@@ -77,7 +78,7 @@ std::optional<WalFiles::Location> WalFiles::take(std::size_t bytes, std::uint64_
   }
   wanted_ = 0;
   wanted_in_spare_ = false;
-  Location location{current_->file, current_->number, current_->position};
+  Location location{current_->file, current_->number, current_->position, current_->prewritten};
   current_->position += bytes;
   work();
   return location;
@@ -138,6 +139,15 @@ std::vector<WalFiles::LiveFile> WalFiles::live_files() const {
   };
   for (const SlotPtr& slot : live_) add(slot);
   add(current_);
+  return files;
+}
+
+std::vector<wal::Witness::File> WalFiles::files_in_use() const {
+  std::vector<wal::Witness::File> files;
+  for (const SlotPtr& slot : live_) {
+    if (files.size() + 1 < wal::Witness::kMaxFiles) files.push_back({slot->id, slot->number, slot->prewritten});
+  }
+  if (current_) files.push_back({current_->id, current_->number, current_->prewritten});
   return files;
 }
 
@@ -261,6 +271,7 @@ WalFiles::SlotPtr WalFiles::make_slot() {
     return nullptr;
   }
   auto slot = std::make_shared<Slot>();
+  slot->id = next_slot_;
   slot->path = layout::wal_slot(directory_, next_slot_);
   slot->used = false;
   slot->limit = file_bytes_;

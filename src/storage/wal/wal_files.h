@@ -30,6 +30,7 @@
 #include "io/file.h"
 #include "io/loop.h"
 #include "storage/options.h"
+#include "storage/wal/witness.h"
 
 namespace walrus::storage {
 
@@ -39,6 +40,7 @@ class WalFiles {
     std::shared_ptr<io::File> file;
     std::uint64_t number = 0;  ///< of this use of the file
     std::uint64_t position = 0;
+    std::uint64_t file_bytes = 0;  ///< that were written before, as zeros or groups
   };
   struct FirstLive {
     std::uint64_t file = 0;
@@ -82,6 +84,8 @@ class WalFiles {
   bool holds(std::uint64_t number) const;
   /// By number. Without those that a failed write has left with a hole, or that are being replaced.
   std::vector<LiveFile> live_files() const;
+  /// By number; all that a recovery needs.
+  std::vector<wal::Witness::File> files_in_use() const;
 
   /// Why no more space can be made; OK when it can.
   Status status() const;
@@ -99,6 +103,7 @@ class WalFiles {
 
  private:
   struct Slot {
+    std::uint64_t id = 0;  ///< the number in its name
     std::string path;
     std::shared_ptr<io::File> file;
     std::uint64_t number = 0;

@@ -5,8 +5,10 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
+#include <set>
 
 #include "base/assert.h"
+#include "io/stored_file.h"
 #include "storage/layout.h"
 
 namespace walrus::storage::wal {
@@ -23,14 +25,37 @@ class Window {
       const std::uint64_t left = size_ - std::min(position, size_);
       bytes_.resize(static_cast<std::size_t>(std::min<std::uint64_t>(std::max(size, kChunkBytes), left)));
       start_ = position;
-      WALRUS_ASSIGN(const std::size_t read, file_->read(position, bytes_.data(), bytes_.size()));
-      bytes_.resize(read);
+      const auto read = file_->read(position, bytes_.data(), bytes_.size());
+      if (read) bytes_.resize(*read);
+      if (!read) WALRUS_TRY(read_block_by_block());
     }
     return std::string_view(bytes_).substr(position - start_, size);
   }
 
+  /// A block in this range, which at() has returned, could not be read.
+  bool has_bad_block(std::uint64_t position, std::uint64_t size) const {
+    const auto next = bad_blocks_.lower_bound(position);
+    return next != bad_blocks_.end() && *next < position + size;
+  }
+
  private:
+  /// A bad block reads as zeros.
+  Status read_block_by_block() {
+    for (std::size_t at = 0; at < bytes_.size(); at += kBlockBytes) {
+      const std::size_t size = std::min(kBlockBytes, bytes_.size() - at);
+      const auto read = file_->read(start_ + at, bytes_.data() + at, size);
+      if (read) continue;
+      bad_blocks_.insert(start_ + at);
+      if (read.error().code != ErrorCode::kIo || bad_blocks_.size() > kMaxBadBlocks) return fail(read.error());
+      std::fill_n(bytes_.data() + at, size, '\0');
+    }
+    return {};
+  }
+
   static constexpr std::size_t kChunkBytes = 1 * limits::kMiB;
+  /// With more, the disk fails as a whole. It may work again, so nothing is given up.
+  static constexpr std::size_t kMaxBadBlocks = 64;
+  std::set<std::uint64_t> bad_blocks_;
   std::unique_ptr<io::File> file_;
   const std::uint64_t size_;
   std::string bytes_;
@@ -40,8 +65,11 @@ class Window {
 struct OpenSlot {
   Survey::File file;
   std::unique_ptr<Window> window;
-  std::uint64_t first_file = 0;  // file number of its first group; 0 when that is not undamaged
-  bool stale = false;            // begins with a group that the checkpoint says is not needed
+  std::uint64_t id = 0;                    // the number in its name
+  std::vector<std::uint64_t> unreadable;   // positions at which a group may begin that a bad block hides
+  std::optional<GroupLocation> cut_group;  // it goes on past the end of the file
+  std::uint64_t first_file = 0;            // file number of its first group; 0 when that is not undamaged
+  bool stale = false;                      // begins with a group that the checkpoint says is not needed
 };
 
 bool belongs(const GroupHeader& header, const Checkpoint& checkpoint) {
@@ -54,19 +82,29 @@ bool belongs(const GroupHeader& header, const Checkpoint& checkpoint) {
 Result<std::optional<GroupHeader>> group_at(OpenSlot& slot, std::uint64_t position, const Checkpoint& checkpoint) {
   WALRUS_ASSIGN(const std::string_view block, slot.window->at(position, kBlockBytes));
   const auto header = peek_group(block);
-  if (!header || header->file < slot.file.number || header->size() > slot.file.size - position) return std::nullopt;
+  if (slot.window->has_bad_block(position, kBlockBytes)) slot.unreadable.push_back(position);
+  if (!header || header->file < slot.file.number) return std::nullopt;
   if (position > 0 && !belongs(*header, checkpoint)) return std::nullopt;
+  if (header->size() > slot.file.size - position) {
+    if (!slot.cut_group && belongs(*header, checkpoint)) slot.cut_group = {.header = *header, .position = position};
+    return std::nullopt;
+  }
   WALRUS_ASSIGN(const std::string_view bytes, slot.window->at(position, header->size()));
-  if (!group_is_whole(*header, bytes)) return std::nullopt;
-  return header;
+  if (group_is_whole(*header, bytes)) return header;
+  if (slot.window->has_bad_block(position, header->size())) slot.unreadable.push_back(position);
+  return std::nullopt;
 }
 
 Result<std::vector<OpenSlot>> open_slots(io::Disk& disk, const std::string& directory, const Checkpoint& checkpoint) {
   std::vector<OpenSlot> slots;
-  WALRUS_ASSIGN(const auto names, disk.list(directory));
-  for (const std::string& name : names) {
-    if (!layout::parse_slot(name)) continue;
+  const auto names = disk.list(directory);
+  if (!names && names.error().code == ErrorCode::kNotFound) return slots;
+  if (!names) return fail(names.error());
+  for (const std::string& name : *names) {
+    const auto id = layout::parse_slot(name);
+    if (!id) continue;
     OpenSlot slot;
+    slot.id = *id;
     slot.file.path = directory + "/" + name;
     WALRUS_ASSIGN(auto file, disk.open(slot.file.path, {.mode = io::OpenOptions::Mode::kRead}, nullptr));
     WALRUS_ASSIGN(slot.file.size, file->size());
@@ -96,23 +134,52 @@ Result<std::vector<GroupLocation>> survey_slot(OpenSlot& slot, const Checkpoint&
   return groups;
 }
 
-Result<Checkpoint> read_checkpoint(io::Disk& disk, const std::string& directory, std::vector<std::string>& damage) {
+/// In place of a lost checkpoint, the witness's copy counts without its log id: an older program may have opened the
+/// WAL since.
+Result<Checkpoint> read_checkpoint(io::Disk& disk, const std::string& directory, const std::optional<Witness>& witness,
+                                   std::vector<std::string>& damage) {
   const std::string path = layout::wal_checkpoint(directory);
-  WALRUS_ASSIGN(const bool there, disk.exists(path));
-  if (!there) return Checkpoint{};
-  WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
-  auto checkpoint = decode_checkpoint(bytes);
-  if (checkpoint || checkpoint.error().code != ErrorCode::kCorrupt) return checkpoint;
-  damage.push_back(fmt::format("{}: {}; every group in the directory counts as part of this log", path,
-                               checkpoint.error().message()));
-  return Checkpoint{.log_id = 0, .first_file = 0, .first_group = 0, .unsynced = false};
+  const auto bytes = io::read_stored_file(disk, path);
+  Result<Checkpoint> checkpoint = bytes ? decode_checkpoint(*bytes) : fail(bytes.error());
+  if (checkpoint) return checkpoint;
+  const bool is_missing = checkpoint.error().code == ErrorCode::kNotFound;
+  if (is_missing && !witness) return Checkpoint{};
+  if (!is_missing && checkpoint.error().code != ErrorCode::kCorrupt) return checkpoint;
+  damage.push_back(fmt::format(
+      "{}: {}; {}", path, is_missing ? "it is missing" : checkpoint.error().message(),
+      witness ? "its copy in the witness counts" : "every group in the directory counts as part of this log"));
+  Checkpoint copy = witness ? witness->checkpoint : Checkpoint{.first_file = 0, .first_group = 0};
+  copy.log_id = 0;
+  return copy;
 }
 
-}  // namespace
+void add_unreadable_holes(const OpenSlot& slot, std::uint64_t number, std::vector<Survey::Hole>& holes) {
+  for (const std::uint64_t position : slot.unreadable) {
+    holes.push_back({number, position, position + 1, slot.file.path, "the disk cannot read it"});
+  }
+}
 
-Result<Survey> survey(io::Disk& disk, const std::string& directory) {
+/// Compares a file that the witness names with what the directory has.
+void add_holes_of(const Witness::File& named, const std::vector<OpenSlot>& slots, const std::string& directory,
+                  std::vector<Survey::Hole>& holes) {
+  const auto slot = std::ranges::find(slots, named.slot, &OpenSlot::id);
+  if (slot == slots.end()) {
+    holes.push_back({named.number, 0, UINT64_MAX, layout::wal_slot(directory, named.slot), "the file is missing"});
+    return;
+  }
+  if (slot->file.number == 0) add_unreadable_holes(*slot, named.number, holes);
+  if (slot->file.size >= named.bytes) return;
+  const bool cuts_a_group = slot->cut_group && slot->cut_group->header.file == named.number;
+  const std::uint64_t from = cuts_a_group ? slot->cut_group->position : slot->file.size / kBlockBytes * kBlockBytes;
+  holes.push_back({named.number, from, named.bytes, slot->file.path,
+                   fmt::format("the file has {} bytes, and had {}", slot->file.size, named.bytes)});
+}
+
+Result<Survey> survey_from(io::Disk& disk, const std::string& directory, const Checkpoint& checkpoint,
+                           const std::optional<Witness>& witness) {
   Survey result;
-  WALRUS_ASSIGN(result.checkpoint, read_checkpoint(disk, directory, result.damage));
+  result.checkpoint = checkpoint;
+  result.witness = witness;
   WALRUS_ASSIGN(auto slots, open_slots(disk, directory, result.checkpoint));
   // The latest first: they tell which older files are no longer needed. Files with an unknown number come before them.
   std::ranges::sort(slots, [](const OpenSlot& a, const OpenSlot& b) {
@@ -132,7 +199,12 @@ Result<Survey> survey(io::Disk& disk, const std::string& directory) {
     }
     slot.window.reset();
     result.files.push_back(slot.file);
+    if (slot.file.number != 0) add_unreadable_holes(slot, slot.file.number, result.holes);
   }
+  if (witness && witness->describes(checkpoint)) {
+    for (const Witness::File& named : witness->files) add_holes_of(named, slots, directory, result.holes);
+  }
+  std::erase_if(result.holes, [&](const Survey::Hole& hole) { return hole.file < first_live; });
   std::erase_if(result.groups, [&](const GroupLocation& location) { return location.header.file < first_live; });
   std::ranges::sort(result.groups, [](const GroupLocation& a, const GroupLocation& b) {
     return std::pair(a.header.file, a.position) < std::pair(b.header.file, b.position);
@@ -140,108 +212,37 @@ Result<Survey> survey(io::Disk& disk, const std::string& directory) {
   return result;
 }
 
-namespace {
-
-/// Implements plan(): goes through the groups in order.
-class Planner {
- public:
-  explicit Planner(const Survey& survey) : survey_(survey) {
-    expected_ = survey.checkpoint.first_group;
-    plan_.next_file = std::max<std::uint64_t>(survey.checkpoint.first_file, 1);
-    plan_.next_group = std::max<std::uint64_t>(survey.checkpoint.first_group, 1);
-    for (const auto& [header, file_index, position] : survey.groups) {
-      claimed_ = std::max(claimed_, header.durable);
-      expected_ = std::max(expected_, header.first_live_group);
-      plan_.next_file = std::max(plan_.next_file, header.file + 1);
-      plan_.next_group = std::max(plan_.next_group, header.group + 1);
-      if ((header.flags & kFlagRestart) != 0) voids_.push_back({header.void_from, header.group});
-    }
-    skip_voids();
-  }
-
-  Plan run() {
-    for (const GroupLocation& location : survey_.groups) {
-      if (is_void(location.header.group)) continue;
-      if (ended_) {
-        plan_.torn_bytes += location.header.size();
-      } else {
-        take(location);
-      }
-    }
-    return std::move(plan_);
-  }
-
- private:
-  /// Groups [from, to) were never acknowledged: their write has failed, or an earlier one.
-  struct Void {
-    std::uint64_t from;
-    std::uint64_t to;
+/// The checkpoint may be from before the start that wrote the witness: nothing that it covers is newer than that.
+bool may_be_older_than(const Witness& witness, const Survey& found) {
+  const auto is_newer = [&](const GroupLocation& group) {
+    return group.header.group >= witness.checkpoint.first_group;
   };
-
-  bool is_void(std::uint64_t group) const {
-    return std::ranges::any_of(voids_, [&](const Void& range) { return range.from <= group && group < range.to; });
-  }
-  void skip_voids() {
-    for (auto covering = voids_.begin(); covering != voids_.end();) {
-      covering = std::ranges::find_if(
-          voids_, [&](const Void& range) { return range.from <= expected_ && expected_ < range.to; });
-      if (covering != voids_.end()) expected_ = covering->to;
-    }
-  }
-
-  void take(const GroupLocation& location) {
-    const GroupHeader& header = location.header;
-    if (header.group < expected_) return;
-    if (header.group > expected_) {
-      if (claimed_ < expected_) {
-        ended_ = true;
-        plan_.torn_bytes += header.size();
-        return;
-      }
-      report(expected_, std::min(claimed_, header.group - 1));
-      if (claimed_ < header.group - 1) {
-        ended_ = true;
-        plan_.torn_bytes += header.size();
-        return;
-      }
-    } else if (chained_ && (header.flags & kFlagRestart) == 0 && header.previous_crc != last_crc_) {
-      report(header.group, header.group);
-      return advance_past(header);
-    }
-    plan_.replay.push_back(location);
-    advance_past(header);
-  }
-
-  void advance_past(const GroupHeader& header) {
-    expected_ = header.group + 1;
-    last_crc_ = header.crc;
-    chained_ = true;
-    skip_voids();
-  }
-
-  void report(std::uint64_t first, std::uint64_t last) {
-    Damage damage{.position = 0, .first_group = first, .last_group = last};
-    if (!plan_.replay.empty()) {
-      const GroupLocation& before = plan_.replay.back();
-      damage.path = survey_.files[before.file_index].path;
-      damage.position = before.position + before.header.size();
-    }
-    plan_.damage.push_back(std::move(damage));
-  }
-
-  const Survey& survey_;
-  Plan plan_;
-  std::vector<Void> voids_;
-  std::uint64_t expected_ = 1;  // number of the next group of the WAL
-  std::uint64_t claimed_ = 0;   // the highest group that a surviving one says was durable
-  std::uint32_t last_crc_ = 0;
-  bool chained_ = false;  // last_crc_ is that of group expected_ - 1, or of the one before a restart
-  bool ended_ = false;    // at a torn write
-};
+  return !witness.describes(found.checkpoint) && found.checkpoint.first_group <= witness.checkpoint.first_group &&
+         std::ranges::none_of(found.groups, is_newer);
+}
 
 }  // namespace
 
-Plan plan(const Survey& survey) { return Planner(survey).run(); }
+Result<Survey> survey(io::Disk& disk, const std::string& directory, const std::optional<Witness>& witness) {
+  std::vector<std::string> damage;
+  WALRUS_ASSIGN(const Checkpoint checkpoint, read_checkpoint(disk, directory, witness, damage));
+  WALRUS_ASSIGN(Survey found, survey_from(disk, directory, checkpoint, witness));
+  found.damage = std::move(damage);
+  if (!witness || !may_be_older_than(*witness, found)) return found;
+  // A start writes its checkpoint before its witness. So an equal one with another log id may be the newer of the two.
+  WALRUS_ASSIGN(Survey witnessed, survey_from(disk, directory, witness->checkpoint, witness));
+  if (checkpoint.first_group == witness->checkpoint.first_group && witnessed.groups.empty()) return found;
+  witnessed.damage.push_back(layout::wal_checkpoint(directory) + ": it is outdated; its copy in the witness counts");
+  return witnessed;
+}
+
+Result<Survey> survey_shard(io::Disk& disk, const std::string& node, std::uint64_t shard) {
+  const auto witness = read_witness(disk, node, shard);
+  if (!witness && witness.error().code != ErrorCode::kCorrupt) return fail(witness.error());
+  WALRUS_ASSIGN(Survey found, survey(disk, layout::wal_directory(node, shard), witness.value_or(std::nullopt)));
+  if (!witness) found.damage.push_back(witness.error().detail + "; the log counts as it is");
+  return found;
+}
 
 Status replay(io::Disk& disk, const Survey& survey, const Plan& plan, const EntrySink& sink) {
   std::unique_ptr<Window> window;

@@ -7,18 +7,21 @@
 //   - A group is missing, and no surviving one says that it was durable: the WAL ends there. A crash has interrupted
 //     the write, which was never acknowledged. Later groups were being written as well, and are cut.
 //   - A group is missing, though a surviving one says that it was durable: this is damage. It is reported, and the WAL
-//     continues with the next group.
+//     continues with the next group. The shard's witness (witness.h) may say so, too.
+//   - The place of the next group cannot be seen, since its file is missing, short or unreadable there: damage as well.
 // replay() reads the chosen groups once more and passes their entries on, in order.
 //
 // Nothing is written. Blocking; any thread.
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "io/file.h"
 #include "storage/wal/wal_format.h"
+#include "storage/wal/witness.h"
 
 namespace walrus::storage::wal {
 
@@ -35,10 +38,20 @@ struct Survey {
     std::uint64_t number = 0;  ///< 0: holds no group of this WAL
     std::uint64_t size = 0;
   };
+  /// A range of a live file in which a group may have begun.
+  struct Hole {
+    std::uint64_t file = 0;
+    std::uint64_t from = 0;
+    std::uint64_t to = 0;
+    std::string path;
+    std::string cause;
+  };
   Checkpoint checkpoint;
+  std::optional<Witness> witness;
   std::vector<File> files;
+  std::vector<Hole> holes;
   std::vector<GroupLocation> groups;  ///< those in live files, by file number and position
-  std::vector<std::string> damage;    ///< one text when the checkpoint cannot be read
+  std::vector<std::string> damage;    ///< of the checkpoint and the witness
 };
 
 struct Damage {
@@ -46,6 +59,10 @@ struct Damage {
   std::uint64_t position = 0;
   std::uint64_t first_group = 0;
   std::uint64_t last_group = 0;
+  std::string cause = {};  ///< of a hole; empty when the groups are known to have been durable
+
+  /// `directory`: of the WAL.
+  std::string text(const std::string& directory) const;
 };
 
 struct Plan {
@@ -57,7 +74,10 @@ struct Plan {
   std::uint64_t next_group = 1;
 };
 
-Result<Survey> survey(io::Disk& disk, const std::string& directory);
+Result<Survey> survey(io::Disk& disk, const std::string& directory, const std::optional<Witness>& witness = {});
+/// With the shard's witness. `node`: the directory of the node or store.
+Result<Survey> survey_shard(io::Disk& disk, const std::string& node, std::uint64_t shard);
+/// In wal_plan.cc. Pure.
 Plan plan(const Survey& survey);
 
 using EntrySink = std::function<Status(const EntryView&)>;

@@ -17,11 +17,11 @@
 
 namespace walrus::storage {
 
-WalWriter::WalWriter(io::Disk& disk, io::Loop& loop, std::string directory, const EngineOptions& options,
-                     WalListener& listener)
+WalWriter::WalWriter(io::Disk& disk, io::Loop& loop, const std::string& node, std::uint64_t shard,
+                     const EngineOptions& options, WalListener& listener)
     : disk_(disk),
       loop_(loop),
-      directory_(std::move(directory)),
+      directory_(layout::wal_directory(node, shard)),
       options_(options),
       listener_(listener),
       files_(disk, loop, directory_, options,
@@ -30,6 +30,7 @@ WalWriter::WalWriter(io::Disk& disk, io::Loop& loop, std::string directory, cons
                hang_.clear();
                post_start();
              }),
+      witness_(disk, loop, layout::shard_witness(node, shard), files_, options.sync.always()),
       pending_(options_),
       window_(options_),
       stalled_(loop, window_, [this](const WalGroupPtr& group) { write(group); }),
@@ -62,6 +63,7 @@ Status WalWriter::open() {
               to_string(options_.sync));
   }
   WALRUS_TRY(write_checkpoint({checkpoint.first_file, checkpoint.first_group}, !options_.sync.always()));
+  witness_.write_now();
   if (known) eraser_.on_old_files();
   return files_.open(checkpoint.first_file);
 }
@@ -69,7 +71,15 @@ Status WalWriter::open() {
 Status WalWriter::write_checkpoint(WalFiles::FirstLive first_live, bool unsynced) {
   const wal::Checkpoint checkpoint{
       .log_id = chain_.log_id(), .first_file = first_live.file, .first_group = first_live.group, .unsynced = unsynced};
-  return disk_.replace_file(layout::wal_checkpoint(directory_), wal::encode_checkpoint(checkpoint));
+  WALRUS_TRY(disk_.replace_file(layout::wal_checkpoint(directory_), wal::encode_checkpoint(checkpoint)));
+  witness_.on_checkpoint(checkpoint);
+  return {};
+}
+
+Status WalWriter::rewrite_small_files() {
+  witness_.write_anew();
+  WALRUS_TRY(disk_.make_durable_directories(directory_));
+  return disk_.replace_file(layout::wal_checkpoint(directory_), wal::encode_checkpoint(witness_.checkpoint()));
 }
 
 Status WalWriter::admit(const WalEntry& entry) {
@@ -155,10 +165,13 @@ Status WalWriter::close(std::uint64_t number) {
   WALRUS_ASSERT(phase_ == Phase::kDraining && pending_.empty() && window_.empty());
   files_.release_below(number);
   const std::uint64_t next_group = chain_.next_group();
-  if (number >= files_.next_number()) return write_checkpoint({number, next_group}, false);
+  const bool is_empty = number >= files_.next_number();
   // What is still needed must be as durable as what is to be closed.
-  WALRUS_TRY(syncs_.sync_now());
-  return write_checkpoint(files_.first_live(next_group), false);
+  if (!is_empty) WALRUS_TRY(syncs_.sync_now());
+  WALRUS_TRY(
+      write_checkpoint(is_empty ? WalFiles::FirstLive{number, next_group} : files_.first_live(next_group), false));
+  witness_.write_now();
+  return {};
 }
 
 /// The next group says so, and when nothing else is written a mark does.
@@ -246,6 +259,7 @@ void WalWriter::issue(const WalGroupPtr& group, const WalFiles::Location& locati
   if (window_.writes() == 0) hang_.on_progress();
   window_.add(group);
   write(group);
+  witness_.on_placed(location);
   if (options_.test_only_ack_before_sync) listener_.on_durable(group->entries, group->header.file);
 }
 
@@ -325,7 +339,10 @@ void WalWriter::deliver(const WalGroupPtr& group) {
   }
   const std::uint64_t before = std::exchange(last_file_, header.file);
   for (std::uint64_t file = before; file != 0 && file < header.file; ++file) listener_.on_file_complete(file);
-  if (header.entries > 0) idle_.watch_quiet();
+  if (header.entries > 0) {
+    idle_.watch_quiet();
+    witness_.on_written(header.group);
+  }
   if (!options_.test_only_ack_before_sync) listener_.on_durable(group->entries, header.file);
   window_.reuse(group);
 }

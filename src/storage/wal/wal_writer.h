@@ -9,7 +9,7 @@
 //
 // Its parts, in the order in which an entry meets them: PendingEntries (the queue), WalFiles (space on the disk),
 // GroupChain (headers), WriteWindow (writes in flight); StalledWrites when the disk is full, SyncRounds with a policy
-// that is weaker than `always` (sync_policy.h).
+// that is weaker than `always` (sync_policy.h). WitnessWriter records how far the WAL has got.
 //
 // With a weaker policy a group is acknowledged when the kernel has it, unless something in it asks for more. Files are
 // synced in rounds, when one is due and, with `interval`, when a file is to be reused (with `never` the checkpoint says
@@ -46,6 +46,7 @@
 #include "storage/wal/wal_eraser.h"
 #include "storage/wal/wal_files.h"
 #include "storage/wal/wal_group.h"
+#include "storage/wal/witness_writer.h"
 #include "storage/wal/write_window.h"
 
 namespace walrus::storage {
@@ -65,7 +66,9 @@ class WalListener {
 
 class WalWriter {
  public:
-  WalWriter(io::Disk& disk, io::Loop& loop, std::string directory, const EngineOptions& options, WalListener& listener);
+  /// `node`: the directory of the node or store.
+  WalWriter(io::Disk& disk, io::Loop& loop, const std::string& node, std::uint64_t shard, const EngineOptions& options,
+            WalListener& listener);
   WalWriter(const WalWriter&) = delete;
   WalWriter& operator=(const WalWriter&) = delete;
 
@@ -118,6 +121,9 @@ class WalWriter {
   bool holds_file(std::uint64_t number) const { return files_.holds(number); }
   /// Continues in new files. The old ones are deleted once their segments are synced, which is done soon.
   void replace_files();
+  /// Blocking. Writes the checkpoint and the witness anew.
+  Status rewrite_small_files();
+  WitnessWriter& witness() { return witness_; }
 
  private:
   void post_start();
@@ -148,6 +154,7 @@ class WalWriter {
   WalListener& listener_;
 
   WalFiles files_;
+  WitnessWriter witness_;
   PendingEntries pending_;
   GroupChain chain_;
   WriteWindow window_;

@@ -291,7 +291,8 @@ TEST_F(LostPromises, RotInALogThatHeldPromisesMayHaveTakenOne) {
   EXPECT_TRUE(store_.report.promises_lost);
   EXPECT_EQ(store_.segment(kSecond).status().error().code, ErrorCode::kCorrupt);
   EXPECT_EQ(store_.segment(key_of(9)).promised(), Epoch(91));
-  EXPECT_TRUE(store_.segment(key_of(9)).status()) << "its promise comes after the damage";
+  EXPECT_TRUE(store_.segment(key_of(9)).damaged())
+      << "its promise is known, but the lost group may have had its records";
 }
 
 TEST(Promises, InADamagedLogOutliveAStartThatIsCutShort) {

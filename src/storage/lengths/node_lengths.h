@@ -1,0 +1,42 @@
+// The lengths of a node's unsealed segments (length_table.h) as its files and WALs have them: for recovery, which
+// gathers them into one file, and for inspect(). All of it may be killed anywhere and run again.
+//
+// Blocking; any one thread.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "io/file.h"
+#include "storage/lengths/length_table.h"
+#include "storage/wal/wal_format.h"
+
+namespace walrus::storage {
+
+class NodeLengths {
+ public:
+  /// Both outlive the object.
+  NodeLengths(io::Disk& disk, const std::string& directory) : disk_(disk), directory_(directory) {}
+
+  /// A damaged file is skipped, and named in `damage`.
+  Status load(std::span<const std::uint64_t> shards, std::vector<std::string>& damage);
+  /// Adds what an entry of a WAL says, once it is replayed.
+  void note(const wal::EntryView& entry);
+  const LengthTable& table() const { return table_; }
+
+  /// Writes the node's file, and removes that of the shard. REQUIRES: what was replayed is synced.
+  Status save(std::uint64_t shard);
+
+ private:
+  Status take(const std::string& path, std::vector<std::string>& damage);
+
+  io::Disk& disk_;
+  const std::string& directory_;
+  LengthTable table_;
+  LengthTable saved_;                 // the content of the node's file
+  std::vector<std::string> damaged_;  // paths
+};
+
+}  // namespace walrus::storage

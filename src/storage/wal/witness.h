@@ -1,0 +1,51 @@
+// What the witness of a shard says (docs/internals/format/witness.md). It names only what was durable already, so a
+// crash cannot make it accuse a sound WAL. Blocking; any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "io/file.h"
+#include "storage/wal/wal_format.h"
+
+namespace walrus::storage::wal {
+
+/// The files of promises that a running shard relies on.
+struct PromiseFiles {
+  std::optional<std::uint32_t> node_crc = {};  ///< nothing: the node has no file
+  bool has_shard_file = false;
+
+  friend bool operator==(const PromiseFiles&, const PromiseFiles&) = default;
+};
+
+struct Witness {
+  /// More than a WAL has in use.
+  static constexpr std::size_t kMaxFiles = 128;
+  struct File {
+    std::uint64_t slot = 0;
+    std::uint64_t number = 0;
+    std::uint64_t bytes = 0;  ///< it has at least so many
+  };
+
+  Checkpoint checkpoint;            ///< a second copy
+  std::uint64_t durable_group = 0;  ///< the last one with entries
+  PromiseFiles promises = {};
+  std::vector<File> files = {};  ///< those in use
+
+  /// The log was opened last by the process that wrote this witness, not by an older program that knows none.
+  bool describes(const Checkpoint& stored) const { return stored.log_id == 0 || stored.log_id == checkpoint.log_id; }
+};
+
+std::string encode_witness(const Witness& witness);
+Result<Witness> decode_witness(std::string_view bytes);
+
+/// Nothing if the shard has none. kCorrupt with the path for damage.
+Result<std::optional<Witness>> read_witness(io::Disk& disk, const std::string& node, std::uint64_t shard);
+/// For a shard that is not open. If it cannot be written, the outdated witness is removed.
+Status write_witness(io::Disk& disk, const std::string& node, std::uint64_t shard, const Witness& witness);
+
+}  // namespace walrus::storage::wal

@@ -1,0 +1,58 @@
+// Keeps the witness of a running shard (witness.h) up to date. No acknowledgement waits for it.
+//
+// It is written at once when the WAL goes into another file or comes near the size that the witness names, and within
+// a second of any other change. An idle WAL writes nothing.
+//
+// Failure: a witness that cannot be written only says less. That is logged once.
+//
+// Loop thread only.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "io/loop.h"
+#include "io/witness_file.h"
+#include "storage/wal/wal_files.h"
+#include "storage/wal/witness.h"
+
+namespace walrus::storage {
+
+class WitnessWriter {
+ public:
+  /// `synced`: each write of the WAL is durable when it is done. Otherwise the witness names only its files. The
+  /// references outlive the object.
+  WitnessWriter(io::Disk& disk, io::Loop& loop, std::string path, const WalFiles& files, bool synced);
+
+  const wal::Checkpoint& checkpoint() const { return witness_.checkpoint; }
+  /// This checkpoint is durable.
+  void on_checkpoint(const wal::Checkpoint& checkpoint);
+  /// A group is about to be written there.
+  void on_placed(const WalFiles::Location& location);
+  /// The WAL has acknowledged this group, which has entries.
+  void on_written(std::uint64_t group);
+  void set_promise_files(const wal::PromiseFiles& files);
+
+  /// Blocking, when the WAL is opened or closed. Does nothing while another write is in flight.
+  void write_now();
+  /// Blocking. For a file that may be damaged or gone.
+  void write_anew();
+
+ private:
+  std::string encode();
+  void write_later();
+  void write_soon();
+  void note_outcome(const Status& written);
+
+  io::Loop& loop_;
+  const WalFiles& files_;
+  const bool synced_;
+  io::WitnessFile file_;
+  wal::Witness witness_;
+  bool writing_ = false;
+  bool write_again_ = false;  // when the write in flight is done
+  bool warned_ = false;
+  io::Timer timer_;
+};
+
+}  // namespace walrus::storage
