@@ -49,7 +49,8 @@ ResumeFacts resume_facts(const LeaderContext& context, const metadata::Partition
   const SyncPolicy fsync = partition.topic->options.fsync.value_or(context.options.fsync);
   facts.always_synced = fsync.always() && context.options.fsync.always() && !context.options.may_have_lost;
   facts.may_have_lost = context.options.may_have_lost;
-  facts.promised = (*opened)->promised() >= last.epoch;
+  const bool has_lost_promise = !usable && usable.error().code == ErrorCode::kCorrupt && !facts.damaged;
+  facts.promised = (*opened)->promised() >= last.epoch || has_lost_promise;
   facts.differs = last.transferred() && (*opened)->end() != last.transferred_end;
   return facts;
 }

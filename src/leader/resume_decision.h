@@ -13,7 +13,7 @@ struct ResumeFacts {
   bool read_past_end = false;  ///< a group has read records past the replica's end
   bool always_synced = false;  ///< every record was synced before it was acknowledged
   bool may_have_lost = false;  ///< the node has stopped uncleanly, with acknowledged records that were not synced
-  bool promised = false;       ///< the replica has promised the segment's epoch, or a higher one
+  bool promised = false;       ///< the replica has promised the segment's epoch or a higher one, or may have
   bool from_before = false;    ///< the segment was opened before this process began
   bool differs = false;  ///< the segment was transferred to this node, and the replica does not end where it did then
 };

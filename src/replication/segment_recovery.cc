@@ -151,6 +151,11 @@ io::Flow<> SegmentRecovery::fence(NodeId node) {
       if (!own) response = FenceResponse{.durable_end = options_.base, .suspect = true};
     }
     if (!response && response.error().code == ErrorCode::kFenced) co_return finish(fail(response.error()));
+    if (response && response->suspect && options_.replicas.size() == 1) {
+      // A lone replica that has lost only a promise has every record.
+      const auto replica = replicas_.follower(options_.key, options_.base);
+      response->suspect = !replica || (*replica)->segment().damaged();
+    }
     if (response && given_up) response->suspect = true;
     const bool responded = response && counts(options_, *response);
     if (own && !responded) {
