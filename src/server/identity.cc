@@ -8,11 +8,13 @@
 #include <utility>
 
 #include "base/checksummed_text.h"
+#include "base/log.h"
+#include "storage/layout.h"
+#include "storage/small_files.h"
 
 namespace walrus::server {
 namespace {
 
-constexpr const char* kFileName = "/identity";
 constexpr std::string_view kFirstLine = "walrus identity 1\n";
 
 std::unexpected<Error> corrupt(const std::string& what) { return fail(ErrorCode::kCorrupt, "identity file: " + what); }
@@ -36,6 +38,24 @@ Result<bool> holds_data(io::Disk& disk, const std::string& directory) {
   if (std::ranges::count(names, "topics") == 0) return false;
   WALRUS_ASSIGN(const auto partitions, disk.list(directory + "/topics"));
   return std::ranges::any_of(partitions, [](const std::string& name) { return name != "lost+found"; });
+}
+
+/// The node runs without one, for example on a full disk, and the next start tries again.
+void store_copy(io::Disk& disk, const std::string& directory, const std::string& text) {
+  const std::string path = storage::layout::identity_copy(directory);
+  if (disk.read_file(path) == text) return;
+  Status stored = disk.make_durable_directories(storage::layout::witness_directory(directory));
+  if (stored) stored = disk.replace_file(path, text);
+  if (!stored) log::warn("the identity has no second copy: {}", stored.error().message());
+}
+
+/// What is left of an emptied directory must not speak for the new disk.
+Status remove_witnesses(io::Disk& disk, const std::string& directory) {
+  const std::string witnesses = storage::layout::witness_directory(directory);
+  const auto names = disk.list(witnesses);
+  if (!names) return names.error().code == ErrorCode::kNotFound ? Status() : fail(names.error());
+  for (const std::string& name : *names) WALRUS_TRY(disk.remove(witnesses + "/" + name));
+  return disk.sync_directory(witnesses);
 }
 
 }  // namespace
@@ -69,12 +89,20 @@ Result<Identity> parse_identity(const std::string& text) {
 }
 
 Status store_identity(io::Disk& disk, const std::string& directory, const Identity& identity) {
-  return disk.replace_file(directory + kFileName, format_identity(identity));
+  const std::string text = format_identity(identity);
+  WALRUS_TRY(disk.replace_file(storage::layout::identity(directory), text));
+  store_copy(disk, directory, text);
+  return {};
 }
 
 Result<Identity> open_identity(io::Disk& disk, const std::string& directory, NodeId node_id,
                                const Uuid& fresh_disk_id) {
-  const auto text = disk.read_file(directory + kFileName);
+  WALRUS_ASSIGN(const bool is_used, holds_data(disk, directory));
+  if (is_used && !storage::check_small_file(disk, {storage::layout::identity(directory)})) {
+    WALRUS_ASSIGN(const std::string damage, storage::mend_identity(disk, directory));
+    if (!damage.empty()) log::error("{}; it is written anew from its second copy", damage);
+  }
+  const auto text = disk.read_file(storage::layout::identity(directory));
   if (!text && text.error().code != ErrorCode::kNotFound) return fail(text.error());
   if (text) {
     WALRUS_ASSIGN(const Identity identity, parse_identity(*text));
@@ -82,12 +110,13 @@ Result<Identity> open_identity(io::Disk& disk, const std::string& directory, Nod
       return fail(ErrorCode::kIdentityRefused,
                   fmt::format("{} is the directory of node {}, not of node {}", directory, identity.node_id, node_id));
     }
+    store_copy(disk, directory, *text);
     return identity;
   }
-  WALRUS_ASSIGN(const bool is_used, holds_data(disk, directory));
   if (is_used) {
     return fail(ErrorCode::kCorrupt, directory + " holds data, but its identity file is missing");
   }
+  WALRUS_TRY(remove_witnesses(disk, directory));
   const Identity identity{.node_id = node_id, .disk_id = fresh_disk_id};
   WALRUS_TRY(store_identity(disk, directory, identity));
   return identity;

@@ -1,7 +1,9 @@
 // The file `identity` in a node's directory (docs/internals/format/identity.md): who this node is. The disk id is made
 // with the directory and never changes; the cluster id is added once, when the node has founded or joined a cluster.
 //
-// Failure: kCorrupt for a damaged file, and for a directory with data but no identity, since it is unknown which node
+// A second copy takes the place of a damaged or missing file.
+//
+// Failure: kCorrupt if both are damaged, and for a directory with data but no identity, since it is unknown which node
 // made the promises stored there. kIdentityRefused when the file has another node id. Blocking; any one thread.
 #pragma once
 
