@@ -16,6 +16,7 @@
 #include "cli/progress.h"
 #include "io/posix_disk.h"
 #include "metadata/service/stored_view.h"
+#include "storage/layout.h"
 
 namespace walrus::cli {
 namespace {
@@ -43,7 +44,11 @@ Result<NodeInspection> inspect_node(io::Disk& disk, const std::string& directory
   // The metadata of a running node is newer than the files that were read before.
   if (!node.running) {
     std::vector<std::string>& damage = node.found.damage;
-    for (const Error& error : metadata::check_stored_files(disk, directory + "/raft")) damage.push_back(error.detail);
+    damage.insert(damage.end(), node.found.short_segments.begin(), node.found.short_segments.end());
+    const std::string witness = storage::layout::raft_witness(directory);
+    for (const Error& error : metadata::check_stored_files(disk, directory + "/raft", witness)) {
+      damage.push_back(error.detail);
+    }
     if (disk.exists(directory + "/raft").value_or(false) && !disk.exists(directory + "/identity").value_or(true)) {
       damage.push_back(directory + "/identity is gone");
     }

@@ -15,6 +15,8 @@
 #include "node/shard.h"
 #include "node/unknown_segments.h"
 #include "peer.pb.h"
+#include "storage/layout.h"
+#include "storage/small_files.h"
 
 namespace walrus::node {
 namespace {
@@ -69,10 +71,14 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   cluster.node_id = self->id();
   cluster.disk_id = self->options_.leader.disk_id;
   cluster.directory = self->options_.directory + "/raft";
+  cluster.witness = storage::layout::raft_witness(self->options_.directory);
+  cluster.quarantine = storage::layout::quarantine_directory(self->options_.directory);
   const bool may_join = !cluster.join.empty();
   WALRUS_ASSIGN(self->metadata_, metadata::MetadataService::open(loop, disk, transport, std::move(cluster)));
   WALRUS_TRY(self->find_unknown_segments(may_join));
   metadata::MetadataService& metadata = *self->metadata_;
+  const raft::Metrics member = metadata.status();
+  self->repair_counters_.damage_found += member.mended_files + (member.damaged ? 1 : 0);
   self->node_table_ = follow_node_table(metadata.client(), transport, self->id(), LostNode::kWait);
   self->controller_ = std::make_unique<controller::Controller>(
       loop, transport, metadata.client(), self->id(), [&metadata] { return metadata.status().leader_id; },
@@ -172,8 +178,12 @@ void Node::add_own_problems(const PartitionCount& led, Problems& problems) const
   if (problems.count(ProblemKind::kDiskFailing) > 0) {
     stops_writes("the leader's disk fails", "Other replicas take over by themselves, if there are any.");
   }
-  if (const std::string why = metadata_->status().suspended; !why.empty()) {
-    problems.add({ProblemKind::kRaftSuspended, "it takes no part in Raft: " + why,
+  if (const raft::Metrics member = metadata_->status(); member.damaged) {
+    problems.add({ProblemKind::kRaftSuspended, "its metadata is damaged: " + member.suspended,
+                  "It takes the metadata from the other nodes once they have a Raft leader. If they are too few for "
+                  "that, follow \"A majority of the disks is lost\" in the troubleshooting guide."});
+  } else if (!member.suspended.empty()) {
+    problems.add({ProblemKind::kRaftSuspended, "it takes no part in Raft: " + member.suspended,
                   "Free some space on its volume, or raise its limit of open files. It goes on by itself."});
   }
   scrub_->report(problems);

@@ -120,9 +120,9 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
     if (!name.starts_with("snapshot-")) (void)co_await read_from_disk(raft + "/" + name, ignore);
   }
   const raft::Metrics member = parts_.metadata.status();
-  for (Error& error : raft::check_vote_and_log(disk, raft, member.suspended.empty() ? member.last_log_index : 0)) {
-    errors.push_back(std::move(error));
-  }
+  const std::string witness = storage::layout::raft_witness(parts_.directory);
+  const std::uint64_t last_index = member.suspended.empty() ? member.last_log_index : 0;
+  for (Error& error : raft::check_vote_and_log(disk, raft, witness, last_index)) errors.push_back(std::move(error));
   co_return errors;
 }
 

@@ -26,7 +26,7 @@ Consensus::Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host
     : loop_(loop),
       host_(host),
       options_(std::move(options)),
-      stored_(loop, disk, options_.directory, options_.log_file_bytes),
+      stored_(loop, disk, options_.directory, options_.log_file_bytes, options_.id, options_.recovery),
       applied_(machine),
       snapshots_(options_.snapshot_threshold),
       snapshot_writer_(loop, disk, stored_, [this] { process(Update()); }) {}
@@ -48,7 +48,7 @@ Result<Consensus::Submitted> Consensus::submit(std::span<const std::string> comm
 Status Consensus::change_members(const Members& members) {
   if (!can_change_members()) return fail(ErrorCode::kConflict, "the members cannot be changed now");
   // libraft lets the last voter that remains take over in the removed leader's term; so a leader leaves by transfer().
-  const Member* self = find_member(members, options_.id);
+  const Member* self = find_member(members, id());
   if (self == nullptr || self->role != MemberRole::kVoter) {
     return fail(ErrorCode::kInvalidArgument, "a leader does not remove itself");
   }
@@ -72,7 +72,7 @@ Status Consensus::transfer(std::optional<RaftId> to) {
 }
 
 void Consensus::receive(NodeId from, Message message) {
-  if (!core_ || message.to != options_.id || message.from == options_.id) return;
+  if (!core_ || message.to != id() || message.from == id()) return;
   if (const auto known = node_of(message.from); known && *known != from) {
     log::warn("raft: node {} sent a message in the name of node {}", from, *known);
     return;
@@ -104,7 +104,7 @@ void Consensus::step_down_to_resend(RaftId member) {
   contacts_.record_response(member, false, loop_.now());
   std::optional<RaftId> next;
   for (const Member& other : members_) {
-    const bool may_lead = other.role == MemberRole::kVoter && other.raft_id != options_.id && other.raft_id != member;
+    const bool may_lead = other.role == MemberRole::kVoter && other.raft_id != id() && other.raft_id != member;
     if (may_lead && (!next || match_index(other.raft_id) > match_index(*next))) next = other.raft_id;
   }
   log::warn("raft: node {} lacks entries of the metadata that it had; {} sends them again",
@@ -121,7 +121,8 @@ void Consensus::receive_entries(Message message) {
   const std::uint64_t term = message.term;
   const std::uint64_t commit = message.commit;
   if (message.index < core_->commit_index()) {
-    if (auto status = agrees_with_committed(message); !status) return suspend_or_fail(status.error());
+    const Status agrees = check_against_committed(message, stored_, core_->commit_index());
+    if (!agrees) return suspend_or_fail(agrees.error());
     message = without_committed(std::move(message), core_->commit_index(), stored_.term_of(core_->commit_index()));
   }
   message.commit = std::max(message.commit, commit_shown_by_change(message, stored_.log(), core_->commit_index(),
@@ -138,7 +139,7 @@ void Consensus::receive_entries(Message message) {
 }
 
 Result<Update> Consensus::handle_vote_request(Message request) {
-  const Member* self = find_member(members_, options_.id);
+  const Member* self = find_member(members_, id());
   const Voter voter{.is_voter_in_own_log = self != nullptr && self->role == MemberRole::kVoter,
                     .has_leader = contacts_.leader_heard_since(loop_.now() - options_.timing.election_timeout),
                     .vote = *stored_.vote()};
@@ -149,19 +150,6 @@ Result<Update> Consensus::handle_vote_request(Message request) {
   const std::uint64_t last = core_->last_index();
   correct_vote(*update, request, voter, core_->term(), {stored_.term_of(last), last});
   return update;
-}
-
-Status Consensus::agrees_with_committed(const Message& message) const {
-  for (std::size_t i = 0; i < message.entries.size(); ++i) {
-    const std::uint64_t index = message.index + 1 + i;
-    const std::uint64_t own = stored_.term_of(index);
-    if (index > core_->commit_index()) break;
-    if (own != 0 && own != message.entries[i].term) {
-      return fail(ErrorCode::kCorrupt, fmt::format("{}: entry {} is committed with term {}, and the leader has term {}",
-                                                   options_.directory, index, own, message.entries[i].term));
-    }
-  }
-  return {};
 }
 
 /// Executes an update and all that follows from it, until nothing is left to do.
@@ -222,7 +210,7 @@ Status Consensus::execute(Update update) {
       host_.flush();
     }
     const bool truncates = update.first_index <= stored_.log().last_index();
-    WALRUS_TRY(stored_.log().append(update.first_index, update.entries));
+    WALRUS_TRY(stored_.append(update.first_index, update.entries));
     if (truncates || std::ranges::find(update.entries, EntryType::kChange, &Entry::type) != update.entries.end()) {
       members_ = core_->members();
     }
@@ -424,16 +412,9 @@ Metrics Consensus::metrics() const {
           .log_length = stored_.has_log() ? stored_.log().entries().size() : 0,
           .cluster_size = members_.size(),
           .snapshot_bytes = stored_.snapshot_bytes(),
-          .suspended = suspended_};
-}
-
-std::vector<std::string_view> Consensus::commands_in_log() const {
-  std::vector<std::string_view> commands;
-  if (!stored_.has_log()) return commands;
-  for (const Entry& entry : stored_.log().entries()) {
-    if (entry.type == EntryType::kCommand) commands.push_back(*command_of_payload(entry.payload));
-  }
-  return commands;
+          .suspended = stored_.damage().empty() ? suspended_ : stored_.damage(),
+          .damaged = !stored_.damage().empty(),
+          .mended_files = stored_.mended_files()};
 }
 
 }  // namespace walrus::raft

@@ -10,9 +10,10 @@
 // Happy path: open(); on an unused directory bootstrap() or prepare_to_join(); start(); then submit() on the leader,
 // receive() everywhere. After each piece of work host.state_changed() runs.
 //
-// How it fails: damage found by open() is kCorrupt with file and position. While it runs, a full disk, or too many open
-// files, suspend the member (it forgets all that is not durable, as a crash would, and starts again from the disk once
-// a second until that works); any other storage error stops it, and host.failed() is called once.
+// How it fails: damage found by open() is kCorrupt with file and position; or, if there are other voters, the member
+// does nothing until rejoin(). While it runs, a full disk, or too many open files, suspend the member (it forgets all
+// that is not durable, as a crash would, and starts again from the disk once a second until that works); any other
+// storage error stops it, and host.failed() is called once.
 //
 // Loop thread only; disk calls block it.
 #pragma once
@@ -59,13 +60,14 @@ class Host {
 };
 
 struct ConsensusOptions {
-  RaftId id;
+  RaftId id;  ///< until the member loses its files
   NodeId node_id;
   std::string directory;
   Timing timing;
   std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;
   std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
   std::size_t log_file_bytes = limits::kRaftLogFileBytes;
+  RecoveryOptions recovery = {};
 };
 
 class Consensus {
@@ -76,6 +78,7 @@ class Consensus {
     kUnfinishedBootstrap,  ///< a crash in the middle of bootstrap(): to be called again
     kJoining,              ///< prepare_to_join() has run, and no entry has arrived yet
     kMember,
+    kDamaged,  ///< the member may have forgotten entries, so it must never take part under this id again
   };
 
   static Result<std::unique_ptr<Consensus>> open(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host& host,
@@ -91,6 +94,10 @@ class Consensus {
   /// After prepare_to_join() and start(): makes this member the first of a new group instead. Does nothing once the
   /// member has heard of a group.
   void begin_group(const Members& members);
+  /// After start(), for kDamaged: sets the files aside, and waits to be added as a new member.
+  Status rejoin(RaftId new_id);
+  /// For files that may be damaged or gone: writes them anew from memory, the snapshot after the next entry.
+  Status rewrite_files();
   /// No callback afterwards.
   void stop();
 
@@ -111,6 +118,7 @@ class Consensus {
   /// A leader has announced its commit index, and all entries up to it are applied here. So is all that was applied
   /// before a restart.
   bool ready() const { return ready_; }
+  RaftId id() const { return stored_.id(); }
   State state() const;
   bool leads() const { return state() == State::kLeader; }
   Vote vote() const { return stored_.vote().value_or(Vote{}); }
@@ -128,14 +136,13 @@ class Consensus {
   /// Without what only the caller knows: the nodes of members, and the changes of the leader.
   Metrics metrics() const;
   /// Those in the log, committed or not: all that is known before a leader has announced its commit index.
-  std::vector<std::string_view> commands_in_log() const;
+  std::vector<std::string_view> commands_in_log() const { return stored_.commands(); }
   std::uint64_t snapshot_index() const { return stored_.snapshot().index; }
 
  private:
   Consensus(io::Loop& loop, io::Disk& disk, StateMachine& machine, Host& host, ConsensusOptions options);
 
   Status load();
-  Status enter_new_term_if_alone();
 
   void process(Result<Update> update);
   bool queue(Result<Update> update);
@@ -150,7 +157,6 @@ class Consensus {
   void receive_entries(Message message);
   void step_down_to_resend(RaftId member);
   Result<Update> handle_vote_request(Message request);
-  Status agrees_with_committed(const Message& message) const;
   bool may_send_before_sync(const Update& update) const;
   /// `unwritten`: entries that follow the last one of the log.
   void send(Message message, std::span<const Entry> unwritten = {});

@@ -8,7 +8,7 @@ Result<std::unique_ptr<Consensus>> Consensus::open(io::Loop& loop, io::Disk& dis
                                                    ConsensusOptions options) {
   WALRUS_TRY(disk.make_durable_directories(options.directory));
   std::unique_ptr<Consensus> member(new Consensus(loop, disk, machine, host, std::move(options)));
-  WALRUS_TRY(member->load());
+  if (auto loaded = member->load(); !loaded && member->found() != Found::kDamaged) return fail(loaded.error());
   return member;
 }
 
@@ -18,15 +18,16 @@ Status Consensus::load() {
 }
 
 Consensus::Found Consensus::found() const {
+  if (!stored_.damage().empty()) return Found::kDamaged;
   if (!stored_.vote()) return Found::kUnused;
   if (stored_.has_entries()) return Found::kMember;
-  return *stored_.vote() == Vote{.term = 1, .voted_for = options_.id} ? Found::kUnfinishedBootstrap : Found::kJoining;
+  return *stored_.vote() == Vote{.term = 1, .voted_for = id()} ? Found::kUnfinishedBootstrap : Found::kJoining;
 }
 
 Status Consensus::bootstrap(const Members& members) {
   WALRUS_ASSERT(found() != Found::kMember);
-  WALRUS_TRY(stored_.save_vote({.term = 1, .voted_for = options_.id}));
-  return stored_.log().append(1, std::vector{Entry{1, EntryType::kChange, encode_members(members)}});
+  WALRUS_TRY(stored_.save_vote({.term = 1, .voted_for = id()}));
+  return stored_.append(1, std::vector{Entry{1, EntryType::kChange, encode_members(members)}});
 }
 
 void Consensus::begin_group(const Members& members) {
@@ -43,9 +44,10 @@ Status Consensus::prepare_to_join() {
 }
 
 void Consensus::start() {
+  if (found() == Found::kDamaged) return;
   WALRUS_ASSERT(!core_ && !stopped_ && stored_.vote());
-  if (auto status = enter_new_term_if_alone(); !status) return suspend_or_fail(status.error());
-  core_.emplace(options_.id, options_.timing, loop_.random());
+  if (auto status = stored_.enter_new_term_if_alone(); !status) return suspend_or_fail(status.error());
+  core_.emplace(id(), options_.timing, loop_.random());
   const Snapshot& snapshot = stored_.snapshot();
   reported_index_ = snapshot.index;
   auto update = core_->start(loop_.now(), *stored_.vote(), snapshot.index > 0 ? &snapshot : nullptr,
@@ -55,13 +57,16 @@ void Consensus::start() {
   process(std::move(update));
 }
 
-/// libraft makes the only voter leader in the term that it finds: after a restart the same term could give the same
-/// index to another entry. Each leadership must have a term of its own.
-Status Consensus::enter_new_term_if_alone() {
-  WALRUS_ASSIGN(const Members members, stored_.members());
-  const Member* self = find_member(members, options_.id);
-  if (self == nullptr || self->role != MemberRole::kVoter || count_voters(members) != 1) return {};
-  return stored_.save_vote({.term = stored_.vote()->term + 1, .voted_for = options_.id});
+Status Consensus::rejoin(RaftId new_id) {
+  WALRUS_TRY(stored_.begin_anew(new_id));
+  start();
+  return {};
+}
+
+Status Consensus::rewrite_files() {
+  if (!core_) return {};
+  snapshots_.request();
+  return stored_.rewrite();
 }
 
 void Consensus::stop() {

@@ -1,27 +1,50 @@
 #include "raft/disk_state.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/limits.h"
-#include "raft/stored_state.h"
 
 namespace walrus::raft {
 
-Result<std::optional<Snapshot>> DiskState::load() {
+DiskState::DiskState(io::Loop& loop, io::Disk& disk, std::string directory, std::size_t log_file_bytes, RaftId first_id,
+                     RecoveryOptions recovery)
+    : loop_(loop),
+      disk_(disk),
+      directory_(std::move(directory)),
+      log_file_bytes_(log_file_bytes),
+      first_id_(first_id),
+      recovery_(std::move(recovery)),
+      id_(first_id),
+      witness_(disk, recovery_.witness) {}
+
+void DiskState::close() {
+  if (witness_timer_.armed() && witness_.is_open()) (void)save_witness();
+  witness_timer_.cancel();
+  witness_.close();
   log_.reset();
-  WALRUS_TRY(disk_.sync_directory(directory_));  // a crash may have come between the rename of a file and its sync
-  WALRUS_ASSIGN(vote_, load_vote(disk_, directory_));
-  WALRUS_ASSIGN(auto snapshot, load_snapshot(disk_, directory_));
-  WALRUS_ASSIGN(log_,
-                Log::open(disk_, {.directory = directory_, .salt = loop_.random(), .file_bytes = log_file_bytes_}));
-  WALRUS_TRY(check_stored_state({.vote = vote_,
-                                 .snapshot_index = snapshot ? snapshot->index : 0,
-                                 .snapshot_term = snapshot ? snapshot->term : 0,
-                                 .first_index = log_->first_index(),
-                                 .entries = log_->entries()},
-                                directory_));
-  if (snapshot) WALRUS_TRY(adopt_snapshot(*snapshot, snapshot->data.size()));
-  return snapshot;
+}
+
+Status DiskState::append(std::uint64_t first, std::span<const Entry> entries) {
+  WALRUS_TRY(log_->append(first, entries));
+  follow_log();
+  return {};
+}
+
+std::vector<std::string_view> DiskState::commands() const {
+  std::vector<std::string_view> commands;
+  if (!log_) return commands;
+  for (const Entry& entry : log_->entries()) {
+    if (entry.type == EntryType::kCommand) commands.push_back(*command_of_payload(entry.payload));
+  }
+  return commands;
+}
+
+Status DiskState::enter_new_term_if_alone() {
+  WALRUS_ASSIGN(const Members all, members());
+  const Member* self = find_member(all, id_);
+  if (self == nullptr || self->role != MemberRole::kVoter || count_voters(all) != 1) return {};
+  return save_vote({.term = vote_->term + 1, .voted_for = id_});
 }
 
 /// A log without the snapshot's last entry was about to be replaced by a snapshot that came from the leader.
@@ -33,13 +56,14 @@ Status DiskState::adopt_snapshot(const Snapshot& snapshot, std::size_t data_byte
                .members_index = snapshot.members_index,
                .members = snapshot.members};
   snapshot_bytes_ = data_bytes;
+  follow_log();
   return {};
 }
 
 Status DiskState::save_vote(const Vote& vote) {
   WALRUS_TRY(raft::save_vote(disk_, directory_, vote));
   vote_ = vote;
-  return {};
+  return save_witness();
 }
 
 Status DiskState::save_snapshot(const Snapshot& snapshot) {

@@ -1,15 +1,21 @@
 // The files of a Raft member: its vote, its log and its newest snapshot, checked against each other. All changes of
 // them go through this class. The snapshot's data is not kept in memory.
 //
-// How it fails: load() returns kCorrupt with file and position for damage, and when a file is missing. After any other
-// error the content of the files is unknown until the next load().
+// The witness (witness.h) is written with each vote and each new file of the log, and within a second of an append.
+// load() takes a lost vote or id from it.
+//
+// How it fails: load() returns kCorrupt with file and position for damage, and when a file is missing or the log has
+// lost its end. After any other error the content of the files is unknown until the next load().
 //
 // Loop thread only; every call that may write blocks it.
 #pragma once
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include "base/result.h"
 #include "io/file.h"
@@ -17,18 +23,37 @@
 #include "raft/log.h"
 #include "raft/snapshot.h"
 #include "raft/vote.h"
+#include "raft/witness.h"
 
 namespace walrus::raft {
+
+struct RecoveryOptions {
+  std::string witness = {};     ///< a path outside the member's directory; empty: it has none
+  std::string quarantine = {};  ///< a directory
+  bool may_rejoin = false;      ///< the node is part of a cluster
+  bool expects_peers = false;   ///< counts if there is no witness to say whether the group has other voters
+};
 
 class DiskState {
  public:
   /// `loop` gives random numbers; it and `disk` outlive the object.
-  DiskState(io::Loop& loop, io::Disk& disk, std::string directory, std::size_t log_file_bytes)
-      : loop_(loop), disk_(disk), directory_(std::move(directory)), log_file_bytes_(log_file_bytes) {}
+  /// `first_id`: of the member until it loses its files.
+  DiskState(io::Loop& loop, io::Disk& disk, std::string directory, std::size_t log_file_bytes, RaftId first_id = {},
+            RecoveryOptions recovery = {});
 
   /// Reads all files. Returns the newest snapshot with its data, if there is one.
   Result<std::optional<Snapshot>> load();
-  void close() { log_.reset(); }
+  void close();
+
+  RaftId id() const { return id_; }
+  /// load() has found this damage, and there are other voters that can take the node in again. Empty otherwise.
+  const std::string& damage() const { return damage_; }
+  /// Damaged files that load() has replaced.
+  std::uint64_t mended_files() const { return mended_files_; }
+  /// Moves the damaged files to the quarantine, and prepares to join the group as a new member.
+  Status begin_anew(RaftId id);
+  /// Writes all files but the snapshot anew, from memory. REQUIRES: has_log().
+  Status rewrite();
 
   /// Empty when the directory has never been used.
   const std::optional<Vote>& vote() const { return vote_; }
@@ -39,6 +64,10 @@ class DiskState {
   /// REQUIRES: has_log().
   Log& log() { return *log_; }
   const Log& log() const { return *log_; }
+  /// As Log::append().
+  Status append(std::uint64_t first, std::span<const Entry> entries);
+  /// Those in the log, committed or not.
+  std::vector<std::string_view> commands() const;
 
   /// Without its data; index 0 when there is none.
   const Snapshot& snapshot() const { return snapshot_; }
@@ -64,16 +93,34 @@ class DiskState {
   }
   /// The newest ones, committed or not.
   Result<Members> members() const;
+  /// libraft makes the only voter leader in the term that it finds: after a restart the same term could give the same
+  /// index to another entry. Each leadership must have a term of its own.
+  Status enter_new_term_if_alone();
 
   const std::string& directory() const { return directory_; }
 
  private:
   Status adopt_snapshot(const Snapshot& snapshot, std::size_t data_bytes);
+  // In disk_state_recovery.cc, with load(), begin_anew() and rewrite().
+  Result<std::optional<Snapshot>> load_files(const std::optional<Witness>& witness);
+  Status load_id(const std::optional<Witness>& witness);
+  Status open_log(LogPosition synced);
+  void note_mended(const std::string& what);
+  Status save_witness();
+  void follow_log();
 
   io::Loop& loop_;
   io::Disk& disk_;
   const std::string directory_;
   const std::size_t log_file_bytes_;
+  const RaftId first_id_;
+  const RecoveryOptions recovery_;
+  RaftId id_;
+  std::string damage_;
+  std::uint64_t mended_files_ = 0;
+  io::WitnessFile witness_;
+  LogPosition witnessed_;  // in the last attempt to write it
+  io::Timer witness_timer_;
   std::optional<Vote> vote_;
   std::optional<Log> log_;
   Snapshot snapshot_;

@@ -9,18 +9,20 @@
 #include "raft/snapshot.h"
 #include "raft/stored_state.h"
 #include "raft/vote.h"
+#include "raft/witness.h"
 
 namespace walrus::raft {
 namespace {
 
 /// A damaged vote is reported by itself, and says nothing against the log.
 Status check_stored_log(io::Disk& disk, const std::string& directory, const Result<std::optional<Vote>>& read_vote,
-                        std::uint64_t last_index) {
+                        LogPosition synced, std::uint64_t last_index) {
   const std::optional<Vote> vote = read_vote.value_or(Vote{.term = UINT64_MAX, .voted_for = {}});
   WALRUS_ASSIGN(const std::uint64_t snapshot, newest_snapshot_index(disk, directory));
   WALRUS_ASSIGN(const LogFiles log, read_log_files(disk, directory));
   if (log.files.empty()) {
-    if (!vote && last_index == 0) return {};
+    // A restore and --force-new-cluster leave only a snapshot.
+    if ((!vote || snapshot > 0) && last_index == 0 && synced == LogPosition()) return {};
     return fail(ErrorCode::kCorrupt, directory + ": the files of the log are missing");
   }
   WALRUS_TRY(check_stored_state(
@@ -31,10 +33,10 @@ Status check_stored_log(io::Disk& disk, const std::string& directory, const Resu
     return fail(ErrorCode::kCorrupt,
                 fmt::format("{}: entries {} to {} are missing", last_path, stored + 1, last_index));
   }
-  WALRUS_ASSIGN(const auto last_file, disk.open(last_path, {}, nullptr));
-  WALRUS_ASSIGN(const std::uint64_t size, last_file->size());
-  if (size >= limits::kRaftLogFileBytes) return {};
-  return fail(ErrorCode::kCorrupt, fmt::format("{}: the file was cut to {} bytes", last_path, size));
+  if (log.size < limits::kRaftLogFileBytes) {
+    return fail(ErrorCode::kCorrupt, fmt::format("{}: the file was cut to {} bytes", last_path, log.size));
+  }
+  return check_log_end(log, directory, synced, limits::kRaftLogFileBytes);
 }
 
 Status check_stored_snapshot(io::Disk& disk, const std::string& directory) {
@@ -53,17 +55,25 @@ Status check_stored_snapshot(io::Disk& disk, const std::string& directory) {
 
 }  // namespace
 
-std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directory, std::uint64_t last_index) {
+std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directory, const std::string& witness_path,
+                                      std::uint64_t last_index) {
   std::vector<Error> errors;
-  const auto vote = load_vote(disk, directory);
+  const auto read = read_witness(io::WitnessFile(disk, witness_path));
+  if (!read) errors.push_back(read.error());
+  const std::optional<Witness> witness = read.value_or(std::nullopt);
+  if (const auto id = load_member_id(disk, directory); !id) errors.push_back(id.error());
+  auto vote = load_vote(disk, directory);
+  if (vote && *vote && witness && witness->vote.is_later_than(**vote)) {
+    vote = fail(ErrorCode::kCorrupt, directory + "/vote: it is outdated");
+  }
   if (!vote) errors.push_back(vote.error());
-  const Status log = check_stored_log(disk, directory, vote, last_index);
+  const Status log = check_stored_log(disk, directory, vote, witness ? witness->log : LogPosition(), last_index);
   if (!log) errors.push_back(log.error());
   return errors;
 }
 
-std::vector<Error> check_files(io::Disk& disk, const std::string& directory) {
-  std::vector<Error> errors = check_vote_and_log(disk, directory, 0);
+std::vector<Error> check_files(io::Disk& disk, const std::string& directory, const std::string& witness_path) {
+  std::vector<Error> errors = check_vote_and_log(disk, directory, witness_path, 0);
   if (const Status snapshot = check_stored_snapshot(disk, directory); !snapshot) errors.push_back(snapshot.error());
   return errors;
 }

@@ -1,5 +1,7 @@
 #include "raft/guards.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 
 namespace walrus::raft {
@@ -12,6 +14,19 @@ bool is_from_leader(const Message& message) {
 
 Message rejection_of_stale_leader(const Message& message, std::uint64_t own_term) {
   return {.type = Type::kAppendEntriesResult, .from = message.to, .to = message.from, .term = own_term, .rejected = 1};
+}
+
+Status check_against_committed(const Message& message, const DiskState& stored, std::uint64_t own_commit) {
+  for (std::size_t i = 0; i < message.entries.size(); ++i) {
+    const std::uint64_t index = message.index + 1 + i;
+    const std::uint64_t own = stored.term_of(index);
+    if (index > own_commit) break;
+    if (own != 0 && own != message.entries[i].term) {
+      return fail(ErrorCode::kCorrupt, fmt::format("{}: entry {} is committed with term {}, and the leader has term {}",
+                                                   stored.directory(), index, own, message.entries[i].term));
+    }
+  }
+  return {};
 }
 
 Message without_committed(Message message, std::uint64_t own_commit, std::uint64_t commit_term) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "raft/disk_state.h"
 #include "raft/libraft.h"
 #include "raft/log.h"
 #include "raft/message.h"
@@ -23,6 +24,10 @@ bool is_from_leader(const Message& message);
 /// arrives, and would mistake the garbage for what this member holds.
 /// This response carries the term and rejects the first entry, which a leader of the same term drops as stale.
 Message rejection_of_stale_leader(const Message& message, std::uint64_t own_term);
+
+/// kCorrupt if the message has another term than `stored` for an entry up to `own_commit`. Such entries are dropped
+/// next.
+Status check_against_committed(const Message& message, const DiskState& stored, std::uint64_t own_commit);
 
 /// The AppendEntries without the entries up to `own_commit`, whose term is `commit_term`: the leader has all entries
 /// that are committed here. Bug: if the message begins before the compacted part of the log, libraft rejects the

@@ -66,7 +66,8 @@ Status Log::remove_prefix(std::uint64_t keep_from) {
   WALRUS_ASSERT(keep_from <= last_index() + 1);
   drop_memory_prefix(keep_from);
   while (files_.size() > 1 && end_of_log_file(files_, 0) <= keep_from) {
-    WALRUS_TRY(disk_->remove(path_of(files_.front().sequence)));
+    const Status removed = disk_->remove(path_of(files_.front().sequence));
+    if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
     files_.erase(files_.begin());
     WALRUS_TRY(disk_->sync_directory(options_.directory));  // one by one: a crash must not leave a gap
   }
@@ -82,8 +83,20 @@ Status Log::restart(std::uint64_t next_index) {
   return remove_prefix(next_index);
 }
 
+Status Log::rewrite() {
+  if (poisoned_) return fail(ErrorCode::kPoisoned, options_.directory);
+  const std::vector<Entry> entries(entries_.begin(), entries_.end());
+  const std::string path = path_of(header_.sequence + 1);
+  if (auto status = start_file(first_index_, true, entries); !status) {
+    if (disk_->exists(path).value_or(true)) return poison(status.error());
+    (void)disk_->remove(options_.directory + "/" + std::string(kUnfinishedLog));
+    return status;
+  }
+  return remove_prefix(first_index_);
+}
+
 /// Continues the log at `first_index` in a new file. The rename is the commit point.
-Status Log::start_file(std::uint64_t first_index, bool restarts) {
+Status Log::start_file(std::uint64_t first_index, bool restarts, std::span<const Entry> entries) {
   const std::uint64_t sequence = files_.empty() ? 1 : files_.back().sequence + 1;
   const format::FileHeader header{.sequence = sequence,
                                   .first_index = first_index,
@@ -93,20 +106,22 @@ Status Log::start_file(std::uint64_t first_index, bool restarts) {
   WALRUS_ASSIGN(auto file, disk_->open(unfinished, {.mode = io::OpenOptions::Mode::kCreate}, nullptr));
   WALRUS_TRY(file->truncate(0));
   WALRUS_TRY(file->prewrite(options_.file_bytes));
-  WALRUS_TRY(file->write(0, format::encode_header(header)));
+  const std::string bytes = format::encode_header(header) + format::encode_append(header, 1, first_index, entries);
+  WALRUS_TRY(file->write(0, bytes));
   WALRUS_TRY(file->sync());
   WALRUS_TRY(disk_->rename(unfinished, path_of(sequence)));
   WALRUS_TRY(disk_->sync_directory(options_.directory));
   file_ = std::move(file);
   header_ = header;
-  appends_ = 0;
-  end_ = format::kHeaderBytes;
+  appends_ = entries.empty() ? 0 : 1;
+  end_ = bytes.size();
   files_.push_back({sequence, first_index});
   return {};
 }
 
 Status Log::load() {
   WALRUS_ASSIGN(LogFiles log, read_log_files(*disk_, options_.directory));
+  if (options_.synced) WALRUS_TRY(check_log_end(log, options_.directory, *options_.synced, options_.file_bytes));
   if (log.files.empty()) return start_file(1, true);
   files_ = std::move(log.files);
   first_index_ = log.first_index;
@@ -124,6 +139,7 @@ Status Log::load() {
     log::warn("raft log: {}: an append that was not finished is cut off at {}", path, log.bytes.size());
     return start_file(last_index() + 1, false);
   }
+  if (options_.synced && log.size < options_.file_bytes) return start_file(last_index() + 1, false);
   header_ = log.header;
   appends_ = log.appends;
   end_ = log.bytes.size();

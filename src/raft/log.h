@@ -20,6 +20,7 @@
 
 #include <deque>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -37,6 +38,7 @@ struct LogOptions {
   std::string directory;
   std::uint64_t salt = 0;  ///< random, so that no payload can look like a record
   std::size_t file_bytes = limits::kRaftLogFileBytes;
+  std::optional<LogPosition> synced = {};  ///< with it, open() applies check_log_end()
 };
 
 class Log {
@@ -55,6 +57,8 @@ class Log {
   std::uint64_t term_of(std::uint64_t index) const;
   /// Payload bytes in memory.
   std::size_t bytes() const { return bytes_; }
+  /// All before it is durable.
+  LogPosition position() const { return {header_.sequence, appends_}; }
 
   /// Puts `entries` at first, first+1, …, in place of all entries from `first` on. REQUIRES: first_index() <= first <=
   /// last_index() + 1.
@@ -63,11 +67,14 @@ class Log {
   Status remove_prefix(std::uint64_t keep_from);
   /// Forgets everything; the next entry is `next_index`.
   Status restart(std::uint64_t next_index);
+  /// Writes all entries to a new file, and removes the others, which may be damaged or gone. The log stays usable if
+  /// there is no space for that.
+  Status rewrite();
 
  private:
   Log(io::Disk& disk, LogOptions options) : disk_(&disk), options_(std::move(options)) {}
   Status load();
-  Status start_file(std::uint64_t first_index, bool restarts);
+  Status start_file(std::uint64_t first_index, bool restarts, std::span<const Entry> entries = {});
   Status append_to_file(std::uint64_t first, std::span<const Entry> entries);
   void truncate_memory(std::uint64_t from);
   void drop_memory_prefix(std::uint64_t keep_from);

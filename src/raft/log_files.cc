@@ -7,6 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "io/stored_file.h"
+
 namespace walrus::raft {
 namespace {
 
@@ -23,7 +25,7 @@ std::unexpected<Error> located(const Error& error, const std::string& path) {
 }
 
 Result<ReadFile> read_log_file(io::Disk& disk, std::string path) {
-  WALRUS_ASSIGN(std::string content, disk.read_file(path));
+  WALRUS_ASSIGN(std::string content, io::read_stored_file(disk, path));
   const auto header = log_format::decode_header(content);
   if (!header) return located(header.error(), path);
   return ReadFile{*header, std::move(content), std::move(path)};
@@ -50,6 +52,31 @@ Status add_entries(LogFiles& log, const std::string& path, std::uint64_t first_i
 
 std::string log_file_path(const std::string& directory, std::uint64_t sequence) {
   return fmt::format("{}/{}{:016x}", directory, kLogPrefix, sequence);
+}
+
+Status check_log_end(const LogFiles& log, const std::string& directory, LogPosition synced, std::size_t file_bytes) {
+  const std::uint64_t sequence = log.files.empty() ? 0 : log.files.back().sequence;
+  if (sequence < synced.sequence) {
+    return fail(ErrorCode::kCorrupt, log_file_path(directory, synced.sequence) + ": the file is missing");
+  }
+  if (log.files.empty()) return {};
+  const std::string path = log_file_path(directory, sequence);
+  if (log.size < file_bytes && (log.torn || log.size < log.bytes.size() + log_format::kRecordHeaderBytes)) {
+    return fail(ErrorCode::kCorrupt, fmt::format("{}: the file was cut to {} bytes", path, log.size));
+  }
+  if (sequence > synced.sequence || log.appends >= synced.appends) return {};
+  return fail(ErrorCode::kCorrupt, fmt::format("{} at {}: the log has lost its end, after entry {}", path,
+                                               log.bytes.size(), log.first_index + log.entries.size() - 1));
+}
+
+Status remove_log_files(io::Disk& disk, const std::string& directory) {
+  WALRUS_ASSIGN(const auto names, disk.list(directory));
+  for (const std::string& name : names) {
+    if (!name.starts_with(kLogPrefix)) continue;
+    WALRUS_TRY(disk.remove(directory + "/" + name));
+    WALRUS_TRY(disk.sync_directory(directory));  // one by one: a crash must not leave a gap
+  }
+  return {};
 }
 
 std::uint64_t end_of_log_file(const std::vector<LogFile>& files, std::size_t i) {
@@ -96,6 +123,7 @@ Result<LogFiles> read_log_files(io::Disk& disk, const std::string& directory) {
     log.header = header;
     log.appends = content->appends;
     log.torn = content->torn;
+    log.size = files[i].content.size();
     log.bytes = std::move(files[i].content);
     log.bytes.resize(content->end);
   }

@@ -24,6 +24,14 @@ struct LogFile {
   std::uint64_t first_index = 1;  ///< 0: all of the file is obsolete
 };
 
+/// How far a log has been written. Unlike its last index this never goes back, since a cut makes a new file.
+struct LogPosition {
+  std::uint64_t sequence = 0;  ///< of the last file
+  std::uint64_t appends = 0;   ///< in it
+
+  friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
+};
+
 struct LogFiles {
   std::vector<LogFile> files;     ///< by sequence, without gaps
   std::uint64_t first_index = 1;  ///< of the first of `entries`
@@ -32,12 +40,20 @@ struct LogFiles {
   // The last file, which the next append goes to.
   log_format::FileHeader header;
   std::string bytes;          ///< up to the end of its last whole append
+  std::uint64_t size = 0;     ///< with its zeros
   std::uint64_t appends = 0;  ///< whole ones
   bool torn = false;          ///< an append that was not finished follows them
 };
 
 /// `files` is empty when `directory` has no log.
 Result<LogFiles> read_log_files(io::Disk& disk, const std::string& directory);
+
+/// kCorrupt if the log ends before `synced`, or if its last file, which had `file_bytes`, is cut where an append may
+/// have been.
+Status check_log_end(const LogFiles& log, const std::string& directory, LogPosition synced, std::size_t file_bytes);
+
+/// For a log that a snapshot has replaced.
+Status remove_log_files(io::Disk& disk, const std::string& directory);
 
 std::string log_file_path(const std::string& directory, std::uint64_t sequence);
 

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "io/stored_file.h"
 
 namespace walrus::raft {
 namespace {
@@ -160,7 +161,7 @@ Result<std::optional<Snapshot>> load_snapshot(io::Disk& disk, const std::string&
   WALRUS_ASSIGN(const auto names, names_in(disk, directory));
   if (names.empty()) return std::nullopt;
   const std::string path = directory + "/" + names.back();
-  WALRUS_ASSIGN(const std::string file, disk.read_file(path));
+  WALRUS_ASSIGN(const std::string file, io::read_stored_file(disk, path));
   auto snapshot = decode_snapshot(file);
   if (!snapshot) return fail(snapshot.error().code, path + ": " + snapshot.error().detail);
   if (name_of(snapshot->index) != names.back()) {

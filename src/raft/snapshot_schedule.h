@@ -15,15 +15,21 @@ class SnapshotSchedule {
   explicit SnapshotSchedule(std::uint64_t threshold_entries) : threshold_entries_(threshold_entries) {}
 
   void entry_applied(std::size_t bytes) { bytes_since_snapshot_ += bytes; }
-  void snapshot_saved() { bytes_since_snapshot_ = 0; }
+  void snapshot_saved() {
+    bytes_since_snapshot_ = 0;
+    requested_ = false;
+  }
+  /// One is due after the next entry.
+  void request() { requested_ = true; }
   /// There is no space for a snapshot now; `applied` is the last applied entry.
   void postpone(std::uint64_t applied) {
     not_before_index_ = applied + threshold_entries_;
-    bytes_since_snapshot_ = 0;
+    snapshot_saved();
   }
 
   /// `applied`: the last applied entry. The last snapshot is at `snapshot_index` and has `snapshot_bytes`.
   bool is_due(std::uint64_t applied, std::uint64_t snapshot_index, std::size_t snapshot_bytes) const {
+    if (requested_ && applied > snapshot_index) return true;
     if (bytes_since_snapshot_ >= std::max(limits::kSnapshotTrailingBytes, snapshot_bytes / kLargeStateFactor)) {
       return true;
     }
@@ -41,6 +47,7 @@ class SnapshotSchedule {
   const std::uint64_t threshold_entries_;
   std::uint64_t bytes_since_snapshot_ = 0;
   std::uint64_t not_before_index_ = 0;
+  bool requested_ = false;
 };
 
 }  // namespace walrus::raft

@@ -2,6 +2,7 @@
 
 #include "base/bytes.h"
 #include "base/crc32c.h"
+#include "io/stored_file.h"
 
 namespace walrus::raft {
 namespace {
@@ -33,7 +34,7 @@ Result<std::optional<Vote>> load_vote(io::Disk& disk, const std::string& directo
   const std::string path = path_in(directory);
   WALRUS_ASSIGN(const bool there, disk.exists(path));
   if (!there) return std::nullopt;
-  WALRUS_ASSIGN(const std::string file, disk.read_file(path));
+  WALRUS_ASSIGN(const std::string file, io::read_stored_file(disk, path));
   auto vote = decode_vote(file);
   if (!vote) return fail(vote.error().code, path + ": " + vote.error().detail);
   return *vote;

@@ -18,6 +18,10 @@ struct Vote {
   std::uint64_t term = 0;
   RaftId voted_for;  ///< 0: nobody yet in this term
 
+  /// A member that had `other` cannot have had this one before.
+  bool is_later_than(const Vote& other) const {
+    return term > other.term || (term == other.term && voted_for != RaftId() && other.voted_for == RaftId());
+  }
   friend bool operator==(const Vote&, const Vote&) = default;
 };
 

@@ -8,6 +8,7 @@
 
 #include "io/posix_disk.h"
 #include "metadata/service/new_cluster.h"
+#include "metadata/service/stored_view.h"
 #include "node/unknown_segments.h"
 #include "storage/inspect.h"
 #include "storage/layout.h"
@@ -74,7 +75,10 @@ Result<std::string> force_new_cluster(const Config& config) {
   if (!there) return fail(ErrorCode::kNotFound, directory + " holds no node: give its --data-dir and --node-id");
   WALRUS_ASSIGN(const auto lock, disk.lock(directory + "/lock"));
   WALRUS_ASSIGN(const storage::Inspection found, storage::inspect(disk, directory, {}));
-  WALRUS_ASSIGN(const metadata::ViewPtr before, metadata::force_new_cluster(disk, directory + "/raft", config.node_id));
+  const std::string witness = storage::layout::raft_witness(directory);
+  const std::vector<Error> damage = metadata::check_stored_files(disk, directory + "/raft", witness);
+  WALRUS_ASSIGN(const metadata::ViewPtr before,
+                metadata::force_new_cluster(disk, directory + "/raft", witness, config.node_id));
 
   std::map<std::string, std::string> losses;
   for (const auto& bucket : before->buckets()) {
@@ -84,6 +88,9 @@ Result<std::string> force_new_cluster(const Config& config) {
   }
   std::string report =
       fmt::format("Node {} is the only node of its cluster now. Topics: {}.\n", config.node_id, before->topic_count());
+  for (const Error& error : damage) {
+    report += error.detail + "; the newest topics, users and positions of groups may be missing\n";
+  }
   for (const auto& [name, lines] : losses) report += lines;
   WALRUS_ASSIGN(const std::string set_aside, set_unknown_segments_aside(disk, directory, *before, found));
   return report + set_aside +

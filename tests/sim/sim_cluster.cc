@@ -40,7 +40,7 @@ SimCluster::~SimCluster() {
 Uuid SimCluster::disk_id(NodeId node) const {
   const auto wiped = wipes_.find(node);
   const std::uint64_t wipes = wiped == wipes_.end() || planted(PlantedBug::kWipedDiskKeepsItsName) ? 0 : wiped->second;
-  return {options_.seed, node.value() + 1000 * wipes};
+  return {options_.seed + wipes, node.value() + 1000 * wipes};  // the Raft ids of two disks are far apart
 }
 
 SimNodeOptions SimCluster::options_for(NodeId id) const {

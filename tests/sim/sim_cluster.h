@@ -51,6 +51,8 @@ class SimCluster {
   bool rot(NodeId node, std::uint64_t choice);
   /// The same of the last place in its write-ahead log at which these bytes stand.
   bool rot_in_log(NodeId node, std::string_view bytes);
+  /// A test has damaged the node's files by itself, so a start that finds damage is no failure.
+  void expect_damage(NodeId node) { rotten_.insert(node); }
   /// Of each node from its next start on.
   void set_fsync(SyncPolicy policy) { options_.fsync = policy; }
   /// From its next start on the node is of a later version.

@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <set>
 
-#include "base/assert.h"
 #include "base/limits.h"
 #include "base/log.h"
 #include "io/message.h"
@@ -25,9 +24,7 @@ Joining::Joining(io::Loop& loop, io::Transport& transport, std::vector<std::stri
       given_(std::move(addresses)),
       addresses_(given_),
       self_(std::move(self)),
-      callbacks_(std::move(callbacks)) {
-  WALRUS_ASSERT(!addresses_.empty());
-}
+      callbacks_(std::move(callbacks)) {}
 
 void Joining::add(const std::string& address) {
   const bool known = std::ranges::find(addresses_, address) != addresses_.end();
@@ -42,6 +39,10 @@ peer::JoinReply Joining::waiting_reply() const {
 }
 
 void Joining::call_next() {
+  if (addresses_.empty()) {
+    retry_ = loop_.after(kJoinRetryInterval, [this] { call_next(); });
+    return;
+  }
   const std::string& address = addresses_[attempts_++ % addresses_.size()];
   transport_.call_address(
       address, io::make_message(peer::JOIN, self_), limits::kCallTimeout + std::chrono::seconds(1),
@@ -55,8 +56,9 @@ void Joining::on_reply(const std::string& address, Result<io::Message> message) 
   if (!message) {
     if (message.error().code == ErrorCode::kIdentityRefused) return callbacks_.refused(message.error());
     const std::string& detail = message.error().detail;
-    return warn_once(detail.empty() ? address + ": " + message.error().message()
-                                    : detail + "; --join wants the internal address (--raft-port) of a node that runs");
+    return warn_once(detail.empty() || self_.raft_damaged()
+                         ? address + ": " + message.error().message()
+                         : detail + "; --join wants the internal address (--raft-port) of a node that runs");
   }
   const auto reply = io::parse_header<peer::JoinReply>(*message, peer::JOIN_REPLY);
   if (!reply) return warn_once(address + ": " + reply.error().message());

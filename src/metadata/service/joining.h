@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "io/callback_guard.h"
@@ -34,6 +35,8 @@ class Joining {
           Callbacks callbacks);
 
   void start() { call_next(); }
+  void set_self(peer::Join self) { self_ = std::move(self); }
+  void warn_once(const std::string& problem);
   /// Adds an address to call, unless it is this node's own.
   void add(const std::string& address);
   /// The response to another node that waits to join, too.
@@ -47,13 +50,12 @@ class Joining {
   void on_reply(const std::string& address, Result<io::Message> reply);
   void on_waiting(const std::string& address, const peer::JoinReply& reply);
   void bootstrap_if_lowest_id();
-  void warn_once(const std::string& problem);
 
   io::Loop& loop_;
   io::Transport& transport_;
   const std::vector<std::string> given_;
   std::vector<std::string> addresses_;  // and those that were added
-  const peer::Join self_;
+  peer::Join self_;
   Callbacks callbacks_;
   std::map<std::string, NodeId> waiting_;  // by address: the node that waited there at the last call; this one included
   bool expected_by_cluster_ = false;       // an existing cluster expects this node: never bootstrap another

@@ -7,9 +7,7 @@
 #include "base/assert.h"
 #include "base/limits.h"
 #include "base/log.h"
-#include "metadata/service/logged_commands.h"
 #include "metadata/service/membership.h"
-#include "metadata/service/new_cluster.h"
 
 namespace walrus::metadata {
 namespace {
@@ -31,7 +29,6 @@ MetadataCore::MetadataCore(io::Loop& loop, io::Transport& transport, MetadataSer
     : loop_(loop),
       transport_(transport),
       options_(std::move(options)),
-      raft_id_(raft_id_of(options_.disk_id)),
       state_(options_.known_level),
       feed_(loop),
       link_(std::make_shared<ServiceLink>(loop)),
@@ -43,58 +40,13 @@ MetadataCore::MetadataCore(io::Loop& loop, io::Transport& transport, MetadataSer
 
 Status MetadataCore::open(io::Disk& disk) {
   WALRUS_ASSERT(options_.node_id != NodeId() && !options_.disk_id.is_nil());
-  const raft::ConsensusOptions member{
-      .id = raft_id_,
-      .node_id = options_.node_id,
-      .directory = options_.directory,
-      .timing = {.election_timeout = options_.election_timeout, .heartbeat = options_.heartbeat},
-      .snapshot_threshold = options_.snapshot_threshold,
-      .snapshot_trailing = options_.snapshot_trailing};
-  WALRUS_ASSIGN(member_, raft::Consensus::open(loop_, disk, *this, *this, member));
-  WALRUS_TRY(check_levels_in_raft_log());
-  WALRUS_TRY(prepare_directory());
+  WALRUS_ASSIGN(member_, raft::Consensus::open(loop_, disk, *this, *this, member_options(options_)));
+  WALRUS_TRY(prepare_member(*member_, options_));
   proposer_ = std::make_unique<Proposer>(
       loop_, transport_, *member_, feed_,
       [this](std::string command, ProposeDone& done) { return accept_proposal(std::move(command), done); });
   refresh_peer_addresses();
   return {};
-}
-
-/// An older program stops at once, instead of waiting until a leader tells it that the new level is committed. If the
-/// raise was never committed, a newer program can start all the same.
-Status MetadataCore::check_levels_in_raft_log() const {
-  for (const Command& command : logged_commands(*member_, Command::kRaiseLevel)) {
-    const std::uint32_t level = command.raise_level().level();
-    if (level <= options_.known_level) continue;
-    return fail(ErrorCode::kUnsupported, options_.directory + ": " + newer_program_needed(level, options_.known_level));
-  }
-  return {};
-}
-
-Status MetadataCore::prepare_directory() {
-  const auto found = member_->found();
-  if (found == raft::Consensus::Found::kMember) return {};
-  if (found == raft::Consensus::Found::kUnused && options_.cluster_id) {
-    return fail(ErrorCode::kIdentityRefused,
-                fmt::format("{} is empty, but this node is part of a cluster and may have voted. Remove the node from "
-                            "the cluster and add it with an empty data directory. Keep the old one: it may have the "
-                            "only replica of records, which walrus-cli export reads. A single node needs a backup",
-                            options_.directory));
-  }
-  if (found == raft::Consensus::Found::kUnused && !options_.join.empty()) return member_->prepare_to_join();
-  if (found == raft::Consensus::Found::kJoining) {
-    if (!options_.join.empty()) return {};
-    // A node that joins has a term only in the moment between a leader's first message and its first entries.
-    if (member_->vote().term > 0) {
-      return fail(ErrorCode::kCorrupt,
-                  fmt::format("{} has a vote, but its log is missing or empty. Restore the whole directory from a "
-                              "complete copy; `walrus-cli export` reads its records. If this node was stopped while "
-                              "it joined a cluster, start it with --join again",
-                              options_.directory));
-    }
-    return fail(ErrorCode::kInvalidArgument, "this node has begun to join a cluster: start it with --join again");
-  }
-  return member_->bootstrap(alone());
 }
 
 void MetadataCore::start() {
@@ -109,7 +61,10 @@ void MetadataCore::start() {
     for (const auto& [node, address] : addresses_) to_call.push_back(address);
     if (found != raft::Consensus::Found::kJoining) std::erase(to_call, options_.peer_address);
   }
-  if ((found == raft::Consensus::Found::kJoining || moved) && !to_call.empty()) {
+  if (is_rejoining(*member_, options_)) {
+    std::erase(to_call, options_.peer_address);
+    start_joining(std::move(to_call), false);  // the leader sends its address, too
+  } else if ((found == raft::Consensus::Found::kJoining || moved) && !to_call.empty()) {
     start_joining(std::move(to_call), found == raft::Consensus::Found::kJoining);
   }
   housekeep();

@@ -15,11 +15,11 @@
 
 #include "io/callback_guard.h"
 #include "metadata/service/joining.h"
+#include "metadata/service/member_start.h"
 #include "metadata/service/metadata_service.h"
 #include "metadata/service/proposals.h"
 #include "metadata/service/proposer.h"
 #include "metadata/service/service_link.h"
-#include "metadata/service/stored_view.h"
 #include "metadata/state/cluster_state.h"
 #include "raft/consensus.h"
 #include "raft/snapshot_transfer.h"
@@ -39,8 +39,9 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   MetadataClient& client() override { return *own_client_; }
   std::unique_ptr<MetadataClient> client_for(io::Loop& loop) override { return make_remote_client(link_, loop); }
   Result<ViewPtr> stored_view(io::Disk& disk) override {
-    return view_after_stored_log(disk, options_.directory, *state_.copy());
+    return stored_view_of(*member_, options_, disk, *state_.copy());
   }
+  Status rewrite_files() override { return member_->rewrite_files(); }
   bool ready() const override { return feed_.view()->version() > 0; }
   bool is_leader() const override { return member_->leads(); }
   raft::Metrics status() const override;
@@ -73,8 +74,6 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   void detach(const std::shared_ptr<RemoteFeed>& feed) override { std::erase(feeds_, feed); }
 
  private:
-  Status prepare_directory();
-  Status check_levels_in_raft_log() const;
   Status check_cluster_id(const Uuid& found);
   void refresh_peer_addresses();
   void notify_removed_members();
@@ -108,14 +107,11 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   void begin_cluster();
   void end_joining();
   void on_joined(const peer::JoinReply& reply);
+  void rejoin_as(RaftId id);
   void on_removed();
   void refused(const Error& reason);
   bool is_member(NodeId node) const;
   peer::Join self_as_join() const;
-  raft::Members alone() const {
-    return {{raft_id_, options_.node_id, options_.peer_address, raft::MemberRole::kVoter}};
-  }
-  static UpsertNode upsert_of(const peer::Join& join);
   std::optional<NodeId> node_of(RaftId id) const;
 
   struct AnnouncedAddress {
@@ -126,7 +122,6 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   io::Loop& loop_;
   io::Transport& transport_;
   const MetadataServiceOptions options_;
-  const RaftId raft_id_;
   bool started_ = false;
   bool stopped_ = false;
 

@@ -7,19 +7,11 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "io/message.h"
+#include "metadata/service/join_messages.h"
 #include "metadata/service/metadata_core.h"
 #include "metadata/state/uuid_bytes.h"
 
 namespace walrus::metadata {
-namespace {
-
-void add_node(peer::JoinReply& reply, NodeId id, const std::string& address) {
-  auto& node = *reply.add_nodes();
-  node.set_node_id(id.value());
-  node.set_peer_address(address);
-}
-
-}  // namespace
 
 bool MetadataCore::handle(NodeId from, io::Message& message, io::Reply& reply) {
   switch (message.type) {
@@ -50,6 +42,10 @@ void MetadataCore::on_raft(NodeId from, const io::Message& message, io::Reply& r
   if (!started_ || stopped_) {
     if (reply) reply(fail(ErrorCode::kUnavailable));
     return;
+  }
+  if (is_outdated(*member_, *decoded)) {
+    return refused({ErrorCode::kIdentityRefused,
+                    "its directory is a copy from before its metadata was repaired: start it with an empty one"});
   }
   if (decoded->type == raft::Message::Type::kInstallSnapshot && decoded->term >= member_->vote().term) {
     auto whole = snapshot_receiver_.add_part(std::move(*decoded));
@@ -90,37 +86,34 @@ void MetadataCore::on_propose(io::Message message, io::Reply reply) {
 void MetadataCore::on_join(const io::Message& message, io::Reply reply) {
   const auto join = io::parse_header<peer::Join>(message, peer::JOIN);
   if (!join) return reply(fail(join.error()));
-  if (joining_ && member_->members().empty()) {
+  if (joining_ && member_->members().empty() && !options_.cluster_id) {
     return reply(io::make_message(peer::JOIN_REPLY, joining_->waiting_reply()));
   }
   if (started_ && !stopped_) record_announced_address(*join);
   if (announced_.contains(NodeId(join->node_id())) && !member_->leader()) {
     peer::JoinReply not_yet;  // without a cluster id: nodes that have moved should call each other
-    for (const auto& [id, announced] : announced_) add_node(not_yet, id, announced.address);
+    for (const auto& [id, announced] : announced_) add_address(not_yet, id, announced.address);
     return reply(io::make_message(peer::JOIN_REPLY, not_yet));
   }
   if (!started_ || stopped_ || !member_->ready() || feed_.view()->cluster_id().is_nil()) {
     return reply(fail(ErrorCode::kRaftNotInitialized));
   }
+  auto respond = [this, join = *join, reply = std::move(reply)](const Status& done) mutable {
+    if (!done) return reply(fail(done.error()));
+    reply(io::make_message(peer::JOIN_REPLY, join_reply(join, *feed_.view(), options_.node_id, options_.peer_address)));
+  };
+  if (join->raft_damaged()) return barrier(std::move(respond));
   Command command;
   *command.mutable_upsert_node() = upsert_of(*join);
-  propose(command, [this, reply = std::move(reply)](Result<Applied> result) mutable {
-    if (result && !result->status) return reply(fail(result->status.error()));
-    if (!result) return reply(fail(result.error()));
-    peer::JoinReply response;
-    response.set_cluster_id(uuid_bytes(feed_.view()->cluster_id()));
-    for (const auto& [id, node] : feed_.view()->nodes()) {
-      if (node.state == NodeState::kRemoved) continue;
-      add_node(response, id, id == options_.node_id ? options_.peer_address : node.peer_address);  // it may have moved
-    }
-    reply(io::make_message(peer::JOIN_REPLY, response));
-  });
+  propose(command,
+          [respond = std::move(respond)](const Result<Applied>& result) mutable { respond(outcome_of(result)); });
 }
 
 /// A JOIN that expects no response: see announce_own_address().
 void MetadataCore::on_address(NodeId from, const io::Message& message) {
   const auto join = io::parse_header<peer::Join>(message, peer::JOIN);
   if (!join || !started_ || stopped_ || NodeId(join->node_id()) != from) return;
+  if (joining_ && is_rejoining(*member_, options_)) joining_->add(join->peer_address());
   const auto known = addresses_.find(from);
   if (known == addresses_.end() || known->second != join->peer_address()) record_announced_address(*join);
 }
@@ -136,15 +129,27 @@ void MetadataCore::start_joining(std::vector<std::string> addresses, bool may_be
 void MetadataCore::begin_cluster() {
   log::info("all nodes at {} wait to join: this one begins the cluster", fmt::join(options_.join, ", "));
   end_joining();
-  member_->begin_group(alone());
+  member_->begin_group(only_member(*member_, options_));
 }
 
 void MetadataCore::on_joined(const peer::JoinReply& reply) {
   const Uuid cluster = uuid_from_bytes(reply.cluster_id());
   if (auto status = check_cluster_id(cluster); !status) return refused(status.error());
   for (const auto& node : reply.nodes()) remember_address(NodeId(node.node_id()), node.peer_address());
+  if (member_->metrics().damaged) return rejoin_as(RaftId(reply.new_raft_id()));
   log::info("joined cluster {}", cluster);
   end_joining();
+}
+
+/// The next JOIN registers the new id.
+void MetadataCore::rejoin_as(RaftId id) {
+  if (id == RaftId()) {
+    end_joining();
+    return failed({ErrorCode::kCorrupt, member_->metrics().suspended + "; the cluster cannot take this node in again"});
+  }
+  if (auto status = member_->rejoin(id); !status) return joining_->warn_once(status.error().message());
+  log::warn("raft: the damaged files are in {}; this node joins as a new member", options_.quarantine);
+  joining_->set_self(self_as_join());
 }
 
 /// Posted, since callbacks of the Joining object call this.
@@ -164,7 +169,7 @@ raft::Metrics MetadataCore::status() const {
   if (vote.voted_for != RaftId()) status.voted_for = node_of(vote.voted_for);
   if (!member_->leads()) return status;
   for (const raft::Member& member : member_->members()) {
-    if (member.raft_id == raft_id_) continue;
+    if (member.raft_id == member_->id()) continue;
     status.peers.push_back({.node_id = member.node_id,
                             .match_index = member_->match_index(member.raft_id).value_or(0),
                             .next_index = std::nullopt});

@@ -7,7 +7,9 @@
 // come in through MetadataClients, from other nodes by PROPOSE messages; both reach the Raft leader wherever it is.
 // Membership needs no calls: the leader makes the Raft group follow the node table (membership.h).
 //
-// How it fails: open() returns kCorrupt (file and position) for damage that a torn tail cannot explain,
+// With damaged files and other voters, the node asks those for a new Raft id and joins again (docs/internals/adr/0058).
+//
+// How it fails: open() returns kCorrupt (file and position) for other damage that a torn tail cannot explain,
 // kIdentityRefused when the directory cannot be that of this node, kUnsupported when a newer program is needed to read
 // it, kIo/kDiskFull for the disk. While it runs, a failed write or sync of Raft's files ends the process by
 // fatal(ExitCode::kStorage); a full disk suspends the member until there is space. `on_refused` runs when the cluster
@@ -41,6 +43,8 @@ struct MetadataServiceOptions {
   /// From the identity file; empty as long as this node has never been part of a cluster.
   std::optional<Uuid> cluster_id;
   std::string directory;           ///< <data-dir>/raft; made when missing
+  std::string witness = {};        ///< as in raft::RecoveryOptions
+  std::string quarantine = {};     ///< likewise
   std::string peer_address;        ///< host:port under which other nodes reach this one
   std::string client_address;      ///< host:port under which clients reach it
   std::string kafka_address = {};  ///< the same for Kafka clients; empty: none is served
@@ -98,6 +102,9 @@ class MetadataService {
   virtual bool ready() const = 0;
   virtual bool is_leader() const = 0;
   virtual raft::Metrics status() const = 0;
+
+  /// As raft::Consensus::rewrite_files(). Blocking.
+  virtual Status rewrite_files() = 0;
 
   /// A member of a cluster has called this node, which waits to join one.
   virtual void on_member_calls(const std::string& address, const Uuid& cluster) = 0;

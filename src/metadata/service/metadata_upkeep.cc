@@ -9,6 +9,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "io/message.h"
+#include "metadata/service/join_messages.h"
 #include "metadata/service/logged_commands.h"
 #include "metadata/service/membership.h"
 #include "metadata/service/metadata_core.h"
@@ -24,17 +25,6 @@ constexpr std::chrono::seconds kLeaderTimeout{5};
 constexpr auto kAnnouncedAddressLifetime = 2 * limits::kCallTimeout;  // a member that has moved repeats its message
 
 }  // namespace
-
-UpsertNode MetadataCore::upsert_of(const peer::Join& join) {
-  UpsertNode upsert;
-  upsert.set_node_id(join.node_id());
-  upsert.set_disk_id(join.disk_id());
-  upsert.set_raft_id(join.raft_id());
-  upsert.set_peer_address(join.peer_address());
-  upsert.set_client_address(join.client_address());
-  upsert.set_level(join.metadata_level());
-  return upsert;
-}
 
 void MetadataCore::remember_address(NodeId node, const std::string& address) {
   if (node == options_.node_id || address.empty()) return;
@@ -62,7 +52,7 @@ void MetadataCore::record_announced_address(const peer::Join& join) {
 void MetadataCore::announce_own_address() {
   if (member_->leader() && !member_->leads()) return;
   for (const raft::Member& member : member_->members()) {
-    if (member.raft_id == raft_id_ || (member_->leads() && is_responsive(member.raft_id))) continue;
+    if (member.raft_id == member_->id() || (member_->leads() && is_responsive(member.raft_id))) continue;
     transport_.send(member.node_id, io::make_message(peer::JOIN, self_as_join()));
   }
 }
@@ -168,7 +158,7 @@ bool MetadataCore::caught_up(RaftId member) const {
 
 void MetadataCore::follow_node_table() {
   if (!member_->leads() || !member_->ready() || !member_->can_change_members()) return;
-  MembershipStep step = next_membership_step(member_->members(), state_.view()->nodes(), raft_id_,
+  MembershipStep step = next_membership_step(member_->members(), state_.view()->nodes(), member_->id(),
                                              [this](RaftId member) { return caught_up(member); });
   if (step.kind == MembershipStep::Kind::kHandOver) {
     (void)member_->transfer({});
@@ -214,7 +204,7 @@ void MetadataCore::watch_leader() {
   std::vector<std::string> silent;
   for (const raft::Member& member : member_->members()) {
     const auto heard = member_->heard(member.raft_id);
-    if (member.role != raft::MemberRole::kVoter || member.raft_id == raft_id_) continue;
+    if (member.role != raft::MemberRole::kVoter || member.raft_id == member_->id()) continue;
     if (heard && now - *heard < kLeaderTimeout) continue;
     const auto address = addresses_.find(member.node_id);
     silent.push_back(fmt::format("{} at {}", member.node_id, address == addresses_.end() ? "?" : address->second));
@@ -241,15 +231,16 @@ peer::Join MetadataCore::self_as_join() const {
   peer::Join self;
   self.set_node_id(options_.node_id.value());
   self.set_disk_id(uuid_bytes(options_.disk_id));
-  self.set_raft_id(raft_id_.value());
+  self.set_raft_id(member_->id().value());
   self.set_peer_address(options_.peer_address);
   self.set_client_address(options_.client_address);
   self.set_metadata_level(options_.known_level);
+  self.set_raft_damaged(member_->metrics().damaged);
   return self;
 }
 
 std::optional<NodeId> MetadataCore::node_of(RaftId id) const {
-  return id == raft_id_ ? options_.node_id : member_->node_of(id);
+  return id == member_->id() ? options_.node_id : member_->node_of(id);
 }
 
 }  // namespace walrus::metadata

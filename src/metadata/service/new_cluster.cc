@@ -10,6 +10,7 @@
 #include "metadata/state/uuid_bytes.h"
 #include "raft/snapshot.h"
 #include "raft/vote.h"
+#include "raft/witness.h"
 
 namespace walrus::metadata {
 namespace {
@@ -64,13 +65,15 @@ Status keep_only(ClusterState& state, const NodeInfo& self) {
 
 }  // namespace
 
-Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, NodeId self) {
+Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, const std::string& witness,
+                                  NodeId self) {
   ClusterState state;
   WALRUS_TRY(read_stored_state(disk, directory, state));
   ViewPtr before = state.view();
   const NodeInfo* node = before->find_node(self);
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
-  if (node == nullptr || node->state == NodeState::kRemoved || !vote) {
+  WALRUS_ASSIGN(const auto new_id, raft::load_member_id(disk, directory));
+  if (node == nullptr || node->state == NodeState::kRemoved || !vote || (new_id && *new_id != node->raft_id)) {
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
   }
   const raft::Members members{{.raft_id = node->raft_id, .node_id = self, .address = node->peer_address}};
@@ -87,6 +90,11 @@ Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, 
                                   .members_index = state.version(),
                                   .members = members,
                                   .data = state.snapshot()}));
+  // The log may have lost its end, which a start would refuse.
+  const Status removed = disk.remove(witness);
+  if (!removed && removed.error().code != ErrorCode::kNotFound) return fail(removed.error());
+  if (removed) WALRUS_TRY(disk.sync_directory(witness.substr(0, witness.rfind('/'))));
+  WALRUS_TRY(raft::remove_log_files(disk, directory));
   return before;
 }
 

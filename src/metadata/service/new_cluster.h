@@ -18,14 +18,16 @@ namespace walrus::metadata {
 /// again.
 inline constexpr std::uint64_t kSkippedIndexes = 100'000'000;
 
-/// Raft ids are never reused: a new disk is a new member.
+/// The first Raft id of a disk. Ids are never reused: a new disk is a new member.
 inline RaftId raft_id_of(const Uuid& disk) {
   const std::uint64_t mixed = disk.low() ^ (disk.high() * 0x9e3779b97f4a7c15u);
   return RaftId(mixed == 0 ? 1 : mixed);
 }
 
-/// `directory`: the node's raft/. Returns the metadata as it was before. kRefused when the node is no member.
-Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, NodeId self);
+/// `directory`: the node's raft/. Its log and its `witness` are removed. Returns the metadata as it was before.
+/// kRefused when the node is no member.
+Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, const std::string& witness,
+                                  NodeId self);
 
 /// Writes the raft/ of the only node of a restored `state`.
 Status found_cluster(io::Disk& disk, const std::string& directory, const Snapshot& state);

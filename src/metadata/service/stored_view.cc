@@ -42,8 +42,10 @@ Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory) {
   return state.view();
 }
 
-std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory) {
-  return disk.exists(directory).value_or(true) ? raft::check_files(disk, directory) : std::vector<Error>();
+std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory, const std::string& witness) {
+  if (disk.exists(directory).value_or(true)) return raft::check_files(disk, directory, witness);
+  if (disk.exists(witness).value_or(false)) return {Error{ErrorCode::kCorrupt, directory + " is gone"}};
+  return {};
 }
 
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state) {

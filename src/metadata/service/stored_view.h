@@ -20,7 +20,7 @@ class ClusterState;
 /// `directory`: the node's raft/. Without one, and before the node is part of a cluster, the view is empty.
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory);
 /// What is wrong with each of Raft's files there (raft/file_check.h).
-std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory);
+std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory, const std::string& witness);
 /// As read_stored_view(), into a new `state`.
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state);
 /// The same for a `state` that has the newest snapshot already.

@@ -1,5 +1,5 @@
-// The vote file, snapshot files and the members in an entry: what decodes encodes to the same bytes. Files are taken
-// with their own checksum and, so that the inside is reached too, once more with a correct one.
+// The vote file, the witness, snapshot files and the members in an entry: what decodes encodes to the same bytes. Files
+// are taken with their own checksum and, so that the inside is reached too, once more with a correct one.
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -10,6 +10,7 @@
 #include "base/crc32c.h"
 #include "raft/snapshot.h"
 #include "raft/vote.h"
+#include "raft/witness.h"
 
 namespace raft = walrus::raft;
 
@@ -17,6 +18,9 @@ namespace {
 
 void check(const std::string& file) {
   if (const auto vote = raft::decode_vote(file)) WALRUS_ASSERT(raft::encode_vote(*vote) == file);
+  if (const auto witness = raft::decode_witness(file)) {
+    WALRUS_ASSERT(raft::decode_witness(raft::encode_witness(*witness)) == *witness);
+  }
   if (const auto snapshot = raft::decode_snapshot(file)) {
     const auto again = raft::decode_snapshot(raft::encode_snapshot(*snapshot));
     WALRUS_ASSERT(again && *again == *snapshot);

@@ -42,6 +42,11 @@ void write_node(const NodeInfo& from, Snapshot::Node& to) {
   to.set_trouble(static_cast<std::uint32_t>(from.degradation));
 }
 
+/// A later Raft id of a disk is its first one plus a version of the metadata. So no earlier one is ever taken back.
+bool is_later_raft_id(const Draft& draft, const NodeInfo& node, RaftId id) {
+  return draft.level() >= kRejoinLevel && id.value() - node.raft_id.value() <= draft.version();
+}
+
 Status check_identity(const Draft& draft, const UpsertNode& command) {
   const Uuid disk = uuid_from_bytes(command.disk_id());
   if (command.node_id() == 0 || command.raft_id() == 0 || disk.is_nil()) {
@@ -58,7 +63,7 @@ Status check_identity(const Draft& draft, const UpsertNode& command) {
       if (same_disk || same_raft) {
         return fail(ErrorCode::kIdentityRefused, fmt::format("this disk belongs to node {}", id));
       }
-    } else if (same_disk != same_raft) {
+    } else if (same_disk != same_raft && !(same_disk && is_later_raft_id(draft, node, RaftId(command.raft_id())))) {
       return fail(ErrorCode::kIdentityRefused, fmt::format("node {}: disk id and Raft id do not belong together", id));
     } else if (node.state == NodeState::kRemoved && same_disk) {
       return fail(ErrorCode::kIdentityRefused, fmt::format("node {} was removed with this disk", id));
