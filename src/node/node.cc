@@ -86,7 +86,8 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   transport.set_handler(std::bind_front(&Node::on_message, self.get()));
   self->scrub_.emplace(NodeScrub::Parts{loop, disk, metadata, self->repair_counters_, self->options_.directory,
                                         self->options_.scrub_interval,
-                                        [node = self.get()] { return node->on_each_shard(&Shard::scrub); }});
+                                        [node = self.get()] { return node->on_each_shard(&Shard::scrub); },
+                                        [node = self.get()] { return node->rewrite_small_files(); }});
 
   // Parts ask which shard has a name while the later shards are not open yet.
   const std::uint32_t shards = self->options_.shards;
@@ -135,7 +136,18 @@ void Node::start() {
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
       [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();
-  scrub_->start(!recovery_.damage.empty() || recovery_.promises_lost);
+  scrub_->start(has_lost || repair_counters_.damage_found > 0);
+}
+
+io::Flow<> Node::rewrite_small_files() {
+  Status written = storage::mend_text_files(disk_, options_.directory);
+  if (written) written = lost_promises_.save(disk_, options_.directory);
+  if (!written) log::warn("scrub: {}", written.error().message());
+  co_await on_each_shard([](Shard& shard, io::Task done) {
+    const Status of_shard = shard.store().rewrite_small_files();
+    if (!of_shard) log::warn("scrub: {}", of_shard.error().message());
+    done();
+  });
 }
 
 void Node::find_problems(PartitionCount led, ProblemSurvey::Done done) {

@@ -59,18 +59,34 @@ Result<std::vector<storage::SmallFile>> NodeScrub::small_files() {
 
 io::Flow<> NodeScrub::run_round() {
   const io::TimePoint began = parts_.loop.now();
-  co_await check_own_files();
+  co_await mend_own_files();
   while (!parts_.metadata.ready()) co_await io::delay(parts_.loop, kScrubWait);
   co_await parts_.scrub_shards();
   finished_ms_ = parts_.loop.wall_ms();
   const Status saved = parts_.disk.replace_file(storage::layout::scrub_time(parts_.directory),
                                                 number_file(kScrubTimeName, static_cast<std::uint64_t>(finished_ms_)));
   if (!saved) log::warn("scrub: cannot save when it was finished: {}", saved.error().message());
-  if (!damage_.empty()) co_await check_own_files();  // some may have been written anew
   const io::Duration passed = parts_.loop.now() - began;
   log::debug("scrub: finished after {} s", std::chrono::floor<std::chrono::seconds>(passed).count());
   if (parts_.interval <= io::Duration(0)) co_return;
   next_round_ = parts_.loop.after(std::max(io::Duration(0), parts_.interval - passed), [this] { begin_round(); });
+}
+
+io::Flow<> NodeScrub::mend_own_files() {
+  co_await check_own_files();
+  const std::size_t found = damage_.size();
+  if (found == 0) co_return;
+  if (small_file_is_damaged_) co_await parts_.rewrite_small_files();
+  if (raft_is_damaged_) {
+    const Status written = parts_.metadata.rewrite_files();
+    if (!written) log::warn("scrub: {}", written.error().message());
+    // The snapshot follows the next entry, in the background.
+    (void)co_await io::completion<Status>([&](auto done) { parts_.metadata.client().barrier(std::move(done)); });
+    co_await io::delay(parts_.loop, kScrubWait);
+  }
+  co_await check_own_files();
+  parts_.counters.healed += found - std::min(found, damage_.size());
+  if (damage_.empty()) log::info("scrub: the damaged files are written anew, and nothing is lost");
 }
 
 io::Flow<> NodeScrub::check_own_files() {
@@ -91,7 +107,7 @@ io::Flow<> NodeScrub::check_own_files() {
 io::Flow<> NodeScrub::recheck_while_damaged() {
   while (!damage_.empty()) {
     co_await io::delay(parts_.loop, kFileRecheckDelay);
-    co_await check_own_files();
+    co_await mend_own_files();
   }
 }
 
@@ -106,6 +122,10 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
     (void)co_await read_from_disk(file.path, ignore);
     if (const Status checked = storage::check_small_file(disk, file); !checked) errors.push_back(checked.error());
   }
+
+  const std::size_t of_small_files = errors.size();
+  small_file_is_damaged_ = of_small_files > 0;
+  if (parts_.metadata.status().damaged) co_return errors;  // the start has found that
 
   const std::string raft = parts_.directory + "/raft";
   if (const std::uint64_t index = raft::newest_snapshot_index(disk, raft).value_or(0); index > 0) {
@@ -123,6 +143,7 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
   const std::string witness = storage::layout::raft_witness(parts_.directory);
   const std::uint64_t last_index = member.suspended.empty() ? member.last_log_index : 0;
   for (Error& error : raft::check_vote_and_log(disk, raft, witness, last_index)) errors.push_back(std::move(error));
+  raft_is_damaged_ = errors.size() > of_small_files;
   co_return errors;
 }
 
@@ -148,7 +169,7 @@ io::Flow<Status> NodeScrub::read_from_disk(std::string path, std::function<void(
 void NodeScrub::report(Problems& problems) const {
   for (const std::string& damage : damage_) {
     problems.add({ProblemKind::kDamagedFile, "a file that the next start reads is damaged: " + damage,
-                  "Before this node stops, follow \"The scrub reports a damaged file\" in the troubleshooting guide."});
+                  "The node writes it anew each minute. If the damage stays, its log tells why: check the disk."});
   }
 }
 

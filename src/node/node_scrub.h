@@ -2,8 +2,8 @@
 // Raft's files and the small ones, which otherwise only the next start would read. controller/repair/scrubber.h does
 // the rest.
 //
-// Failure: a damaged file of this kind is logged and reported, and checked again each minute. A round cannot end before
-// the metadata has reached the node.
+// Failure: a damaged file of this kind is logged, and written anew from memory. If that does not help it is reported,
+// and tried again each minute. A round cannot end before the metadata has reached the node.
 //
 // The node's loop only.
 #pragma once
@@ -34,6 +34,7 @@ class NodeScrub {
     std::string directory;
     io::Duration interval;                     ///< 0: rounds begin only by hand
     std::function<io::Flow<>()> scrub_shards;  ///< a round of each shard's scrubber
+    std::function<io::Flow<>()> rewrite_small_files;
   };
   explicit NodeScrub(Parts parts) : parts_(std::move(parts)) {}
 
@@ -54,6 +55,7 @@ class NodeScrub {
   /// Those that are there, and those that should be.
   Result<std::vector<storage::SmallFile>> small_files();
   io::Flow<> run_round();
+  io::Flow<> mend_own_files();
   io::Flow<> check_own_files();
   /// The errors of each file, including those that say nothing about it.
   io::Flow<std::vector<Error>> find_errors();
@@ -64,6 +66,8 @@ class NodeScrub {
   io::RateLimit limit_{limits::kScrubBytesPerSecond};
   std::vector<storage::SmallFile> expected_;  // were there, and a start needs them
   std::set<std::string> damage_;
+  bool small_file_is_damaged_ = false;
+  bool raft_is_damaged_ = false;
   std::int64_t finished_ms_ = 0;
   bool stopped_ = false;
   io::Timer next_round_;

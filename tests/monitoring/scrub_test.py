@@ -41,12 +41,14 @@ class Scrub(NodeCase):
         self.assertEqual((scrub.returncode, "damaged files: 4" in scrub.stdout), (1, True), scrub.stdout)
         status = self.try_cli(node, "status").stdout
         self.assertRegex(status, r"1 partition cannot be read in full \(logs\).*topic trim")
-        for path in files[:-1]:
-            self.assertIn(str(path), status)
+        self.assertNotIn("the next start reads", status, "the other files are written anew")
         self.assertEqual(self.try_cli(node, "scrub", "--wait").returncode, 1)
 
         node.process.kill()
         node.process.wait()
+        files[2] = max(directory.glob("raft/log-*"))
+        for path in files[:-1]:
+            flip(path, 30 if path.name != "vote" else 10)
         inspect = self.try_cli(node, "inspect", directory, "--verify")
         self.assertEqual(inspect.returncode, 1)
         for path in files:

@@ -21,12 +21,6 @@ class DamageStory : public DiskStory, public testing::TestWithParam<std::uint64_
     for (int i = 0; i < 100; ++i) ASSERT_EQ(put("a", 3'000), "OK");
     cluster_.world().run_for(1s);
   }
-  /// The records of the open segment are then in its file, and in no WAL.
-  void stop_cleanly(NodeId id) {
-    cluster_.node(id)->stop();
-    ASSERT_TRUE(soon([&] { return cluster_.node(id)->has_stopped(); }));
-    cluster_.kill_process(id);
-  }
   void until_written_out(NodeId id) {
     ASSERT_TRUE(soon([&] { return cluster_.disk(id).read_file(open_file()).value_or("").size() > 50'000; }, 120s));
   }
@@ -35,11 +29,6 @@ class DamageStory : public DiskStory, public testing::TestWithParam<std::uint64_
   NodeId leader() const { return leader_of(cluster_, "a"); }
   NodeId follower() const { return NodeId(leader().value() % nodes + 1); }
 
-  void scrub(NodeId id) {
-    ASSERT_THAT(ask(cluster_, id, "SCRUB"), "OK");
-    ASSERT_TRUE(soon([&] { return !cluster_.node(id)->scrub().running(); }));
-  }
-  std::uint64_t damage_found(NodeId id) { return cluster_.node(id)->repair_counters().damage_found; }
   /// A record that is too small to bypass the WAL, and some after it.
   std::string put_into_wal() {
     EXPECT_EQ(put("a"), "OK");
@@ -294,26 +283,46 @@ TEST_P(OneNode, DamageThatTheScrubFindsInTheWalCostsNoRecordAtTheNextCrash) {
   expect_readable("a");
 }
 
-TEST_P(OneNode, TheScrubNamesEachFileThatOnlyAStartReads) {
+TEST_P(OneNode, TheScrubWritesEachFileAnewThatOnlyAStartReads) {
   for (int i = 0; i < 100; ++i) ASSERT_THAT(request(fmt::format("SEEK a readers {}", i)), testing::StartsWith("OK"));
   stop_cleanly(kOnly);
   restart(kOnly);
   expect_readable("a");
   io::SimDisk& disk = cluster_.disk(kOnly);
-  std::vector<std::string> paths{log_of(0) + "/checkpoint", log_of(1) + "/checkpoint", "/node/promises"};
-  for (const auto names = disk.list("/node/raft"); const std::string& name : *names) {
-    paths.push_back("/node/raft/" + name);
-  }
-  ASSERT_THAT(paths, testing::IsSupersetOf({HasSubstr("vote"), HasSubstr("snapshot-"), HasSubstr("log-")}));
-  for (const std::string& path : paths) {
-    disk.flip_bits(path, 10);
+  const auto raft_file = [&disk](std::string_view prefix) {
+    const std::vector<std::string> names = disk.list("/node/raft").value();
+    const auto has_prefix = [prefix](const std::string& name) { return name.starts_with(prefix); };
+    return "/node/raft/" + *std::ranges::find_if(names.rbegin(), names.rend(), has_prefix);
+  };
+  const std::vector<std::string> files{log_of(0) + "/checkpoint",
+                                       log_of(1) + "/checkpoint",
+                                       "/node/promises",
+                                       "/node/lengths",
+                                       "vote",
+                                       "snapshot-",
+                                       "log-"};
+  std::uint64_t found = 0;
+  for (const std::string& name : files) {
+    disk.flip_bits(name.starts_with('/') ? name : raft_file(name), 10);
     scrub(kOnly);
-    EXPECT_THAT(health_of(cluster_).text(), HasSubstr(path));
-    disk.flip_bits(path, 10);
-    scrub(kOnly);
-    EXPECT_EQ(health_of(cluster_).text(), "");
+    EXPECT_EQ(damage_found(kOnly), ++found) << name;
+    EXPECT_EQ(health_of(cluster_).text(), "") << name;
   }
-  EXPECT_EQ(damage_found(kOnly), paths.size());
+  cluster_.cut_power(kOnly, io::CrashModel::kLoseUnsynced);
+  restart(kOnly);
+  expect_readable("a");
+  EXPECT_EQ(damage_found(kOnly), 0U);
+}
+
+TEST_P(OneNode, AFileThatCannotBeWrittenAnewIsNamed) {
+  io::SimDisk& disk = cluster_.disk(kOnly);
+  const std::string path = log_of(0) + "/checkpoint";
+  disk.flip_bits(path, 10);
+  disk.fail_nth(Operation::kRename, 1, path, UINT64_MAX);
+  scrub(kOnly);
+  EXPECT_THAT(health_of(cluster_).text(), HasSubstr(path));
+  disk.clear_faults();
+  expect_well();
 }
 
 TEST_P(OneNode, TheScrubNoticesThatTheEndOfTheRaftLogIsZeroed) {
@@ -326,7 +335,9 @@ TEST_P(OneNode, TheScrubNoticesThatTheEndOfTheRaftLogIsZeroed) {
   const auto log = disk.open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr).value();
   ASSERT_TRUE(log->write(end - 200, std::string(201, '\0')));
   scrub(kOnly);
-  EXPECT_THAT(health_of(cluster_).text(), HasSubstr(path));
+  EXPECT_EQ(damage_found(kOnly), 1U);
+  EXPECT_EQ(disk.exists(path), false);
+  expect_well();
 }
 
 TEST_P(OneNode, AScrubRecursByItself) {

@@ -15,11 +15,13 @@ namespace walrus::sim {
 
 class DiskStory {
  protected:
-  DiskStory(std::uint64_t seed, std::uint32_t nodes, std::uint64_t segment_entries)
+  DiskStory(std::uint64_t seed, std::uint32_t nodes, std::uint64_t segment_entries,
+            object_store::SimBucket* bucket = nullptr)
       : cluster_({.seed = seed,
                   .nodes = nodes,
                   .replication_factor = nodes,
                   .segment_entries = segment_entries,
+                  .bucket = bucket,
                   .frequent_snapshots = true}) {}
 
   bool form() {
@@ -39,6 +41,9 @@ class DiskStory {
   }
   /// The beginning of its value.
   const std::string& last_acknowledged(const std::string& topic) const { return acknowledged_.at(topic).back(); }
+  const std::string& acknowledged_record(const std::string& topic, std::size_t number) const {
+    return acknowledged_.at(topic).at(number);
+  }
   bool soon(const std::function<bool()>& condition, io::Duration limit = std::chrono::seconds(20)) {
     for (const io::TimePoint end = cluster_.world().now() + limit; !condition();) {
       if (cluster_.world().now() > end) return false;
@@ -78,6 +83,18 @@ class DiskStory {
     const Status started = cluster_.try_restart(node);
     ASSERT_TRUE(started) << started.error().message();
   }
+  /// The records of the open segment are then in its file, and in no WAL.
+  void stop_cleanly(NodeId id) {
+    cluster_.node(id)->stop();
+    ASSERT_TRUE(soon([&] { return cluster_.node(id)->has_stopped(); }));
+    cluster_.kill_process(id);
+  }
+  void scrub(NodeId id) {
+    ASSERT_THAT(ask(cluster_, id, "SCRUB"), "OK");
+    ASSERT_TRUE(soon([&] { return !cluster_.node(id)->scrub().running(); }));
+  }
+  std::uint64_t damage_found(NodeId id) { return cluster_.node(id)->repair_counters().damage_found; }
+  std::size_t acknowledged(const std::string& topic) const { return acknowledged_.at(topic).size(); }
   metadata::PartitionPtr partition(const std::string& name) const {
     return cluster_.newest_view()->find_partition(name);
   }
