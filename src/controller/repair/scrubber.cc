@@ -380,6 +380,10 @@ void Scrubber::report(Problems& problems) const {
                                          .any_node_is_down = any_node_is_down,
                                          .others = damage.others,
                                          .from = damage.from.value_or(target.segment->base)});
+    if (!target.segment->sealed() && target.segment->replicas.size() == 1 && shard_.store.find(key) == nullptr) {
+      problems.add(ProblemKind::kUnwritable, target.partition->name, "its only replica cannot be opened",
+                   problem.advice);
+    }
     problem.partitions.add(target.partition->name);
     problems.add(problem);
   }
