@@ -84,7 +84,9 @@ void Shard::open_background_work() {
       if (node_.excess_bytes() > 0) {
         return done(fail(ErrorCode::kDiskFull, "it stays in the bucket while the disk is above --evict-above-percent"));
       }
-      broker_->sealed_reader().read_sealed(partition, segment, from, limits::kRepairChunkBytes, std::move(done));
+      sealed::ColdSource* const bucket = broker_->sealed_reader().cold_source();
+      if (bucket == nullptr) return done(fail(ErrorCode::kShuttingDown));
+      bucket->read(partition.id, segment, from, limits::kRepairChunkBytes, std::move(done));
     };
   }
   repair_.emplace(
@@ -102,14 +104,16 @@ void Shard::open_background_work() {
                                 .free_bytes = free_bytes},
       node_.repair_counters_);
   scrubber_.emplace(
-      controller::Scrubber::Shard{.loop = loop,
-                                  .transport = transport,
-                                  .metadata = metadata,
-                                  .store = *store_,
-                                  .replicas = broker_->replicas(),
-                                  .owns = owns,
-                                  .on_quarantined = [this](storage::SegmentKey key) { repair_->note_damaged(key); },
-                                  .marks = {node_.disk_, options.directory}},
+      controller::Scrubber::Shard{
+          .loop = loop,
+          .transport = transport,
+          .metadata = metadata,
+          .store = *store_,
+          .replicas = broker_->replicas(),
+          .owns = owns,
+          .on_quarantined = [this](storage::SegmentKey key) { repair_->note_damaged(key); },
+          .replace_from_bucket = std::bind_front(&controller::Repair::replace_from_bucket, &*repair_),
+          .marks = {node_.disk_, options.directory}},
       controller::ScrubOptions{.self = self, .bytes_per_second = limits::kScrubBytesPerSecond}, node_.repair_counters_);
   file_deletion_.emplace(
       controller::DeletionContext{.loop = loop,

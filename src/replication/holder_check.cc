@@ -12,27 +12,6 @@
 namespace walrus::replication {
 namespace {
 
-io::Flow<Status> read_whole_segment(const HolderCheck& check, NodeId holder) {
-  io::RateLimit limit(limits::kRepairBytesPerSecond);
-  const SealedSegment& segment = check.segment;
-  std::uint64_t hash = 0;
-  for (Offset next = segment.base; next < segment.end;) {
-    WALRUS_CO_ASSIGN(const auto batches,
-                     co_await fetch_from_holder(check.transport, holder, segment.key, next, check.version));
-    if (batches.empty()) co_return fail(ErrorCode::kCorrupt);
-    std::size_t bytes = 0;
-    for (const SharedBytes& batch : batches) {
-      WALRUS_CO_ASSIGN(const auto header, storage::check_batch(batch.view()));
-      if (header.base_offset != next) co_return fail(ErrorCode::kCorrupt);
-      hash = storage::extend_hash(hash, header);
-      next = header.end_offset();
-      bytes += header.size;
-    }
-    co_await io::delay(check.loop, limit.charge(bytes, check.loop.now()));
-  }
-  co_return segment.hash == 0 || hash == segment.hash ? Status() : fail(ErrorCode::kCorrupt);
-}
-
 bool are_whole_from(const storage::Batches& batches, Offset next) {
   for (const SharedBytes& batch : batches) {
     const auto header = storage::check_batch(batch.view());
@@ -43,6 +22,25 @@ bool are_whole_from(const storage::Batches& batches, Offset next) {
 }
 
 }  // namespace
+
+io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSource source) {
+  io::RateLimit limit(limits::kRepairBytesPerSecond);
+  std::uint64_t hash = 0;
+  for (Offset next = segment.base; next < segment.end;) {
+    WALRUS_CO_ASSIGN(const auto batches, co_await source(next));
+    if (batches.empty()) co_return fail(ErrorCode::kCorrupt);
+    std::size_t bytes = 0;
+    for (const SharedBytes& batch : batches) {
+      WALRUS_CO_ASSIGN(const auto header, storage::check_batch(batch.view()));
+      if (header.base_offset != next) co_return fail(ErrorCode::kCorrupt);
+      hash = storage::extend_hash(hash, header);
+      next = header.end_offset();
+      bytes += header.size;
+    }
+    co_await io::delay(loop, limit.charge(bytes, loop.now()));
+  }
+  co_return segment.hash == 0 || hash == segment.hash ? Status() : fail(ErrorCode::kCorrupt);
+}
 
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
                                                      Offset from, std::uint64_t version) {
@@ -87,7 +85,10 @@ io::Flow<Offset> mend_from_holders(HolderCheck check, storage::ShardStore& store
 io::Flow<OtherHolders> check_holders(HolderCheck check) {
   OtherHolders best = OtherHolders::kDamagedThereToo;
   for (const NodeId holder : check.holders) {
-    const Status whole = co_await read_whole_segment(check, holder);
+    const SegmentSource source = [&check, holder](Offset from) {
+      return fetch_from_holder(check.transport, holder, check.segment.key, from, check.version);
+    };
+    const Status whole = co_await check_source(check.loop, check.segment, source);
     if (whole) co_return OtherHolders::kOneIsIntact;
     if (!storage::is_fault_of_file(whole.error())) best = OtherHolders::kUnknown;
     const auto there =

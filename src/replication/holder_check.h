@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <vector>
 
 #include "io/transport.h"
@@ -15,6 +16,10 @@ namespace walrus::replication {
 /// One FETCH of a sealed segment from a holder. `version`: of the metadata that names it.
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
                                                      Offset from, std::uint64_t version);
+
+using SegmentSource = std::function<io::Flow<Result<storage::Batches>>(Offset from)>;
+/// Reads all of the segment, at the pace of repair. kCorrupt if the source has other content.
+io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSource source);
 
 /// From the worst to the best.
 enum class OtherHolders : std::uint8_t {

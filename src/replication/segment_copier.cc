@@ -20,6 +20,11 @@ SegmentCopier::SegmentCopier(Context context, CopyOptions options, io::Done done
 
 io::Flow<Status> SegmentCopier::copy() {
   const SealedSegment& sealed = options_.segment;
+  if (options_.replaces_own) {
+    const SegmentSource bucket = [this](Offset from) { return read_bucket(from); };
+    WALRUS_CO_TRY(co_await check_source(context_.loop, sealed, bucket));
+    WALRUS_CO_TRY(co_await quarantine_own());
+  }
   // From now on nothing of an earlier epoch is accepted, and records past the end are cut.
   const auto whole = co_await io::completion<Result<bool>>([&](auto done) {
     context_.replicas.seal_at(sealed.key, sealed.base, sealed.end, options_.next_epoch, std::move(done));
@@ -89,8 +94,7 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
     batches = co_await fetch_from_holder(context_.transport, options_.sources[source_], options_.segment.key, from,
                                          options_.version);
   } else {
-    batches = co_await io::completion<Result<storage::Batches>>(
-        [&](auto done) { options_.read_bucket(from, std::move(done)); });
+    batches = co_await read_bucket(from);
   }
   if (batches && batches->empty()) batches = fail(ErrorCode::kUnavailable, "it sent no batches");
   const Status appended = batches ? append(*batches) : fail(batches.error());
@@ -108,6 +112,11 @@ io::Flow<Status> SegmentCopier::fetch(Offset from) {
     co_return appended;  // otherwise the replica has failed, and fill() deletes it
   }
   co_return Status();
+}
+
+io::Flow<Result<storage::Batches>> SegmentCopier::read_bucket(Offset from) {
+  co_return co_await io::completion<Result<storage::Batches>>(
+      [&](auto done) { options_.read_bucket(from, std::move(done)); });
 }
 
 Status SegmentCopier::append(const storage::Batches& batches) {

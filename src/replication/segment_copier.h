@@ -33,7 +33,9 @@ struct CopyOptions {
   std::vector<NodeId> sources;  ///< holders, the best first
   std::uint64_t version = 0;    ///< of the metadata that names them
   bool of_compaction = false;   ///< it is about to replace larger segments
-  /// Reads about limits::kRepairChunkBytes of a segment that has no holder. Empty: it has, or the bucket lacks it.
+  bool replaces_own = false;    ///< the replica here is damaged. It stays unless the bucket proves to have all of it
+  /// Reads about limits::kRepairChunkBytes of a segment that has no intact holder. Empty: it has, or the bucket lacks
+  /// it.
   std::function<void(Offset from, storage::BatchesDone)> read_bucket = {};
 };
 
@@ -63,6 +65,7 @@ class SegmentCopier {
   io::Flow<Status> fill();
   /// Asks the current source for one chunk. Fails only if the copy cannot go on.
   io::Flow<Status> fetch(Offset from);
+  io::Flow<Result<storage::Batches>> read_bucket(Offset from);
   Status append(const storage::Batches& batches);
   void next_source(const Error& error);
   Status delete_own(Status status);

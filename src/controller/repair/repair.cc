@@ -121,7 +121,7 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   if (running_.contains(key)) return true;
   const auto failed = not_before_.find(key);
   if (failed != not_before_.end() && shard_.loop.now() < failed->second) return true;
-  const bool from_bucket = comes_from_bucket(view, segment);
+  const bool from_bucket = segment.remote() && comes_from_bucket(view, segment);
   if (from_bucket) plan.missing = 1;  // the others copy from that one
   if (!plan.sources.empty() || from_bucket) checked_.erase(key);
   if (plan.sources.empty() && !from_bucket) {
@@ -138,8 +138,25 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   return true;
 }
 
+bool Repair::replace_from_bucket(storage::SegmentKey key) {
+  if (running_.contains(key)) return true;
+  const metadata::ViewPtr view = shard_.metadata.view();
+  const metadata::PartitionPtr partition = view->find_partition(key.partition);
+  const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
+  if (segment == nullptr || !segment->has_replica(options_.self) || !comes_from_bucket(*view, *segment)) return false;
+  const auto failed = not_before_.find(key);
+  if (failed != not_before_.end() && shard_.loop.now() < failed->second) return false;
+  if (running_.size() < limits::kRepairCopiesInFlight) {
+    note_damaged(key);
+    copy(*view, *partition, *segment, {});
+  }
+  return true;
+}
+
+/// A holder copies a segment only to replace its damaged replica.
 bool Repair::comes_from_bucket(const metadata::View& view, const metadata::SegmentInfo& segment) const {
-  return shard_.read_bucket && segment.remote() && metadata::reaches_bucket(view, options_.self);
+  const bool has_no_source = segment.remote() || (segment.has_replica(options_.self) && segment.fully_uploaded());
+  return shard_.read_bucket && has_no_source && metadata::reaches_bucket(view, options_.self);
 }
 
 bool Repair::is_next(const RepairPlan& plan, storage::SegmentKey key) {
@@ -193,6 +210,7 @@ void Repair::copy(const metadata::View& view, const metadata::PartitionInfo& par
                                .sources = std::move(sources),
                                .version = view.version(),
                                .of_compaction = &segment == partition.cleaning->staged(),
+                               .replaces_own = segment.has_replica(options_.self),
                                .read_bucket = std::move(read_bucket)},
       [this, key](const Status& status) { on_copied(key, status); });
   running_[key] = copier;

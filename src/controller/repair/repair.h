@@ -52,7 +52,7 @@ class Repair {
     std::function<bool(std::string_view partition)> owns;  ///< which partitions are this shard's
     std::function<void(PartitionId)> on_leftover =
         {};  ///< this disk may have an unfinished or unlisted replica of the partition
-    /// Of a segment that only the bucket has. Empty: this node has no bucket.
+    /// Of a segment that only the bucket has intact. Empty: this node has no bucket.
     std::function<void(const metadata::PartitionInfo&, const metadata::SegmentInfo&, Offset from, storage::BatchesDone)>
         read_bucket = {};
   };
@@ -69,6 +69,9 @@ class Repair {
   void stop_copying(storage::SegmentKey key);
   /// The replica here was damaged and went to the quarantine: the next one made here counts as healed.
   void note_damaged(storage::SegmentKey key) { damaged_.insert(key); }
+  /// This node is a holder, and no holder is intact. True if the bucket has the segment, and a copy from there is in
+  /// flight now.
+  bool replace_from_bucket(storage::SegmentKey key);
 
  private:
   void tick();

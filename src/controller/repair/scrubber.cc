@@ -297,6 +297,8 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
     damage = {from, damage.others, now, shard_.loop.now() + kRecheckDelay};
   }
   if (!damage_check_.armed()) follow_damage();
+  if (!now.sealed && !damaged_.contains(key)) ask_for_seal(target);  // too many to follow
+  if (now.sealed && segment.replicas.size() == 1) try_bucket(key);
   if (now.other_holders == 0 || !now.sealed) co_return;
 
   const metadata::ViewPtr view = shard_.metadata.view();
@@ -322,6 +324,12 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
   const bool is_the_same = damaged_.contains(key) || damaged_.size() >= kMaxSuspects;
   target = target_of(key);
   if (others == OtherHolders::kOneIsIntact && is_the_same && target.segment != nullptr) give_up(target);
+  if (others < OtherHolders::kUnknown && is_the_same) try_bucket(key);
+}
+
+void Scrubber::try_bucket(storage::SegmentKey key) {
+  const bool is_replaced = shard_.replace_from_bucket && shard_.replace_from_bucket(key);
+  if (is_replaced && damaged_.contains(key)) damaged_[key].next_check = shard_.loop.now() + kGiveUpRetryDelay;
 }
 
 void Scrubber::forget_damage(storage::SegmentKey key) {

@@ -4,8 +4,8 @@
 // Happy path: a round goes from segment to segment at the pace of the rate limit, and compares each with the hash that
 // was sealed. If a replica is damaged and another node has sent all of the segment intact, this node is removed from
 // the holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. If no other
-// replica is intact, this one takes the batches that it lacks from those. An open segment is sealed first. A damaged
-// index is rebuilt, and a damaged WAL continues in new files.
+// replica is intact, this one takes the batches that it lacks from those, or is replaced from the bucket. An open
+// segment is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
 //
 // suspect() checks a segment at once. Segments whose file failed a write or sync are checked in the same way: otherwise
 // their WAL files would be kept until the next start.
@@ -46,8 +46,9 @@ class Scrubber {
     metadata::MetadataClient& metadata;
     storage::ShardStore& store;
     replication::ReplicaTable& replicas;
-    std::function<bool(std::string_view partition)> owns;          ///< which partitions are this shard's
-    std::function<void(storage::SegmentKey)> on_quarantined = {};  ///< a new replica is needed
+    std::function<bool(std::string_view partition)> owns;               ///< which partitions are this shard's
+    std::function<void(storage::SegmentKey)> on_quarantined = {};       ///< a new replica is needed
+    std::function<bool(storage::SegmentKey)> replace_from_bucket = {};  ///< as in Repair
     storage::DamageMarks marks = {};
   };
   /// Everything passed in outlives the object.
@@ -104,6 +105,7 @@ class Scrubber {
   void finish_file(const Target& target);
 
   io::Flow<> on_damage(Target target, Error error, Offset from);
+  void try_bucket(storage::SegmentKey key);
   void forget_damage(storage::SegmentKey key);
   void ask_for_seal(const Target& target);
   void give_up(const Target& target);
