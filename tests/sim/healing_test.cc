@@ -1,0 +1,141 @@
+// How a node comes back after the loss of its Raft files or of a sealed replica, and when it must not.
+#include "storage/layout.h"
+#include "tests/sim/disk_story.h"
+
+namespace walrus::sim {
+namespace {
+
+using namespace std::chrono_literals;
+
+struct WithBucket {
+  object_store::SimBucket bucket_;
+};
+
+template <std::uint32_t nodes, bool has_bucket>
+class HealingStory : public WithBucket, public DiskStory, public testing::TestWithParam<std::uint64_t> {
+ protected:
+  HealingStory() : DiskStory(GetParam(), nodes, 40, has_bucket ? &bucket_ : nullptr) {}
+
+  void SetUp() override {
+    ASSERT_TRUE(form());
+    ASSERT_EQ(request("REGISTER a"), "OK");
+    for (int i = 0; i < 100; ++i) ASSERT_EQ(put("a", 500), "OK");
+    cluster_.world().run_for(2s);
+  }
+  /// A second time undoes it.
+  void flip_raft_log(NodeId id) { cluster_.disk(id).flip_bits("/node/raft/log-0000000000000001", 10); }
+  void damage_raft_of(NodeId id) {
+    cluster_.kill_process(id);
+    flip_raft_log(id);
+  }
+  metadata::NodeInfo info(NodeId id) const { return *cluster_.newest_view()->find_node(id); }
+  void expect_to_vote_again(const metadata::NodeInfo& before) {
+    EXPECT_TRUE(soon([&] { return info(before.id).raft_id != before.raft_id && info(before.id).voter; })) << told();
+    EXPECT_EQ(info(before.id).incarnation, before.incarnation);
+    expect_well();
+  }
+};
+using Rejoin = HealingStory<3, false>;
+using LoneWithBucket = HealingStory<1, true>;
+/// It was started without --join.
+constexpr NodeId kFounder(1);
+
+TEST_P(Rejoin, ANodeKeepsItsReplicasAndCanLoseItsRaftFilesAgain) {
+  for (int time = 0; time < 2; ++time) {
+    const metadata::NodeInfo before = info(kFounder);
+    cluster_.kill_process(kFounder);
+    io::SimDisk& disk = cluster_.disk(kFounder);
+    for (const auto names = disk.list("/node/raft"); const std::string& name : *names) {
+      ASSERT_TRUE(disk.remove("/node/raft/" + name));
+    }
+    restart(kFounder);
+    expect_to_vote_again(before);
+    EXPECT_TRUE(partition("a")->segments.front().has_replica(kFounder));
+    EXPECT_EQ(cluster_.node(kFounder)->repair_counters().copied_bytes, 0U);
+  }
+  expect_readable("a");
+}
+
+TEST_P(Rejoin, PowerCutsAtAnyStepDoNotStopIt) {
+  const metadata::NodeInfo before = info(kFounder);
+  damage_raft_of(kFounder);
+  io::SimDisk& disk = cluster_.disk(kFounder);
+  for (std::uint64_t steps = 1; steps < 60; ++steps) {
+    restart(kFounder);
+    std::uint64_t left = steps;
+    disk.set_hook([&](const io::SimDisk::Event& event) {
+      if (event.path.contains("raft") && left > 0 && --left == 0) disk.power_off();
+    });
+    cluster_.world().run_until([&] { return left == 0; }, 2s);
+    disk.set_hook({});
+    cluster_.cut_power(kFounder, io::kAllCrashModels[steps % std::size(io::kAllCrashModels)]);
+  }
+  restart(kFounder);
+  expect_to_vote_again(before);
+  expect_readable("a");
+}
+
+TEST_P(Rejoin, ADamagedMajorityKeepsItsFilesAndSaysThatItWaits) {
+  for (const NodeId id : {NodeId(1), NodeId(2)}) damage_raft_of(id);
+  for (const NodeId id : {NodeId(1), NodeId(2)}) restart(id);
+  cluster_.world().run_for(30s);
+  EXPECT_FALSE(cluster_.raft_leader());
+  for (const NodeId id : {NodeId(1), NodeId(2)}) {
+    EXPECT_TRUE(cluster_.node(id)->metadata().status().damaged);
+    EXPECT_EQ(cluster_.disk(id).exists("/node/quarantine"), false);
+  }
+  EXPECT_THAT(told(), testing::HasSubstr("its metadata is damaged"));
+
+  const metadata::NodeInfo before = info(kFounder);
+  damage_raft_of(NodeId(2));  // its file is whole again
+  restart(NodeId(2));
+  expect_to_vote_again(before);
+  expect_readable("a");
+}
+
+TEST_P(Rejoin, ACopyOfTheDirectoryFromBeforeIsRefused) {
+  const metadata::NodeInfo before = info(kFounder);
+  auto copy = cluster_.disk(kFounder).image_after_power_cut(cluster_.world(), io::CrashModel::kLoseUnsynced, 1);
+  damage_raft_of(kFounder);
+  restart(kFounder);
+  expect_to_vote_again(before);
+  cluster_.put_back(kFounder, std::move(copy));
+  restart(kFounder);
+  EXPECT_TRUE(soon([&] { return !cluster_.is_up(kFounder); }));
+  EXPECT_NE(info(kFounder).raft_id, before.raft_id);
+}
+
+TEST_P(Rejoin, PowerCutsAloneMakeNoNodeFindDamage) {
+  for (int round = 0; round < 12; ++round) {
+    for (int i = 0; i < 7 * round; ++i) (void)put("a", i % 3 == 0 ? 30'000 : 20);
+    cluster_.world().run_for(round % 4 * 400ms);
+    for (const NodeId id : cluster_.ids()) {
+      EXPECT_EQ(damage_found(id), 0U);
+      cluster_.cut_power(id, io::kAllCrashModels[(round + id.value()) % std::size(io::kAllCrashModels)]);
+    }
+    for (const NodeId id : cluster_.ids()) restart(id);
+    expect_writable("a");
+  }
+  expect_readable("a");
+}
+
+TEST_P(LoneWithBucket, ADamagedOrMissingSealedSegmentComesBackFromTheBucket) {
+  ASSERT_TRUE(soon([&] { return partition("a")->segments[1].fully_uploaded(); }));
+  io::SimDisk& disk = cluster_.disk(kFounder);
+  const auto path = [&](std::uint64_t segment) { return file_of({partition("a")->id, SegmentId(segment)}); };
+  const std::string first = disk.read_file(path(0)).value();
+  const std::string second = disk.read_file(path(1)).value();
+  disk.flip_bits(path(0), 5'000);
+  ASSERT_TRUE(disk.remove(path(1)));
+  scrub(kFounder);
+  expect_readable("a");
+  expect_well();
+  EXPECT_EQ(cluster_.node(kFounder)->repair_counters().healed, 2U);
+  EXPECT_TRUE(soon([&] { return disk.read_file(path(0)) == first && disk.read_file(path(1)) == second; }));
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, Rejoin, testing::Range<std::uint64_t>(1, 4));
+INSTANTIATE_TEST_SUITE_P(Seeds, LoneWithBucket, testing::Range<std::uint64_t>(1, 3));
+
+}  // namespace
+}  // namespace walrus::sim
