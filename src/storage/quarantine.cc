@@ -6,6 +6,7 @@
 
 #include "base/log.h"
 #include "storage/layout.h"
+#include "storage/lengths/length_table.h"
 
 namespace walrus::storage {
 
@@ -24,6 +25,8 @@ Result<std::string> quarantine_segment_file(io::Disk& disk, const std::string& d
 }
 
 Result<std::string> quarantine_segment(io::Disk& disk, const std::string& directory, SegmentKey key) {
+  WALRUS_ASSIGN(LengthTable lengths, read_lengths(disk, layout::node_lengths(directory)));
+  if (lengths.erase(key) > 0) WALRUS_TRY(save_lengths(disk, layout::node_lengths(directory), lengths));
   for (const std::string& path : {layout::segment_index(directory, key), layout::segment_suspect(directory, key)}) {
     const Status removed = disk.remove(path);
     if (!removed && removed.error().code != ErrorCode::kNotFound) return fail(removed.error());

@@ -25,7 +25,9 @@ class OldMetadata : public ::testing::Test {
 
   /// Both for a node that is stopped.
   void save_metadata(const Node& node) const { std::filesystem::copy(node.folder() / "raft", saved(node)); }
-  void put_metadata_back(const Node& node) const {
+  /// Without its witness, as in a directory of an older version, only the segments show that the metadata is old.
+  void put_metadata_back(const Node& node, bool keeps_witness = false) const {
+    if (!keeps_witness) std::filesystem::remove(node.folder() / "witness/raft");
     std::filesystem::remove_all(node.folder() / "raft");
     std::filesystem::copy(saved(node), node.folder() / "raft");
   }
@@ -107,6 +109,39 @@ TEST_F(OldMetadata, ThatLacksATopicOrIsMissingStopsASingleNode) {
   ASSERT_TRUE(std::filesystem::remove(node.folder() / "raft/log-0000000000000001"));
   expect_refusal(node, "has a vote, but its log is missing or empty");
   EXPECT_EQ(exported_records(node), 5u);
+}
+
+TEST_F(OldMetadata, ThatKnowsAllSegmentsIsNoticedByTheWitness) {
+  Cluster one(1);
+  one.start();
+  Node& node = one.node(1);
+  ASSERT_EQ(node.request("REGISTER logs"), "OK");
+  put(node, "logs", 0, 5);
+  node.stop();
+  save_metadata(node);
+  node.start_and_wait();
+  ASSERT_EQ(node.request("COMMIT logs readers 3"), "OK 3");
+  node.stop();
+  put_metadata_back(node, true);
+  expect_refusal(node, "the log has lost its end");
+
+  std::vector<std::string> command = node.command();
+  command.emplace_back("--force-new-cluster");
+  EXPECT_THAT(run(command).output, ::testing::HasSubstr("positions of groups may be missing"));
+  node.start_and_wait();
+  EXPECT_EQ(node.request("APPEND logs new"), "OK 5");
+  node.stop();
+}
+
+TEST_F(OldMetadata, OfOneNodeWithItsWitnessIsReplacedFromTheOthers) {
+  Cluster cluster(3);
+  write_beyond_saved_metadata(cluster);
+  put_metadata_back(cluster.node(1), true);
+  cluster.start();
+  EXPECT_THAT(cluster.node(1).errors(), ::testing::HasSubstr("this node joins as a new member"));
+  Connection connection = cluster.node(1).connect();
+  for (int i = 0; i < 200; ++i) ASSERT_EQ(connection.request("GET logs"), "OK old-" + std::to_string(i));
+  cluster.stop();
 }
 
 TEST_F(OldMetadata, OfOneNodeIsCompletedByTheOthers) {
