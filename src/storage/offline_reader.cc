@@ -19,7 +19,6 @@ Result<OfflineReader> OfflineReader::open(io::Disk& disk, const std::string& dir
   OfflineReader reader(disk, directory);
   WALRUS_ASSIGN(const Inspection found, inspect(disk, directory, {}));
   for (const SegmentInspection& segment : found.segments) reader.add_file(segment);
-  reader.damage_ = found.short_segments;
   for (const LogInspection& log : found.logs) {
     reader.damage_.insert(reader.damage_.end(), log.damage.begin(), log.damage.end());
     WALRUS_TRY(reader.read_wal(log.shard));
