@@ -40,8 +40,8 @@ class FullDisks : public DiskStory, public testing::TestWithParam<std::tuple<std
 
 TEST_P(FullDisks, WritersAreToldWhyAndMakeNoSegments) {
   fill();
-  cluster_.world().run_for(11s);  // large open segments are sealed once
-  fill();                         // the files that were written meanwhile took less than was claimed for them
+  cluster_.world().run_for(25s);  // large open segments are sealed once, and all that is in the WAL is written out
+  fill();                         // those files took less than was claimed for them
   const std::uint64_t before = segments_made("a");
   for (int attempt = 0; attempt < 200; ++attempt) {
     ASSERT_THAT(put("a", 60'000), HasSubstr("disk full"));
