@@ -68,7 +68,12 @@ void ReplicaTable::replicate(const peer::Replicate& request, const SharedBytes& 
   }
   auto replica = follower(key_of(request), Offset(request.base()));
   if (!replica) return done(fail(replica.error()));
-  if (request.question()) return done((*replica)->status(Epoch(request.epoch())));
+  if (request.question()) {
+    // A damaged replica knows neither how far it has acknowledged, nor what it has promised.
+    const Status usable = (*replica)->segment().status();
+    if (!usable && usable.error().code == ErrorCode::kCorrupt) return done(fail(usable.error()));
+    return done((*replica)->status(Epoch(request.epoch())));
+  }
   if ((*replica)->segment().sealed()) sealed_.push_back(key_of(request));
   (*replica)->replicate(Epoch(request.epoch()), Offset(request.first()), request.previous_hash(), *batches,
                         std::move(done));
