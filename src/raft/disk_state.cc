@@ -27,7 +27,7 @@ void DiskState::close() {
 
 Status DiskState::append(std::uint64_t first, std::span<const Entry> entries) {
   WALRUS_TRY(log_->append(first, entries));
-  follow_log();
+  follow_log(std::ranges::count(entries, EntryType::kChange, &Entry::type) > 0);
   return {};
 }
 
@@ -56,7 +56,7 @@ Status DiskState::adopt_snapshot(const Snapshot& snapshot, std::size_t data_byte
                .members_index = snapshot.members_index,
                .members = snapshot.members};
   snapshot_bytes_ = data_bytes;
-  follow_log();
+  follow_log(false);
   return {};
 }
 

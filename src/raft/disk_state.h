@@ -1,8 +1,8 @@
 // The files of a Raft member: its vote, its log and its newest snapshot, checked against each other. All changes of
 // them go through this class. The snapshot's data is not kept in memory.
 //
-// The witness (witness.h) is written with each vote and each new file of the log, and within a second of an append.
-// load() takes a lost vote or id from it.
+// The witness (witness.h) is written with each vote, change of the members and new file of the log, and within a second
+// of any other append. load() takes a lost vote or id from it.
 //
 // How it fails: load() returns kCorrupt with file and position for damage, and when a file is missing or the log has
 // lost its end. After any other error the content of the files is unknown until the next load().
@@ -107,7 +107,7 @@ class DiskState {
   Status open_log(LogPosition synced);
   void note_mended(const std::string& what);
   Status save_witness();
-  void follow_log();
+  void follow_log(bool members_changed);
 
   io::Loop& loop_;
   io::Disk& disk_;

@@ -126,7 +126,7 @@ Status DiskState::rewrite() {
   witness_.close();
   if (vote_) WALRUS_TRY(save_vote(Vote(*vote_)));
   WALRUS_TRY(log_->rewrite());
-  follow_log();
+  follow_log(false);
   return {};
 }
 
@@ -148,13 +148,13 @@ Status DiskState::save_witness() {
   return written || disk_.exists(witness_.path()).value_or(true) ? written : Status();
 }
 
-void DiskState::follow_log() {
+void DiskState::follow_log(bool members_changed) {
   if (recovery_.witness.empty() || log_->position() == witnessed_) return;
   const auto save = [this] {
     const Status saved = save_witness();
     if (!saved) log::warn("raft: {}; a loss of the log's end may go unnoticed", saved.error().message());
   };
-  if (log_->position().sequence != witnessed_.sequence && witness_.is_open()) {
+  if ((members_changed || log_->position().sequence != witnessed_.sequence) && witness_.is_open()) {
     save();
   } else if (!witness_timer_.armed()) {
     witness_timer_ = loop_.after(kWitnessDelay, save);
