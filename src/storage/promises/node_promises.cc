@@ -20,6 +20,7 @@ Status NodePromises::load(const std::map<std::uint64_t, wal::PromiseFiles>& witn
   std::map<std::uint64_t, bool> shards;  // whether each must have a file
   for (const auto& [shard, files] : witnessed) {
     if (files.node_crc) crc = files.node_crc;
+    if (files.has_lost_records) table_.lose_records();  // in case the node's file is lost, too
     shards[shard] = files.has_shard_file;
   }
   WALRUS_TRY(take(layout::node_promises(directory_), crc.has_value(), crc));

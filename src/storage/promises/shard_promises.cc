@@ -29,6 +29,7 @@ Status ShardPromises::open() {
   WALRUS_ASSIGN(files_.node_crc, read_table(disk_, node_path_, node_));
   WALRUS_ASSIGN(const auto shard_crc, read_table(disk_, shard_path_, changed_));
   files_.has_shard_file = shard_crc.has_value();
+  files_.has_lost_records = node_.has_lost_records();
   return {};
 }
 

@@ -13,6 +13,7 @@ namespace {
 constexpr std::uint32_t kWitnessUnsynced = 1;
 constexpr std::uint32_t kWitnessNodePromises = 2;
 constexpr std::uint32_t kWitnessShardPromises = 4;
+constexpr std::uint32_t kWitnessLostRecords = 8;
 constexpr std::size_t kWitnessHeadBytes = 40;
 constexpr std::size_t kWitnessFileBytes = 24;
 static_assert(kWitnessHeadBytes + Witness::kMaxFiles * kWitnessFileBytes <= io::WitnessFile::kMaxContentBytes);
@@ -24,6 +25,7 @@ std::string encode_witness(const Witness& witness) {
   if (witness.checkpoint.unsynced) flags |= kWitnessUnsynced;
   if (witness.promises.node_crc) flags |= kWitnessNodePromises;
   if (witness.promises.has_shard_file) flags |= kWitnessShardPromises;
+  if (witness.promises.has_lost_records) flags |= kWitnessLostRecords;
   std::string bytes;
   append_little<std::uint32_t>(bytes, flags);
   append_little<std::uint32_t>(bytes, witness.promises.node_crc.value_or(0));
@@ -52,6 +54,7 @@ Result<Witness> decode_witness(std::string_view bytes) {
                   .durable_group = number_at(32)};
   if ((flags & kWitnessNodePromises) != 0) witness.promises.node_crc = load_little<std::uint32_t>(bytes.data() + 4);
   witness.promises.has_shard_file = (flags & kWitnessShardPromises) != 0;
+  witness.promises.has_lost_records = (flags & kWitnessLostRecords) != 0;
   for (std::size_t at = kWitnessHeadBytes; at < bytes.size(); at += kWitnessFileBytes) {
     witness.files.push_back({.slot = number_at(at), .number = number_at(at + 8), .bytes = number_at(at + 16)});
   }

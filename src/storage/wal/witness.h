@@ -18,6 +18,7 @@ namespace walrus::storage::wal {
 struct PromiseFiles {
   std::optional<std::uint32_t> node_crc = {};  ///< nothing: the node has no file
   bool has_shard_file = false;
+  bool has_lost_records = false;  ///< the node's file says so
 
   friend bool operator==(const PromiseFiles&, const PromiseFiles&) = default;
 };

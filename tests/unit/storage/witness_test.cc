@@ -109,6 +109,16 @@ TEST_F(Witnessed, AMissingWalFileConcernsAlsoSegmentsWithoutAFile) {
   EXPECT_TRUE(sim_.segment(kSecond).damaged());
 }
 
+TEST_F(Witnessed, ALossIsNotForgottenWithThePromises) {
+  sim_.crash(io::CrashModel::kLoseUnsynced);
+  ASSERT_TRUE(sim_.disk->remove(wal_));
+  ASSERT_TRUE(sim_.open());
+  sim_.kill();
+  ASSERT_TRUE(sim_.disk->remove(layout::node_promises(kNode)));
+  ASSERT_TRUE(sim_.open());
+  EXPECT_TRUE(sim_.segment(kSecond).damaged());
+}
+
 TEST_F(Witnessed, AZeroedEndOfTheWalIsNoTornTailOnceTheWitnessHasIt) {
   sim_.world.run_for(1s);
   sim_.crash(io::CrashModel::kLoseUnsynced);
