@@ -83,6 +83,8 @@ std::string_view name_of(FaultKind kind) {
       return "clean stop";
     case FaultKind::kUpgrade:
       return "upgrade";
+    case FaultKind::kBadFile:
+      return "bad file";
   }
   return "";
 }
@@ -92,12 +94,18 @@ bool concerns_two(FaultKind kind) {
          kind == FaultKind::kClog || kind == FaultKind::kLossy;
 }
 
+constexpr std::uint64_t kFaultSalt = 0xfa17u;
+
 bool concerns_the_disk(FaultKind kind) { return kind == FaultKind::kRot || kind == FaultKind::kWipe; }
 
 }  // namespace
 
+NodeId node_with_bad_disk(std::uint64_t seed, std::size_t nodes) {
+  return NodeId(1 + io::Random(seed ^ kFaultSalt).below(nodes));
+}
+
 std::vector<Fault> draw_faults(std::uint64_t seed, std::size_t nodes, io::Duration duration) {
-  io::Random random(seed ^ 0xfa17u);
+  io::Random random(seed ^ kFaultSalt);
   const NodeId bad_disk(1 + random.below(nodes));
   bool wiped = false;
   std::vector<Fault> faults;

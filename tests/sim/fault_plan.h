@@ -32,6 +32,7 @@ enum class FaultKind {
   // Only workloads add these.
   kCleanStop,  ///< the process is started again `lasts` after it has ended
   kUpgrade,    ///< the same, with a later version
+  kBadFile,    ///< any file is damaged: while the node runs, or at a kill or power cut
 };
 
 struct Fault {
@@ -46,6 +47,9 @@ struct Fault {
 /// All faults of a run of `duration`, by time. One node at most has a disk that loses or changes what it was given: two
 /// of them could take away all copies of a record.
 std::vector<Fault> draw_faults(std::uint64_t seed, std::size_t nodes, io::Duration duration);
+
+/// That one node.
+NodeId node_with_bad_disk(std::uint64_t seed, std::size_t nodes);
 
 /// What a kAtMessage waits for, and what it does.
 struct Ambush {

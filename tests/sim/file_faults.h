@@ -16,28 +16,38 @@ enum class FileFault : std::uint8_t { kFlip, kZero, kTruncate, kDelete, kOlderCo
 inline constexpr auto kFileFaultNames =
     std::to_array<std::string_view>({"flip", "zero", "truncate", "delete", "older copy", "bad sector"});
 
-/// Somewhere in the part of the file that is in use; durable when it returns. `older`: for kOlderCopy.
+/// A flip, zeros or a cut at this position, or the deletion of the file. In place, and durable when it returns.
+inline Status damage_at(io::SimDisk& disk, const std::string& path, FileFault fault, std::uint64_t at) {
+  constexpr std::uint64_t kBlock = 4'096;
+  if (fault == FileFault::kDelete) {
+    WALRUS_TRY(disk.remove(path));
+    return disk.sync_directory(path.substr(0, path.rfind('/')));
+  }
+  WALRUS_ASSIGN(const auto file, disk.open(path, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
+  WALRUS_ASSIGN(const std::uint64_t size, file->size());
+  const std::uint64_t block = at / kBlock * kBlock;
+  if (fault == FileFault::kFlip) disk.flip_bits(path, at, 0x10);
+  if (fault == FileFault::kZero) WALRUS_TRY(file->write(block, std::string(std::min(kBlock, size - block), '\0')));
+  if (fault == FileFault::kTruncate) WALRUS_TRY(file->truncate(at % 2 == 0 ? at : block));
+  return file->sync();
+}
+
+/// Somewhere in the part of the file that is in use. `older`: for kOlderCopy.
 inline Status damage_file(io::SimDisk& disk, const std::string& path, FileFault fault, io::Random& random,
                           const std::string& older) {
-  constexpr std::size_t kBlock = 4'096;
   if (fault == FileFault::kOlderCopy) return disk.replace_file(path, older);
   if (fault == FileFault::kBadSector) {
     disk.fail_nth(io::SimDisk::Operation::kRead, 1, path, 2);  // a read, and the one that repeats it
     return {};
   }
-  if (fault == FileFault::kDelete) {
-    WALRUS_TRY(disk.remove(path));
-    return disk.sync_directory(path.substr(0, path.rfind('/')));
-  }
-  WALRUS_ASSIGN(std::string bytes, disk.read_file(path));
+  WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
   const std::size_t used = bytes.find_last_not_of('\0') + 1;
   if (used == 0) return fail(ErrorCode::kNotFound, path + " is empty");
-  const std::size_t at = bytes.find_first_not_of('\0', random.below(used));
-  const std::size_t block = at / kBlock * kBlock;
-  if (fault == FileFault::kFlip) bytes[at] = static_cast<char>(bytes[at] ^ 0x10);
-  if (fault == FileFault::kZero) std::fill_n(bytes.data() + block, std::min(kBlock, bytes.size() - block), '\0');
-  if (fault == FileFault::kTruncate) bytes.resize(random.chance(0.5) ? at : block);
-  return disk.replace_file(path, bytes);
+  return damage_at(disk, path, fault, bytes.find_first_not_of('\0', random.below(used)));
 }
+
+/// Damages one file of a node, which `choice` picks, and returns its path; empty if there is none of that kind. It
+/// spares the witnesses, and the newest bytes of a log, whose loss no program could notice.
+std::string damage_some_file(io::SimDisk& disk, std::uint64_t choice, bool also_raft_log);
 
 }  // namespace walrus::sim

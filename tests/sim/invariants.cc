@@ -179,6 +179,7 @@ void Invariants::check_segment(const Disk& disk, const metadata::PartitionInfo& 
 void Invariants::check_cleaned(const Disk& disk, const metadata::PartitionInfo& topic,
                                const metadata::SegmentInfo& segment, const storage::Segment& replica) {
   if (!segment.has_replica(disk.node) || !replica.status()) return;
+  if (cluster_.has_bad_files(disk.node) && replica.durable_end() < segment.end) return;
   if (replica.durable_end() == segment.end && replica.hash() == segment.hash) return;
   found(fmt::format("I8: node {} is a holder of {} cleaned segment {} and has other content", disk.node, topic.name,
                     segment.id));
@@ -189,6 +190,9 @@ void Invariants::check_replica(const Disk& disk, const metadata::PartitionInfo& 
   const storage::SegmentKey key{topic.id, segment.id};
   Seen& seen = seen_[key][disk];
   if (replica.status()) check_content(disk, topic, segment, replica, seen);
+  // After damage a replica may know less. Unless the segment is sealed, and has its end in the metadata, it must say
+  // so.
+  if (cluster_.has_bad_files(disk.node) && (segment.sealed() || !replica.status())) return;
   // Only then can it have become less than what it has answered with.
   if (seen.fences != promises_.fences_answered() || replica.promised() < seen.promised) {
     const Epoch promise = promises_.promised(disk.node, key);

@@ -1,11 +1,14 @@
 #include "tests/sim/nemesis.h"
 
 #include <algorithm>
+#include <array>
 #include <limits>
 #include <utility>
 
 #include "io/random.h"
+#include "metadata/state/nodes/node_table.h"
 #include "peer.pb.h"
+#include "tests/sim/file_faults.h"
 
 namespace walrus::sim {
 
@@ -84,6 +87,9 @@ void Nemesis::begin(const Fault& fault) {
     case FaultKind::kRot:
     case FaultKind::kWipe:
       harm_disk(fault);
+      break;
+    case FaultKind::kBadFile:
+      damage_file(fault);
       break;
     case FaultKind::kUpgrade:
       cluster_.upgrade(fault.node);
@@ -217,6 +223,20 @@ void Nemesis::wipe(NodeId node, io::Duration lasts) {
   wiped_ = true;
   cluster_.wipe(node);
   later(lasts, [this, node] { start_again(node); });
+}
+
+void Nemesis::damage_file(const Fault& fault) {
+  if (!cluster_.can_spare(fault.node)) return;
+  constexpr std::array kStops = {FaultKind::kKill, FaultKind::kPowerCut, FaultKind::kPowerCut};
+  const std::size_t moment = (fault.choice >> 32) % (kStops.size() + 1);
+  const bool may_rejoin =
+      cluster_.newest_view()->level() >= metadata::kRejoinLevel && has_joined(cluster_.disk(fault.node));
+  if (moment < kStops.size()) harm_node(kStops.at(moment), fault.node, fault);
+  const std::string path = damage_some_file(cluster_.disk(fault.node), fault.choice, may_rejoin);
+  if (path.empty()) return;
+  tell_("damaged: " + path);
+  cluster_.expect_damage(fault.node);
+  rotted_ = true;
 }
 
 void Nemesis::heal() {

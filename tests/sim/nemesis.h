@@ -36,6 +36,7 @@ class Nemesis {
   void harm_link(const Fault& fault);
   void harm_disk(const Fault& fault);
   void wipe(NodeId node, io::Duration lasts);
+  void damage_file(const Fault& fault);
   void power_cut(NodeId node, std::uint64_t choice);
   void isolate(NodeId node, io::Duration lasts);
   void cut(NodeId from, NodeId to, io::Duration lasts);

@@ -51,7 +51,7 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .replication_factor = options_.replication_factor,
                          .segment_entries = options_.segment_entries,
                          .fsync = options_.fsync,
-                         .may_be_damaged = rotten_.contains(id),
+                         .may_be_damaged = rotten_.contains(id) || has_bad_files(id),
                          .newer_version = newer_.contains(id),
                          .known_level = newer_.contains(id) ? metadata::kKnownLevel : options_.level,
                          .frequent_snapshots = options_.frequent_snapshots,

@@ -52,7 +52,8 @@ class SimCluster {
   /// The same of the last place in its write-ahead log at which these bytes stand.
   bool rot_in_log(NodeId node, std::string_view bytes);
   /// A test has damaged the node's files by itself, so a start that finds damage is no failure.
-  void expect_damage(NodeId node) { rotten_.insert(node); }
+  void expect_damage(NodeId node) { with_bad_files_.insert(node); }
+  bool has_bad_files(NodeId node) const { return with_bad_files_.contains(node); }
   /// Of each node from its next start on.
   void set_fsync(SyncPolicy policy) { options_.fsync = policy; }
   /// From its next start on the node is of a later version.
@@ -119,6 +120,7 @@ class SimCluster {
   std::vector<std::unique_ptr<io::SimDisk>> removed_;
   std::map<NodeId, std::uint64_t> wipes_;  // how often
   std::set<NodeId> rotten_;
+  std::set<NodeId> with_bad_files_;
   std::set<NodeId> newer_;
   std::map<NodeId, io::Duration> clocks_ahead_;
   std::map<NodeId, std::unique_ptr<SimNode>> nodes_;

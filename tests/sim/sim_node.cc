@@ -25,6 +25,8 @@ std::string file_of(storage::SegmentKey segment) { return storage::layout::segme
 
 std::string log_of(std::uint32_t shard) { return storage::layout::wal_directory(kDirectory, shard); }
 
+bool has_joined(io::SimDisk& disk) { return disk.exists(kClusterIdFile).value_or(false); }
+
 std::string address_of(NodeId node) { return "node-" + std::to_string(node.value()) + ":6000"; }
 
 Result<std::unique_ptr<SimNode>> SimNode::start(io::SimWorld& world, io::SimNetwork& network, io::SimDisk& disk,

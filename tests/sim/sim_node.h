@@ -48,6 +48,8 @@ inline std::string kafka_address_of(NodeId node) { return address_of(node) + "1"
 std::string file_of(storage::SegmentKey segment);
 /// Where the files of a shard's write-ahead log are.
 std::string log_of(std::uint32_t shard);
+/// The node on this disk knows its cluster.
+bool has_joined(io::SimDisk& disk);
 
 class SimNode {
  public:

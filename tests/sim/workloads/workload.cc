@@ -25,6 +25,8 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
     {"transfers", "partitions that are mostly idle, and clean stops of nodes", idle_partitions_workload, "", 2,
      add_clean_stops},
     {"full-disks", "for a while all disks are so small that a writer fills them", full_disks_workload},
+    {"bad-files", "any file of one node is flipped, zeroed, cut or deleted", bad_files_workload, "records", 2,
+     add_bad_files},
     {"health", "a writer compares its results with what the nodes report", health_workload, "records"},
     {"cursors", "a group and a work queue of the text protocol", cursors_workload, "records", 6},
     {"classic-groups", "a consumer group of Kafka's classic protocol reads and commits", classic_groups_workload,

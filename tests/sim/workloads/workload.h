@@ -82,6 +82,8 @@ std::unique_ptr<Workload> mirror_workload(SimRun& run);
 std::unique_ptr<Workload> backup_workload(SimRun& run);
 std::unique_ptr<Workload> eviction_workload(SimRun& run);
 std::unique_ptr<Workload> upgrade_workload(SimRun& run);
+std::unique_ptr<Workload> bad_files_workload(SimRun& run);
+void add_bad_files(const ChaosOptions& options, std::vector<Fault>& faults);
 void add_clean_stops(const ChaosOptions& options, std::vector<Fault>& faults);
 void add_upgrades(const ChaosOptions& options, std::vector<Fault>& faults);
 
