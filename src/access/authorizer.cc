@@ -83,7 +83,8 @@ Authorizer::Authorizer(metadata::MetadataClient& metadata, const AtStart& start,
     : metadata_(metadata),
       clock_(clock),
       nobody_(start.awaits_user ? std::make_shared<const metadata::Access>() : nullptr),
-      requires_login_(start.requires_login) {
+      requires_login_(start.requires_login),
+      was_damaged_(start.is_damaged) {
   use(start.stored ? start.stored : nobody_);
   follow(*metadata.view());
   changes_ = metadata.subscribe([this](const metadata::ViewPtr&, const metadata::ViewPtr& now) { follow(*now); });
@@ -174,6 +175,11 @@ Status Authorizer::check(Caller& caller, Operation operation, Resource resource,
 
 Status Authorizer::refuse(const Caller& caller, std::string_view what) const {
   if (nobody_ && access_ == nobody_) return check_current();
+  if (was_damaged_ && !in_cluster_) {
+    return fail(ErrorCode::kUnavailable,
+                "this node's metadata is damaged, and it allows nothing until a Raft leader has sent it anew: start "
+                "the nodes that are down, or ask another node");
+  }
   Status refusal = why_refused(caller, what);
   log_refusal(fmt::format("client {}: {}", caller.address, refusal.error().message()));
   return refusal;

@@ -24,6 +24,7 @@ struct AtStart {
   metadata::AccessPtr stored = {};  ///< from its data directory; used until it has the cluster's
   bool awaits_user = false;         ///< until the cluster has its first user, nobody may do anything here
   bool requires_login = false;      ///< a client without a login may do nothing, regardless of ACLs
+  bool is_damaged = false;          ///< its users cannot be read, and `stored` allows nothing
 };
 
 class Authorizer {
@@ -85,6 +86,7 @@ class Authorizer {
   const io::Loop* const clock_;
   const metadata::AccessPtr nobody_;  // while the first user is awaited
   const bool requires_login_;
+  const bool was_damaged_;  // at the start
   metadata::AccessPtr access_;
   std::set<std::string, std::less<>> anonymous_hosts_;  // of access_
   std::function<void()> changed_;

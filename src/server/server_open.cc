@@ -77,7 +77,8 @@ Status Server::bind_ports() {
 access::AtStart Server::access_at_start(const metadata::View* stored) const {
   return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
           .awaits_user = stored != nullptr && security_->first_user() && stored->partition_count() == 0,
-          .requires_login = config_.require_login};
+          .requires_login = config_.require_login,
+          .is_damaged = stored == nullptr};
 }
 
 Status Server::open_node() {
