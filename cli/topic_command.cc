@@ -97,12 +97,12 @@ bool is_in_the_future(std::string_view position) {
   return milliseconds > std::chrono::floor<std::chrono::milliseconds>(limit).time_since_epoch().count();
 }
 
-void note_other_partitions(client::Connection& connection, const std::string& name) {
+void note_other_partitions(client::Connection& connection, const std::string& name, std::string_view what_happened) {
   if (name.contains('#')) return;
   const Json topic = Json::parse(ask(connection, "DESCRIBE " + name).value_or(""), nullptr, false);
   if (!topic.contains("partitions")) return;
-  std::cerr << fmt::format("Only partition 0 of {} was trimmed. The others are named {}#1 and so on.\n",
-                           cell(topic["partitions"]), name);
+  std::cerr << fmt::format("Only partition 0 of {} was {}. The others are named {}#1 and so on.\n",
+                           cell(topic["partitions"]), what_happened, name);
 }
 
 ExitStatus restore(client::Connection& connection, const TopicCommandOptions& options) {
@@ -128,7 +128,13 @@ ExitStatus trim(client::Connection& connection, const TopicCommandOptions& optio
     offset = std::to_string(found->empty() ? found->next_offset() : (*found->begin()).offset);
   }
   const ExitStatus status = change(connection, fmt::format("TRIM {} {}", options.topic, offset), options.topic);
-  if (status == ExitStatus::kOk) note_other_partitions(connection, options.topic);
+  if (status == ExitStatus::kOk) note_other_partitions(connection, options.topic, "trimmed");
+  return status;
+}
+
+ExitStatus recover(client::Connection& connection, const std::string& partition) {
+  const ExitStatus status = change(connection, fmt::format("RECOVER {} lose-data", partition), partition);
+  if (status == ExitStatus::kOk) note_other_partitions(connection, partition, "recovered");
   return status;
 }
 
@@ -194,7 +200,7 @@ ExitStatus run_topic(client::Connection& connection, const TopicCommandOptions& 
     case Action::kRestore:
       return restore(connection, options);
     case Action::kRecover:
-      return change(connection, fmt::format("RECOVER {} lose-data", options.topic), options.topic);
+      return recover(connection, options.topic);
     case Action::kDelete:
       if (is_confirmed(options)) return change(connection, "DELETE " + options.topic, options.topic);
       return report(ExitStatus::kUsage, "nothing was deleted: say --yes when it is meant");
