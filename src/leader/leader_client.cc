@@ -123,6 +123,13 @@ std::optional<Watermarks> LeaderClient::local_watermarks(const metadata::Partiti
   return (*leader)->watermarks();
 }
 
+std::optional<Offset> LeaderClient::local_end(const metadata::PartitionInfo& partition) {
+  if (!local(partition)) return std::nullopt;
+  const auto leader = leaders_.find(partition);
+  if (!leader || (*leader)->lacks_records()) return std::nullopt;
+  return (*leader)->watermarks().high;
+}
+
 void LeaderClient::append(const metadata::PartitionInfo& partition, const std::shared_ptr<std::string>& batch,
                           const AppendConditions& conditions, StreamPosition position,
                           replication::SegmentLeader::AppendDone done) {

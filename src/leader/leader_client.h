@@ -39,6 +39,9 @@ class LeaderClient {
   /// moment ago may have lower ones than the next.
   std::optional<Watermarks> local_watermarks(const metadata::PartitionInfo& partition, Isolation isolation);
 
+  /// The high watermark, likewise. Also nothing if records are missing, since the partition then ends later.
+  std::optional<Offset> local_end(const metadata::PartitionInfo& partition);
+
   /// Sends a finished batch; see PartitionLeader::append. After kNotLeader or kUnavailable `batch` is unchanged and can
   /// be sent again. A leader on this node takes ownership of the bytes of a batch that it accepts. `done` may run
   /// before the call returns.

@@ -82,6 +82,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   Status serves(Isolation isolation) const {
     return isolation == Isolation::kReadCommitted ? transactions_.knows_last_stable() : Status();
   }
+  bool lacks_records() const { return missing_records_.has_value(); }
   transactions::Participant& transactions() { return transactions_; }
   /// The partition's producers and their open transactions, without confirmation. kUnavailable while they are loaded.
   Result<peer::ProducersReply> describe_producers();

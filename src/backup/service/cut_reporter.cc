@@ -37,8 +37,8 @@ void CutReporter::take_cuts(const metadata::View& before, const metadata::View& 
       // It learns only now that it leads.
       if (last.leader == self) cuts[{partition->id, last.epoch}] = std::max(last.base, last.transferred_end);
     } else if (led && before.original(led->last(), self)) {
-      const auto marks = shard_.leader.local_watermarks(*led, Isolation::kReadUncommitted);
-      if (marks) cuts[{led->id, led->last().epoch}] = std::max(marks->high, led->last().transferred_end);
+      const std::optional<Offset> end = shard_.leader.local_end(*led);
+      if (end) cuts[{led->id, led->last().epoch}] = std::max(*end, led->last().transferred_end);
     }
   }
   report_.cancel();
