@@ -136,7 +136,7 @@ void Node::start() {
       {.space = [this] { return volume().available(); }, .lags = options_.leader.disk_lags, .fails = &disk_fails_},
       [this](NodeId to) { metadata_->step_down(to); });
   controller_->start();
-  scrub_->start(has_lost || repair_counters_.damage_found > 0);
+  scrub_->start(has_lost || recovery_.has_short_segment || repair_counters_.damage_found > 0);
 }
 
 io::Flow<> Node::rewrite_small_files() {

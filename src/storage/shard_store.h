@@ -116,6 +116,8 @@ struct RecoveryReport {
   bool promises_lost = false;
   /// A WAL has lost groups, now or at an earlier start. Segments that were open then are opened as damaged.
   bool records_lost = false;
+  /// The file of a segment is shorter than it was when it was synced, or gone. That may be one that was deleted.
+  bool has_short_segment = false;
   /// A WAL was written with a weaker policy than `always`, and not closed: acknowledged records may be lost.
   bool weaker_fsync = false;
   std::vector<std::string> damage;  ///< a sentence for each: file, position, offsets, and what recovery has done

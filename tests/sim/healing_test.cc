@@ -134,6 +134,35 @@ TEST_P(LoneWithBucket, ADamagedOrMissingSealedSegmentComesBackFromTheBucket) {
   EXPECT_TRUE(soon([&] { return disk.read_file(path(0)) == first && disk.read_file(path(1)) == second; }));
 }
 
+TEST_P(LoneWithBucket, NoCheckpointCountsAsWholeWhileRecordsAreMissing) {
+  ASSERT_THAT(request("CHECKPOINT"), testing::StartsWith("OK"));
+  const std::string open = file_of({partition("a")->id, partition("a")->last().id});
+  stop_cleanly(kFounder);
+  ASSERT_TRUE(cluster_.disk(kFounder).remove(open));
+  restart(kFounder);
+  expect_named(ProblemKind::kUnwritable, "a");
+  EXPECT_THAT(request("CHECKPOINT wait=1500"), testing::StartsWith("ERR"));
+  ASSERT_EQ(request("RECOVER a lose-data"), "OK");
+  EXPECT_TRUE(soon([&] { return request("CHECKPOINT").starts_with("OK"); }, 120s));
+}
+
+using IdleFollower = HealingStory<3, false>;
+
+TEST_P(IdleFollower, ItsMissingOpenSegmentIsReplacedWithNoReadOrWrite) {
+  const metadata::SegmentInfo open = partition("a")->last();
+  const NodeId follower = open.replicas[open.replicas[0] == open.leader ? 1 : 0];
+  const std::string path = file_of({partition("a")->id, open.id});
+  stop_cleanly(follower);
+  ASSERT_EQ(partition("a")->last().id, open.id);
+  const std::uint64_t size = cluster_.disk(follower).read_file(path).value().size();
+  ASSERT_TRUE(cluster_.disk(follower).remove(path));
+  restart(follower);
+  EXPECT_TRUE(soon([&] { return cluster_.disk(follower).read_file(path).value_or("").size() == size; })) << told();
+  EXPECT_EQ(damage_found(follower), 1U);
+  expect_well();
+}
+
+INSTANTIATE_TEST_SUITE_P(Seeds, IdleFollower, testing::Range<std::uint64_t>(1, 3));
 INSTANTIATE_TEST_SUITE_P(Seeds, Rejoin, testing::Range<std::uint64_t>(1, 4));
 INSTANTIATE_TEST_SUITE_P(Seeds, LoneWithBucket, testing::Range<std::uint64_t>(1, 3));
 

@@ -9,9 +9,12 @@ namespace walrus::controller {
 Problem problem_of_damage(const DamageFacts& facts) {
   using replication::OtherHolders;
   const metadata::SegmentInfo& segment = facts.segment;
-  if (facts.held_beside && !segment.sealed() && segment.leader == facts.self) {
-    return {ProblemKind::kUnreadable, "the leader's replica of the open segment is damaged",
-            "Another replica takes over by itself. If it does not, start the nodes that are down."};
+  if (facts.held_beside && !segment.sealed()) {
+    const std::string advice =
+        "With the other replicas intact and up, this ends by itself. If one of them is named as damaged, too, put a "
+        "file back from a copy, or go on with the longest replica: `walrus-cli topic recover <partition> --lose-data`.";
+    if (segment.leader != facts.self) return {ProblemKind::kBadReplica, "the replica here is damaged", advice};
+    return {ProblemKind::kUnreadable, "the leader's replica of the open segment is damaged", advice};
   }
   if (facts.held_beside && facts.others >= OtherHolders::kUnknown) {
     return {ProblemKind::kBadReplica, "the replica here is damaged",
@@ -25,12 +28,16 @@ Problem problem_of_damage(const DamageFacts& facts) {
     return {ProblemKind::kBadReplica, "the replicas of a segment are all damaged, in different places",
             "Readers get each batch from a replica that has it. Check the disks, and remove none of these nodes."};
   }
+  if (!facts.from) {
+    return {ProblemKind::kUnreadable, "a replica was found damaged before the restart, and is being read again",
+            "Ask again in a moment."};
+  }
   const std::string way_out =
       segment.sealed() ? fmt::format("topic trim <partition> {}`, which deletes all before that offset", segment.end)
                        : "topic recover <partition> --lose-data`";
   return {ProblemKind::kUnreadable,
           fmt::format("{} that is up is damaged from offset {} on, in a segment that {}",
-                      facts.held_beside ? "every replica" : "the only replica", facts.from,
+                      facts.held_beside ? "every replica" : "the only replica", *facts.from,
                       segment.sealed() ? fmt::format("ends at {}", segment.end) : "is open"),
           facts.any_node_is_down
               ? "Start the nodes that are down: they may have the records."

@@ -1,6 +1,8 @@
 // What a damaged replica means for clients, and what an operator can do. Pure.
 #pragma once
 
+#include <optional>
+
 #include "base/problems.h"
 #include "metadata/state/partitions/segments.h"
 #include "replication/holder_check.h"
@@ -13,7 +15,7 @@ struct DamageFacts {
   bool held_beside = false;       ///< another holder is up
   bool any_node_is_down = false;  ///< also one that is no holder may have a replica, from before the seal
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
-  Offset from;
+  std::optional<Offset> from;  ///< nothing: the damage was found before the restart
 };
 
 /// Without its partition.

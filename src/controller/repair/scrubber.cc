@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "controller/repair/damage_problem.h"
+#include "controller/repair/held_replicas.h"
 #include "controller/repair/repair_plan.h"
 #include "metadata/scan.h"
 #include "metadata/state/nodes/placement.h"
@@ -50,9 +51,16 @@ void Scrubber::begin_round(io::Task done) {
   if (!stopped_) round_.start(run_round(std::move(done)));
 }
 
-/// Partitions and segments may come and go meanwhile.
+/// Reading everything can take hours, so what shows without reading comes first.
 io::Flow<> Scrubber::run_round(io::Task done) {
+  co_await check_replicas(Pass::kThoseThatFailToOpen);
   co_await check_wal();
+  co_await check_replicas(Pass::kAll);
+  done();
+}
+
+/// Partitions and segments may come and go meanwhile.
+io::Flow<> Scrubber::check_replicas(Pass pass) {
   std::size_t visited = 0;
   for (std::size_t bucket = 0; bucket < metadata::View::kBuckets; ++bucket) {
     std::vector<PartitionId> partitions;
@@ -61,15 +69,21 @@ io::Flow<> Scrubber::run_round(io::Task done) {
     }
     for (const PartitionId id : partitions) {
       if (++visited % kPartitionsPerTurn == 0) co_await io::delay(shard_.loop, metadata::kScanPause);
-      const std::vector<storage::SegmentKey> keys = replicas_of(id);
+      const auto keys = held_replicas(*shard_.metadata.view(), id, options_.self, shard_.store);
       for (const storage::SegmentKey key : keys) {
+        if (pass == Pass::kThoseThatFailToOpen && !fails_to_open(key)) continue;
         for (bool checked = co_await check(key); !checked; checked = co_await check(key)) {
           co_await io::delay(shard_.loop, kScrubRetryDelay);
         }
       }
     }
   }
-  done();
+}
+
+/// Only of an open segment: a sealed one is opened when it is read.
+bool Scrubber::fails_to_open(storage::SegmentKey key) const {
+  const Target target = target_of(key);
+  return target.segment != nullptr && !extent_of(target);
 }
 
 io::Flow<> Scrubber::check_wal() {
@@ -83,23 +97,6 @@ io::Flow<> Scrubber::check_wal() {
     }
     co_await io::delay(shard_.loop, kScrubRetryDelay);
   }
-}
-
-/// Most open segments of a large cluster have no file, and are not opened for a round.
-std::vector<storage::SegmentKey> Scrubber::replicas_of(PartitionId id) const {
-  std::vector<storage::SegmentKey> keys;
-  const metadata::PartitionPtr partition = shard_.metadata.view()->find_partition(id);
-  if (!partition) return keys;
-  for (const metadata::SegmentInfo& segment : partition->segments.local()) {
-    if (!segment.has_replica(options_.self)) continue;
-    const storage::SegmentKey key{id, segment.id};
-    if (!segment.sealed() && shard_.store.find(key) == nullptr && !shard_.store.may_have_lost(key)) {
-      const auto files = shard_.store.list(id);
-      if (files && std::ranges::count(*files, key) == 0) continue;
-    }
-    keys.push_back(key);
-  }
-  return keys;
 }
 
 /// Known damage has its own times. Else two nodes that read each other's damaged replicas would never stop.
@@ -382,12 +379,13 @@ void Scrubber::report(Problems& problems) const {
   for (const auto& [key, damage] : damaged_) {
     const Target target = target_of(key);
     if (target.segment == nullptr) continue;
+    if (target.segment->sealed() && damage.from >= target.segment->end) continue;  // the seal has cut the damage off
     Problem problem = problem_of_damage({.segment = *target.segment,
                                          .self = options_.self,
                                          .held_beside = circumstances_of(target).other_holders > 0,
                                          .any_node_is_down = any_node_is_down,
                                          .others = damage.others,
-                                         .from = damage.from.value_or(target.segment->base)});
+                                         .from = damage.from});
     if (!target.segment->sealed() && target.segment->replicas.size() == 1 && shard_.store.find(key) == nullptr) {
       problems.add(ProblemKind::kUnwritable, target.partition->name, "its only replica cannot be opened",
                    problem.advice);

@@ -85,9 +85,12 @@ class Scrubber {
     io::TimePoint next_check = {};
   };
 
+  enum class Pass { kThoseThatFailToOpen, kAll };
+
   io::Flow<> run_round(io::Task done);
+  io::Flow<> check_replicas(Pass pass);
+  bool fails_to_open(storage::SegmentKey key) const;
   io::Flow<> check_wal();
-  std::vector<storage::SegmentKey> replicas_of(PartitionId id) const;
   void check_soon(storage::SegmentKey key);
   io::Flow<> check_suspects();
   void check_failed_files();

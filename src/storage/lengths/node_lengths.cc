@@ -51,6 +51,13 @@ void NodeLengths::note(const wal::EntryView& entry) {
   if (bytes > 0) table_.insert_or_assign(known, header.key, bytes);
 }
 
+bool NodeLengths::any_file_is_short() const {
+  return std::ranges::any_of(table_, [this](const auto& length) {
+    const auto file = disk_.open(layout::segment_log(directory_, length.first), {}, nullptr);
+    return !file || (*file)->size().value_or(0) < length.second;
+  });
+}
+
 Status NodeLengths::save(std::uint64_t shard) {
   for (const std::string& path : std::exchange(damaged_, {})) WALRUS_TRY(disk_.remove(path));
   if (table_ != saved_) {

@@ -26,6 +26,9 @@ class NodeLengths {
   void note(const wal::EntryView& entry);
   const LengthTable& table() const { return table_; }
 
+  /// Whether the file of a segment lacks some of its length, or cannot be opened.
+  bool any_file_is_short() const;
+
   /// Writes the node's file, and removes that of the shard. REQUIRES: what was replayed is synced.
   Status save(std::uint64_t shard);
 

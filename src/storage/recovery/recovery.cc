@@ -296,6 +296,7 @@ Result<RecoveryReport> recover(io::Disk& disk, const std::string& directory) {
   }
   if (disk.free_bytes(directory).value_or(kStartBytes) < kStartBytes) WALRUS_TRY(shrink_wals());
   WALRUS_TRY(promises.save());
+  report.has_short_segment = lengths.any_file_is_short();
   for (const std::string& damage : report.damage) log::error("recovery: {}", damage);
   return report;
 }
