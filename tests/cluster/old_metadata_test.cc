@@ -107,6 +107,8 @@ TEST_F(OldMetadata, ThatLacksATopicOrIsMissingStopsASingleNode) {
   put_metadata_back(node);
   expect_refusal(node, "0.log (unknown segments: 1)");
   ASSERT_TRUE(std::filesystem::remove(node.folder() / "raft/log-0000000000000001"));
+  expect_refusal(node, "log-0000000000000001: the file is missing");  // the refused start has written a witness
+  ASSERT_TRUE(std::filesystem::remove(node.folder() / "witness/raft"));
   expect_refusal(node, "has a vote, but its log is missing or empty");
   EXPECT_EQ(exported_records(node), 5u);
 }
