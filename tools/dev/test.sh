@@ -1,6 +1,18 @@
 # shellcheck shell=bash
 # ./dev test [regex] [ctest arguments…]
 
+# show_failures <LastTest.log>: the last lines of the first three tests that failed. ctest has printed them among
+# thousands of other lines, and a build server may keep only the end.
+show_failures() {
+  awk '/^[0-9]+\/[0-9]+ Test: / { name = $3; lines = 0; next }
+       /^<end of output>/ { last = lines; next }
+       /^Test Fail/ && shown++ < 3 {
+         print "--- " name " ended with:"
+         for (i = last > 30 ? last - 30 : 0; i < last; i++) print kept[i % 64]
+       }
+       { kept[lines++ % 64] = substr($0, 1, 300) }' "$1" >&2 || true
+}
+
 # run_ctest <preset> [ctest arguments…]; ctest's own closing lines end the output. Three tests for each core: those
 # with processes of their own mostly wait.
 run_ctest() {
@@ -9,6 +21,7 @@ run_ctest() {
   dir=$(build_dir "$preset")
   say "testing $preset (details: $dir/Testing/Temporary/LastTest.log)"
   ctest --test-dir "$dir" --output-on-failure --no-tests=error --parallel "${WALRUS_TEST_JOBS:-$((3 * JOBS))}" "$@" || {
+    show_failures "$dir/Testing/Temporary/LastTest.log"
     hint "again, only what failed:  ctest --test-dir $dir --rerun-failed --output-on-failure"
     fail "tests of $preset failed"
   }
