@@ -2,7 +2,6 @@
 
 import json
 import signal
-import urllib.request
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
@@ -75,8 +74,9 @@ class Budget(QueueCase):
 
         status = self.try_cli(node, "status")
         self.assertRegex(status.stdout, r"(?s)Metadata: .*transactional_ids .*! the metadata takes \d+ % of its budget")
-        with urllib.request.urlopen(f"http://127.0.0.1:{node.admin_port}/v1/cluster") as response:
-            self.assertRegex(json.load(response)["findings"][0]["text"], "of its budget, most of it for transactional_ids")
+        self.server = node
+        findings = until(lambda: self.http("GET", "cluster")["findings"], "the node's next sample")
+        self.assertRegex(findings[0]["text"], "of its budget, most of it for transactional_ids")
 
         self.restart(node, "--metadata-bytes", str(2 << 20))
         text.ask("REGISTER new")
