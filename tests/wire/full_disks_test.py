@@ -53,9 +53,13 @@ class FullDisks(NodeCase):
     def only_writers_are_refused(self, nodes, client, value):
         until(lambda: 2 * [each["trouble"] for each in nodes[0].metrics()["nodes"]].count("disk full") > len(nodes), "most are full")
         self.assertIn(b"disk full", client.once("REGISTER more"))
-        before = self.segments(nodes[0])
-        for _ in range(500):
-            self.assertIn(b"disk full", client.once("PUT filler ", value))
+        # A node that writes its log out to the segment files wins a little space, and takes a few more records.
+        for _ in range(20):
+            before = self.segments(nodes[0])
+            reply = next((reply for _ in range(500) if b"disk full" not in (reply := client.once("PUT filler ", value))), None)
+            if reply != b"OK":
+                break
+        self.assertIsNone(reply, "500 writes in a row are refused")
         self.assertLessEqual(self.segments(nodes[0]), before + 1, "only a large open segment is sealed")
         status = self.try_cli(nodes[0], "status")
         self.assertEqual(status.returncode, 1)
