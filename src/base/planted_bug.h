@@ -32,6 +32,13 @@ enum class PlantedBug {
   kInitKeepsEpoch,           ///< a new instance of a producer does not fence the old one
   kPendingOffsetIsStable,    ///< OffsetFetch ignores require_stable
   kTimeoutAbortsNothing,     ///< the transaction of a producer that has died stays open
+  kRollToFullNode,           ///< a leader whose disk is full rolls, although no other node has space
+  kShortFileIsTrusted,       ///< an open segment is not compared with its synced length
+  kDoubtHasNoBound,          ///< after a loss of promises all later segments are suspect, too
+  kRaftTailIsAlwaysTorn,     ///< a Raft log that ends before its witness counts as cut by a crash
+  kMemberKeepsItsId,         ///< a member that has lost its log joins again under its old Raft id
+  kReplicaSkipsRestartWait,  ///< a restarted replica counts for the end of a segment at once
+  kRaftSkipsRestartWait,     ///< a restarted member votes at once
 };
 
 inline constexpr auto kPlantedBugNames = std::to_array<std::string_view>({"none",
@@ -56,7 +63,14 @@ inline constexpr auto kPlantedBugNames = std::to_array<std::string_view>({"none"
                                                                           "abort-index-is-flat",
                                                                           "init-keeps-epoch",
                                                                           "pending-offset-is-stable",
-                                                                          "timeout-aborts-nothing"});
+                                                                          "timeout-aborts-nothing",
+                                                                          "roll-to-full-node",
+                                                                          "short-file-is-trusted",
+                                                                          "doubt-has-no-bound",
+                                                                          "raft-tail-is-always-torn",
+                                                                          "member-keeps-its-id",
+                                                                          "replica-skips-restart-wait",
+                                                                          "raft-skips-restart-wait"});
 
 #ifdef WALRUS_PLANTED_BUGS
 inline PlantedBug planted_bug = PlantedBug::kNone;

@@ -128,16 +128,16 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
   if (parts_.metadata.status().damaged) co_return errors;  // the start has found that
 
   const std::string raft = parts_.directory + "/raft";
-  if (const std::uint64_t index = raft::newest_snapshot_index(disk, raft).value_or(0); index > 0) {
-    const std::string path = raft::snapshot_path(raft, index);
+  const std::vector<std::string> snapshots = raft::snapshot_files(disk, raft);
+  for (const std::string& path : snapshots) {
     raft::SnapshotCheck check;
     Status checked = co_await read_from_disk(path, [&check](std::string_view piece) { check.add(piece); });
     if (checked) checked = check.finish(path);
-    if (!checked && raft::newest_snapshot_index(disk, raft) == index) errors.push_back(checked.error());
+    if (!checked && raft::snapshot_files(disk, raft) == snapshots) errors.push_back(checked.error());
   }
   const std::vector<std::string> names = disk.list(raft).value_or(std::vector<std::string>());
   for (const std::string& name : names) {
-    if (!name.starts_with("snapshot-")) (void)co_await read_from_disk(raft + "/" + name, ignore);
+    if (!name.contains("snapshot")) (void)co_await read_from_disk(raft + "/" + name, ignore);
   }
   const raft::Metrics member = parts_.metadata.status();
   const std::string witness = storage::layout::raft_witness(parts_.directory);

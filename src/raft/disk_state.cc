@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "raft/second_snapshot.h"
 
 namespace walrus::raft {
 
@@ -22,6 +23,7 @@ void DiskState::close() {
   if (witness_timer_.armed() && witness_.is_open()) (void)save_witness();
   witness_timer_.cancel();
   witness_.close();
+  second_snapshot_.cancel();
   log_.reset();
 }
 
@@ -57,7 +59,16 @@ Status DiskState::adopt_snapshot(const Snapshot& snapshot, std::size_t data_byte
                .members = snapshot.members};
   snapshot_bytes_ = data_bytes;
   follow_log(false);
+  second_snapshot_.cancel();
+  if (!recovery_.witness.empty() && count_voters(snapshot.members) < 3) {
+    second_snapshot_.start(write_second_snapshot(loop_, disk_, directory_, snapshot.index));
+  }
   return {};
+}
+
+void DiskState::make_space_for_snapshot() {
+  second_snapshot_.cancel();
+  if (!recovery_.witness.empty()) (void)remove_second_snapshot(disk_, directory_);  // an outdated one is never used
 }
 
 Status DiskState::save_vote(const Vote& vote) {

@@ -19,6 +19,7 @@
 
 #include "base/result.h"
 #include "io/file.h"
+#include "io/flow.h"
 #include "io/loop.h"
 #include "raft/log.h"
 #include "raft/snapshot.h"
@@ -80,6 +81,8 @@ class DiskState {
   Status save_snapshot(const Snapshot& snapshot);
   /// The same for one whose data is in its unfinished file.
   Status finish_snapshot(const Snapshot& snapshot, std::size_t data_bytes);
+  /// Frees the space of the snapshot's second copy (second_snapshot.h) for the next snapshot.
+  void make_space_for_snapshot();
   /// How many of the newest entries that the snapshot covers stay in the log for members that lag: at most
   /// `max_entries` and limits::kSnapshotTrailingBytes.
   std::uint64_t trailing_entries(std::uint64_t max_entries) const;
@@ -103,6 +106,7 @@ class DiskState {
   Status adopt_snapshot(const Snapshot& snapshot, std::size_t data_bytes);
   // In disk_state_recovery.cc, with load(), begin_anew() and rewrite().
   Result<std::optional<Snapshot>> load_files(const std::optional<Witness>& witness);
+  Result<std::optional<Snapshot>> load_either_snapshot();
   Status load_id(const std::optional<Witness>& witness);
   Status open_log(LogPosition synced);
   void note_mended(const std::string& what);
@@ -125,6 +129,7 @@ class DiskState {
   std::optional<Log> log_;
   Snapshot snapshot_;
   std::size_t snapshot_bytes_ = 0;
+  io::RunningFlow second_snapshot_;
 };
 
 }  // namespace walrus::raft

@@ -5,7 +5,9 @@
 #include <chrono>
 
 #include "base/log.h"
+#include "base/planted_bug.h"
 #include "raft/disk_state.h"
+#include "raft/second_snapshot.h"
 #include "raft/stored_state.h"
 
 namespace walrus::raft {
@@ -37,6 +39,7 @@ Result<std::optional<Snapshot>> DiskState::load() {
   if (is_damage(snapshot) && recovery_.may_rejoin && (witness ? witness->has_other_voters : recovery_.expects_peers)) {
     damage_ = snapshot.error().detail;
     if (witness) id_ = witness->id;
+    if (planted(PlantedBug::kMemberKeepsItsId) && begin_anew(id_)) return std::nullopt;
   }
   return snapshot;
 }
@@ -48,7 +51,7 @@ Result<std::optional<Snapshot>> DiskState::load_files(const std::optional<Witnes
   const bool takes_copy = witness && (!vote_ || witness->vote.is_later_than(*vote_));
   if (takes_copy) vote_ = witness->vote;
 
-  WALRUS_ASSIGN(auto snapshot, load_snapshot(disk_, directory_));
+  WALRUS_ASSIGN(auto snapshot, load_either_snapshot());
   WALRUS_TRY(open_log(witness ? witness->log : LogPosition()));
   WALRUS_TRY(check_stored_state({.vote = vote_,
                                  .snapshot_index = snapshot ? snapshot->index : 0,
@@ -65,9 +68,19 @@ Result<std::optional<Snapshot>> DiskState::load_files(const std::optional<Witnes
   return snapshot;
 }
 
+Result<std::optional<Snapshot>> DiskState::load_either_snapshot() {
+  auto snapshot = load_snapshot(disk_, directory_);
+  if (recovery_.witness.empty() || (!snapshot && !is_damage(snapshot))) return snapshot;
+  std::optional<Snapshot> second = read_second_snapshot(disk_, directory_, !snapshot);
+  if (!second) return snapshot;
+  WALRUS_TRY(promote_second_snapshot(disk_, directory_, second->index));
+  note_mended(snapshot ? snapshot_path(directory_, second->index) + ": it is missing" : snapshot.error().detail);
+  return second;
+}
+
 Status DiskState::open_log(LogPosition synced) {
   LogOptions options{.directory = directory_, .salt = loop_.random(), .file_bytes = log_file_bytes_};
-  if (!recovery_.witness.empty()) options.synced = synced;
+  if (!recovery_.witness.empty() && !planted(PlantedBug::kRaftTailIsAlwaysTorn)) options.synced = synced;
   WALRUS_ASSIGN(log_, Log::open(disk_, std::move(options)));
   return {};
 }

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "raft/log_files.h"
+#include "raft/second_snapshot.h"
 #include "raft/snapshot.h"
 #include "raft/stored_state.h"
 #include "raft/vote.h"
@@ -39,10 +40,7 @@ Status check_stored_log(io::Disk& disk, const std::string& directory, const Resu
   return check_log_end(log, directory, synced, limits::kRaftLogFileBytes);
 }
 
-Status check_stored_snapshot(io::Disk& disk, const std::string& directory) {
-  const auto index = newest_snapshot_index(disk, directory);
-  if (index.value_or(0) == 0) return {};  // the check of the log reports the error
-  const std::string path = snapshot_path(directory, *index);
+Status check_stored_snapshot(io::Disk& disk, const std::string& path) {
   WALRUS_ASSIGN(const auto file, disk.open(path, {}, nullptr));
   SnapshotCheck check;
   std::string piece(limits::kMiB, '\0');
@@ -72,9 +70,19 @@ std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directo
   return errors;
 }
 
+std::vector<std::string> snapshot_files(io::Disk& disk, const std::string& directory) {
+  std::vector<std::string> paths;
+  const std::uint64_t index = newest_snapshot_index(disk, directory).value_or(0);  // the log's check reports an error
+  if (index > 0) paths.push_back(snapshot_path(directory, index));
+  if (disk.exists(second_snapshot_path(directory)).value_or(false)) paths.push_back(second_snapshot_path(directory));
+  return paths;
+}
+
 std::vector<Error> check_files(io::Disk& disk, const std::string& directory, const std::string& witness_path) {
   std::vector<Error> errors = check_vote_and_log(disk, directory, witness_path, 0);
-  if (const Status snapshot = check_stored_snapshot(disk, directory); !snapshot) errors.push_back(snapshot.error());
+  for (const std::string& path : snapshot_files(disk, directory)) {
+    if (const Status snapshot = check_stored_snapshot(disk, path); !snapshot) errors.push_back(snapshot.error());
+  }
   return errors;
 }
 

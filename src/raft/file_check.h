@@ -19,4 +19,7 @@ std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directo
 /// The same, and the snapshot, for a member that does not run.
 std::vector<Error> check_files(io::Disk& disk, const std::string& directory, const std::string& witness_path);
 
+/// The paths of the newest snapshot and of its second copy, as far as they exist.
+std::vector<std::string> snapshot_files(io::Disk& disk, const std::string& directory);
+
 }  // namespace walrus::raft

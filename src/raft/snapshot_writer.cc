@@ -17,6 +17,7 @@ constexpr std::size_t kSnapshotWriteBytes = 4 * limits::kMiB;
 }  // namespace
 
 void SnapshotWriter::start(PendingSnapshot pending) {
+  stored_.make_space_for_snapshot();
   snapshot_ = std::move(pending.snapshot);
   flow_.start(run(std::move(pending.next_step)));
 }

@@ -128,6 +128,7 @@ class BadFileStory : public DiskStory {
         {"sealed", {file_of({open_.partition, SegmentId(0)})}},
         {"raft_log", in(kNodeDirectory + "/raft", "log-")},
         {"snapshot", in(kNodeDirectory + "/raft", "snapshot-")},
+        {"second_snapshot", {kNodeDirectory + "/raft/second-snapshot"}},
         {"vote", {kNodeDirectory + "/raft/vote"}},
         {"promises", {layout::node_promises(kNodeDirectory)}},
         {"lengths", {layout::node_lengths(kNodeDirectory)}},
@@ -173,7 +174,7 @@ class BadFileStory : public DiskStory {
   void expect_no_silent_loss() {
     const Status started = cluster_.try_restart(victim_);
     if (!started) {
-      EXPECT_THAT(kind_, testing::AnyOf("raft_log", "snapshot")) << started.error().message();
+      EXPECT_THAT(kind_, "raft_log") << started.error().message();
       EXPECT_EQ(started.error().code, ErrorCode::kCorrupt) << started.error().message();
       return;
     }
@@ -227,6 +228,8 @@ INSTANTIATE_TEST_SUITE_P(
                      testing::Values("wal", "checkpoint", "open", "sealed", "raft_log", "snapshot", "vote", "promises",
                                      "lengths", "shard_witness", "raft_witness")),
     [](const auto& each) { return fmt::format("{}_{}", std::get<0>(each.param), std::get<1>(each.param)); });
+INSTANTIATE_TEST_SUITE_P(SecondSnapshot, OneBadFile, testing::Values(std::tuple("lone", "second_snapshot")),
+                         [](const auto&) { return "lone"; });
 
 }  // namespace
 }  // namespace walrus::sim
