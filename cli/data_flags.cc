@@ -15,7 +15,9 @@ void add_offline_commands(CLI::App& app, CommandLine& line) {
 
   auto* exporting = add_command(app, line.command, Command::kExport, "export",
                                 "write the records of a data directory as lines of JSON, offline");
-  exporting->add_option("directory", line.exporting.directory, "a --data-dir of walrusd, or a node_<id> in it")
+  exporting
+      ->add_option("directory", line.exporting.directory,
+                   "a --data-dir of walrusd, a node_<id> in it, or a .log file of its quarantine")
       ->required();
   exporting->add_option("--topic", line.exporting.topic, "only this topic")->check(reject_empty);
   exporting->add_flag("--allow-missing", line.exporting.allow_missing,

@@ -38,15 +38,15 @@ void set_bytes(nlohmann::ordered_json& to, const std::string& field, std::string
   }
 }
 
-/// `partition` is null when the metadata does not know the id.
-std::string exported_line(const storage::RecordView& record, PartitionId id, const metadata::PartitionInfo* partition,
-                          bool in_doubt) {
+/// `partition` is null when the metadata does not know the id, and a file by itself has no id either.
+std::string exported_line(const storage::RecordView& record, std::optional<PartitionId> id,
+                          const metadata::PartitionInfo* partition, bool in_doubt) {
   nlohmann::ordered_json line;
   if (partition != nullptr) {
     line["topic"] = partition->topic->name;
     line["partition"] = partition->index;
-  } else {
-    line["topic_id"] = id.value();
+  } else if (id) {
+    line["topic_id"] = id->value();
   }
   line["offset"] = record.offset.value();
   line["timestamp_ms"] = record.timestamp_ms;
@@ -195,10 +195,37 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   return whole && reader.damage().empty() ? ExitStatus::kOk : ExitStatus::kRefused;
 }
 
+/// Such a file does not say how its transactions ended.
+ExitStatus export_file(io::Disk& disk, const ExportOptions& options) {
+  if (!options.topic.empty()) return report(ExitStatus::kUsage, "--topic needs a directory");
+  ExitStatus printed = ExitStatus::kOk;
+  const auto damage =
+      storage::OfflineReader::read_loose_file(disk, options.directory, [&](const SharedBytes& stored) -> Status {
+        WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(stored.view()));
+        storage::DecompressionBudget budget;
+        WALRUS_ASSIGN(const SharedBytes batch, storage::plain(stored, budget));
+        storage::BatchReader records(batch.view());
+        for (std::string lines;;) {
+          WALRUS_ASSIGN(const auto record, records.next());
+          if (record) {
+            lines += exported_line(*record, std::nullopt, nullptr, header.transactional());
+            continue;
+          }
+          printed = print_text(lines);
+          return printed == ExitStatus::kOk ? Status() : fail(ErrorCode::kIo);
+        }
+      });
+  if (printed != ExitStatus::kOk) return printed;
+  if (!damage) return report(ExitStatus::kUnreachable, damage.error().message());
+  for (const std::string& each : *damage) print_error("damaged, and passed over: " + each);
+  return damage->empty() ? ExitStatus::kOk : ExitStatus::kRefused;
+}
+
 }  // namespace
 
 ExitStatus run_export(const ExportOptions& options) {
   io::PosixDisk disk({.use_io_uring = false});
+  if (options.directory.ends_with(".log") && !disk.list(options.directory)) return export_file(disk, options);
   const auto nodes = node_directories(disk, options.directory);
   if (nodes && nodes->size() > 1) {
     return report(ExitStatus::kUsage, fmt::format("{} holds {} nodes: name one, such as {}", options.directory,

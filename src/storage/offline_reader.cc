@@ -91,13 +91,21 @@ std::vector<SegmentKey> OfflineReader::segments() const {
 
 Status OfflineReader::read(SegmentKey key, const Visit& visit) {
   const Parts& parts = segments_.at(key);
-  if (parts.file_bytes > 0) WALRUS_TRY(read_file(key, parts.file_bytes, visit));
+  if (parts.file_bytes > 0) WALRUS_TRY(read_file(layout::segment_log(directory_, key), parts.file_bytes, visit));
   for (const auto& [position, batch] : parts.logged) WALRUS_TRY(visit(batch));
   return {};
 }
 
-Status OfflineReader::read_file(SegmentKey key, std::uint64_t size, const Visit& visit) {
-  const std::string path = layout::segment_log(directory_, key);
+Result<std::vector<std::string>> OfflineReader::read_loose_file(io::Disk& disk, const std::string& path,
+                                                                const Visit& visit) {
+  WALRUS_ASSIGN(const auto file, disk.open(path, {}, nullptr));
+  WALRUS_ASSIGN(const std::uint64_t size, file->size());
+  OfflineReader reader(disk, {});
+  WALRUS_TRY(reader.read_file(path, size, visit));
+  return std::move(reader.damage_);
+}
+
+Status OfflineReader::read_file(const std::string& path, std::uint64_t size, const Visit& visit) {
   WALRUS_ASSIGN(const auto file, disk_.open(path, {}, nullptr));
   WALRUS_ASSIGN(const Offset base, first_offset(*file));
   Status visited;

@@ -33,6 +33,8 @@ class OfflineReader {
   /// Visits the segment's batches in order, their CRCs checked. An error of `visit` ends it.
   using Visit = std::function<Status(const SharedBytes& batch)>;
   Status read(SegmentKey key, const Visit& visit);
+  /// The same for one file of batches by itself, such as one in quarantine/. Returns a sentence for each damage.
+  static Result<std::vector<std::string>> read_loose_file(io::Disk& disk, const std::string& path, const Visit& visit);
   /// What was found damaged so far; a sentence for each.
   const std::vector<std::string>& damage() const { return damage_; }
 
@@ -47,7 +49,7 @@ class OfflineReader {
   OfflineReader(io::Disk& disk, std::string directory) : disk_(disk), directory_(std::move(directory)) {}
   void add_file(const SegmentInspection& segment);
   Status read_wal(std::uint64_t shard);
-  Status read_file(SegmentKey key, std::uint64_t size, const Visit& visit);
+  Status read_file(const std::string& path, std::uint64_t size, const Visit& visit);
 
   io::Disk& disk_;
   std::string directory_;
