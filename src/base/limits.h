@@ -289,6 +289,7 @@ inline constexpr std::uint64_t kRepairBytesPerSecond = 64 * kMiB;  ///< that a s
 inline constexpr std::size_t kRepairSegmentsPerTick = 2'000;       ///< checked in each kRepairInterval
 inline constexpr auto kRepairInterval = 100ms;
 inline constexpr auto kRepairGrace = 30s;  ///< how long a node may be down before other nodes copy what it holds
+inline constexpr auto kRestartWait = 30s;  ///< how long a restarted node waits for others that may have more than it
 inline constexpr auto kRepairTurn = 60s;   ///< how long one node tries to restore a replica before the next one does
 inline constexpr auto kRepairRetryDelay = 5s;                    ///< between two attempts to copy a segment
 inline constexpr std::uint64_t kScrubBytesPerSecond = 8 * kMiB;  ///< that a shard reads to find damage

@@ -42,16 +42,23 @@ void warn_of_failure(const metadata::PartitionInfo& partition, std::uint64_t att
 
 Failover::Failover(io::Loop& loop, io::Transport& transport, metadata::MetadataClient& metadata,
                    replication::ReplicaTable& replicas, NodeId self, std::function<bool(std::string_view)> owns,
-                   bool weaker_fsync)
+                   bool weaker_fsync, RestartWaitOptions restart)
     : loop_(loop),
       transport_(transport),
       metadata_(metadata),
       replicas_(replicas),
       self_(self),
       owns_(std::move(owns)),
-      weaker_fsync_(weaker_fsync) {}
+      weaker_fsync_(weaker_fsync),
+      restart_wait_(loop, metadata, std::move(restart), weaker_fsync) {}
+
+Failover::~Failover() {
+  stop();
+  replicas_.set_restart_rules({});
+}
 
 void Failover::start() {
+  replicas_.set_restart_rules(restart_wait_.rules());
   subscription_ = metadata_.subscribe(
       [this](const metadata::ViewPtr& before, const metadata::ViewPtr& now) { follow(before.get(), *now); });
   follow(nullptr, *metadata_.view());
@@ -71,13 +78,16 @@ void Failover::report(Problems& problems) const {
     const auto& replicas = partition->last().replicas;
     const auto reporter = std::ranges::find_if(replicas, [&](NodeId node) { return view->is_up(node); });
     if (reporter == replicas.end() || *reporter != self_) continue;
-    problems.add(ProblemKind::kUnwritable, partition->name, "a failover does not find the end of the open segment",
-                 "Start the nodes that are down. If all are up, their logs tell why; when replicas are damaged, "
-                 "`walrus-cli topic recover --lose-data` goes on with what the others have.");
+    problems.add(
+        ProblemKind::kUnwritable, partition->name, "a failover does not find the end of the open segment",
+        "Start the nodes that are down; after a restart a failover waits for them for --restart-wait-s. If all "
+        "are up, their logs tell why; when replicas are damaged, "
+        "`walrus-cli topic recover --lose-data` goes on with what the others have.");
   }
 }
 
 void Failover::follow(const metadata::View* before, const metadata::View& now) {
+  restart_wait_.observe(now);
   if (before == nullptr || &before->deleted_partitions() != &now.deleted_partitions()) drop_deleted_partitions(now);
   metadata::each_changed_partition(
       before, now, [&](const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& partition) {
@@ -175,15 +185,22 @@ io::Flow<Status> Failover::seal_and_open_next(metadata::PartitionPtr partition, 
   complete.set_bytes(found.bytes);
   complete.set_latest_ms(found.latest_ms);
   complete.set_weaker_fsync(weaker_fsync_ || found.lost_unwritten);
+  complete.set_unconfirmed(found.unconfirmed && metadata_.view()->level() >= metadata::kUnconfirmedSealLevel);
   for (const NodeId holder : found.holders) complete.add_holders(holder.value());
   co_return co_await io::completion<Status>([&](auto done) {
     // The new view ends this flow before the proposal completes, so the callback writes the log line by itself.
-    auto on_applied = [partition, end = found.end, holders = found.holders.size(),
+    auto on_applied = [partition, end = found.end, holders = found.holders.size(), unconfirmed = found.unconfirmed,
                        done](const Result<metadata::Applied>& applied) mutable {
       const Status outcome = metadata::outcome_of(applied);
       if (outcome) {
         log::info("topic {} segment {}: ends at {}, held by {} nodes", partition->name, partition->last().id, end,
                   holders);
+      }
+      if (outcome && unconfirmed) {
+        log::warn(
+            "topic {}: it goes on at offset {} after a restart, without the word of every replica. If a disk has lost "
+            "its last writes, later records are missing; the node that has them will move them to its quarantine",
+            partition->name, end);
       }
       done(outcome);
     };

@@ -19,6 +19,7 @@
 #include <utility>
 
 #include "base/problems.h"
+#include "controller/restart_wait.h"
 #include "io/callback_guard.h"
 #include "io/flow.h"
 #include "io/transport.h"
@@ -34,8 +35,8 @@ class Failover {
   /// or was before this start. Everything passed in outlives the object.
   Failover(io::Loop& loop, io::Transport& transport, metadata::MetadataClient& metadata,
            replication::ReplicaTable& replicas, NodeId self, std::function<bool(std::string_view partition)> owns,
-           bool weaker_fsync = false);
-  ~Failover() { stop(); }
+           bool weaker_fsync = false, RestartWaitOptions restart = {});
+  ~Failover();
 
   /// `found` gets the sealed segments that the metadata lists this node for, and whose replica here lacks records.
   void on_incomplete(std::function<void(storage::SegmentKey)> found) { on_incomplete_ = std::move(found); }
@@ -69,6 +70,7 @@ class Failover {
   const NodeId self_;
   std::function<bool(std::string_view)> owns_;
   const bool weaker_fsync_;
+  RestartWait restart_wait_;
   std::map<PartitionId, Turn> turns_;           // partitions whose last segment this node must seal
   std::map<PartitionId, unsigned> hand_overs_;  // by this node, of the partition's last segment
   std::map<PartitionId, io::TimePoint> sealing_since_;

@@ -1,6 +1,6 @@
 #include "node/node.h"
 
-#include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -43,6 +43,14 @@ bool is_only_voter(const metadata::View& view, NodeId self, bool may_join) {
   return own != nullptr && own->voter && std::ranges::count_if(view.nodes(), votes) == 1;
 }
 
+std::vector<NodeId> nodes_that_are_down(const metadata::View& view) {
+  std::vector<NodeId> down;
+  for (const auto& [id, node] : view.nodes()) {
+    if (node.state != metadata::NodeState::kUp) down.push_back(id);
+  }
+  return down;
+}
+
 }  // namespace
 
 Node::Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport)
@@ -73,10 +81,13 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   cluster.directory = self->options_.directory + "/raft";
   cluster.witness = storage::layout::raft_witness(self->options_.directory);
   cluster.quarantine = storage::layout::quarantine_directory(self->options_.directory);
+  cluster.restart_wait = self->options_.restart_wait;
   const bool may_join = !cluster.join.empty();
   WALRUS_ASSIGN(self->metadata_, metadata::MetadataService::open(loop, disk, transport, std::move(cluster)));
   WALRUS_TRY(self->find_unknown_segments(may_join));
   metadata::MetadataService& metadata = *self->metadata_;
+  if (self->stored_view_) self->down_before_ = nodes_that_are_down(*self->stored_view_);
+  for (const NodeId node : self->down_before_) metadata.stop_waiting_for(node);
   const raft::Metrics member = metadata.status();
   self->repair_counters_.damage_found += member.mended_files + (member.damaged ? 1 : 0);
   self->node_table_ = follow_node_table(metadata.client(), transport, self->id(), LostNode::kWait);
@@ -197,6 +208,12 @@ void Node::add_own_problems(const PartitionCount& led, Problems& problems) const
   } else if (!member.suspended.empty()) {
     problems.add({ProblemKind::kRaftSuspended, "it takes no part in Raft: " + member.suspended,
                   "Free some space on its volume, or raise its limit of open files. It goes on by itself."});
+  } else if (!member.awaited.empty()) {
+    problems.add({ProblemKind::kRaftSuspended,
+                  fmt::format("after its restart it does not vote until node {} responds",
+                              fmt::join(member.awaited, " and node ")),
+                  "Start the nodes that are down: they may have the last changes of the metadata. After "
+                  "--restart-wait-s it votes without them."});
   }
   scrub_->report(problems);
 }

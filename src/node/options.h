@@ -21,6 +21,7 @@ struct Options {
   storage::EngineOptions engine;         ///< likewise
   kafka::Options kafka = {};             ///< likewise; of the topics' defaults only max_message_bytes counts
   std::uint64_t disk_reserve_bytes = 0;  ///< as for storage::Volume::set_reserve()
+  io::Duration restart_wait = limits::kRestartWait;
   io::Duration scrub_interval = limits::kScrubInterval;
   std::size_t cleaner_map_bytes = limits::kKeyMapBytes;
   std::uint64_t cleaned_segment_bytes = limits::kCleanedSegmentBytes;

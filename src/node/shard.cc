@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/log.h"
+#include "base/planted_bug.h"
 #include "consumer_groups/handover.h"
 #include "metadata/scan.h"
 #include "node/node_table.h"
@@ -36,7 +37,7 @@ Result<std::unique_ptr<Shard>> Shard::open(Node& node, std::uint32_t number, Env
   store.engine.has_recorded_end = [&client = metadata](storage::SegmentKey key) {
     const metadata::PartitionPtr partition = client.view()->find_partition(key.partition);
     const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
-    return segment != nullptr && segment->sealed();
+    return (segment != nullptr && segment->sealed()) || planted(PlantedBug::kShortFileIsTrusted);
   };
   store.engine.on_write_error = std::bind_front(&controller::DiskWatch::on_error, &self->disk_watch_);
   store.engine.on_read_error = [shard = self.get()](storage::SegmentKey key) {
@@ -77,7 +78,8 @@ void Shard::open_background_work() {
   const auto owns = [this](std::string_view partition) { return node_.brokers_.shard_of(partition) == number_; };
   const auto free_bytes = [volume = options.engine.volume] { return volume->available().bytes; };
   failover_.emplace(loop, transport, metadata, broker_->replicas(), self, owns,
-                    options.leader.may_have_lost || !options.leader.fsync.always());
+                    options.leader.may_have_lost || !options.leader.fsync.always(),
+                    controller::RestartWaitOptions{.limit = options.restart_wait, .down_before = node_.down_before_});
   decltype(controller::Repair::Shard::read_bucket) read_bucket;
   if (node_.backup_) {
     read_bucket = [this](const auto& partition, const auto& segment, Offset from, storage::BatchesDone done) {

@@ -84,6 +84,7 @@ void Consensus::receive(NodeId from, Message message) {
     if (refusing > options_.timing.election_timeout) return step_down_to_resend(message.from);
   }
   if (stale || is_late_vote(message, core_->state())) return;
+  if (restart_wait_.drops(message, members_, {stored_.term_of(last_index()), last_index()}, loop_.now())) return;
   if (is_from_leader(message)) {
     if (message.term < core_->term()) return send(rejection_of_stale_leader(message, core_->term()));
     contacts_.heard_from_leader(loop_.now());
@@ -304,6 +305,7 @@ void Consensus::update_ready() {
   const std::uint64_t commit = leads() ? core_->commit_index() : leader_commit_.index;
   // A leader knows what is committed from the first entry of its own term on.
   ready_ = commit > 0 && applied_.index() >= commit && stored_.term_of(commit) == core_->term();
+  if (ready_) restart_wait_.end();
 }
 
 void Consensus::send(Message message, std::span<const Entry> unwritten) {
@@ -414,7 +416,8 @@ Metrics Consensus::metrics() const {
           .snapshot_bytes = stored_.snapshot_bytes(),
           .suspended = stored_.damage().empty() ? suspended_ : stored_.damage(),
           .damaged = !stored_.damage().empty(),
-          .mended_files = stored_.mended_files()};
+          .mended_files = stored_.mended_files(),
+          .awaited = leader() ? std::vector<NodeId>() : restart_wait_.awaited(members_, id(), loop_.now())};
 }
 
 }  // namespace walrus::raft

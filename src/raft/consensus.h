@@ -35,6 +35,7 @@
 #include "raft/contacts.h"
 #include "raft/disk_state.h"
 #include "raft/libraft.h"
+#include "raft/restart_wait.h"
 #include "raft/snapshot_schedule.h"
 #include "raft/snapshot_writer.h"
 #include "raft/state_machine.h"
@@ -68,6 +69,7 @@ struct ConsensusOptions {
   std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
   std::size_t log_file_bytes = limits::kRaftLogFileBytes;
   RecoveryOptions recovery = {};
+  io::Duration restart_wait{0};  ///< restart_wait.h
 };
 
 class Consensus {
@@ -114,6 +116,7 @@ class Consensus {
   /// Best effort; kNotLeader when this member does not lead, or there is no other voter.
   Status transfer(std::optional<RaftId> to);
   void receive(NodeId from, Message message);
+  RestartWait& restart_wait() { return restart_wait_; }
 
   /// A leader has announced its commit index, and all entries up to it are applied here. So is all that was applied
   /// before a restart.
@@ -177,6 +180,7 @@ class Consensus {
   SnapshotWriter snapshot_writer_;
   std::map<NodeId, io::RunningFlow> snapshot_reads_;  // by the node that needs it
   Contacts contacts_;
+  RestartWait restart_wait_;
   CommitAnnouncer announcer_;
 
   std::optional<Libraft> core_;  // empty before start(), while suspended and at the end

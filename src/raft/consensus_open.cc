@@ -9,6 +9,7 @@ Result<std::unique_ptr<Consensus>> Consensus::open(io::Loop& loop, io::Disk& dis
   WALRUS_TRY(disk.make_durable_directories(options.directory));
   std::unique_ptr<Consensus> member(new Consensus(loop, disk, machine, host, std::move(options)));
   if (auto loaded = member->load(); !loaded && member->found() != Found::kDamaged) return fail(loaded.error());
+  if (member->found() == Found::kMember) member->restart_wait_.begin(loop.now(), member->options_.restart_wait);
   return member;
 }
 

@@ -37,6 +37,7 @@ struct Metrics {
   std::string suspended = {};        ///< why the member does not take part for now; empty when it does
   bool damaged = false;              ///< it is suspended until the group gives it a new id
   std::uint64_t mended_files = 0;    ///< that its start has replaced
+  std::vector<NodeId> awaited = {};  ///< it does not vote before it has heard from these (restart_wait.h)
 };
 
 }  // namespace walrus::raft

@@ -8,6 +8,46 @@
 #include "replication/segment_recovery.h"
 
 namespace walrus::replication {
+namespace {
+
+/// E-Q+1 replicas that have surely forgotten nothing end at or before `end`.
+bool enough_know_their_end(const RecoveryOptions& options, const FenceResponses& responses, Offset end) {
+  const auto knows = [&](NodeId node) {
+    const auto found = responses.find(node);
+    if (found == responses.end()) return false;
+    return !found->second.suspect && !found->second.restarted && found->second.durable_end <= end;
+  };
+  const std::size_t replicas = options.replicas.size();
+  return static_cast<std::size_t>(std::ranges::count_if(options.replicas, knows)) > replicas - ack_quorum(replicas);
+}
+
+bool is_silent(const RecoveryOptions& options, const FenceResponses& responses, NodeId node) {
+  return !responses.contains(node) && std::ranges::find(options.gone, node) == options.gone.end();
+}
+
+}  // namespace
+
+std::vector<NodeId> awaited_after_restart(const RecoveryOptions& options, const FenceResponses& responses) {
+  std::vector<NodeId> nodes;
+  if (planted(PlantedBug::kReplicaSkipsRestartWait)) return nodes;
+  if (enough_know_their_end(options, responses, Offset(UINT64_MAX))) return nodes;
+  for (const NodeId node : options.replicas) {
+    const auto waits = [node](const auto& entry) {
+      return !entry.second.suspect && std::ranges::count(entry.second.awaited, node) > 0;
+    };
+    if (is_silent(options, responses, node) && std::ranges::any_of(responses, waits)) nodes.push_back(node);
+  }
+  return nodes;
+}
+
+bool is_confirmed(const RecoveryOptions& options, const FenceResponses& responses, Offset end) {
+  const auto may_have_more = [&](NodeId node) {
+    return is_silent(options, responses, node) || (responses.contains(node) && responses.at(node).durable_end > end);
+  };
+  const auto was_restarted = [&](NodeId node) { return responses.contains(node) && responses.at(node).restarted; };
+  return enough_know_their_end(options, responses, end) || std::ranges::none_of(options.replicas, was_restarted) ||
+         std::ranges::none_of(options.replicas, may_have_more);
+}
 
 bool counts(const RecoveryOptions& options, const FenceResponse& response) {
   return !response.suspect || options.lose_data;
@@ -24,7 +64,7 @@ std::optional<DecidedEnd> decide_end(const RecoveryOptions& options, const Fence
     if (counts(options, response)) ends.push_back({.end = response.durable_end, .source = node});
   }
   const bool own = std::ranges::find(ends, options.self, &DecidedEnd::source) != ends.end();
-  if (!own || ends.size() < needed) return std::nullopt;
+  if (!own || ends.size() < needed || !awaited_after_restart(options, responses).empty()) return std::nullopt;
   DecidedEnd decided = planted(PlantedBug::kSmallestEnd) ? *std::ranges::min_element(ends, {}, &DecidedEnd::end)
                                                          : *std::ranges::max_element(ends, {}, &DecidedEnd::end);
   decided.end = std::max(decided.end, options.base);

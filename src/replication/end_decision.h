@@ -3,6 +3,7 @@
 
 #include <map>
 #include <optional>
+#include <vector>
 
 #include "replication/segment_follower.h"
 
@@ -25,6 +26,14 @@ bool counts(const RecoveryOptions& options, const FenceResponse& response);
 /// acknowledged record is on at least one of any E-Q+1, so the largest durable end among so many responses has them
 /// all. Where data may be lost, all replicas that are not gone have to respond.
 std::optional<DecidedEnd> decide_end(const RecoveryOptions& options, const FenceResponses& responses);
+
+/// The replicas that have not responded, and for which a restarted one still waits. Empty if there are enough responses
+/// of replicas that were not restarted. Until then decide_end() finds no end.
+std::vector<NodeId> awaited_after_restart(const RecoveryOptions& options, const FenceResponses& responses);
+
+/// False if a restarted replica may have forgotten an acknowledged record past `end`, which only a replica has that is
+/// silent, or whose records the others have no space for.
+bool is_confirmed(const RecoveryOptions& options, const FenceResponses& responses, Offset end);
 
 /// Whether `end` loses no acknowledged record, although a replica may have more: E-Q+1 sound replicas have responded
 /// with no more, so no quorum had a later record. For disks that have no space for a copy up to the largest end.

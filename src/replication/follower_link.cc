@@ -77,6 +77,7 @@ void FollowerLink::pump() {
 void FollowerLink::ask(std::move_only_function<void()> on_accepted) {
   peer::Replicate request = request_with(options_, events_.high_watermark());
   request.set_question(true);
+  request.set_first(segment_.end().value());
   transport_.call(
       options_.follower, io::make_message(peer::REPLICATE, request), limits::kQuorumTimeout,
       [self = shared_from_this(), on_accepted = std::move(on_accepted)](const Result<io::Message>& reply) mutable {

@@ -7,7 +7,7 @@
 #include "io/message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
-#include "storage/record_batch.h"
+#include "replication/cut_records.h"
 
 namespace walrus::replication {
 
@@ -68,6 +68,7 @@ void ReplicaTable::replicate(const peer::Replicate& request, const SharedBytes& 
   }
   auto replica = follower(key_of(request), Offset(request.base()));
   if (!replica) return done(fail(replica.error()));
+  (*replica)->note_leader_end(Offset(std::max(request.first(), request.commit())));
   if (request.question()) {
     // A damaged replica knows neither how far it has acknowledged, nor what it has promised.
     const Status usable = (*replica)->segment().status();
@@ -84,7 +85,11 @@ void ReplicaTable::fence(storage::SegmentKey key, Offset base, Epoch epoch, Fenc
   on_fence_(key, epoch);
   auto replica = follower(key, base);
   if (!replica) return done(fail(replica.error()));
-  (*replica)->fence(epoch, std::move(done));
+  auto add_awaited = [awaited = restart_.awaited(key), done = std::move(done)](Result<FenceResponse> response) mutable {
+    if (response && response->restarted) response->awaited = std::move(awaited);
+    done(std::move(response));
+  };
+  (*replica)->fence(epoch, std::move(add_awaited), restart_.follows_restart(key));
 }
 
 void ReplicaTable::fence_message(const io::Message& message, io::Reply reply) {
@@ -101,6 +106,8 @@ void ReplicaTable::fence_message(const io::Message& message, io::Reply reply) {
           peer::FenceReply header;
           header.set_durable_end(response->durable_end.value());
           header.set_suspect(response->suspect);
+          header.set_restarted(response->restarted);
+          for (const NodeId node : response->awaited) header.add_awaited(node.value());
           reply(io::make_message(peer::FENCE_REPLY, header));
         });
 }
@@ -125,11 +132,22 @@ void ReplicaTable::copy(const io::Message& message, io::Reply reply) {
 
 void ReplicaTable::seal_at(storage::SegmentKey key, Offset base, Offset end, Epoch epoch,
                            std::move_only_function<void(Result<bool>)> done) {
-  fence(key, base, epoch, [this, key, end, done = std::move(done)](const Result<FenceResponse>& fenced) mutable {
+  fence(key, base, epoch, [this, key, base, end, done = std::move(done)](const Result<FenceResponse>& fenced) mutable {
     // A higher promise is as good: it comes from a later seal at the same end.
     if (!fenced && fenced.error().code != ErrorCode::kFenced) return done(fail(fenced.error()));
-    seal_file(key, end, std::move(done));
+    if (store_.find(key) == nullptr || !has_records_to_keep(key, base, end))
+      return seal_file(key, end, std::move(done));
+    quarantine_records(store_, key, end, [this, key, end, done = std::move(done)](const Status& kept) mutable {
+      if (!kept) return done(fail(kept.error()));
+      seal_file(key, end, std::move(done));
+    });
   });
+}
+
+bool ReplicaTable::has_records_to_keep(storage::SegmentKey key, Offset base, Offset end) {
+  if (!restart_.may_have_cut_records(key)) return false;
+  const auto segment = store_.open_segment(key, base);
+  return segment && (*segment)->status() && (*segment)->end() > end;
 }
 
 void ReplicaTable::seal_file(storage::SegmentKey key, Offset end, std::move_only_function<void(Result<bool>)> done) {

@@ -35,6 +35,19 @@ class ReplicaTable {
   /// Calls it again for all followed segments, since topic options have changed.
   void prepare_all();
 
+  /// What only the metadata knows about a segment's end (docs/internals/adr/0059).
+  struct RestartRules {
+    /// As in SegmentFollower::fence().
+    std::function<bool(storage::SegmentKey)> follows_restart = [](storage::SegmentKey) { return false; };
+    /// For FenceResponse::awaited.
+    std::function<std::vector<NodeId>(storage::SegmentKey)> awaited = [](storage::SegmentKey) {
+      return std::vector<NodeId>();
+    };
+    /// Whether records past the end of this sealed segment may have been acknowledged.
+    std::function<bool(storage::SegmentKey)> may_have_cut_records = [](storage::SegmentKey) { return false; };
+  };
+  void set_restart_rules(RestartRules rules) { restart_ = std::move(rules); }
+
   /// `behind` runs for each message of a leader after which this node's replica still lacks committed records.
   void on_behind(std::function<void()> behind) { behind_ = std::move(behind); }
 
@@ -51,6 +64,8 @@ class ReplicaTable {
   /// end and completes the file. `done` gets true if this replica has all records; then that is durable.
   void seal_at(storage::SegmentKey key, Offset base, Offset end, Epoch epoch,
                std::move_only_function<void(Result<bool>)> done);
+  /// This replica has records past the end that may have been acknowledged. seal_at() moves them to the quarantine.
+  bool has_records_to_keep(storage::SegmentKey key, Offset base, Offset end);
 
   /// seal_at() with this epoch has begun, perhaps before a restart.
   bool seal_began(storage::SegmentKey key, Epoch epoch) const { return store_.promised(key) >= epoch; }
@@ -73,6 +88,7 @@ class ReplicaTable {
   OnFence on_fence_;
   std::function<void()> behind_ = [] {};
   Prepare prepare_ = [](storage::Segment&) {};
+  RestartRules restart_;
   Original original_ = [](storage::SegmentKey) { return true; };
   std::map<storage::SegmentKey, std::unique_ptr<SegmentFollower>> followers_;
   std::vector<storage::SegmentKey> sealed_;  // followers to delete at the next message

@@ -67,7 +67,8 @@ void SegmentFollower::fail_waiting(const Error& error) {
   for (Waiting& waiting : std::exchange(waiting_, {})) waiting.done(fail(error));
 }
 
-void SegmentFollower::fence(Epoch epoch, FenceDone done) {
+void SegmentFollower::fence(Epoch epoch, FenceDone done, bool follows_restart) {
+  if (!restarted_) restarted_ = follows_restart && !(leader_end_ && segment_.end() >= *leader_end_);
   if (segment_.promised() > epoch) {
     return done(fail(ErrorCode::kFenced, "a fence with a higher epoch came first"));
   }
@@ -96,7 +97,8 @@ void SegmentFollower::answer_fences() {
     }
     const Status status = segment_.status();
     fencing.done(FenceResponse{.durable_end = segment_.durable_end(),
-                               .suspect = !status && status.error().code == ErrorCode::kCorrupt});
+                               .suspect = !status && status.error().code == ErrorCode::kCorrupt,
+                               .restarted = restarted_.value_or(false)});
   }
 }
 

@@ -14,6 +14,7 @@
 
 #include <deque>
 #include <functional>
+#include <optional>
 #include <vector>
 
 #include "base/ids.h"
@@ -35,7 +36,9 @@ using ReplicateDone = std::move_only_function<void(Result<ReplicateResponse>)>;
 
 struct FenceResponse {
   Offset durable_end;
-  bool suspect = false;  ///< damage was found: the replica may have lost records, or an earlier promise
+  bool suspect = false;              ///< damage was found: the replica may have lost records, or an earlier promise
+  bool restarted = false;            ///< it may have lost its last records at a restart, without knowing
+  std::vector<NodeId> awaited = {};  ///< with `restarted`: the replicas whose responses are to be awaited for now
 };
 using FenceDone = std::move_only_function<void(Result<FenceResponse>)>;
 
@@ -54,7 +57,13 @@ class SegmentFollower {
   void replicate(Epoch epoch, Offset first, std::uint64_t previous_hash, const storage::Batches& batches,
                  ReplicateDone done);
 
-  void fence(Epoch epoch, FenceDone done);
+  /// The leader has at least the records below `end`. Of its first message, that covers all that this replica had
+  /// acknowledged before a restart.
+  void note_leader_end(Offset end) {
+    if (!leader_end_ && !restarted_) leader_end_ = end;
+  }
+  /// `follows_restart`: the segment is older than this process, which has just begun. Only the first fence's counts.
+  void fence(Epoch epoch, FenceDone done, bool follows_restart = false);
 
   storage::Segment& segment() { return segment_; }
 
@@ -77,6 +86,8 @@ class SegmentFollower {
   storage::Segment& segment_;
   std::deque<Waiting> waiting_;   // by end
   std::vector<Fencing> fencing_;  // wait until no write is pending
+  std::optional<Offset> leader_end_;
+  std::optional<bool> restarted_;  // from the first fence on
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

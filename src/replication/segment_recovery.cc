@@ -1,6 +1,6 @@
 #include "replication/segment_recovery.h"
 
-#include <fmt/core.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <utility>
@@ -52,9 +52,14 @@ void SegmentRecovery::give_up() {
   });
   // A node that cannot make its own promise durable has a WAL that hangs: another one is to recover the segment.
   const bool own = responses_.contains(options_.self);
-  finish(fail(own ? ErrorCode::kTimedOut : ErrorCode::kPoisoned,
-              fmt::format("{} of {} replicas have answered the fence{}", counted, options_.replicas.size(),
-                          own ? "" : ", this node's own has not")));
+  std::string reason = fmt::format("{} of {} replicas have answered the fence", counted, options_.replicas.size());
+  if (!own) reason += ", this node's own has not";
+  if (const std::vector<NodeId> awaited = awaited_after_restart(options_, responses_); !awaited.empty()) {
+    code_probe<"a failover waits for a silent replica after a restart">();
+    reason +=
+        fmt::format("; after a restart node {} is awaited for --restart-wait-s", fmt::join(awaited, " and node "));
+  }
+  finish(fail(own ? ErrorCode::kTimedOut : ErrorCode::kPoisoned, std::move(reason)));
 }
 
 io::Flow<> SegmentRecovery::recover() {
@@ -99,12 +104,14 @@ io::Flow<> SegmentRecovery::recover() {
       stream_to_others(segment, end);
       std::vector<NodeId> holders = holders_of(end);
       if (holders.size() >= needed_holders(options_, responses_) || planted(PlantedBug::kNoCopyBeforeSeal)) {
-        co_return finish(RecoveredEnd{.end = end,
-                                      .hash = segment.hash_at(end).value_or(segment.hash()),
-                                      .holders = std::move(holders),
-                                      .bytes = segment.bytes(),
-                                      .latest_ms = segment.times().value_or(storage::TimeRange{}).latest_ms,
-                                      .lost_unwritten = lost_unwritten});
+        co_return finish(
+            RecoveredEnd{.end = end,
+                         .hash = segment.hash_at(end).value_or(segment.hash()),
+                         .holders = std::move(holders),
+                         .bytes = segment.bytes(),
+                         .latest_ms = segment.times().value_or(storage::TimeRange{}).latest_ms,
+                         .unconfirmed = options_.replicas.size() > 1 && !is_confirmed(options_, responses_, end),
+                         .lost_unwritten = lost_unwritten});
       }
     }
     co_await progress_.next();
@@ -180,13 +187,17 @@ void SegmentRecovery::send_fence(NodeId node, FenceDone done) {
   request.set_base(options_.base.value());
   request.set_epoch(options_.seal_epoch.value());
   request.set_version(options_.version);
-  transport_.call(node, io::make_message(peer::FENCE, request), limits::kQuorumTimeout,
-                  [done = std::move(done)](Result<io::Message> reply) mutable {
-                    if (!reply) return done(fail(reply.error()));
-                    const auto header = io::parse_header<peer::FenceReply>(*reply, peer::FENCE_REPLY);
-                    if (!header) return done(fail(header.error()));
-                    done(FenceResponse{.durable_end = Offset(header->durable_end()), .suspect = header->suspect()});
-                  });
+  transport_.call(
+      node, io::make_message(peer::FENCE, request), limits::kQuorumTimeout,
+      [done = std::move(done)](Result<io::Message> reply) mutable {
+        if (!reply) return done(fail(reply.error()));
+        const auto header = io::parse_header<peer::FenceReply>(*reply, peer::FENCE_REPLY);
+        if (!header) return done(fail(header.error()));
+        done(FenceResponse{.durable_end = Offset(header->durable_end()),
+                           .suspect = header->suspect(),
+                           .restarted = header->restarted(),
+                           .awaited = std::vector<NodeId>(header->awaited().begin(), header->awaited().end())});
+      });
 }
 
 io::Flow<Status> SegmentRecovery::copy_missing(DecidedEnd decided) {

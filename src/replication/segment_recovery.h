@@ -48,6 +48,7 @@ struct RecoveredEnd {
   std::vector<NodeId> holders;  ///< at least needed_holders()
   std::uint64_t bytes = 0;      ///< as stored
   std::int64_t latest_ms = 0;   ///< time of the latest record; 0: not known
+  bool unconfirmed = false;     ///< not is_confirmed() (end_decision.h)
   bool lost_unwritten = false;  ///< a lone replica's WAL lacks records that a weaker fsync policy had counted
 };
 

@@ -80,6 +80,7 @@ struct Config {
   std::chrono::milliseconds monitor_interval = limits::kMonitorInterval;
   std::chrono::milliseconds election_timeout{300};
   std::chrono::seconds repair_grace = limits::kRepairGrace;
+  std::chrono::seconds restart_wait = limits::kRestartWait;
   std::chrono::seconds scrub_interval = limits::kScrubInterval;
   std::uint64_t disk_reserve_bytes = 0;  ///< 0: a share of the volume
   std::uint64_t metadata_bytes = limits::kMetadataBytes;

@@ -46,6 +46,7 @@ node::Options node_options(const Config& config, io::Disk& disk, const Uuid& dis
                     .initial_rebalance_delay = config.initial_rebalance_delay,
                     .retention_times = config.retention_times},
           .disk_reserve_bytes = config.disk_reserve_bytes,
+          .restart_wait = config.restart_wait,
           .scrub_interval = config.scrub_interval,
           .cleaner_map_bytes = config.cleaner_map_bytes,
           .evict_above_percent = config.evict_above_percent};

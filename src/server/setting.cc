@@ -51,6 +51,12 @@ Status assign_fsync(Config& config, const std::string& value) {
   return {};
 }
 
+Status assign_restart_wait(Config& config, const std::string& value) {
+  if (lower_case(value) != "forever") return seconds(&Config::restart_wait)(config, value);
+  config.restart_wait = std::chrono::years(100);
+  return {};
+}
+
 /// Takes names with commas between them, and ignores a scheme or a port, as in a pasted URL.
 Status add_http_names(Config& config, const std::string& value) {
   for (const auto item : std::views::split(value, ',')) {
@@ -301,6 +307,8 @@ std::vector<Setting> make_settings() {
        milliseconds(&Config::election_timeout, 50)},
       {"repair-grace-s", "", "S", to_string(std::chrono::seconds(limits::kRepairGrace).count()),
        "how long a node is down before its replicas are rebuilt on other nodes", seconds(&Config::repair_grace)},
+      {"restart-wait-s", "", "S", to_string(limits::kRestartWait.count()),
+       "how long a restarted node waits for others that may have later writes; or: forever", assign_restart_wait},
       {"fsync", "", "POLICY", "always",
        "when a record of a new topic counts as durable: always, or weaker: interval:<ms>, never", assign_fsync},
       {"disable-io-uring", "", "", "", "plain system calls instead of io_uring", flag(&Config::use_io_uring, false)},

@@ -37,4 +37,15 @@ Result<std::string> quarantine_segment(io::Disk& disk, const std::string& direct
   return path;
 }
 
+Result<std::string> quarantine_batches(io::Disk& disk, const std::string& directory, SegmentKey key, Offset from,
+                                       const Batches& batches) {
+  const std::string quarantine = layout::quarantine_directory(directory);
+  WALRUS_TRY(disk.make_durable_directories(quarantine));
+  std::string bytes;
+  for (const SharedBytes& batch : batches) bytes += batch.view();
+  std::string path = fmt::format("{}/topic_{}-segment_{}-from_{}.log", quarantine, key.partition, key.segment, from);
+  WALRUS_TRY(disk.replace_file(path, bytes));
+  return path;
+}
+
 }  // namespace walrus::storage

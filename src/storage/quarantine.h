@@ -17,4 +17,8 @@ Result<std::string> quarantine_segment_file(io::Disk& disk, const std::string& d
 /// Durable when it returns. REQUIRES: recover() has emptied the WALs.
 Result<std::string> quarantine_segment(io::Disk& disk, const std::string& directory, SegmentKey key);
 
+/// As ShardStore::quarantine_batches().
+Result<std::string> quarantine_batches(io::Disk& disk, const std::string& directory, SegmentKey key, Offset from,
+                                       const Batches& batches);
+
 }  // namespace walrus::storage

@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "storage/layout.h"
+#include "storage/quarantine.h"
 #include "storage/segment/local_segment.h"
 #include "storage/segment/lost_records.h"
 #include "storage/segment/segment_flusher.h"
@@ -132,6 +133,10 @@ class LocalShardStore final : public ShardStore, private WalListener {
     WALRUS_TRY(wal_.admit({nullptr, wal::EntryKind::kRemove, key, Offset(), 0, SharedBytes()}));
     WALRUS_TRY(SegmentFile(context_, key, base).move_to_quarantine());
     return remove_but_keep_promise(key);
+  }
+
+  Result<std::string> quarantine_batches(SegmentKey key, Offset from, const Batches& batches) override {
+    return storage::quarantine_batches(context_->disk, context_->directory, key, from, batches);
   }
 
   Status discard(SegmentKey key) override {

@@ -65,6 +65,11 @@ class ShardStore {
   /// afterwards, as after remove(). On an error nothing has changed.
   virtual Status set_aside(SegmentKey key, Offset /*base*/) { return remove(key); }
 
+  /// Blocking. Writes batches that begin at `from` to a file in quarantine/, and returns its path. Can be repeated.
+  virtual Result<std::string> quarantine_batches(SegmentKey /*key*/, Offset /*from*/, const Batches& /*batches*/) {
+    return fail(ErrorCode::kUnsupported);
+  }
+
   /// Deletes this node's replica of a segment that other nodes keep. The promise stays. The segment's pointer is
   /// invalid afterwards, as after remove(). On an error nothing has changed.
   virtual Status discard(SegmentKey key) { return remove(key); }

@@ -35,15 +35,17 @@ list(APPEND planted_sources ${planted_cleaner} ${PROJECT_SOURCE_DIR}/src/broker/
 file(GLOB planted_transactions CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/transactions/*.cc ${PROJECT_SOURCE_DIR}/src/sealed/*.cc)
 list(APPEND planted_sources ${planted_transactions} ${PROJECT_SOURCE_DIR}/src/metadata/state/transactions/transaction_table.cc
   ${PROJECT_SOURCE_DIR}/src/kafka/handlers/offsets.cc)
+file(GLOB planted_recovery CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/raft/*.cc ${PROJECT_SOURCE_DIR}/src/node/*.cc)
+list(APPEND planted_sources ${planted_recovery} ${PROJECT_SOURCE_DIR}/src/metadata/state/nodes/full_disks.cc)
 add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.cc sim_node.cc ${planted_sources})
 add_dependencies(walrus-sim-planted walrus_commit)
 target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)
 target_include_directories(walrus-sim-planted PRIVATE ${PROJECT_SOURCE_DIR} ${CMAKE_CURRENT_BINARY_DIR}/generated)
-target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11)
+target_link_libraries(walrus-sim-planted PRIVATE walrus_sim CLI11::CLI11 PkgConfig::RAFT)
 walrus_compile_as(walrus-sim-planted data_path)
 
 walrus_test(sim_test SOURCES cluster_sim_test.cc compaction_test.cc dead_letters_test.cc history_test.cc degraded_leader_test.cc roll_cause_test.cc transfer_test.cc degraded_node_test.cc weaker_fsync_test.cc wrong_clock_test.cc LIBS walrus_sim TIMEOUT 300
   PROCESSORS 3)  # they never wait: real nodes that run beside them need the other core
-walrus_test(sim_disks_test SOURCES damage_test.cc full_disk_test.cc healing_test.cc one_bad_file_test.cc LIBS walrus_sim TIMEOUT 300)
+walrus_test(sim_disks_test SOURCES damage_test.cc full_disk_test.cc healing_test.cc one_bad_file_test.cc restart_wait_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_transactions_test SOURCES transactions/stories_test.cc LIBS walrus_sim TIMEOUT 300)
 walrus_test(sim_bucket_test SOURCES bucket_site.cc bucket_fork_test.cc bucket_test.cc LIBS walrus_sim TIMEOUT 300)

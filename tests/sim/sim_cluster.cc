@@ -59,7 +59,8 @@ SimNodeOptions SimCluster::options_for(NodeId id) const {
                          .bucket = options_.bucket,
                          .bucket_keep = options_.bucket_keep,
                          .backup_interval = options_.backup_interval,
-                         .source = options_.source};
+                         .source = options_.source,
+                         .restart_wait = options_.restart_wait};
   if (wiped != wipes_.end()) {  // joins like a new one, wherever it is let in
     for (const NodeId other : ids()) {
       if (other != id) options.join.push_back(address_of(other));
@@ -130,6 +131,7 @@ void SimCluster::cut_power(NodeId id, io::CrashModel model) {
 }
 
 void SimCluster::put_back(NodeId node, std::unique_ptr<io::SimDisk> image) {
+  put_back_.insert(node);
   cut_power(node, io::CrashModel::kLoseUnsynced);
   removed_.push_back(std::exchange(disks_.at(node), std::move(image)));
 }

@@ -24,6 +24,8 @@ struct SimClusterOptions {
   std::uint32_t level = metadata::kKnownLevel;  ///< the highest that a node knows before its upgrade()
   bool frequent_snapshots = false;              ///< of the metadata, so that a node that was away is sent one
   SimCluster* source = nullptr;  ///< of its mirrors; it lives in the world of that one, which outlives it
+  /// So short that many runs see its end.
+  io::Duration restart_wait = std::chrono::seconds(2);
 };
 
 class SimCluster {
@@ -54,8 +56,11 @@ class SimCluster {
   /// A test has damaged the node's files by itself, so a start that finds damage is no failure.
   void expect_damage(NodeId node) { with_bad_files_.insert(node); }
   bool has_bad_files(NodeId node) const { return with_bad_files_.contains(node); }
+  /// Its disk was put back, so it may lack what it had without knowing.
+  bool was_put_back(NodeId node) const { return put_back_.contains(node); }
   /// Of each node from its next start on.
   void set_fsync(SyncPolicy policy) { options_.fsync = policy; }
+  void set_restart_wait(io::Duration limit) { options_.restart_wait = limit; }
   /// From its next start on the node is of a later version.
   void upgrade(NodeId node) { newer_.insert(node); }
   /// Somebody sets the node's system clock, which outlives its process.
@@ -121,6 +126,7 @@ class SimCluster {
   std::map<NodeId, std::uint64_t> wipes_;  // how often
   std::set<NodeId> rotten_;
   std::set<NodeId> with_bad_files_;
+  std::set<NodeId> put_back_;
   std::set<NodeId> newer_;
   std::map<NodeId, io::Duration> clocks_ahead_;
   std::map<NodeId, std::unique_ptr<SimNode>> nodes_;

@@ -58,6 +58,7 @@ node::Options SimNode::node_options() const {
                                    .wal_erase_delay = std::chrono::milliseconds(100),
                                    .read_cache_bytes = 64 * limits::kKiB,
                                    .index_interval_bytes = 256},
+                        .restart_wait = options_.restart_wait,
                         .scrub_interval = kScrubInterval,
                         // So small that passes often end early, and have several cleaned segments.
                         .cleaner_map_bytes = limits::kKiB,

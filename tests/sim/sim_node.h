@@ -40,6 +40,7 @@ struct SimNodeOptions {
   io::Duration bucket_keep{0};
   io::Duration backup_interval = std::chrono::seconds(1);
   SimCluster* source = nullptr;  ///< of its mirrors
+  io::Duration restart_wait{0};
 };
 
 std::string address_of(NodeId node);

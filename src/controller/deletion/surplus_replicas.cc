@@ -102,6 +102,11 @@ bool SurplusReplicas::delete_surplus(const metadata::View& view, PartitionId id)
     if (!allowed || proposing_.contains(key) || proposing_.size() >= kMaxProposed) continue;
     if (steps_left_ == 0) break;
     --steps_left_;
+    if (here && shard_.replicas.has_records_to_keep(key, segment.base, segment.end)) {
+      shard_.replicas.seal_at(key, segment.base, segment.end, partition->after(segment).opened(),
+                              [](const Result<bool>&) {});
+      continue;
+    }
     if (!decided) {
       propose(discard_copy(view, *partition, segment, self_), key);
       continue;

@@ -35,7 +35,17 @@ raft::ConsensusOptions member_options(const MetadataServiceOptions& options) {
           .recovery = {.witness = options.witness,
                        .quarantine = options.quarantine,
                        .may_rejoin = options.cluster_id.has_value() && !options.witness.empty(),
-                       .expects_peers = !options.join.empty()}};
+                       .expects_peers = !options.join.empty()},
+          .restart_wait = options.restart_wait};
+}
+
+Error with_way_out(Error error) {
+  if (error.code != ErrorCode::kCorrupt) return error;
+  error.detail +=
+      ". No other node has this metadata. Restore the whole directory from a copy or from its bucket. Or keep a copy "
+      "of "
+      "it, and go on with what is intact with `walrusd --force-new-cluster`, which reports what is missing";
+  return error;
 }
 
 raft::Members only_member(const raft::Consensus& member, const MetadataServiceOptions& options) {

@@ -9,6 +9,9 @@ namespace walrus::metadata {
 
 raft::ConsensusOptions member_options(const MetadataServiceOptions& options);
 
+/// Adds what an operator can do to the error of a member that cannot be opened.
+Error with_way_out(Error error);
+
 /// Of a new group.
 raft::Members only_member(const raft::Consensus& member, const MetadataServiceOptions& options);
 

@@ -40,7 +40,9 @@ MetadataCore::MetadataCore(io::Loop& loop, io::Transport& transport, MetadataSer
 
 Status MetadataCore::open(io::Disk& disk) {
   WALRUS_ASSERT(options_.node_id != NodeId() && !options_.disk_id.is_nil());
-  WALRUS_ASSIGN(member_, raft::Consensus::open(loop_, disk, *this, *this, member_options(options_)));
+  auto member = raft::Consensus::open(loop_, disk, *this, *this, member_options(options_));
+  if (!member) return fail(with_way_out(member.error()));
+  member_ = *std::move(member);
   WALRUS_TRY(prepare_member(*member_, options_));
   proposer_ = std::make_unique<Proposer>(
       loop_, transport_, *member_, feed_,

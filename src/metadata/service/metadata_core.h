@@ -41,6 +41,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   Result<ViewPtr> stored_view(io::Disk& disk) override {
     return stored_view_of(*member_, options_, disk, *state_.copy());
   }
+  void stop_waiting_for(NodeId node) override { member_->restart_wait().skip(node); }
   Status rewrite_files() override { return member_->rewrite_files(); }
   bool ready() const override { return feed_.view()->version() > 0; }
   bool is_leader() const override { return member_->leads(); }

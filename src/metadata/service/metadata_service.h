@@ -53,6 +53,7 @@ struct MetadataServiceOptions {
   std::vector<std::string> join;  ///< internal addresses of members: to join at, and to notify of a move
   std::chrono::milliseconds election_timeout{300};
   std::chrono::milliseconds heartbeat{30};
+  io::Duration restart_wait{0};             ///< as in raft::ConsensusOptions
   std::uint32_t known_level = kKnownLevel;  ///< a lower one holds the cluster's level
   std::uint64_t metadata_bytes = limits::kMetadataBytes;
   std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;  ///< as in raft::ConsensusOptions
@@ -103,6 +104,8 @@ class MetadataService {
   virtual bool is_leader() const = 0;
   virtual raft::Metrics status() const = 0;
 
+  /// As raft::RestartWait::skip().
+  virtual void stop_waiting_for(NodeId node) = 0;
   /// As raft::Consensus::rewrite_files(). Blocking.
   virtual Status rewrite_files() = 0;
 

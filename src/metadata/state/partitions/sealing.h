@@ -9,6 +9,9 @@
 
 namespace walrus::metadata {
 
+/// From this level on, CompleteSealAndOpen can say that its end is unconfirmed.
+inline constexpr std::uint32_t kUnconfirmedSealLevel = 10;
+
 /// From this metadata level on, a node that was no replica of a segment may be a holder at its seal.
 inline constexpr std::uint32_t kSpareLevel = 6;
 

@@ -229,7 +229,7 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
   --draft.segments_led_for_writing()[last.leader];
   ++draft.segments_led_for_writing()[partition->last().leader];
   if (may_lose) rewind_groups_to(draft, *partition, end);
-  if (may_lose && draft.level() >= kTruncationsLevel) record_truncation(*partition);
+  if ((may_lose || command.unconfirmed()) && draft.level() >= kTruncationsLevel) record_truncation(*partition);
   if (last.lose_data) cut_aborts(draft, partition->id, end);
   draft.put_partition(std::move(partition));
   return {};

@@ -1,0 +1,61 @@
+#include "controller/restart_wait.h"
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <utility>
+
+#include "base/limits.h"
+
+namespace walrus::controller {
+
+RestartWait::RestartWait(io::Loop& loop, metadata::MetadataClient& metadata, RestartWaitOptions options,
+                         bool weaker_fsync)
+    : loop_(loop),
+      metadata_(metadata),
+      down_before_(std::move(options.down_before)),
+      until_(loop.now() + options.limit),
+      weaker_fsync_(weaker_fsync) {}
+
+void RestartWait::observe(const metadata::View& view) {
+  if (first_version_ != 0) return;
+  first_version_ = view.version();
+  first_view_at_ = loop_.now();
+}
+
+replication::ReplicaTable::RestartRules RestartWait::rules() const {
+  return {.follows_restart = std::bind_front(&RestartWait::follows_restart, this),
+          .awaited = std::bind_front(&RestartWait::awaited, this),
+          .may_have_cut_records = std::bind_front(&RestartWait::may_have_cut_records, this)};
+}
+
+/// The leader of an idle segment sends nothing. But one that has led for limits::kRestartWait since has either brought
+/// the other replicas to its end, or rolled away from them.
+bool RestartWait::follows_restart(storage::SegmentKey key) const {
+  const metadata::PartitionPtr partition = metadata_.view()->find_partition(key.partition);
+  const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
+  if (segment == nullptr) return false;
+  if (first_version_ == 0) return true;
+  return segment->epoch.value() <= first_version_ && loop_.now() < first_view_at_ + limits::kRestartWait;
+}
+
+std::vector<NodeId> RestartWait::awaited(storage::SegmentKey key) const {
+  std::vector<NodeId> nodes;
+  const metadata::PartitionPtr partition = metadata_.view()->find_partition(key.partition);
+  const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
+  if (segment == nullptr || loop_.now() >= until_) return nodes;
+  std::ranges::copy_if(segment->replicas, std::back_inserter(nodes),
+                       [this](NodeId node) { return std::ranges::count(down_before_, node) == 0; });
+  return nodes;
+}
+
+/// Under a weaker fsync policy every failover is a truncation, and its losses are the policy's price.
+bool RestartWait::may_have_cut_records(storage::SegmentKey key) const {
+  const metadata::PartitionPtr partition = metadata_.view()->find_partition(key.partition);
+  const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
+  if (segment == nullptr || !segment->sealed() || segment->cleaned() || weaker_fsync_) return false;
+  if (const auto& fsync = partition->topic->options.fsync; fsync && !fsync->always()) return false;
+  return std::ranges::count(partition->truncations, partition->after(*segment).id, &metadata::Truncation::next) > 0;
+}
+
+}  // namespace walrus::controller
