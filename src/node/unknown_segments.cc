@@ -37,7 +37,7 @@ Error metadata_too_old(const std::string& directory, std::span<const storage::Se
           fmt::format("the metadata in {0}/raft has lost its end, or is older than the segments: it does not know {1} "
                       "(unknown segments: {2}). Restore the whole directory from a complete copy. Or, if other nodes "
                       "have intact metadata, remove this node and start it with an empty directory. Or save the "
-                      "records with `walrus-cli export {0}`, and go on without the unknown segments with `walrusd "
+                      "records with `walrus-cli export {0}`, and go on with what is here with `walrusd "
                       "--force-new-cluster`",
                       directory, storage::layout::segment_log(directory, unknown.front()), unknown.size())};
 }

@@ -69,11 +69,26 @@ Status check_log_end(const LogFiles& log, const std::string& directory, LogPosit
                                                log.bytes.size(), log.first_index + log.entries.size() - 1));
 }
 
-Status remove_log_files(io::Disk& disk, const std::string& directory) {
+Result<std::map<std::uint64_t, Entry>> salvage_log_files(io::Disk& disk, const std::string& directory) {
+  WALRUS_ASSIGN(const auto names, disk.list(directory));
+  std::map<std::uint64_t, Entry> entries;
+  for (const std::string& name : names) {
+    if (!name.starts_with(kLogPrefix)) continue;
+    const auto file = read_log_file(disk, directory + "/" + name);
+    if (!file && file.error().code != ErrorCode::kCorrupt) return fail(file.error());
+    if (!file) continue;
+    entries.erase(entries.lower_bound(file->header.restarts ? 0 : file->header.first_index), entries.end());
+    entries.merge(log_format::salvage_file(file->header, file->content));
+  }
+  return entries;
+}
+
+Status remove_log_files(io::Disk& disk, const std::string& directory, const std::string& kept_as) {
   WALRUS_ASSIGN(const auto names, disk.list(directory));
   for (const std::string& name : names) {
     if (!name.starts_with(kLogPrefix)) continue;
-    WALRUS_TRY(disk.remove(directory + "/" + name));
+    const std::string path = directory + "/" + name;
+    WALRUS_TRY(kept_as.empty() ? disk.remove(path) : disk.rename(path, kept_as + name));
     WALRUS_TRY(disk.sync_directory(directory));  // one by one: a crash must not leave a gap
   }
   return {};

@@ -9,6 +9,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -48,12 +49,15 @@ struct LogFiles {
 /// `files` is empty when `directory` has no log.
 Result<LogFiles> read_log_files(io::Disk& disk, const std::string& directory);
 
+/// For a log that read_log_files() refuses: its intact entries by index. A file without its header has none.
+Result<std::map<std::uint64_t, Entry>> salvage_log_files(io::Disk& disk, const std::string& directory);
+
 /// kCorrupt if the log ends before `synced`, or if its last file, which had `file_bytes`, is cut where an append may
 /// have been.
 Status check_log_end(const LogFiles& log, const std::string& directory, LogPosition synced, std::size_t file_bytes);
 
-/// For a log that a snapshot has replaced.
-Status remove_log_files(io::Disk& disk, const std::string& directory);
+/// For a log that a snapshot has replaced. With `kept_as`, each file is moved to that path followed by its name.
+Status remove_log_files(io::Disk& disk, const std::string& directory, const std::string& kept_as = {});
 
 std::string log_file_path(const std::string& directory, std::uint64_t sequence);
 

@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <span>
 #include <string>
 #include <string_view>
@@ -50,5 +51,8 @@ Result<FileContent> read_last_file(const FileHeader& header, std::string_view fi
 
 /// Reads a file that is not the last one: all entries below `end_index` must be there, later ones are obsolete.
 Result<FileContent> read_full_file(const FileHeader& header, std::string_view file, std::uint64_t end_index);
+
+/// Every intact record of a file, also those after damage, by index.
+std::map<std::uint64_t, Entry> salvage_file(const FileHeader& header, std::string_view file);
 
 }  // namespace walrus::raft::log_format

@@ -2,17 +2,19 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
 #include <utility>
 #include <vector>
 
 #include "io/posix_disk.h"
 #include "metadata/service/new_cluster.h"
-#include "metadata/service/stored_view.h"
+#include "metadata/state/partitions/cleaning.h"
 #include "node/unknown_segments.h"
 #include "storage/inspect.h"
 #include "storage/layout.h"
 #include "storage/quarantine.h"
+#include "storage/segment/content_hash.h"
 #include "storage/shard_store.h"
 
 namespace walrus::server {
@@ -39,25 +41,59 @@ std::string losses_of(const metadata::View& view, const metadata::PartitionInfo&
   return text;
 }
 
-/// A line for each segment that the metadata has never had. Its partition will give the segment's id again, so its file
-/// goes to quarantine/. The id of an unknown partition is never given again, so that file stays.
-Result<std::string> set_unknown_segments_aside(io::Disk& disk, const std::string& directory, const metadata::View& view,
-                                               const storage::Inspection& found) {
+/// The segments with files or with batches in a WAL that the metadata has never had. If there are any, the WALs are
+/// emptied into the files, since the next start would bring back what is moved.
+Result<std::vector<storage::SegmentKey>> find_unknown_segments(io::Disk& disk, const std::string& directory,
+                                                               const metadata::View& view) {
+  WALRUS_ASSIGN(const storage::Inspection found, storage::inspect(disk, directory, {}));
   std::vector<storage::SegmentKey> keys;
   keys.reserve(found.segments.size() + found.logged_ends.size());
   for (const storage::SegmentInspection& segment : found.segments) keys.push_back(segment.key);
   for (const auto& [key, end] : found.logged_ends) keys.push_back(key);
-  if (node::unknown_segments(view, std::move(keys)).empty()) return std::string();
-
-  WALRUS_TRY(storage::recover(disk, directory));  // or the next start would bring the files back from the WALs
+  if (node::unknown_segments(view, std::move(keys)).empty()) return std::vector<storage::SegmentKey>();
+  WALRUS_TRY(storage::recover(disk, directory));
   WALRUS_ASSIGN(keys, storage::list_segments(disk, directory));
+  return node::unknown_segments(view, std::move(keys));
+}
+
+Status read_content(io::Disk& disk, const std::string& directory, storage::SegmentKey key,
+                    metadata::SegmentContents& into) {
+  if (into.contains(key.segment)) return {};
+  const auto add = [&](const storage::BatchHeader& batch, std::uint64_t position) {
+    auto& content = into.try_emplace(key.segment, metadata::SegmentContent{batch.base_offset, {}}).first->second;
+    content = {content.base, batch.end_offset(), storage::extend_hash(content.hash, batch), position + batch.size};
+  };
+  const auto listed = storage::list_batches(disk, directory, key, add);
+  return listed || listed.error().code == ErrorCode::kNotFound ? Status() : fail(listed.error());
+}
+
+Result<std::map<PartitionId, metadata::SegmentContents>> find_later_segments(io::Disk& disk,
+                                                                             const std::string& directory,
+                                                                             const metadata::View& view) {
+  std::map<PartitionId, metadata::SegmentContents> files;
+  WALRUS_ASSIGN(const auto unknown, find_unknown_segments(disk, directory, view));
+  for (const storage::SegmentKey key : unknown) {
+    const metadata::PartitionPtr partition = view.find_partition(key.partition);
+    if (!partition || key.segment >= metadata::kFirstCleanedId) continue;
+    WALRUS_TRY(read_content(disk, directory, {key.partition, partition->last().id}, files[key.partition]));
+    WALRUS_TRY(read_content(disk, directory, key, files[key.partition]));
+  }
+  return files;
+}
+
+/// A line for each segment that the metadata still does not know. Its partition will give the segment's id again, so
+/// its file goes to quarantine/. The id of an unknown partition is never given again, so that file stays.
+Result<std::string> set_aside(io::Disk& disk, const std::string& directory, const metadata::View& view,
+                              const std::vector<storage::SegmentKey>& unknown, const storage::Inspection& found) {
   std::string text;
-  for (const storage::SegmentKey key : node::unknown_segments(view, std::move(keys))) {
+  for (const storage::SegmentKey key : unknown) {
     if (const metadata::PartitionPtr partition = view.find_partition(key.partition)) {
+      const auto file = std::ranges::find(found.segments, key, &storage::SegmentInspection::key);
       WALRUS_ASSIGN(const std::string path, storage::quarantine_segment(disk, directory, key));
-      text +=
-          fmt::format("topic {}: the metadata does not know segment {}; its records are not served, and kept in {}\n",
-                      partition->name, key.segment, path);
+      text += fmt::format(
+          "topic {}: the metadata does not know segment {}; its records from offset {} on are not served, and kept in "
+          "{}\n",
+          partition->name, key.segment, file != found.segments.end() ? file->base : Offset(), path);
     } else {
       text += fmt::format("the metadata does not know the topic of {}; walrus-cli export reads its records\n",
                           storage::layout::segment_log(directory, key));
@@ -74,26 +110,44 @@ Result<std::string> force_new_cluster(const Config& config) {
   WALRUS_ASSIGN(const bool there, disk.exists(directory + "/identity"));
   if (!there) return fail(ErrorCode::kNotFound, directory + " holds no node: give its --data-dir and --node-id");
   WALRUS_ASSIGN(const auto lock, disk.lock(directory + "/lock"));
+  WALRUS_TRY(storage::inspect(disk, directory, {}));  // nothing is changed in a directory that cannot be read
+  const metadata::NewClusterOptions options{
+      .directory = directory + "/raft",
+      .witness = storage::layout::raft_witness(directory),
+      .quarantine = storage::layout::quarantine_directory(directory),
+      .self = config.node_id,
+      .find_later_segments = [&](const metadata::View& view) { return find_later_segments(disk, directory, view); }};
+  WALRUS_ASSIGN(const metadata::NewCluster made, metadata::force_new_cluster(disk, options));
+  WALRUS_ASSIGN(const auto unknown, find_unknown_segments(disk, directory, *made.stored));
   WALRUS_ASSIGN(const storage::Inspection found, storage::inspect(disk, directory, {}));
-  const std::string witness = storage::layout::raft_witness(directory);
-  const std::vector<Error> damage = metadata::check_stored_files(disk, directory + "/raft", witness);
-  WALRUS_ASSIGN(const metadata::ViewPtr before,
-                metadata::force_new_cluster(disk, directory + "/raft", witness, config.node_id));
 
-  std::map<std::string, std::string> losses;
-  for (const auto& bucket : before->buckets()) {
+  std::map<std::string, std::string> lines;  // by partition
+  for (const auto& bucket : made.continued->buckets()) {
     for (const auto& [name, partition] : bucket.partitions) {
-      losses[name] = losses_of(*before, *partition, found, config.node_id);
+      const metadata::SegmentInfo& known = made.stored->find_partition(partition->id)->last();
+      if (partition->last().id != known.id) {
+        lines[name] = fmt::format("topic {}: its segments from offset {} on were found by their files\n", name,
+                                  partition->after(*partition->find(known.id)).base);
+      }
+      lines[name] += losses_of(*made.continued, *partition, found, config.node_id);
     }
   }
-  std::string report =
-      fmt::format("Node {} is the only node of its cluster now. Topics: {}.\n", config.node_id, before->topic_count());
-  for (const Error& error : damage) {
-    report += error.detail + "; the newest topics, users and positions of groups may be missing\n";
+  std::string report = fmt::format("Node {} is the only node of its cluster now. Topics: {}.\n", config.node_id,
+                                   made.continued->topic_count());
+  for (const std::string& damage : made.damage) report += damage + "\n";
+  if (!made.damage.empty()) {
+    report +=
+        "So changes of topics, users, ACLs and positions of groups may be missing, and records of aborted transactions "
+        "may be served.\n";
   }
-  for (const auto& [name, lines] : losses) report += lines;
-  WALRUS_ASSIGN(const std::string set_aside, set_unknown_segments_aside(disk, directory, *before, found));
-  return report + set_aside +
+  for (const auto& [name, of_partition] : lines) report += of_partition;
+  std::vector<storage::SegmentKey> left = unknown;
+  std::erase_if(left, [&](storage::SegmentKey key) {
+    const metadata::PartitionPtr partition = made.continued->find_partition(key.partition);
+    return partition && key.segment <= partition->last().id;
+  });
+  WALRUS_ASSIGN(const std::string moved, set_aside(disk, directory, *made.continued, left, found));
+  return report + moved +
          "Whatever the other nodes did after this one last heard of them is missing, too: records, topics, users, "
          "positions of groups.\n"
          "Start this node without --force-new-cluster. Other nodes join it with empty directories.\n";

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <fstream>
 #include <map>
 #include <string>
 #include <vector>
@@ -54,6 +55,26 @@ class OldMetadata : public ::testing::Test {
     EXPECT_EQ(segment_files(node), before);
   }
 
+  static std::string force(const Node& node) {
+    std::vector<std::string> command = node.command();
+    command.emplace_back("--force-new-cluster");
+    const Finished forced = run(command);
+    EXPECT_EQ(forced.ended.code, 0) << forced.errors;
+    return forced.output;
+  }
+
+  static void expect_records(const Node& node, const std::string& topic, int count) {
+    Connection connection = node.connect();
+    for (int i = 0; i < count; ++i) ASSERT_EQ(connection.request("GET " + topic), "OK old-" + std::to_string(i));
+  }
+
+  static std::filesystem::path file_with(const Node& node, const std::string& record) {
+    for (const auto& [path, content] : segment_files(node)) {
+      if (content.contains(record)) return path;
+    }
+    return {};
+  }
+
   static std::size_t exported_records(const Node& node) {
     return std::ranges::count(run({walrus_cli_path(), "export", node.folder()}).output, '\n');
   }
@@ -72,7 +93,7 @@ class OldMetadata : public ::testing::Test {
   TempDir saved_;
 };
 
-TEST_F(OldMetadata, StopsASingleNodeUntilTheUnknownSegmentsAreSetAside) {
+TEST_F(OldMetadata, StopsASingleNodeUntilTheUnknownSegmentsAreTakenFromTheirFiles) {
   Cluster one(1);
   write_beyond_saved_metadata(one);
   Node& node = one.node(1);
@@ -80,18 +101,70 @@ TEST_F(OldMetadata, StopsASingleNodeUntilTheUnknownSegmentsAreSetAside) {
   expect_refusal(node, "1.log (unknown segments: 3)");
   EXPECT_EQ(exported_records(node), 35u);
 
-  std::vector<std::string> command = node.command();
-  command.emplace_back("--force-new-cluster");
-  const Finished forced = run(command);
-  ASSERT_EQ(forced.ended.code, 0) << forced.errors;
-  EXPECT_THAT(forced.output, ::testing::HasSubstr("topic logs: the metadata does not know segment 3"));
+  EXPECT_THAT(force(node),
+              ::testing::HasSubstr("topic logs: its segments from offset 10 on were found by their files"));
+  node.start_and_wait();
+  expect_records(node, "logs", 35);
+  for (int i = 35; i < 50; ++i) ASSERT_EQ(node.request("APPEND logs new"), "OK " + std::to_string(i));
+  node.stop();
+  EXPECT_EQ(run({walrus_cli_path(), "inspect", node.folder(), "--verify"}).ended.code, 0);
+}
+
+TEST_F(OldMetadata, NamesASegmentWhoseFileIsGoneAndGivesNoOffsetTwice) {
+  Cluster one(1);
+  write_beyond_saved_metadata(one);
+  Node& node = one.node(1);
+  put_metadata_back(node);
+  std::filesystem::remove(file_with(node, "old-10"));
+  EXPECT_THAT(force(node), ::testing::HasSubstr("topic logs: offsets 10 to 19 are missing"));
+  node.start_and_wait();
+  EXPECT_THAT(node.request("FETCH logs 9"), ::testing::HasSubstr("old-9"));
+  EXPECT_THAT(node.request("FETCH logs 20"), ::testing::HasSubstr("old-20"));
+  EXPECT_EQ(node.request("APPEND logs new"), "OK 35");
+}
+
+TEST_F(OldMetadata, SetsSegmentsAsideThatDoNotContinueTheirPartition) {
+  Cluster one(1);
+  write_beyond_saved_metadata(one);
+  Node& node = one.node(1);
+  put_metadata_back(node);
+  const std::filesystem::path second = file_with(node, "old-10");
+  std::filesystem::copy_file(file_with(node, "old-0"), second, std::filesystem::copy_options::overwrite_existing);
+  EXPECT_THAT(force(node),
+              ::testing::HasSubstr("does not know segment 3; its records from offset 30 on are not served"));
   node.start_and_wait();
   for (int i = 10; i < 40; ++i) ASSERT_EQ(node.request("APPEND logs new"), "OK " + std::to_string(i));
   ASSERT_EQ(node.request("DELETE logs"), "OK");
   node.stop();
   std::string kept;
-  for (const auto& file : std::filesystem::directory_iterator(node.folder() / "quarantine")) kept += read_file(file);
-  for (int i = 10; i < 35; ++i) EXPECT_TRUE(kept.contains("old-" + std::to_string(i))) << i;
+  for (const auto& file : std::filesystem::directory_iterator(node.folder() / "quarantine")) {
+    if (file.path().extension() == ".log") kept += run({walrus_cli_path(), "export", file.path()}).output;
+  }
+  for (int i = 20; i < 35; ++i) EXPECT_TRUE(kept.contains("\"value\":\"old-" + std::to_string(i))) << i;
+}
+
+TEST_F(OldMetadata, WithAZeroedBlockInTheLogOfASingleNodeKeepsWhatComesAfterIt) {
+  Cluster one(1);
+  one.start();
+  Node& node = one.node(1);
+  ASSERT_EQ(node.request("REGISTER logs segment_entries=2"), "OK");
+  put(node, "logs", 0, 400);
+  ASSERT_EQ(node.request("REGISTER newest"), "OK");
+  put(node, "newest", 0, 3);
+  ASSERT_EQ(node.request("COMMIT newest readers 2"), "OK 2");
+  node.stop();
+  const std::filesystem::path log = node.folder() / "raft/log-0000000000000001";
+  std::fstream(log).seekp(4096) << std::string(4096, '\0');
+  const std::string damaged = read_file(log);
+  expect_refusal(node, "go on with what is intact with `walrusd --force-new-cluster`");
+
+  EXPECT_THAT(force(node), ::testing::ContainsRegex("entries [0-9]+ to [0-9]+ of the Raft log are lost"));
+  node.start_and_wait();
+  expect_records(node, "logs", 400);
+  expect_records(node, "newest", 3);
+  EXPECT_THAT(node.request("READ newest readers max=1"), ::testing::HasSubstr("old-2"));
+  EXPECT_EQ(node.request("APPEND logs new"), "OK 400");
+  EXPECT_EQ(read_file(*std::filesystem::directory_iterator(node.folder() / "quarantine")), damaged);
 }
 
 TEST_F(OldMetadata, ThatLacksATopicOrIsMissingStopsASingleNode) {
@@ -127,9 +200,7 @@ TEST_F(OldMetadata, ThatKnowsAllSegmentsIsNoticedByTheWitness) {
   put_metadata_back(node, true);
   expect_refusal(node, "the log has lost its end");
 
-  std::vector<std::string> command = node.command();
-  command.emplace_back("--force-new-cluster");
-  EXPECT_THAT(run(command).output, ::testing::HasSubstr("positions of groups may be missing"));
+  EXPECT_THAT(force(node), ::testing::HasSubstr("positions of groups may be missing"));
   node.start_and_wait();
   EXPECT_EQ(node.request("APPEND logs new"), "OK 5");
   node.stop();

@@ -2,12 +2,15 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
+
 #include "metadata/service/stored_view.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/sealing.h"
 #include "metadata/state/uuid_bytes.h"
+#include "raft/second_snapshot.h"
 #include "raft/snapshot.h"
 #include "raft/vote.h"
 #include "raft/witness.h"
@@ -28,11 +31,24 @@ Command state_change(const NodeInfo& node, NodeState state) {
   return command;
 }
 
-/// The other nodes may have opened segments that this one has not heard of, and consumers may have read them.
-Status end_known_epochs(ClusterState& state) {
+/// Takes the segments that only files know of. Others may be missing which consumers have read, so all epochs end.
+Status continue_partitions(ClusterState& state, const NewClusterOptions& options) {
+  const ViewPtr view = state.view();
+  const auto is_alone = [&](const auto& node) {
+    return node.first == options.self || node.second.state == NodeState::kRemoved;
+  };
+  std::map<PartitionId, SegmentContents> files;
+  if (std::ranges::all_of(view->nodes(), is_alone)) {
+    WALRUS_ASSIGN(files, options.find_later_segments(*view));
+  }
+  state.advance(state.version() + kSkippedIndexes);
   Snapshot snapshot;
   snapshot.ParseFromString(state.snapshot());
-  for (Snapshot::Topic& partition : *snapshot.mutable_topics()) end_all_epochs(partition, kNoEpochEnd, 0);
+  for (Snapshot::Topic& partition : *snapshot.mutable_topics()) {
+    const auto later = files.find(PartitionId(partition.id()));
+    if (later != files.end()) adopt_segments(partition, later->second, options.self, state.version());
+    end_all_epochs(partition, kNoEpochEnd, 0);
+  }
   pause_restored_mirrors(snapshot);
   return state.restore(snapshot.SerializeAsString());
 }
@@ -65,20 +81,30 @@ Status keep_only(ClusterState& state, const NodeInfo& self) {
 
 }  // namespace
 
-Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, const std::string& witness,
-                                  NodeId self) {
+Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& options) {
+  const std::string& directory = options.directory;
+  const std::string& witness = options.witness;
+  const NodeId self = options.self;
+  NewCluster made;
+  for (const Error& error : check_stored_files(disk, directory, witness)) made.damage.push_back(error.detail);
   ClusterState state;
-  WALRUS_TRY(read_stored_state(disk, directory, state));
-  ViewPtr before = state.view();
-  const NodeInfo* node = before->find_node(self);
+  WALRUS_ASSIGN(const std::vector<std::string> gaps, salvage_stored_state(disk, directory, state));
+  made.damage.insert(made.damage.end(), gaps.begin(), gaps.end());
+  made.stored = state.view();
+  const NodeInfo* node = made.stored->find_node(self);
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
   WALRUS_ASSIGN(const auto new_id, raft::load_member_id(disk, directory));
+  if (node == nullptr && !made.damage.empty()) {
+    return fail(ErrorCode::kCorrupt, made.damage.front() +
+                                         "; too little of the metadata is left. Restore the directory or its bucket, "
+                                         "or read its records with walrus-cli export");
+  }
   if (node == nullptr || node->state == NodeState::kRemoved || !vote || (new_id && *new_id != node->raft_id)) {
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
   }
   const raft::Members members{{.raft_id = node->raft_id, .node_id = self, .address = node->peer_address}};
-  WALRUS_TRY(end_known_epochs(state));
-  state.advance(state.version() + kSkippedIndexes);
+  WALRUS_TRY(continue_partitions(state, options));
+  made.continued = state.view();
   state.set_members(members);
   WALRUS_TRY(keep_only(state, *node));
 
@@ -94,8 +120,14 @@ Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, 
   const Status removed = disk.remove(witness);
   if (!removed && removed.error().code != ErrorCode::kNotFound) return fail(removed.error());
   if (removed) WALRUS_TRY(disk.sync_directory(witness.substr(0, witness.rfind('/'))));
-  WALRUS_TRY(raft::remove_log_files(disk, directory));
-  return before;
+  WALRUS_TRY(raft::remove_second_snapshot(disk, directory));
+  std::string kept_as;
+  if (!made.damage.empty()) {
+    WALRUS_TRY(disk.make_durable_directories(options.quarantine));
+    kept_as = fmt::format("{}/raft_{:016x}-", options.quarantine, state.version());
+  }
+  WALRUS_TRY(raft::remove_log_files(disk, directory, kept_as));
+  return made;
 }
 
 Status found_cluster(io::Disk& disk, const std::string& directory, const Snapshot& state) {

@@ -1,15 +1,19 @@
 // Makes one node the whole cluster, when the disks of a majority of the voters are gone permanently
 // (docs/internals/adr/0024).
 //
-// It applies the node's whole Raft log, removes every other node, abandons the data that only they had, and stores the
-// result as a snapshot. The rename of that file is the commit point: before it nothing has changed but the term. No
-// record is touched. REQUIRES: the node does not run. Blocking; any thread.
+// It applies every intact entry of the node's Raft log, removes every other node, abandons the data that only they had,
+// and stores the result as a snapshot. The rename of that file is the commit point: before it nothing has changed but
+// the term. No record is touched. REQUIRES: the node does not run. Blocking; any thread.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "io/file.h"
 #include "metadata.pb.h"
+#include "metadata/service/segment_adoption.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
@@ -24,10 +28,23 @@ inline RaftId raft_id_of(const Uuid& disk) {
   return RaftId(mixed == 0 ? 1 : mixed);
 }
 
-/// `directory`: the node's raft/. Its log and its `witness` are removed. Returns the metadata as it was before.
+struct NewClusterOptions {
+  std::string directory;   ///< the node's raft/
+  std::string witness;     ///< it is removed
+  std::string quarantine;  ///< takes a log that is damaged; an intact one is removed
+  NodeId self;
+  /// Asked on a single node: the files of the partitions that have segments which the view does not know.
+  std::function<Result<std::map<PartitionId, SegmentContents>>(const View&)> find_later_segments;
+};
+
+struct NewCluster {
+  ViewPtr stored;                   ///< as Raft's files had it
+  ViewPtr continued;                ///< the same with the adopted segments
+  std::vector<std::string> damage;  ///< of Raft's files, a sentence for each
+};
+
 /// kRefused when the node is no member.
-Result<ViewPtr> force_new_cluster(io::Disk& disk, const std::string& directory, const std::string& witness,
-                                  NodeId self);
+Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& options);
 
 /// Writes the raft/ of the only node of a restored `state`.
 Status found_cluster(io::Disk& disk, const std::string& directory, const Snapshot& state);

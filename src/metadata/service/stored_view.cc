@@ -9,6 +9,7 @@
 #include "metadata/state/cluster_state.h"
 #include "raft/file_check.h"
 #include "raft/log_files.h"
+#include "raft/second_snapshot.h"
 #include "raft/snapshot.h"
 
 namespace walrus::metadata {
@@ -34,6 +35,24 @@ Status apply(ClusterState& state, std::uint64_t index, const raft::Entry& entry)
   return !applied && applied.error().code == ErrorCode::kUnsupported ? applied : Status();
 }
 
+/// The newest one, or its second copy.
+Status restore_snapshot(io::Disk& disk, const std::string& directory, ClusterState& state) {
+  WALRUS_ASSIGN(const std::uint64_t newest, raft::newest_snapshot_index(disk, directory));
+  const std::string path = raft::snapshot_path(directory, newest);
+  Result<raft::Snapshot> snapshot = raft::Snapshot();
+  if (newest > 0) {
+    WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
+    snapshot = raft::decode_snapshot(bytes);
+  }
+  if (auto second = raft::read_second_snapshot(disk, directory, !snapshot)) snapshot = *std::move(second);
+  if (!snapshot) return located(snapshot.error(), path);
+  if (snapshot->index == 0) return {};
+  if (const Status restored = state.restore(snapshot->data); !restored) return located(restored.error(), path);
+  if (state.version() < snapshot->index) state.advance(snapshot->index);
+  state.set_members(snapshot->members);
+  return {};
+}
+
 }  // namespace
 
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory) {
@@ -49,19 +68,28 @@ std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directo
 }
 
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state) {
-  const auto newest = raft::newest_snapshot_index(disk, directory);
-  if (!newest) return newest.error().code == ErrorCode::kNotFound ? Status() : fail(newest.error());
-  if (*newest > 0) {
-    const std::string path = raft::snapshot_path(directory, *newest);
-    WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
-    const auto snapshot = raft::decode_snapshot(bytes);
-    if (!snapshot) return located(snapshot.error(), path);
-    if (const Status restored = state.restore(snapshot->data); !restored) return located(restored.error(), path);
-    if (state.version() < snapshot->index) state.advance(snapshot->index);
-    state.set_members(snapshot->members);
-  }
+  if (!disk.exists(directory).value_or(true)) return {};
+  WALRUS_TRY(restore_snapshot(disk, directory, state));
   WALRUS_TRY(view_after_stored_log(disk, directory, state));
   return {};
+}
+
+Result<std::vector<std::string>> salvage_stored_state(io::Disk& disk, const std::string& directory,
+                                                      ClusterState& state) {
+  std::vector<std::string> gaps;
+  WALRUS_TRY(restore_snapshot(disk, directory, state));
+  const auto whole = view_after_stored_log(disk, directory, state);
+  if (whole) return gaps;
+  if (whole.error().code != ErrorCode::kCorrupt) return fail(whole.error());
+  WALRUS_ASSIGN(const auto entries, raft::salvage_log_files(disk, directory));
+  for (const auto& [index, entry] : entries) {
+    if (index <= state.version()) continue;
+    if (index > state.version() + 1) {
+      gaps.push_back(fmt::format("entries {} to {} of the Raft log are lost", state.version() + 1, index - 1));
+    }
+    if (const Status status = apply(state, index, entry); !status) return located(status.error(), directory);
+  }
+  return gaps;
 }
 
 Result<ViewPtr> view_after_stored_log(io::Disk& disk, const std::string& directory, ClusterState& state) {

@@ -23,7 +23,10 @@ Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory);
 std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory, const std::string& witness);
 /// As read_stored_view(), into a new `state`.
 Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state);
-/// The same for a `state` that has the newest snapshot already.
+/// As read_stored_state(), but passes over damaged entries of the log. Returns a sentence for each gap.
+Result<std::vector<std::string>> salvage_stored_state(io::Disk& disk, const std::string& directory,
+                                                      ClusterState& state);
+/// As read_stored_view(), for a `state` that has the newest snapshot already.
 Result<ViewPtr> view_after_stored_log(io::Disk& disk, const std::string& directory, ClusterState& state);
 
 }  // namespace walrus::metadata
