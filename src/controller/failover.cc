@@ -42,7 +42,7 @@ void warn_of_failure(const metadata::PartitionInfo& partition, std::uint64_t att
 
 Failover::Failover(io::Loop& loop, io::Transport& transport, metadata::MetadataClient& metadata,
                    replication::ReplicaTable& replicas, NodeId self, std::function<bool(std::string_view)> owns,
-                   bool weaker_fsync, RestartWaitOptions restart)
+                   bool weaker_fsync, io::Duration restart_wait)
     : loop_(loop),
       transport_(transport),
       metadata_(metadata),
@@ -50,7 +50,7 @@ Failover::Failover(io::Loop& loop, io::Transport& transport, metadata::MetadataC
       self_(self),
       owns_(std::move(owns)),
       weaker_fsync_(weaker_fsync),
-      restart_wait_(loop, metadata, std::move(restart), weaker_fsync) {}
+      restart_wait_(loop, metadata, restart_wait, weaker_fsync) {}
 
 Failover::~Failover() {
   stop();

@@ -35,7 +35,7 @@ class Failover {
   /// or was before this start. Everything passed in outlives the object.
   Failover(io::Loop& loop, io::Transport& transport, metadata::MetadataClient& metadata,
            replication::ReplicaTable& replicas, NodeId self, std::function<bool(std::string_view partition)> owns,
-           bool weaker_fsync = false, RestartWaitOptions restart = {});
+           bool weaker_fsync = false, io::Duration restart_wait = {});
   ~Failover();
 
   /// `found` gets the sealed segments that the metadata lists this node for, and whose replica here lacks records.

@@ -2,20 +2,13 @@
 
 #include <algorithm>
 #include <functional>
-#include <iterator>
-#include <utility>
 
 #include "base/limits.h"
 
 namespace walrus::controller {
 
-RestartWait::RestartWait(io::Loop& loop, metadata::MetadataClient& metadata, RestartWaitOptions options,
-                         bool weaker_fsync)
-    : loop_(loop),
-      metadata_(metadata),
-      down_before_(std::move(options.down_before)),
-      until_(loop.now() + options.limit),
-      weaker_fsync_(weaker_fsync) {}
+RestartWait::RestartWait(io::Loop& loop, metadata::MetadataClient& metadata, io::Duration limit, bool weaker_fsync)
+    : loop_(loop), metadata_(metadata), until_(loop.now() + limit), weaker_fsync_(weaker_fsync) {}
 
 void RestartWait::observe(const metadata::View& view) {
   if (first_version_ != 0) return;
@@ -25,7 +18,7 @@ void RestartWait::observe(const metadata::View& view) {
 
 replication::ReplicaTable::RestartRules RestartWait::rules() const {
   return {.follows_restart = std::bind_front(&RestartWait::follows_restart, this),
-          .awaited = std::bind_front(&RestartWait::awaited, this),
+          .waits = [this] { return loop_.now() < until_; },
           .may_have_cut_records = std::bind_front(&RestartWait::may_have_cut_records, this)};
 }
 
@@ -37,16 +30,6 @@ bool RestartWait::follows_restart(storage::SegmentKey key) const {
   if (segment == nullptr) return false;
   if (first_version_ == 0) return true;
   return segment->epoch.value() <= first_version_ && loop_.now() < first_view_at_ + limits::kRestartWait;
-}
-
-std::vector<NodeId> RestartWait::awaited(storage::SegmentKey key) const {
-  std::vector<NodeId> nodes;
-  const metadata::PartitionPtr partition = metadata_.view()->find_partition(key.partition);
-  const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
-  if (segment == nullptr || loop_.now() >= until_) return nodes;
-  std::ranges::copy_if(segment->replicas, std::back_inserter(nodes),
-                       [this](NodeId node) { return std::ranges::count(down_before_, node) == 0; });
-  return nodes;
 }
 
 /// Under a weaker fsync policy every failover is a truncation, and its losses are the policy's price.

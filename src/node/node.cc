@@ -43,12 +43,10 @@ bool is_only_voter(const metadata::View& view, NodeId self, bool may_join) {
   return own != nullptr && own->voter && std::ranges::count_if(view.nodes(), votes) == 1;
 }
 
-std::vector<NodeId> nodes_that_are_down(const metadata::View& view) {
-  std::vector<NodeId> down;
-  for (const auto& [id, node] : view.nodes()) {
-    if (node.state != metadata::NodeState::kUp) down.push_back(id);
+void stop_waiting_for_down_nodes(const metadata::View& stored, metadata::MetadataService& metadata) {
+  for (const auto& [id, node] : stored.nodes()) {
+    if (node.state != metadata::NodeState::kUp) metadata.stop_waiting_for(id);
   }
-  return down;
 }
 
 }  // namespace
@@ -86,8 +84,7 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   WALRUS_ASSIGN(self->metadata_, metadata::MetadataService::open(loop, disk, transport, std::move(cluster)));
   WALRUS_TRY(self->find_unknown_segments(may_join));
   metadata::MetadataService& metadata = *self->metadata_;
-  if (self->stored_view_) self->down_before_ = nodes_that_are_down(*self->stored_view_);
-  for (const NodeId node : self->down_before_) metadata.stop_waiting_for(node);
+  if (self->stored_view_) stop_waiting_for_down_nodes(*self->stored_view_, metadata);
   const raft::Metrics member = metadata.status();
   self->repair_counters_.damage_found += member.mended_files + (member.damaged ? 1 : 0);
   self->node_table_ = follow_node_table(metadata.client(), transport, self->id(), LostNode::kWait);

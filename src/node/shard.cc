@@ -78,8 +78,7 @@ void Shard::open_background_work() {
   const auto owns = [this](std::string_view partition) { return node_.brokers_.shard_of(partition) == number_; };
   const auto free_bytes = [volume = options.engine.volume] { return volume->available().bytes; };
   failover_.emplace(loop, transport, metadata, broker_->replicas(), self, owns,
-                    options.leader.may_have_lost || !options.leader.fsync.always(),
-                    controller::RestartWaitOptions{.limit = options.restart_wait, .down_before = node_.down_before_});
+                    options.leader.may_have_lost || !options.leader.fsync.always(), options.restart_wait);
   decltype(controller::Repair::Shard::read_bucket) read_bucket;
   if (node_.backup_) {
     read_bucket = [this](const auto& partition, const auto& segment, Offset from, storage::BatchesDone done) {

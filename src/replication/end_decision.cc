@@ -1,6 +1,7 @@
 #include "replication/end_decision.h"
 
 #include <algorithm>
+#include <iterator>
 #include <vector>
 
 #include "base/planted_bug.h"
@@ -31,12 +32,10 @@ std::vector<NodeId> awaited_after_restart(const RecoveryOptions& options, const 
   std::vector<NodeId> nodes;
   if (planted(PlantedBug::kReplicaSkipsRestartWait)) return nodes;
   if (enough_know_their_end(options, responses, Offset(UINT64_MAX))) return nodes;
-  for (const NodeId node : options.replicas) {
-    const auto waits = [node](const auto& entry) {
-      return !entry.second.suspect && std::ranges::count(entry.second.awaited, node) > 0;
-    };
-    if (is_silent(options, responses, node) && std::ranges::any_of(responses, waits)) nodes.push_back(node);
-  }
+  const auto waits = [](const auto& entry) { return !entry.second.suspect && entry.second.waits; };
+  if (std::ranges::none_of(responses, waits)) return nodes;
+  std::ranges::copy_if(options.replicas, std::back_inserter(nodes),
+                       [&](NodeId node) { return is_silent(options, responses, node); });
   return nodes;
 }
 

@@ -85,11 +85,11 @@ void ReplicaTable::fence(storage::SegmentKey key, Offset base, Epoch epoch, Fenc
   on_fence_(key, epoch);
   auto replica = follower(key, base);
   if (!replica) return done(fail(replica.error()));
-  auto add_awaited = [awaited = restart_.awaited(key), done = std::move(done)](Result<FenceResponse> response) mutable {
-    if (response && response->restarted) response->awaited = std::move(awaited);
+  auto respond = [waits = restart_.waits(), done = std::move(done)](Result<FenceResponse> response) mutable {
+    if (response) response->waits = response->restarted && waits;
     done(std::move(response));
   };
-  (*replica)->fence(epoch, std::move(add_awaited), restart_.follows_restart(key));
+  (*replica)->fence(epoch, std::move(respond), restart_.follows_restart(key));
 }
 
 void ReplicaTable::fence_message(const io::Message& message, io::Reply reply) {
@@ -107,7 +107,7 @@ void ReplicaTable::fence_message(const io::Message& message, io::Reply reply) {
           header.set_durable_end(response->durable_end.value());
           header.set_suspect(response->suspect);
           header.set_restarted(response->restarted);
-          for (const NodeId node : response->awaited) header.add_awaited(node.value());
+          header.set_waits(response->waits);
           reply(io::make_message(peer::FENCE_REPLY, header));
         });
 }

@@ -39,10 +39,8 @@ class ReplicaTable {
   struct RestartRules {
     /// As in SegmentFollower::fence().
     std::function<bool(storage::SegmentKey)> follows_restart = [](storage::SegmentKey) { return false; };
-    /// For FenceResponse::awaited.
-    std::function<std::vector<NodeId>(storage::SegmentKey)> awaited = [](storage::SegmentKey) {
-      return std::vector<NodeId>();
-    };
+    /// For FenceResponse::waits.
+    std::function<bool()> waits = [] { return false; };
     /// Whether records past the end of this sealed segment may have been acknowledged.
     std::function<bool(storage::SegmentKey)> may_have_cut_records = [](storage::SegmentKey) { return false; };
   };

@@ -36,9 +36,9 @@ using ReplicateDone = std::move_only_function<void(Result<ReplicateResponse>)>;
 
 struct FenceResponse {
   Offset durable_end;
-  bool suspect = false;              ///< damage was found: the replica may have lost records, or an earlier promise
-  bool restarted = false;            ///< it may have lost its last records at a restart, without knowing
-  std::vector<NodeId> awaited = {};  ///< with `restarted`: the replicas whose responses are to be awaited for now
+  bool suspect = false;    ///< damage was found: the replica may have lost records, or an earlier promise
+  bool restarted = false;  ///< it may have lost its last records at a restart, without knowing
+  bool waits = false;      ///< with `restarted`: its restart wait is not over, so all replicas are to be awaited
 };
 using FenceDone = std::move_only_function<void(Result<FenceResponse>)>;
 

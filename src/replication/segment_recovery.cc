@@ -187,17 +187,16 @@ void SegmentRecovery::send_fence(NodeId node, FenceDone done) {
   request.set_base(options_.base.value());
   request.set_epoch(options_.seal_epoch.value());
   request.set_version(options_.version);
-  transport_.call(
-      node, io::make_message(peer::FENCE, request), limits::kQuorumTimeout,
-      [done = std::move(done)](Result<io::Message> reply) mutable {
-        if (!reply) return done(fail(reply.error()));
-        const auto header = io::parse_header<peer::FenceReply>(*reply, peer::FENCE_REPLY);
-        if (!header) return done(fail(header.error()));
-        done(FenceResponse{.durable_end = Offset(header->durable_end()),
-                           .suspect = header->suspect(),
-                           .restarted = header->restarted(),
-                           .awaited = std::vector<NodeId>(header->awaited().begin(), header->awaited().end())});
-      });
+  transport_.call(node, io::make_message(peer::FENCE, request), limits::kQuorumTimeout,
+                  [done = std::move(done)](Result<io::Message> reply) mutable {
+                    if (!reply) return done(fail(reply.error()));
+                    const auto header = io::parse_header<peer::FenceReply>(*reply, peer::FENCE_REPLY);
+                    if (!header) return done(fail(header.error()));
+                    done(FenceResponse{.durable_end = Offset(header->durable_end()),
+                                       .suspect = header->suspect(),
+                                       .restarted = header->restarted(),
+                                       .waits = header->waits()});
+                  });
 }
 
 io::Flow<Status> SegmentRecovery::copy_missing(DecidedEnd decided) {
