@@ -26,6 +26,7 @@ void RestartWait::begin(io::TimePoint now, io::Duration limit) {
 
 void RestartWait::skip(NodeId node) {
   if (skipped_.size() < limits::kMaxNodes) skipped_.insert(node);
+  last_entries_.erase(node);
 }
 
 bool RestartWait::drops(const Message& message, const Members& members, LastEntry own, io::TimePoint now) {
@@ -36,7 +37,7 @@ bool RestartWait::drops(const Message& message, const Members& members, LastEntr
   const Member* sender = find_member(members, message.from);
   if (sender != nullptr && sender->role == MemberRole::kVoter) {
     // A voter that grants its vote has no better log than this member.
-    last_entries_[message.from] = asks ? candidate : LastEntry();
+    last_entries_[sender->node_id] = asks ? candidate : LastEntry();
   }
   if (const std::vector<NodeId> silent = awaited(members, message.to, now); !silent.empty()) {
     code_probe<"a restarted member waits for the other voters">();
@@ -54,7 +55,7 @@ std::vector<NodeId> RestartWait::awaited(const Members& members, RaftId self, io
   if (now >= until_) return nodes;
   for (const Member& member : members) {
     const bool counts = member.role == MemberRole::kVoter && member.raft_id != self;
-    if (counts && !last_entries_.contains(member.raft_id) && !skipped_.contains(member.node_id)) {
+    if (counts && !last_entries_.contains(member.node_id) && !skipped_.contains(member.node_id)) {
       nodes.push_back(member.node_id);
     }
   }

@@ -40,7 +40,7 @@ class RestartWait {
   io::TimePoint until_{};
   io::TimePoint log_after_{};
   std::set<NodeId> skipped_;
-  std::map<RaftId, LastEntry> last_entries_;  // of voters
+  std::map<NodeId, LastEntry> last_entries_;  // of voters
 };
 
 }  // namespace walrus::raft
