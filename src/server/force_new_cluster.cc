@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -56,28 +57,38 @@ Result<std::vector<storage::SegmentKey>> find_unknown_segments(io::Disk& disk, c
   return node::unknown_segments(view, std::move(keys));
 }
 
-Status read_content(io::Disk& disk, const std::string& directory, storage::SegmentKey key,
-                    metadata::SegmentContents& into) {
-  if (into.contains(key.segment)) return {};
+/// Returns whether it has read a batch of a transaction.
+Result<bool> read_content(io::Disk& disk, const std::string& directory, storage::SegmentKey key,
+                          metadata::SegmentContents& into) {
+  bool transactional = false;
+  if (into.contains(key.segment)) return transactional;
   const auto add = [&](const storage::BatchHeader& batch, std::uint64_t position) {
     auto& content = into.try_emplace(key.segment, metadata::SegmentContent{batch.base_offset, {}}).first->second;
     content = {content.base, batch.end_offset(), storage::extend_hash(content.hash, batch), position + batch.size};
+    transactional |= batch.transactional();
   };
   const auto listed = storage::list_batches(disk, directory, key, add);
-  return listed || listed.error().code == ErrorCode::kNotFound ? Status() : fail(listed.error());
+  if (!listed && listed.error().code != ErrorCode::kNotFound) return fail(listed.error());
+  return transactional;
 }
 
+/// Not of partitions with compaction or transactions: their files are not understood without the lost entries.
 Result<std::map<PartitionId, metadata::SegmentContents>> find_later_segments(io::Disk& disk,
                                                                              const std::string& directory,
                                                                              const metadata::View& view) {
   std::map<PartitionId, metadata::SegmentContents> files;
+  std::set<PartitionId> with_transactions;
   WALRUS_ASSIGN(const auto unknown, find_unknown_segments(disk, directory, view));
   for (const storage::SegmentKey key : unknown) {
     const metadata::PartitionPtr partition = view.find_partition(key.partition);
-    if (!partition || key.segment >= metadata::kFirstCleanedId) continue;
-    WALRUS_TRY(read_content(disk, directory, {key.partition, partition->last().id}, files[key.partition]));
-    WALRUS_TRY(read_content(disk, directory, key, files[key.partition]));
+    if (!partition || partition->topic->options.compacted || key.segment >= metadata::kFirstCleanedId) continue;
+    for (const SegmentId segment : {partition->last().id, key.segment}) {
+      WALRUS_ASSIGN(const bool transactional,
+                    read_content(disk, directory, {key.partition, segment}, files[key.partition]));
+      if (transactional) with_transactions.insert(key.partition);
+    }
   }
+  for (const PartitionId partition : with_transactions) files.erase(partition);
   return files;
 }
 
@@ -137,8 +148,8 @@ Result<std::string> force_new_cluster(const Config& config) {
   for (const std::string& damage : made.damage) report += damage + "\n";
   if (!made.damage.empty()) {
     report +=
-        "So changes of topics, users, ACLs and positions of groups may be missing, and records of aborted transactions "
-        "may be served.\n";
+        "So changes of topics, users, ACLs and positions of groups may be missing, and transactions may have "
+        "another outcome than they had.\n";
   }
   for (const auto& [name, of_partition] : lines) report += of_partition;
   std::vector<storage::SegmentKey> left = unknown;

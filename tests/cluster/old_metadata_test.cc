@@ -167,6 +167,26 @@ TEST_F(OldMetadata, WithAZeroedBlockInTheLogOfASingleNodeKeepsWhatComesAfterIt) 
   EXPECT_EQ(read_file(*std::filesystem::directory_iterator(node.folder() / "quarantine")), damaged);
 }
 
+TEST_F(OldMetadata, WithAGapIsNotUsedForACompactedTopic) {
+  Cluster one(1);
+  one.start();
+  Node& node = one.node(1);
+  ASSERT_EQ(node.request("REGISTER keyed cleanup.policy=compact"), "OK");
+  ASSERT_EQ(node.request("REGISTER logs segment_entries=2"), "OK");
+  put(node, "logs", 0, 400);
+  node.stop();
+  const std::filesystem::path log = node.folder() / "raft/log-0000000000000001";
+  std::fstream(log).seekp(4096) << std::string(4096, '\0');
+  const std::string damaged = read_file(log);
+  std::vector<std::string> command = node.command();
+  command.emplace_back("--force-new-cluster");
+  const Finished forced = run(command);
+  EXPECT_NE(forced.ended.code, 0);
+  EXPECT_THAT(forced.errors, ::testing::HasSubstr("compacted topics need every entry"));
+  EXPECT_EQ(read_file(log), damaged);
+  EXPECT_EQ(exported_records(node), 400u);
+}
+
 TEST_F(OldMetadata, ThatLacksATopicOrIsMissingStopsASingleNode) {
   Cluster one(1);
   one.start();

@@ -9,6 +9,7 @@
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/sealing.h"
+#include "metadata/state/transactions/transactions.h"
 #include "metadata/state/uuid_bytes.h"
 #include "raft/second_snapshot.h"
 #include "raft/snapshot.h"
@@ -29,6 +30,22 @@ Command state_change(const NodeInfo& node, NodeState state) {
   change.set_state(static_cast<std::uint32_t>(state));
   change.set_lose_data(true);
   return command;
+}
+
+std::unexpected<Error> beyond_repair(const std::string& cause) {
+  return fail(ErrorCode::kCorrupt, cause +
+                                       ". The node cannot go on with this metadata, and nothing was changed. Restore "
+                                       "its directory or its bucket, or move its records to a new node with "
+                                       "walrus-cli export and import");
+}
+
+/// After a gap, commits and aborts would be taken for those of other transactions, and cleaned segments for leftovers.
+bool needs_every_entry(const View& view) {
+  bool has_transactions = false;
+  for (std::size_t i = 0; i < TransactionalIds::kBuckets; ++i) {
+    has_transactions |= !view.transactions().ids.bucket(i).empty();
+  }
+  return has_transactions || view.has_compacted_topics();
 }
 
 /// Takes the segments that only files know of. Others may be missing which consumers have read, so all epochs end.
@@ -88,16 +105,16 @@ Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& op
   NewCluster made;
   for (const Error& error : check_stored_files(disk, directory, witness)) made.damage.push_back(error.detail);
   ClusterState state;
-  WALRUS_ASSIGN(const std::vector<std::string> gaps, salvage_stored_state(disk, directory, state));
-  made.damage.insert(made.damage.end(), gaps.begin(), gaps.end());
+  const auto gaps = salvage_stored_state(disk, directory, state);
+  if (!gaps) return gaps.error().code == ErrorCode::kCorrupt ? beyond_repair(gaps.error().detail) : fail(gaps.error());
+  made.damage.insert(made.damage.end(), gaps->begin(), gaps->end());
   made.stored = state.view();
   const NodeInfo* node = made.stored->find_node(self);
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
   WALRUS_ASSIGN(const auto new_id, raft::load_member_id(disk, directory));
-  if (node == nullptr && !made.damage.empty()) {
-    return fail(ErrorCode::kCorrupt, made.damage.front() +
-                                         "; too little of the metadata is left. Restore the directory or its bucket, "
-                                         "or read its records with walrus-cli export");
+  if (node == nullptr && !made.damage.empty()) return beyond_repair(made.damage.front());
+  if (!gaps->empty() && needs_every_entry(*made.stored)) {
+    return beyond_repair(gaps->front() + ", and transactions and compacted topics need every entry");
   }
   if (node == nullptr || node->state == NodeState::kRemoved || !vote || (new_id && *new_id != node->raft_id)) {
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
