@@ -52,9 +52,12 @@ Status assign_fsync(Config& config, const std::string& value) {
 }
 
 Status assign_restart_wait(Config& config, const std::string& value) {
-  if (lower_case(value) != "forever") return seconds(&Config::restart_wait)(config, value);
-  config.restart_wait = std::chrono::years(100);
-  return {};
+  if (lower_case(value) == "forever") {
+    config.restart_wait = std::chrono::years(100);
+    return {};
+  }
+  const Status assigned = seconds(&Config::restart_wait)(config, value);
+  return assigned ? assigned : fail(assigned.error().code, assigned.error().detail + "; or give forever");
 }
 
 /// Takes names with commas between them, and ignores a scheme or a port, as in a pasted URL.
