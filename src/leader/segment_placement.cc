@@ -4,6 +4,7 @@
 #include <chrono>
 
 #include "base/limits.h"
+#include "base/planted_bug.h"
 #include "metadata/state/nodes/full_disks.h"
 #include "metadata/state/nodes/placement.h"
 
@@ -60,6 +61,7 @@ Status SegmentPlacement::check_follower_space() const {
 }
 
 bool SegmentPlacement::can_leave_full_disks(bool own_is_full) const {
+  if (planted(PlantedBug::kRollToFullNode)) return true;
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::PartitionPtr partition = partition_in(*view);
   const std::span<const NodeId> full(&context_.options.self, own_is_full ? 1 : 0);

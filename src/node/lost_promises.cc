@@ -7,6 +7,7 @@
 #include "base/limits.h"
 #include "base/log.h"
 #include "base/partition_id.h"
+#include "base/planted_bug.h"
 #include "storage/layout.h"
 
 namespace walrus::node {
@@ -41,7 +42,7 @@ io::Flow<> LostPromises::ask_cluster(io::Loop& loop, io::Disk& disk, metadata::M
 }
 
 bool LostPromises::is_newer(const metadata::View& view, storage::SegmentKey key) const {
-  const metadata::Version bound = bound_;
+  const metadata::Version bound = planted(PlantedBug::kDoubtHasNoBound) ? 0 : bound_.load();
   if (bound != 0 && created_at(key.partition) > bound) return true;
   const metadata::PartitionPtr partition = bound != 0 ? view.find_partition(key.partition) : nullptr;
   if (!partition) return false;

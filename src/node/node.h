@@ -120,7 +120,6 @@ class Node {
   std::unique_ptr<controller::Controller> controller_;
   io::RunningFlow no_bucket_;
   metadata::ViewPtr stored_view_;
-  std::vector<NodeId> down_before_;                    // the nodes that the stored view has as down
   std::vector<storage::SegmentKey> unknown_segments_;  // to the stored view; until start()
   io::RunningFlow segment_check_;
   std::optional<NodeScrub> scrub_;

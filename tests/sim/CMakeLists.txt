@@ -35,8 +35,9 @@ list(APPEND planted_sources ${planted_cleaner} ${PROJECT_SOURCE_DIR}/src/broker/
 file(GLOB planted_transactions CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/transactions/*.cc ${PROJECT_SOURCE_DIR}/src/sealed/*.cc)
 list(APPEND planted_sources ${planted_transactions} ${PROJECT_SOURCE_DIR}/src/metadata/state/transactions/transaction_table.cc
   ${PROJECT_SOURCE_DIR}/src/kafka/handlers/offsets.cc)
-file(GLOB planted_recovery CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/raft/*.cc ${PROJECT_SOURCE_DIR}/src/node/*.cc)
-list(APPEND planted_sources ${planted_recovery} ${PROJECT_SOURCE_DIR}/src/metadata/state/nodes/full_disks.cc)
+file(GLOB planted_recovery CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/raft/*.cc ${PROJECT_SOURCE_DIR}/src/node/*.cc
+  ${PROJECT_SOURCE_DIR}/src/leader/*.cc)
+list(APPEND planted_sources ${planted_recovery})
 add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.cc sim_node.cc ${planted_sources})
 add_dependencies(walrus-sim-planted walrus_commit)
 target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)

@@ -40,7 +40,8 @@ SimClusterOptions cluster_for(const ChaosOptions& options, object_store::SimBuck
           .bucket = has("backup") ? &bucket : nullptr,
           .bucket_keep = 4s,
           .level = has("upgrade") ? std::ranges::max(kinds, {}, &WorkloadKind::level)->level : metadata::kKnownLevel,
-          .frequent_snapshots = options.seed % 2 == 0};
+          .frequent_snapshots = options.seed % 2 == 0,
+          .restart_wait = has("lost-writes") ? io::Duration(24h) : SimClusterOptions().restart_wait};
 }
 
 class Chaos {
@@ -85,7 +86,12 @@ class Chaos {
   std::string run_with_faults() {
     for (const auto& workload : run_.workloads) workload->start();
     cluster_.network().set_late(kLateShare, io::Duration(kLatest));
-    cluster_.network().set_replays(kReplayed, io::Duration(kLatest), bears_replay);
+    // A restarted replica believes the first message of its leader, so that must not be one from before the restart.
+    const bool loses_writes = std::ranges::count(options_.workloads, "lost-writes") > 0;
+    cluster_.network().set_replays(kReplayed, io::Duration(kLatest), [loses_writes](const io::Message& message) {
+      return bears_replay(message) &&
+             !(loses_writes && (message.type == peer::REPLICATE || message.type == peer::BUNDLE));
+    });
     nemesis_.emplace(cluster_, faults_of(options_), [this](const std::string& fault) { tell(fault); });
     std::string wrong;
     for (io::Duration left = options_.duration; left > 0s && wrong.empty(); left -= 1s) {

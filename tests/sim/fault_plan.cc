@@ -85,6 +85,8 @@ std::string_view name_of(FaultKind kind) {
       return "upgrade";
     case FaultKind::kBadFile:
       return "bad file";
+    case FaultKind::kLostWrites:
+      return "lost writes";
   }
   return "";
 }

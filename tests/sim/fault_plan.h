@@ -30,9 +30,10 @@ enum class FaultKind {
   kClockJump,
   kAtMessage,  ///< a node is harmed at the moment at which it sends, or is sent, a message of a certain kind
   // Only workloads add these.
-  kCleanStop,  ///< the process is started again `lasts` after it has ended
-  kUpgrade,    ///< the same, with a later version
-  kBadFile,    ///< any file is damaged: while the node runs, or at a kill or power cut
+  kCleanStop,   ///< the process is started again `lasts` after it has ended
+  kUpgrade,     ///< the same, with a later version
+  kBadFile,     ///< any file is damaged: while the node runs, or at a kill or power cut
+  kLostWrites,  ///< the disk goes back by less than a second; a node that had those writes is away for `lasts`
 };
 
 struct Fault {

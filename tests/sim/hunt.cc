@@ -29,6 +29,9 @@ bool is_among(std::string_view name, PlantedBug first, PlantedBug last) {
 std::vector<std::string> workloads_for(std::string_view name) {
   if (is_among(name, PlantedBug::kCleanerClosesGaps, PlantedBug::kCleanerForgetsProducers)) return {"compaction"};
   if (is_among(name, PlantedBug::kDelayedRequestCounts, PlantedBug::kTimeoutAbortsNothing)) return {"transactions"};
+  if (name == "roll-to-full-node") return {"full-disks"};
+  if (is_among(name, PlantedBug::kShortFileIsTrusted, PlantedBug::kMemberKeepsItsId)) return {"bad-files"};
+  if (is_among(name, PlantedBug::kReplicaSkipsRestartWait, PlantedBug::kRaftSkipsRestartWait)) return {"lost-writes"};
   return {"records"};
 }
 

@@ -55,6 +55,7 @@ void Invariants::check_node(const SimNode& node) {
   WatchedNode& watched = nodes_[node.id()];
   if (watched.process != &node.loop()) {
     watched = {.process = &node.loop(), .disk = {node.id(), node.disk_id().high(), node.disk_id().low()}};
+    check_raft_log(watched.disk, node);
   }
   // A wiped node that is not taken in again yet has nothing to do with what the metadata says of its former disk.
   const metadata::NodeInfo* known = views_.newest().find_node(node.id());
@@ -164,10 +165,20 @@ std::size_t Invariants::holders(storage::SegmentKey segment, History::Place plac
   return static_cast<std::size_t>(std::ranges::count_if(replicas, [&](NodeId node) { return nodes.contains(node); }));
 }
 
+void Invariants::check_raft_log(const Disk& disk, const SimNode& node) {
+  const raft::Metrics member = node.metadata().status();
+  if (member.damaged) rejoining_.insert(disk);
+  if (rejoining_.contains(disk) || cluster_.was_put_back(disk.node) || member.last_log_index >= versions_[disk]) return;
+  found(fmt::format("I12: node {} had applied entry {}, and starts with a log up to {} as if nothing were missing",
+                    disk.node, versions_[disk], member.last_log_index));
+}
+
 void Invariants::check_version(const Disk& disk, metadata::Version version) {
   if (version == 0) return;  // it has no view yet
+  rejoining_.erase(disk);
   const metadata::Version before = std::exchange(versions_[disk], version);
-  if (version < before) found(fmt::format("I12: node {} sees version {} after {}", disk.node, version, before));
+  if (version < before && !cluster_.was_put_back(disk.node))
+    found(fmt::format("I12: node {} sees version {} after {}", disk.node, version, before));
 }
 
 void Invariants::check_segment(const Disk& disk, const metadata::PartitionInfo& topic,
@@ -193,6 +204,7 @@ void Invariants::check_replica(const Disk& disk, const metadata::PartitionInfo& 
   // After damage a replica may know less. Unless the segment is sealed, and has its end in the metadata, it must say
   // so.
   if (cluster_.has_bad_files(disk.node) && (segment.sealed() || !replica.status())) return;
+  if (cluster_.was_put_back(disk.node)) return;  // the other replicas have to make up for it: I1
   // Only then can it have become less than what it has answered with.
   if (seen.fences != promises_.fences_answered() || replica.promised() < seen.promised) {
     const Epoch promise = promises_.promised(disk.node, key);

@@ -10,6 +10,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -118,6 +119,7 @@ class Invariants {
   void check_commit(const Disk& disk, const metadata::PartitionInfo& topic, storage::SegmentKey key,
                     Offset high_watermark);
   std::size_t holders(storage::SegmentKey segment, History::Place place) const;
+  void check_raft_log(const Disk& disk, const SimNode& node);
   void check_version(const Disk& disk, metadata::Version version);
   void check_if_changed(const Disk& disk, const WatchedPartition& partition, WatchedReplica& watched);
   void check_segment(const Disk& disk, const metadata::PartitionInfo& topic, const metadata::SegmentInfo& segment,
@@ -140,6 +142,7 @@ class Invariants {
   History history_;
   ViewChecks views_;
   std::map<Disk, metadata::Version> versions_;  // of its last view
+  std::set<Disk> rejoining_;                    // it has said that its Raft files are damaged, and had no view since
   std::map<NodeId, WatchedNode> nodes_;
 };
 

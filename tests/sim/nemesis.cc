@@ -1,8 +1,12 @@
 #include "tests/sim/nemesis.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <limits>
+#include <memory>
+#include <tuple>
 #include <utility>
 
 #include "io/random.h"
@@ -58,6 +62,7 @@ void Nemesis::run_for(io::Duration duration) {
 void Nemesis::on_sent(const io::SimSent& sent) {
   if (!sent.frame.content) return;
   std::uint16_t type = sent.frame.content->type;
+  if (type == peer::FENCE || type == peer::FENCE_REPLY) ++fences_;
   if (type == peer::BUNDLE) type = peer::REPLICATE;
   if (type == peer::BUNDLE_REPLY) type = peer::REPLICATE_REPLY;
   for (auto armed = armed_.begin(); armed != armed_.end(); ++armed) {
@@ -90,6 +95,9 @@ void Nemesis::begin(const Fault& fault) {
       break;
     case FaultKind::kBadFile:
       damage_file(fault);
+      break;
+    case FaultKind::kLostWrites:
+      lose_writes(fault);
       break;
     case FaultKind::kUpgrade:
       cluster_.upgrade(fault.node);
@@ -237,6 +245,41 @@ void Nemesis::damage_file(const Fault& fault) {
   tell_("damaged: " + path);
   cluster_.expect_damage(fault.node);
   rotted_ = true;
+}
+
+/// Aimed at the replicas of an open segment. Lost votes and promises are beyond the restart wait, so the disk does not
+/// go back past an election or a fence.
+void Nemesis::lose_writes(const Fault& fault) {
+  const NodeId node = fault.node;
+  if (!cluster_.is_up(node) || !cluster_.node(node)->ready() || !cluster_.can_spare(node)) return;
+  io::Random random(fault.choice);
+  std::vector<std::vector<NodeId>> candidates;
+  for (const metadata::PartitionPtr& partition : backup::all_partitions(*cluster_.newest_view())) {
+    std::vector<NodeId> others = partition->last().replicas;  // the leader is first
+    if (std::erase(others, node) == 1 && others.size() == 2) candidates.push_back(others);
+  }
+  if (candidates.empty()) return;
+  const std::vector<NodeId>& others = candidates[random.below(candidates.size())];
+  const NodeId late = others[0];
+  const NodeId lagging = others[1];
+  const io::Duration lost = random.between(50ms, 300ms);
+  const auto history = [this, node] {
+    const SimNode* process = cluster_.is_up(node) ? cluster_.node(node) : nullptr;
+    return std::tuple(fences_, process ? &process->loop() : nullptr,
+                      process ? process->metadata().status().current_term : 0);
+  };
+  const auto image = std::make_shared<std::unique_ptr<io::SimDisk>>(
+      cluster_.disk(node).image_after_power_cut(cluster_.world(), io::CrashModel::kLoseUnsynced, fault.choice));
+  isolate(lagging, lost);
+  later(lost, [=, this, before = history()] {
+    if (history() != before || !cluster_.can_spare(node)) return;
+    tell_(fmt::format("node {} loses its last writes; node {} lags, and node {} is late", node, lagging, late));
+    harm_node(FaultKind::kPowerCut, late, fault);
+    cluster_.put_back(node, std::move(*image));
+    cluster_.expect_damage(node);
+    rotted_ = true;
+    start_again(node);
+  });
 }
 
 void Nemesis::heal() {

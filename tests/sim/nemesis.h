@@ -37,6 +37,7 @@ class Nemesis {
   void harm_disk(const Fault& fault);
   void wipe(NodeId node, io::Duration lasts);
   void damage_file(const Fault& fault);
+  void lose_writes(const Fault& fault);
   void power_cut(NodeId node, std::uint64_t choice);
   void isolate(NodeId node, io::Duration lasts);
   void cut(NodeId from, NodeId to, io::Duration lasts);
@@ -60,6 +61,7 @@ class Nemesis {
   std::vector<Sprung> sprung_;
   std::set<NodeId> poisoned_;  // their logs refuse to go on until they are started anew
   std::uint64_t done_ = 0;
+  std::uint64_t fences_ = 0;  // sent so far
   bool wiped_ = false;
   bool rotted_ = false;
 };

@@ -68,7 +68,8 @@ void Promises::on_answer(NodeId node, const std::vector<Question>& questions, co
 void Promises::on_fence_reply(NodeId node, const Question& question, const peer::FenceReply& reply) {
   Promise& promise = promises_[key_of(node, question.segment)];
   const Offset end(reply.durable_end());
-  if (end < promise.acknowledged && !sealed(question.segment)) {
+  const bool is_excused = cluster_.was_put_back(node) && reply.restarted();
+  if (end < promise.acknowledged && !is_excused && !sealed(question.segment)) {
     broken_(fmt::format("I9: node {} has acknowledged topic {} segment {} up to {} and tells a recoverer {}", node,
                         question.segment.partition, question.segment.segment, promise.acknowledged, end));
   }
@@ -89,7 +90,7 @@ void Promises::on_replicate_reply(NodeId node, const Question& question, const p
                         node, fence.epoch, question.segment.partition, question.segment.segment, end, question.epoch));
   }
   const Offset before = question.before_bundle ? question.before_bundle->acknowledged : promise.acknowledged;
-  if (end < before && !sealed(question.segment)) {
+  if (end < before && !cluster_.was_put_back(node) && !sealed(question.segment)) {
     broken_(fmt::format("I9: node {} has acknowledged topic {} segment {} up to {}, and now only up to {}", node,
                         question.segment.partition, question.segment.segment, before, end));
   }

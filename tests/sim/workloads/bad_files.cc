@@ -20,10 +20,25 @@ class BadFilesWorkload : public Workload {
           run_.cluster.is_up(id) && run_.cluster.node(id)->ready() && run_.cluster.newest_view()->find_node(id)->member;
       return is_in ? "" : fmt::format("L1: node {} is no member again", id);
     };
-    return run_.until_none(is_out, 30s);
+    const std::string out = run_.until_none(is_out, 30s);
+    return out.empty() ? run_.until_none([&] { return suspect_replica(id); }, 30s) : out;
   }
 
  private:
+  /// Doubt ends with the segments that were open at the damage.
+  std::string suspect_replica(NodeId id) const {
+    const metadata::ViewPtr view = run_.cluster.newest_view();
+    for (const metadata::PartitionPtr& partition : backup::all_partitions(*view)) {
+      const metadata::SegmentInfo& open = partition->last();
+      if (open.replicas.size() < 3 || !open.has_replica(id) || !view->original(open, id)) continue;
+      const auto replica =
+          run_.cluster.node(id)->store_of(*partition).open_segment({partition->id, open.id}, open.base);
+      if (replica && (*replica)->status()) continue;
+      return fmt::format("L1: node {} still doubts its replica of {} segment {}", id, partition->name, open.id);
+    }
+    return {};
+  }
+
   SimRun& run_;
 };
 
@@ -39,6 +54,18 @@ void add_bad_files(const ChaosOptions& options, std::vector<Fault>& faults) {
                       .kind = FaultKind::kBadFile,
                       .node = node,
                       .lasts = random.between(20ms, 2s),
+                      .choice = random.next()});
+  }
+}
+
+void add_lost_writes(const ChaosOptions& options, std::vector<Fault>& faults) {
+  io::Random random(options.seed ^ 0x1057u);
+  const NodeId node = node_with_bad_disk(options.seed, nodes_of(options));
+  for (io::Duration at = random.between(1s, 2s); at < options.duration; at += random.between(1s, 3s)) {
+    faults.push_back({.at = at,
+                      .kind = FaultKind::kLostWrites,
+                      .node = node,
+                      .lasts = random.between(1s, 4s),
                       .choice = random.next()});
   }
 }

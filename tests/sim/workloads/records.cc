@@ -73,10 +73,19 @@ class FullDisksWorkload : public RecordsWorkload {
     clients().set_pause(kIdlePause);
     return RecordsWorkload::stop();
   }
+  std::string check() override {
+    const metadata::PartitionPtr filler = cluster_.newest_view()->find_partition(clients().topics().front());
+    const auto is_empty = [](const metadata::SegmentInfo& segment) { return segment.end == segment.base; };
+    if (const auto empty = std::ranges::count_if(filler->segments, is_empty); empty > kMaxEmptySegments) {
+      return fmt::format("R1: {} has {} empty segments after its disks were full", filler->name, empty);
+    }
+    return RecordsWorkload::check();
+  }
 
  private:
   static constexpr io::Duration kIdlePause = 1s;
   static constexpr io::Duration kFullFor = 6s;
+  static constexpr int kMaxEmptySegments = 40;  // other faults leave a few
 
   /// Not a disk that a fault has filled.
   void shrink(NodeId id) {

@@ -41,6 +41,9 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
     {"backup", "a bucket that fails; restores of topics and of the whole cluster", backup_workload, "records", 6,
      keep_clocks},
     {"eviction", "short segments, which the nodes delete once the bucket has them", eviction_workload, "backup", 6},
+    // Its nodes wait forever after a restart, so it cannot run beside workloads that leave a node down.
+    {"lost-writes", "one disk forgets its last writes, while a second node lags and a third is late",
+     bad_files_workload, "records", 2, add_lost_writes, true},
 });
 
 /// With few workloads a run goes deep into each; with all of them the features meet.
@@ -48,8 +51,9 @@ std::set<std::string_view> draw_workloads(std::uint64_t seed) {
   static constexpr std::array kChances = {1.0, 0.5, 0.15, 0.5};
   io::Random random(seed ^ 0x3041u);
   const double chance = kChances[random.below(kChances.size())];
-  std::set<std::string_view> names = {kKinds[random.below(kKinds.size())].name};
-  for (const WorkloadKind& kind : kKinds) {
+  const std::span drawn(kKinds.begin(), std::ranges::find(kKinds, true, &WorkloadKind::only_by_name));
+  std::set<std::string_view> names = {drawn[random.below(drawn.size())].name};
+  for (const WorkloadKind& kind : drawn) {
     if (random.chance(chance)) names.insert(kind.name);
   }
   if (names == std::set<std::string_view>{"upgrade"}) names.insert("records");
@@ -65,7 +69,7 @@ std::vector<const WorkloadKind*> workloads_of(const ChaosOptions& options) {
   if (names.empty()) names = draw_workloads(options.seed);
   std::vector<const WorkloadKind*> kinds;
   for (const WorkloadKind& kind : kKinds | std::views::reverse) {
-    if (!names.contains(kind.name) && !names.contains("all")) continue;
+    if (!names.contains(kind.name) && (kind.only_by_name || !names.contains("all"))) continue;
     kinds.insert(kinds.begin(), &kind);
     names.insert(kind.needs);
   }

@@ -60,6 +60,7 @@ struct WorkloadKind {
   std::string_view needs = {};  ///< the name of an earlier kind
   std::uint32_t level = 2;      ///< of the oldest release that can run it
   void (*change_faults)(const ChaosOptions& options, std::vector<Fault>& faults) = nullptr;
+  bool only_by_name = false;  ///< no seed draws it, and it is not among "all"
 };
 
 std::span<const WorkloadKind> workload_kinds();
@@ -84,6 +85,7 @@ std::unique_ptr<Workload> eviction_workload(SimRun& run);
 std::unique_ptr<Workload> upgrade_workload(SimRun& run);
 std::unique_ptr<Workload> bad_files_workload(SimRun& run);
 void add_bad_files(const ChaosOptions& options, std::vector<Fault>& faults);
+void add_lost_writes(const ChaosOptions& options, std::vector<Fault>& faults);
 void add_clean_stops(const ChaosOptions& options, std::vector<Fault>& faults);
 void add_upgrades(const ChaosOptions& options, std::vector<Fault>& faults);
 
