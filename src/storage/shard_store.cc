@@ -136,6 +136,9 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   Result<std::string> quarantine_batches(SegmentKey key, Offset from, const Batches& batches) override {
+    Space needed{.bytes = 0, .inodes = 2};
+    for (const SharedBytes& batch : batches) needed.bytes += batch.size();
+    if (const auto& volume = context_->options.volume) WALRUS_TRY(volume->left_after(needed, SpaceUse::kFailover));
     return storage::quarantine_batches(context_->disk, context_->directory, key, from, batches);
   }
 
