@@ -61,8 +61,9 @@ TEST(Workloads, SeedsDrawEveryPairOfThemAndEachWithFewOthers) {
       EXPECT_TRUE(kind->needs.empty() || std::ranges::count(kinds, kind->needs, &WorkloadKind::name) == 1);
     }
   }
-  EXPECT_EQ(pairs.size(), workload_kinds().size() * workload_kinds().size());
-  EXPECT_EQ(with_few.size(), workload_kinds().size());
+  const auto drawn = static_cast<std::size_t>(std::ranges::count(workload_kinds(), false, &WorkloadKind::only_by_name));
+  EXPECT_EQ(pairs.size(), drawn * drawn);
+  EXPECT_EQ(with_few.size(), drawn);
 }
 
 TEST(ClusterSim, TheSameSeedGivesTheSameTraceByteForByte) {

@@ -112,6 +112,7 @@ TEST_P(RestartWait, SkipsANodeThatWasDownBefore) {
   cluster_.kill_process(away);
   ASSERT_TRUE(soon([&] { return !cluster_.newest_view()->is_up(away); }));
   expect_writable("a");
+  ASSERT_TRUE(soon([&] { return !partition("a")->last().has_replica(away); }));
   const std::vector<NodeId> others = cluster_.up();
   for (const NodeId id : others) cluster_.cut_power(id, io::CrashModel::kLoseUnsynced);
   for (const NodeId id : others) restart(id);

@@ -1,0 +1,37 @@
+"""Real nodes that start after a crash of all, with the default of --restart-wait-s and with other values."""
+
+from node_case import NodeCase
+from nodes import Client, until
+
+
+class RestartWait(NodeCase):
+    def crash_all(self):
+        nodes = self.start_cluster(3)
+        client = Client(nodes)
+        client.ask("REGISTER t")
+        client.ask("APPEND t 1")
+        for node in nodes:
+            self.freeze(node)
+        for node in nodes:
+            node.process.kill()
+            node.process.wait()
+        return nodes
+
+    def test_a_majority_waits_for_the_third_node_and_says_so(self):
+        nodes = self.crash_all()
+        for node in nodes[:2]:
+            self.launch(node, first=nodes[0])
+        self.await_log(nodes[0], "does not vote until node 3 responds")
+        until(lambda: "does not vote until node 3 responds" in self.try_cli(nodes[0], "status").stdout, "status names it")
+        self.assertFalse(nodes[0].metrics().get("leader_id"))
+        self.launch(nodes[2], first=nodes[0])
+        self.assertIn("All is well", self.cli(nodes[0], "status", "--wait", "60"))
+        self.assertEqual(Client(nodes).values("t"), [1])
+        self.assertNotIn("without the word of every replica", "".join(map(self.log, nodes)))
+
+    def test_after_the_wait_it_goes_on_and_warns(self):
+        nodes = self.crash_all()[:2]
+        for node in nodes:
+            self.launch(node, "--restart-wait-s", "1", first=nodes[0])
+        self.assertEqual(Client(nodes).ask("APPEND t 2"), b"1")
+        until(lambda: "topic t: it goes on at offset 1 after a restart" in "".join(map(self.log, nodes)), "the warning")
