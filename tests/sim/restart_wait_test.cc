@@ -107,12 +107,12 @@ TEST_P(RestartWait, IsShortWhenAllNodesReturn) {
   EXPECT_TRUE(partition("a")->truncations.empty());
 }
 
-TEST_P(RestartWait, SkipsANodeThatWasDownBefore) {
+TEST_P(RestartWait, SkipsANodeThatHasLongBeenDown) {
   const NodeId away(1 + GetParam() % 3);
   cluster_.kill_process(away);
   ASSERT_TRUE(soon([&] { return !cluster_.newest_view()->is_up(away); }));
   expect_writable("a");
-  ASSERT_TRUE(soon([&] { return !partition("a")->last().has_replica(away); }));
+  ASSERT_TRUE(soon([&] { return !partition("a")->last().has_replica(away); }, 2 * limits::kRepairGrace));
   const std::vector<NodeId> others = cluster_.up();
   for (const NodeId id : others) cluster_.cut_power(id, io::CrashModel::kLoseUnsynced);
   for (const NodeId id : others) restart(id);
