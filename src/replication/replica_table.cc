@@ -135,8 +135,8 @@ void ReplicaTable::seal_at(storage::SegmentKey key, Offset base, Offset end, Epo
   fence(key, base, epoch, [this, key, base, end, done = std::move(done)](const Result<FenceResponse>& fenced) mutable {
     // A higher promise is as good: it comes from a later seal at the same end.
     if (!fenced && fenced.error().code != ErrorCode::kFenced) return done(fail(fenced.error()));
-    if (store_.find(key) == nullptr || !has_records_to_keep(key, base, end))
-      return seal_file(key, end, std::move(done));
+    const bool keeps_records = store_.find(key) != nullptr && has_records_to_keep(key, base, end);
+    if (!keeps_records) return seal_file(key, end, std::move(done));
     quarantine_records(store_, key, end, [this, key, end, done = std::move(done)](const Status& kept) mutable {
       if (!kept) return done(fail(kept.error()));
       seal_file(key, end, std::move(done));
