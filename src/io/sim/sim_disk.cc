@@ -113,6 +113,17 @@ void SimDisk::flip_bits(const std::string& path, std::uint64_t position, std::ui
   (*file)->flip(position, mask);
 }
 
+void SimDisk::add_bad_sector(const std::string& path, std::uint64_t position) {
+  const auto file = tree_.find_file(path);
+  WALRUS_ASSERT(file.has_value() && position < (*file)->visible().size(), "no such sector");
+  (*file)->add_bad_sector(position);
+}
+
+std::string SimDisk::durable_content(const std::string& path) const {
+  const auto file = tree_.find_file(path);
+  return file ? (*file)->readable_after_crash() : std::string();
+}
+
 Status SimDisk::begin(Operation operation, const std::string& path, std::uint64_t position, std::uint64_t size) {
   if (operation == Operation::kRead) bytes_read_ += size;
   if (powered_ && operation != Operation::kRead && operation != Operation::kOpen) {

@@ -13,7 +13,9 @@
 // Crash points: set_hook() is called before each change (and each completion of an asynchronous one), and
 // image_after_power_cut() gives a second disk as a power cut at that moment could leave it, without disturbing the run.
 //
-// Faults: fail_nth(), set_capacity(), set_inodes(), set_latency(), flip_bits(), wipe(). One thread; outlives its files.
+// Faults: fail_nth(), set_capacity(), set_inodes(), set_latency(), flip_bits(), add_bad_sector(), wipe().
+//
+// One thread; outlives its files.
 #pragma once
 
 #include <functional>
@@ -92,6 +94,10 @@ class SimDisk final : public Disk {
   /// Range of the virtual latency of asynchronous calls. Default 50 µs to 500 µs.
   void set_latency(Duration low, Duration high);
   void flip_bits(const std::string& path, std::uint64_t position, std::uint8_t mask = 1);
+  /// Reads of the 4 KiB around `position` fail, also after a crash, until all of them are written anew.
+  void add_bad_sector(const std::string& path, std::uint64_t position);
+  /// For a checker: what can be read of the file after a power cut now. No fault applies; empty without the file.
+  std::string durable_content(const std::string& path) const;
 
   void set_hook(Hook hook) { hook_ = std::move(hook); }
   /// Changes (all operations but kOpen, which covers all metadata reads, and kRead) since the disk was made.

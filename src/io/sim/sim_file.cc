@@ -41,10 +41,16 @@ void SimFile::check_alignment(std::uint64_t position, const char* memory, std::s
   WALRUS_ASSERT(reinterpret_cast<std::uintptr_t>(memory) % limits::kDirectAlignment == 0);
 }
 
-Result<std::size_t> SimFile::read(std::uint64_t position, char* into, std::size_t size) {
+Status SimFile::begin_read(std::uint64_t position, std::size_t size) {
   WALRUS_TRY(usable());
-  check_alignment(position, into, size);
   WALRUS_TRY(disk_.begin(Operation::kRead, path_, position, size));
+  if (state_->inode->has_bad_sector(position, size)) return fail(ErrorCode::kIo, "read " + path_ + ": bad sector");
+  return {};
+}
+
+Result<std::size_t> SimFile::read(std::uint64_t position, char* into, std::size_t size) {
+  check_alignment(position, into, size);
+  WALRUS_TRY(begin_read(position, size));
   return state_->inode->visible().read(position, into, size);
 }
 
@@ -148,8 +154,7 @@ void SimFile::async_write(std::uint64_t position, std::string_view bytes, Done d
 void SimFile::async_read(std::uint64_t position, char* into, std::size_t size, ReadDone done) {
   WALRUS_ASSERT(loop_ != nullptr);
   check_alignment(position, into, size);
-  Status status = usable();
-  if (status) status = disk_.begin(Operation::kRead, path_, position, size);
+  Status status = begin_read(position, size);
   auto effect = [&loop = *loop_, state = state_, position, into, size, status = std::move(status),
                  done = std::move(done)]() mutable {
     std::string content(status ? size : 0, '\0');

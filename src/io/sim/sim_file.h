@@ -34,6 +34,7 @@ class SimFile final : public File {
 
   Status usable() const;
   Status writable() const;
+  Status begin_read(std::uint64_t position, std::size_t size);
   /// Does a write as far as faults and space let it; `sequence` is that of the change.
   Status start_write(std::uint64_t position, std::string_view bytes, std::uint64_t& sequence);
   void check_alignment(std::uint64_t position, const char* memory, std::size_t size) const;

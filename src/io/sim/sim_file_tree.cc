@@ -193,6 +193,7 @@ struct SimFileTree::Survival {
     auto made = std::make_shared<Node>();
     if (node.file) {
       made->file = std::make_shared<SimInode>(++inodes, node.file->surviving(model, last_write, random));
+      made->file->take_bad_sectors(*node.file);
     }
     for (const auto& [name, entry] : entries_of(node)) made->entries[name] = copy(*entry);
     made->durable_entries = made->entries;

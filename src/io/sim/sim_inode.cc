@@ -54,6 +54,11 @@ void SimInode::truncate(std::uint64_t sequence, std::uint64_t size) {
 void SimInode::add(Change change) {
   WALRUS_ASSERT(pending_.empty() || pending_.back().sequence < change.sequence);
   change.apply(visible_);
+  std::erase_if(bad_sectors_, [&](std::uint64_t sector) {
+    const bool covers = change.kind == Change::Kind::kTruncate ||
+                        std::min(sector + kSectorBytes, visible_.size()) <= change.position + change.size;
+    return change.position <= sector && covers;
+  });
   pending_.push_back(std::move(change));
 }
 
@@ -116,6 +121,21 @@ void SimInode::flip(std::uint64_t position, std::uint8_t mask) {
     byte = static_cast<char>(static_cast<std::uint8_t>(byte) ^ mask);
     content->write(position, std::string_view(&byte, 1));
   }
+}
+
+void SimInode::add_bad_sector(std::uint64_t position) { bad_sectors_.insert(position / kSectorBytes * kSectorBytes); }
+
+bool SimInode::has_bad_sector(std::uint64_t position, std::uint64_t size) const {
+  const auto first = bad_sectors_.lower_bound(position / kSectorBytes * kSectorBytes);
+  return size > 0 && first != bad_sectors_.end() && *first < std::min(position + size, visible_.size());
+}
+
+std::string SimInode::readable_after_crash() const {
+  SimContent content = durable_;
+  for (const std::uint64_t sector : bad_sectors_) content.zero(sector, kSectorBytes);
+  std::string bytes(durable_.size(), '\0');
+  content.read(0, bytes.data(), bytes.size());
+  return bytes;
 }
 
 }  // namespace walrus::io

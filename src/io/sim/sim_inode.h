@@ -8,6 +8,7 @@
 #include <array>
 #include <cstdint>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -55,6 +56,12 @@ class SimInode {
 
   /// Bit rot: flips the bits of `mask` in the byte at `position`, on the disk and in what is visible.
   void flip(std::uint64_t position, std::uint8_t mask);
+  /// The 4 KiB around `position` cannot be read until all of them are written anew, or cut off.
+  void add_bad_sector(std::uint64_t position);
+  void take_bad_sectors(const SimInode& before_crash) { bad_sectors_ = before_crash.bad_sectors_; }
+  bool has_bad_sector(std::uint64_t position, std::uint64_t size) const;
+  /// The durable content, with zeros for the bad sectors.
+  std::string readable_after_crash() const;
 
  private:
   struct Change {
@@ -75,7 +82,8 @@ class SimInode {
   std::uint64_t number_;
   SimContent visible_;
   SimContent durable_;
-  std::vector<Change> pending_;  ///< by sequence
+  std::vector<Change> pending_;          ///< by sequence
+  std::set<std::uint64_t> bad_sectors_;  ///< their positions
 };
 
 }  // namespace walrus::io
