@@ -23,7 +23,8 @@
 //   bytes after a segment's end that are no batch
 //                                   moves them to quarantine/ (zeros are just cut)
 //   entries of a segment whose file is gone
-//                                   drops them: the segment was removed. If it was not, its length says so
+//                                   drops them if the WAL says that it was removed. Otherwise its batches go to
+//                                   quarantine/, and its length says that records are missing
 //   a file of promises that cannot be read
 //                                   reports it and moves it to quarantine/; its promises are lost (promise_table.h)
 //
@@ -78,7 +79,6 @@ class SegmentReplay {
 
  private:
   Status find_size(std::uint64_t position, bool lost_groups);
-  Status on_read_error(io::File& data_file, const Error& error, RecoveryReport& report);
   Status mark_suspect(const std::string& why, RecoveryReport& report);
   Status cut_tail(io::File& data_file, std::uint64_t from, std::uint64_t size, RecoveryReport& report);
   Status walk_damage(io::File& data_file, ScanEnd scan, std::uint64_t size, RecoveryReport& report);
@@ -115,6 +115,7 @@ class WalRecovery {
   Status replay_to_file(const wal::EntryView& entry, bool lost_groups);
   Status note_changed(PartitionId partition);
   Status limit_memory();
+  Status keep_orphaned_batches(const wal::Survey& survey, const wal::Plan& plan);
   Status finish_segments(bool lost_groups, bool unsynced);
   Status finish_files(bool lost_groups, bool unsynced, std::vector<std::string>* to_sync);
   Status cut_unsynced();
@@ -132,6 +133,7 @@ class WalRecovery {
   // Segments of which nothing more is replayed, and why. A later removal or truncation in the WAL clears the entry: it
   // explains the missing batches, since the file was then already written anew, or truncated.
   std::map<SegmentKey, std::string> refused_;
+  std::set<SegmentKey> orphaned_;  // see SegmentReplay::orphaned()
   std::set<std::string> changed_directories_;
   std::size_t gathered_ = 0;
 };

@@ -154,11 +154,12 @@ Status SegmentReplay::finish(bool lost_groups, bool unsynced, RecoveryReport& re
   const bool complete = footer && footer->bytes == size;
   index.cut(first_ + 1);
   const IndexEntry start = index.last_before(first_);
-  const auto scanned =
-      scan_batches(*data_file, {start.offset, start.position}, size,
-                   [&](const BatchHeader& batch, std::uint64_t position) { index.note(batch, position); });
-  if (!scanned) return on_read_error(*data_file, scanned.error(), report);
-  const ScanEnd& scan = *scanned;
+  const auto note = [&](const BatchHeader& batch, std::uint64_t position) { index.note(batch, position); };
+  WALRUS_ASSIGN(const ScanEnd scan, scan_batches(*data_file, {start.offset, start.position}, size, note));
+  if (scan.unreadable) {
+    WALRUS_TRY(data_file->sync());
+    return walk_damage(*data_file, scan, size, report);
+  }
   const bool may_have_run = referenced_ && !lost_groups;
   if (may_have_run) WALRUS_TRY(write_again(*data_file, end_, scan.end.position));
   if (!scan.damage.empty()) {
@@ -191,18 +192,6 @@ Status SegmentReplay::finish(bool lost_groups, bool unsynced, RecoveryReport& re
   return truncated_ ? index_file->sync() : Status();
 }
 
-/// A bad sector costs this replica, not the start. An error that does not come again says nothing about the file.
-Status SegmentReplay::on_read_error(io::File& data_file, const Error& error, RecoveryReport& report) {
-  WALRUS_ASSIGN(const std::uint64_t size, data_file.size());
-  std::string bytes(kGatherBytes, '\0');
-  for (std::uint64_t at = 0; at < size && error.code == ErrorCode::kIo; at += bytes.size()) {
-    if (data_file.read(at, bytes.data(), bytes.size())) continue;
-    WALRUS_TRY(data_file.sync());
-    return mark_suspect(error.detail, report);
-  }
-  return fail(error);
-}
-
 Status SegmentReplay::cut_unsynced(RecoveryReport& report) {
   WALRUS_ASSIGN(auto data_file, disk_.open(data_path_, {.mode = io::OpenOptions::Mode::kReadWrite}, nullptr));
   WALRUS_ASSIGN(const std::uint64_t size, data_file->size());
@@ -215,7 +204,7 @@ Status SegmentReplay::cut_unsynced(RecoveryReport& report) {
   // The index names only batches that were synced.
   const IndexEntry last = index.last_before(size);
   WALRUS_ASSIGN(const ScanEnd scan, scan_batches(*data_file, {last.offset, last.position}, size, {}));
-  if (!scan.damage.empty()) {
+  if (!scan.damage.empty() && !scan.unreadable) {
     report.torn_bytes_cut += size - scan.end.position;
     WALRUS_TRY(data_file->truncate(scan.end.position));
   }

@@ -6,6 +6,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
+#include "io/stored_file.h"
 #include "storage/layout.h"
 #include "storage/quarantine.h"
 #include "storage/segment/cached_read.h"
@@ -37,9 +38,7 @@ Result<SegmentFile::Found> SegmentFile::open() {
   WALRUS_ASSIGN(Found found, examine(**data_file, size));
   const std::string suspect = layout::segment_suspect(context_->directory, key_);
   WALRUS_ASSIGN(const bool marked, context_->disk.exists(suspect));
-  if (marked) {
-    WALRUS_ASSIGN(found.damage, context_->disk.read_file(suspect));
-  }
+  if (marked) found.damage = context_->disk.read_file(suspect).value_or(suspect + " marks it as damaged");
   written_ = synced_ = found.end;
   return found;
 }
@@ -56,10 +55,10 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64
   }
 
   std::uint64_t index_bytes = 0;
-  if (auto bytes = context_->disk.read_file(index_path_)) {
+  if (auto bytes = io::read_stored_file(context_->disk, index_path_)) {
     (void)index_.decode(*bytes);
     index_bytes = bytes->size();
-  } else if (bytes.error().code != ErrorCode::kNotFound) {
+  } else if (bytes.error().code != ErrorCode::kNotFound && bytes.error().code != ErrorCode::kCorrupt) {
     return fail(bytes.error());
   }
   const std::size_t decoded = index_.entries().size();
@@ -85,7 +84,7 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64
 /// Checks with which offset the file begins. Returns the timestamp of the first record.
 Result<std::int64_t> SegmentFile::check_base(io::File& data_file) {
   std::string bytes(kBatchHeaderBytes, '\0');
-  WALRUS_ASSIGN(const std::size_t read, data_file.read(0, bytes.data(), bytes.size()));
+  WALRUS_ASSIGN(const std::size_t read, read_stored_bytes(data_file, 0, bytes.data(), bytes.size()));
   if (read < bytes.size() || bytes[16] != 2) {
     return fail(ErrorCode::kCorrupt, position_text(0) + ": the file does not begin with a batch");
   }
@@ -108,7 +107,7 @@ Result<std::optional<IndexFooter>> SegmentFile::read_footer(std::uint64_t data_s
   if (size < 2 * kItem) return std::nullopt;
   std::string bytes = index_.encode_header();
   bytes.resize(2 * kItem);
-  WALRUS_ASSIGN(const std::size_t read, (*file)->read(size - kItem, bytes.data() + kItem, kItem));
+  const auto read = (*file)->read(size - kItem, bytes.data() + kItem, kItem);  // after an error the file is scanned
   const auto footer = read == kItem ? SegmentIndex(index_).decode(bytes) : std::nullopt;
   if (!footer || footer->bytes != data_size) return std::nullopt;
   index_loaded_ = false;
@@ -316,8 +315,9 @@ void SegmentFile::load_index(io::Task then) {
 
 Status SegmentFile::load_index_now() {
   if (index_loaded_) return {};
-  WALRUS_ASSIGN(const std::string bytes, context_->disk.read_file(index_path_));
-  (void)index_.decode(bytes);
+  const auto bytes = io::read_stored_file(context_->disk, index_path_);
+  if (!bytes && bytes.error().code != ErrorCode::kCorrupt) return fail(bytes.error());
+  (void)index_.decode(bytes.value_or(""));
   index_loaded_ = true;
   return {};
 }

@@ -9,12 +9,14 @@
 namespace walrus::storage {
 namespace {
 
+constexpr std::uint64_t kSectorBytes = 4 * limits::kKiB;
+
 /// The piece of the file that is in memory.
 class Piece {
  public:
   Piece(io::File& file, std::uint64_t size) : file_(file), size_(size) {}
 
-  /// Bytes from `position`: at least `min_bytes` unless the file ends before.
+  /// Bytes from `position`: at least `min_bytes` unless the file ends before. kCorrupt if they have a bad sector.
   Result<std::string_view> at(std::uint64_t position, std::size_t min_bytes) {
     const std::uint64_t there = size_ - std::min(position, size_);
     min_bytes = static_cast<std::size_t>(std::min<std::uint64_t>(min_bytes, there));
@@ -22,18 +24,40 @@ class Piece {
       const std::size_t wanted = std::max(min_bytes, kPieceBytes);
       bytes_.resize(static_cast<std::size_t>(std::min<std::uint64_t>(wanted, there)));
       start_ = position;
-      WALRUS_ASSIGN(const std::size_t read, file_.read(position, bytes_.data(), bytes_.size()));
-      bytes_.resize(read);
+      auto read = file_.read(position, bytes_.data(), bytes_.size());
+      // A bad sector further on must not hide the batches before it.
+      if (!read && read.error().code == ErrorCode::kIo) read = read_by_sectors(min_bytes);
+      bytes_.resize(read.value_or(0));
+      if (!read) return fail(read.error());
     }
     return std::string_view(bytes_).substr(position - start_);
   }
+  /// at() has failed at one.
+  bool met_bad_sector() const { return met_bad_sector_; }
 
  private:
+  Result<std::size_t> read_by_sectors(std::size_t min_bytes) {
+    std::size_t done = 0;
+    while (done < bytes_.size()) {
+      const std::size_t size = std::min(bytes_.size() - done, kSectorBytes - (start_ + done) % kSectorBytes);
+      const auto read = file_.read(start_ + done, bytes_.data() + done, size);
+      if (!read && read.error().code != ErrorCode::kIo) return read;
+      if (!read && done < min_bytes) {
+        met_bad_sector_ = true;
+        return fail(ErrorCode::kCorrupt, read.error().detail);
+      }
+      done += read.value_or(0);
+      if (read != size) break;
+    }
+    return done;
+  }
+
   static constexpr std::size_t kPieceBytes = 256 * limits::kKiB;
   io::File& file_;
   const std::uint64_t size_;
   std::string bytes_;
   std::uint64_t start_ = 0;
+  bool met_bad_sector_ = false;
 };
 
 /// The batch at `position`, checked; kCorrupt when there is none.
@@ -52,10 +76,18 @@ Result<BatchHeader> checked_batch(Piece& piece, std::uint64_t position) {
 
 }  // namespace
 
+Result<std::size_t> read_stored_bytes(io::File& file, std::uint64_t position, char* into, std::size_t size) {
+  auto read = file.read(position, into, size);
+  if (!read && read.error().code == ErrorCode::kIo) read = file.read(position, into, size);
+  if (!read && read.error().code == ErrorCode::kIo) return fail(ErrorCode::kCorrupt, read.error().detail);
+  return read;
+}
+
 Result<Offset> first_offset(io::File& file) {
   std::string bytes(kBatchHeaderBytes, '\0');
-  WALRUS_ASSIGN(const std::size_t read, file.read(0, bytes.data(), bytes.size()));
-  if (read < bytes.size() || bytes[16] != 2) return Offset();
+  const auto read = read_stored_bytes(file, 0, bytes.data(), bytes.size());
+  if (!read && read.error().code != ErrorCode::kCorrupt) return fail(read.error());
+  if (read != bytes.size() || bytes[16] != 2) return Offset();
   return Offset(load_big<std::uint64_t>(bytes.data()));
 }
 
@@ -67,6 +99,7 @@ Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t 
     if (!batch) {
       if (batch.error().code != ErrorCode::kCorrupt) return fail(batch.error());
       result.damage = batch.error().detail;
+      result.unreadable = piece.met_bad_sector();
       return result;
     }
     if (batch->base_offset != result.end.offset) {
@@ -84,7 +117,12 @@ Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosi
   Piece piece(file, size);
   std::uint64_t position = damaged.position + 1;
   while (position + kBatchHeaderBytes <= size) {
-    WALRUS_ASSIGN(const std::string_view bytes, piece.at(position, kBatchHeaderBytes));
+    const auto readable = piece.at(position, kBatchHeaderBytes);
+    if (!readable && readable.error().code == ErrorCode::kCorrupt) {
+      position += kSectorBytes - position % kSectorBytes;
+      continue;
+    }
+    WALRUS_ASSIGN(const std::string_view bytes, readable);
     if (bytes.size() < kBatchHeaderBytes) break;
     // This may go through the whole file, so it goes from one byte that could be the magic to the next.
     const std::size_t magic = bytes.find('\2', kMagicAt);
