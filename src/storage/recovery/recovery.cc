@@ -4,10 +4,13 @@
 
 #include <algorithm>
 #include <set>
+#include <utility>
 
 #include "base/log.h"
 #include "base/partition_names.h"
 #include "storage/layout.h"
+#include "storage/quarantine.h"
+#include "storage/record_batch.h"
 
 namespace walrus::storage {
 namespace {
@@ -135,6 +138,7 @@ Status WalRecovery::replay_wal(const wal::Survey& survey, const wal::Plan& plan)
       wal::replay(disk_, survey, plan, [&](const wal::EntryView& entry) { return replay_entry(entry, lost_groups); }));
   for (const auto& [key, why] : refused_) report_.damage.push_back(why + "; nothing more of this segment is replayed");
   WALRUS_TRY(finish_segments(lost_groups, survey.checkpoint.unsynced));
+  if (!orphaned_.empty()) WALRUS_TRY(keep_orphaned_batches(survey, plan));
   if (lost_groups) {
     WALRUS_TRY(mark_others_suspect());
     promises_.lose_records();
@@ -202,11 +206,39 @@ Status WalRecovery::limit_memory() {
   return {};
 }
 
+/// The WAL has no entry of their files' removal. Either a crash or a full disk has prevented it, or the disk has lost
+/// the files, and then these may be the last copies of the records.
+Status WalRecovery::keep_orphaned_batches(const wal::Survey& survey, const wal::Plan& plan) {
+  std::map<SegmentKey, Batches> gathered;
+  std::size_t bytes = 0;
+  const auto write_all = [&]() -> Status {
+    const bool has_space = disk_.free_bytes(directory_).value_or(UINT64_MAX) > std::exchange(bytes, 0) + kStartBytes;
+    for (const auto& [key, batches] : std::exchange(gathered, {})) {
+      if (!has_space) {
+        log::warn("recovery: the file of topic {} segment {} is gone; there is no space to keep its last records",
+                  PartitionNames::of(key.partition), key.segment);
+        continue;
+      }
+      WALRUS_ASSIGN(const BatchHeader first, parse_batch_header(batches.front().view()));
+      WALRUS_ASSIGN(const std::string path, quarantine_batches(disk_, directory_, key, first.base_offset, batches));
+      log::warn("recovery: the file of topic {} segment {} is gone; its records in the write-ahead log are kept in {}",
+                PartitionNames::of(key.partition), key.segment, path);
+    }
+    return {};
+  };
+  const Status kept = wal::replay(disk_, survey, plan, [&](const wal::EntryView& entry) {
+    if (entry.header.kind != wal::EntryKind::kBatch || !orphaned_.contains(entry.header.key)) return Status();
+    gathered[entry.header.key].push_back(SharedBytes::copy_of(entry.batch));
+    bytes += entry.batch.size();
+    return bytes > kMaxGathered ? write_all() : Status();
+  });
+  return kept ? write_all() : kept;
+}
+
 Status WalRecovery::finish_files(bool lost_groups, bool unsynced, std::vector<std::string>* to_sync) {
   for (auto& [key, segment] : segments_) {
     if (segment.orphaned()) {
-      log::info("recovery: topic {} segment {} was removed; its write-ahead log entries are dropped",
-                PartitionNames::of(key.partition), key.segment);
+      orphaned_.insert(key);
       continue;
     }
     WALRUS_TRY(segment.finish(lost_groups || refused_.contains(key), unsynced, report_, to_sync));

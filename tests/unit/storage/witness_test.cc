@@ -153,6 +153,20 @@ TEST_F(Witnessed, AnUnsealedSegmentWhoseFileIsGoneIsListedAndDamaged) {
   expect_loss();
 }
 
+TEST_F(Witnessed, TheBatchesThatTheWalHasOfAFileThatIsGoneAreKept) {
+  ASSERT_TRUE(sim_.close());
+  ASSERT_TRUE(sim_.open());
+  ASSERT_TRUE(append(sim_.segment(), {filler(5)}));
+  ASSERT_TRUE(sim_.wait_durable(sim_.segment()));
+  sim_.crash(io::CrashModel::kLoseUnsynced);
+  ASSERT_TRUE(sim_.disk->remove(file_));
+  expect_loss();
+  const std::string quarantine = layout::quarantine_directory(kNode);
+  const auto names = sim_.disk->list(quarantine);
+  ASSERT_THAT(names.value(), testing::ElementsAre(testing::EndsWith("-from_5.log")));
+  EXPECT_EQ(sim_.disk->read_file(quarantine + "/" + names->front()), make_batch(Offset(5), {filler(5)}));
+}
+
 TEST_F(Witnessed, NoLengthIsKeptOfASegmentThatIsSealedOrRemoved) {
   ASSERT_TRUE(append(sim_.segment(kSecond), {filler(0)}));
   for (const bool is_done : {false, true}) {
