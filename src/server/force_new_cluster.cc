@@ -158,10 +158,16 @@ Result<std::string> force_new_cluster(const Config& config) {
     return partition && key.segment <= partition->last().id;
   });
   WALRUS_ASSIGN(const std::string moved, set_aside(disk, directory, *made.continued, left, found));
-  return report + moved +
-         "Whatever the other nodes did after this one last heard of them is missing, too: records, topics, users, "
-         "positions of groups.\n"
-         "Start this node without --force-new-cluster. Other nodes join it with empty directories.\n";
+  report += moved;
+  const auto is_other = [&](const auto& node) {
+    return node.first != config.node_id && node.second.state != metadata::NodeState::kRemoved;
+  };
+  if (std::ranges::any_of(made.stored->nodes(), is_other)) {
+    report +=
+        "Whatever the other nodes did after this one last heard of them is missing, too: records, topics, users, "
+        "positions of groups.\n";
+  }
+  return report + "Start this node without --force-new-cluster. Other nodes join it with empty directories.\n";
 }
 
 }  // namespace walrus::server

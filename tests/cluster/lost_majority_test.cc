@@ -16,12 +16,6 @@ namespace {
 
 using ::testing::HasSubstr;
 
-Finished force_new_cluster(const Node& node) {
-  std::vector<std::string> command = node.command();
-  command.emplace_back("--force-new-cluster");
-  return run(command);
-}
-
 Finished status_at(const Node& node, const char* seconds) {
   return run(
       {walrus_cli_path(), "--addr", "127.0.0.1:" + std::to_string(node.client_port()), "status", "--wait", seconds});
@@ -43,14 +37,14 @@ TEST(LostMajority, TheNodeThatIsLeftBecomesAClusterWithAllItsRecords) {
   for (int i = 0; i < 25; ++i) ASSERT_EQ(survivor.request("PUT logs " + std::to_string(i)), "OK");
   ASSERT_EQ(survivor.request("COMMIT logs billing 7"), "OK 7");
   ASSERT_EQ(status_at(survivor, "50").ended.code, 0);
-  EXPECT_EQ(force_new_cluster(survivor).ended.code, 3) << "it runs";
+  EXPECT_EQ(survivor.force_new_cluster().ended.code, 3) << "it runs";
   cluster.node(1).kill_hard();
   cluster.node(3).kill_hard();
   ASSERT_TRUE(eventually([&] { return status_at(survivor, "0").output.contains("node 2 knows no Raft leader"); }));
   EXPECT_EQ(status_at(survivor, "0").ended.code, 1);
   survivor.kill_hard();
 
-  const Finished forced = force_new_cluster(survivor);
+  const Finished forced = survivor.force_new_cluster();
   ASSERT_EQ(forced.ended.code, 0) << forced.errors;
   EXPECT_THAT(forced.output, HasSubstr("topic logs: records from offset 25 on may be missing"));
   EXPECT_THAT(forced.output, ::testing::ContainsRegex("topic lone.*: all records from offset 0 on are missing"));

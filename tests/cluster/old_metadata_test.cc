@@ -55,10 +55,19 @@ class OldMetadata : public ::testing::Test {
     EXPECT_EQ(segment_files(node), before);
   }
 
+  /// Leaves `logs` with 400 records in 200 segments.
+  static void fill_raft_log(const Node& node) {
+    ASSERT_EQ(node.request("REGISTER logs segment_entries=2"), "OK");
+    put(node, "logs", 0, 400);
+  }
+  /// Returns what the file has then.
+  static std::string zero_second_block(const std::filesystem::path& log) {
+    std::fstream(log).seekp(4096) << std::string(4096, '\0');
+    return read_file(log);
+  }
+
   static std::string force(const Node& node) {
-    std::vector<std::string> command = node.command();
-    command.emplace_back("--force-new-cluster");
-    const Finished forced = run(command);
+    const Finished forced = node.force_new_cluster();
     EXPECT_EQ(forced.ended.code, 0) << forced.errors;
     return forced.output;
   }
@@ -147,15 +156,12 @@ TEST_F(OldMetadata, WithAZeroedBlockInTheLogOfASingleNodeKeepsWhatComesAfterIt) 
   Cluster one(1);
   one.start();
   Node& node = one.node(1);
-  ASSERT_EQ(node.request("REGISTER logs segment_entries=2"), "OK");
-  put(node, "logs", 0, 400);
+  fill_raft_log(node);
   ASSERT_EQ(node.request("REGISTER newest"), "OK");
   put(node, "newest", 0, 3);
   ASSERT_EQ(node.request("COMMIT newest readers 2"), "OK 2");
   node.stop();
-  const std::filesystem::path log = node.folder() / "raft/log-0000000000000001";
-  std::fstream(log).seekp(4096) << std::string(4096, '\0');
-  const std::string damaged = read_file(log);
+  const std::string damaged = zero_second_block(node.folder() / "raft/log-0000000000000001");
   expect_refusal(node, "go on with what is intact with `walrusd --force-new-cluster`");
 
   EXPECT_THAT(force(node), ::testing::ContainsRegex("entries [0-9]+ to [0-9]+ of the Raft log are lost"));
@@ -172,15 +178,11 @@ TEST_F(OldMetadata, WithAGapIsNotUsedForACompactedTopic) {
   one.start();
   Node& node = one.node(1);
   ASSERT_EQ(node.request("REGISTER keyed cleanup.policy=compact"), "OK");
-  ASSERT_EQ(node.request("REGISTER logs segment_entries=2"), "OK");
-  put(node, "logs", 0, 400);
+  fill_raft_log(node);
   node.stop();
   const std::filesystem::path log = node.folder() / "raft/log-0000000000000001";
-  std::fstream(log).seekp(4096) << std::string(4096, '\0');
-  const std::string damaged = read_file(log);
-  std::vector<std::string> command = node.command();
-  command.emplace_back("--force-new-cluster");
-  const Finished forced = run(command);
+  const std::string damaged = zero_second_block(log);
+  const Finished forced = node.force_new_cluster();
   EXPECT_NE(forced.ended.code, 0);
   EXPECT_THAT(forced.errors, ::testing::HasSubstr("compacted topics need every entry"));
   EXPECT_EQ(read_file(log), damaged);

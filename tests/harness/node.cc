@@ -34,6 +34,12 @@ bool knows_leader(const nlohmann::json& metrics) {
 
 Node::Node(NodeOptions options) : options_(std::move(options)), client_port_(free_port()), raft_port_(free_port()) {}
 
+Finished Node::force_new_cluster() const {
+  std::vector<std::string> arguments = command();
+  arguments.emplace_back("--force-new-cluster");
+  return run(arguments);
+}
+
 std::vector<std::string> Node::command() const {
   std::vector<std::string> arguments = {options_.program.empty() ? walrusd_path() : options_.program,
                                         "--node-id",

@@ -58,6 +58,8 @@ class Node {
   std::filesystem::path folder() const;  ///< <data-dir>/node_<id>
   NodeOptions& options() { return options_; }
   std::vector<std::string> command() const;
+  /// Runs the command with --force-new-cluster.
+  Finished force_new_cluster() const;
 
   Connection connect() const { return Connection(client_port_); }
   /// One request on a connection of its own.

@@ -42,9 +42,9 @@ raft::ConsensusOptions member_options(const MetadataServiceOptions& options) {
 Error with_way_out(Error error) {
   if (error.code != ErrorCode::kCorrupt) return error;
   error.detail +=
-      ". No other node has this metadata. Restore the whole directory from a copy or from its bucket. Or keep a copy "
-      "of "
-      "it, and go on with what is intact with `walrusd --force-new-cluster`, which reports what is missing";
+      ". If other nodes have the metadata, remove this node and start it with an empty directory. Otherwise restore "
+      "the whole directory from a copy or from its bucket. Or keep a copy of it, and go on with what is intact with "
+      "`walrusd --force-new-cluster`, which reports what is missing";
   return error;
 }
 

@@ -2,8 +2,9 @@
 // (docs/internals/adr/0024).
 //
 // It applies every intact entry of the node's Raft log, removes every other node, abandons the data that only they had,
-// and stores the result as a snapshot. The rename of that file is the commit point: before it nothing has changed but
-// the term. No record is touched. REQUIRES: the node does not run. Blocking; any thread.
+// and stores the result as a snapshot. The rename of that file is the commit point: before it only the term has
+// changed, and `find_later_segments` may have replayed the WALs, as a start does. No record is deleted. REQUIRES: the
+// node does not run. Blocking; any thread.
 #pragma once
 
 #include <functional>

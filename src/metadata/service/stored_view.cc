@@ -57,20 +57,14 @@ Status restore_snapshot(io::Disk& disk, const std::string& directory, ClusterSta
 
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory) {
   ClusterState state;
-  WALRUS_TRY(read_stored_state(disk, directory, state));
-  return state.view();
+  if (!disk.exists(directory).value_or(true)) return state.view();
+  WALRUS_TRY(restore_snapshot(disk, directory, state));
+  return view_after_stored_log(disk, directory, state);
 }
 
 std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory, const std::string& witness) {
   if (disk.exists(directory).value_or(true)) return raft::check_files(disk, directory, witness);
   if (disk.exists(witness).value_or(false)) return {Error{ErrorCode::kCorrupt, directory + " is gone"}};
-  return {};
-}
-
-Status read_stored_state(io::Disk& disk, const std::string& directory, ClusterState& state) {
-  if (!disk.exists(directory).value_or(true)) return {};
-  WALRUS_TRY(restore_snapshot(disk, directory, state));
-  WALRUS_TRY(view_after_stored_log(disk, directory, state));
   return {};
 }
 
@@ -89,6 +83,7 @@ Result<std::vector<std::string>> salvage_stored_state(io::Disk& disk, const std:
     }
     if (const Status status = apply(state, index, entry); !status) return located(status.error(), directory);
   }
+  if (gaps.empty()) gaps.push_back(fmt::format("the entries after {} of the Raft log are lost", state.version()));
   return gaps;
 }
 
