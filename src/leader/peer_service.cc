@@ -185,7 +185,7 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
     }
     const auto make_message = [marks](const storage::Batches& read) { return batches_message(read, marks); };
     return reader_.read_local(partition->id, *segment, from, max_bytes,
-                              replying<storage::Batches>(std::move(reply), make_message));
+                              replying<storage::Batches>(std::move(reply), make_message), request->uncached());
   }
   auto leader = leaders_.find(*partition);
   if (!leader) return reply(fail(leader.error()));

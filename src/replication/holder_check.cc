@@ -43,13 +43,14 @@ io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSour
 }
 
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
-                                                     Offset from, std::uint64_t version) {
+                                                     Offset from, std::uint64_t version, bool uncached) {
   peer::Fetch request;
   request.set_topic_id(key.partition.value());
   request.set_segment_id(key.segment.value());
   request.set_from(from.value());
   request.set_max_bytes(limits::kRepairChunkBytes);
   request.set_version(version);
+  request.set_uncached(uncached);
   const auto reply = co_await io::completion<Result<io::Message>>([&](auto done) {
     transport.call(holder, io::make_message(peer::FETCH, request), limits::kCallTimeout, std::move(done));
   });
@@ -86,7 +87,7 @@ io::Flow<OtherHolders> check_holders(HolderCheck check) {
   OtherHolders best = OtherHolders::kDamagedThereToo;
   for (const NodeId holder : check.holders) {
     const SegmentSource source = [&check, holder](Offset from) {
-      return fetch_from_holder(check.transport, holder, check.segment.key, from, check.version);
+      return fetch_from_holder(check.transport, holder, check.segment.key, from, check.version, /*uncached=*/true);
     };
     const Status whole = co_await check_source(check.loop, check.segment, source);
     if (whole) co_return OtherHolders::kOneIsIntact;

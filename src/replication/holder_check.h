@@ -13,9 +13,10 @@
 
 namespace walrus::replication {
 
-/// One FETCH of a sealed segment from a holder. `version`: of the metadata that names it.
+/// One FETCH of a sealed segment from a holder. `version`: of the metadata that names it. `uncached`: it reads its
+/// disk.
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
-                                                     Offset from, std::uint64_t version);
+                                                     Offset from, std::uint64_t version, bool uncached = false);
 
 using SegmentSource = std::function<io::Flow<Result<storage::Batches>>(Offset from)>;
 /// Reads all of the segment, at the pace of repair. kCorrupt if the source has other content.
@@ -38,7 +39,7 @@ struct HolderCheck {
   Offset damaged_here;
 };
 
-/// Reads the segment from one holder after the other, at the pace of repair, until one has sent all of it.
+/// Reads the segment from the disk of one holder after the other, at the pace of repair, until one has sent all of it.
 io::Flow<OtherHolders> check_holders(HolderCheck check);
 
 /// Overwrites each damaged batch of the replica in `store` with that of a holder. Stops at one that none has. Returns

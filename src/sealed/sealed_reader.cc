@@ -157,10 +157,12 @@ Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const 
 }
 
 void SealedReader::read_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from,
-                              std::size_t max_bytes, storage::BatchesDone done) {
+                              std::size_t max_bytes, storage::BatchesDone done, bool uncached) {
   auto opened = open_local(partition, segment, from);
   if (!opened) return done(fail(opened.error()));
-  (*opened)->read(from, std::min(segment.end, (*opened)->end()), max_bytes, std::move(done));
+  const Offset end = std::min(segment.end, (*opened)->end());
+  if (uncached) return (*opened)->read_stored(from, end, max_bytes, std::move(done));
+  (*opened)->read(from, end, max_bytes, std::move(done));
 }
 
 void SealedReader::read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,

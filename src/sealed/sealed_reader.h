@@ -37,8 +37,9 @@ class SealedReader {
                    std::size_t max_bytes, storage::BatchesDone done);
 
   /// The same from this node's store only; kNotFound if this node does not hold the segment.
+  /// `uncached`: as storage::Segment::read_stored().
   void read_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from, std::size_t max_bytes,
-                  storage::BatchesDone done);
+                  storage::BatchesDone done, bool uncached = false);
 
   /// As read_sealed(), but aborted batches are empty. REQUIRES: the segment is before View::transaction_floor().
   void read_committed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
