@@ -117,6 +117,7 @@ class Consensus {
   Status transfer(std::optional<RaftId> to);
   void receive(NodeId from, Message message);
   RestartWait& restart_wait() { return restart_wait_; }
+  void flush_witness() { stored_.flush_witness(); }
 
   /// A leader has announced its commit index, and all entries up to it are applied here. So is all that was applied
   /// before a restart.

@@ -55,6 +55,8 @@ class DiskState {
   Status begin_anew(RaftId id);
   /// Writes all files but the snapshot anew, from memory. REQUIRES: has_log().
   Status rewrite();
+  /// Writes what would have been written within a second. A failure is logged.
+  void flush_witness();
 
   /// Empty when the directory has never been used.
   const std::optional<Vote>& vote() const { return vote_; }

@@ -161,16 +161,18 @@ Status DiskState::save_witness() {
   return written || disk_.exists(witness_.path()).value_or(true) ? written : Status();
 }
 
+void DiskState::flush_witness() {
+  if (!log_ || log_->position() == witnessed_) return;
+  const Status saved = save_witness();
+  if (!saved) log::warn("raft: {}; a loss of the log's end may go unnoticed", saved.error().message());
+}
+
 void DiskState::follow_log(bool members_changed) {
   if (recovery_.witness.empty() || log_->position() == witnessed_) return;
-  const auto save = [this] {
-    const Status saved = save_witness();
-    if (!saved) log::warn("raft: {}; a loss of the log's end may go unnoticed", saved.error().message());
-  };
   if ((members_changed || log_->position().sequence != witnessed_.sequence) && witness_.is_open()) {
-    save();
+    flush_witness();
   } else if (!witness_timer_.armed()) {
-    witness_timer_ = loop_.after(kWitnessDelay, save);
+    witness_timer_ = loop_.after(kWitnessDelay, [this] { flush_witness(); });
   }
 }
 

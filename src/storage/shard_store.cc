@@ -180,6 +180,10 @@ class LocalShardStore final : public ShardStore, private WalListener {
     return context_->promises.rewrite();
   }
 
+  void flush_witness() override {
+    if (!closing_) wal_.witness().flush();
+  }
+
   void enable_wal_bypass() override { bypass_.enable(); }
 
   void set_loop_writes(LoopWrites writes) override { wal_.set_loop_writes(writes); }

@@ -79,6 +79,8 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
   state.clear_staged();
   // So the checkpoints of a timeline are of one history.
   WALRUS_CO_TRY(co_await claim_timeline(context, state.timeline(), context.metadata.view()->version()));
+  // Otherwise a node that loses its last second would go on in silence, with less than its bucket has.
+  if (context.flush_witnesses) co_await context.flush_witnesses();
   const CheckpointName name{.timeline = state.timeline(),
                             .version = version,
                             .time_ms = context.loop.wall_ms(),

@@ -39,6 +39,8 @@ struct Context {
   object_store::Bucket& bucket;
   BucketCounters& counters;
   Options options;
+  /// Afterwards this node would notice the loss of anything that it has made durable so far. Only for checkpoints.
+  std::function<io::Flow<>()> flush_witnesses = {};
 
   /// Gives the command's Raft index.
   io::Flow<Result<metadata::Version>> propose(metadata::ChangeBackup change) const {

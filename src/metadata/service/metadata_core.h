@@ -43,6 +43,7 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
   }
   void stop_waiting_for(NodeId node) override { member_->restart_wait().skip(node); }
   Status rewrite_files() override { return member_->rewrite_files(); }
+  void flush_witness() override { member_->flush_witness(); }
   bool ready() const override { return feed_.view()->version() > 0; }
   bool is_leader() const override { return member_->leads(); }
   raft::Metrics status() const override;

@@ -108,6 +108,8 @@ class MetadataService {
   virtual void stop_waiting_for(NodeId node) = 0;
   /// As raft::Consensus::rewrite_files(). Blocking.
   virtual Status rewrite_files() = 0;
+  /// As raft::DiskState::flush_witness(). Blocking.
+  virtual void flush_witness() = 0;
 
   /// A member of a cluster has called this node, which waits to join one.
   virtual void on_member_calls(const std::string& address, const Uuid& cluster) = 0;

@@ -53,6 +53,12 @@ void WitnessWriter::write_now() {
   if (!writing_) note_outcome(file_.write(encode()));
 }
 
+void WitnessWriter::flush() {
+  if (!timer_.armed()) return;
+  if (writing_) return write_soon();
+  write_now();
+}
+
 void WitnessWriter::write_anew() {
   if (writing_) return;
   file_.close();

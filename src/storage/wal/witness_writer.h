@@ -35,6 +35,8 @@ class WitnessWriter {
 
   /// Blocking, when the WAL is opened or closed. Does nothing while another write is in flight.
   void write_now();
+  /// Blocking. Writes what would have been written within a second.
+  void flush();
   /// Blocking. For a file that may be damaged or gone.
   void write_anew();
 
