@@ -8,13 +8,14 @@
  * the seal. A loss that is found stands for a short file and for a lost write-ahead log alike.
  *
  * Asserted: I1 L1
- * States: 77,313
+ * States: 86,485
  * Finite: RECORDS=1
  *
  * Mutants:
  *   SHORT_FILE_IS_TRUSTED  I1  a replica that has found damage responds like any other
  *   NO_RESTART_WAIT        I1  a restarted replica counts at once
  *   ANY_MESSAGE_CONFIRMS   I1  it counts once the leader has reached it, whatever it lacks
+ *   NONE_UNDER_REPLICATED  I1  the leader tells it that the others have everything, whatever they lack
  *   SEAL_IS_NOT_MARKED     I1  a seal after the wait has run out looks like any other, and the late tail is cut
  *   RESTART_IS_SUSPECT     L1  a restarted replica never counts
  */
@@ -114,6 +115,21 @@ inline confirm(r) {
   }
 }
 
+#ifdef NONE_UNDER_REPLICATED
+#define IS_ON_ALL_BUT(r) true
+#else
+#define IS_ON_ALL_BUT(r) (acked[REPLICAS - r] == durable[LEADER])
+#endif
+
+/* The leader of an idle segment says that the other follower has all records.
+   implemented by: leader/leader_table.cc, is_on_all_but(); controller/restart_wait.cc, follows_restart() */
+inline excuse(r) {
+  atomic {
+    r != LEADER && LEADS && restarted[r] && !answered[r] && IS_ON_ALL_BUT(r) ->
+    restarted[r] = false
+  }
+}
+
 /* implemented by: replication/segment_recovery.cc, fence() */
 inline answer(r) {
   atomic {
@@ -148,6 +164,7 @@ end_idle:
   :: store(r)
   :: restart(r)
   :: confirm(r)
+  :: excuse(r)
   :: answer(r)
   od
 }

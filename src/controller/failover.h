@@ -40,6 +40,7 @@ class Failover {
 
   /// `found` gets the sealed segments that the metadata lists this node for, and whose replica here lacks records.
   void on_incomplete(std::function<void(storage::SegmentKey)> found) { on_incomplete_ = std::move(found); }
+  RestartWait& restart_wait() { return restart_wait_; }
   void start();
   void stop();
   /// The segments whose end has not been found for long. Of each, only the first replica that is up reports it.

@@ -22,14 +22,20 @@ replication::ReplicaTable::RestartRules RestartWait::rules() const {
           .may_have_cut_records = std::bind_front(&RestartWait::may_have_cut_records, this)};
 }
 
-/// The leader of an idle segment sends nothing. But one that has led for limits::kRestartWait since has either brought
-/// the other replicas to its end, or rolled away from them.
+/// A leader that has led for limits::kRestartWait since has either brought the other replicas to its end, or rolled
+/// away from them.
 bool RestartWait::follows_restart(storage::SegmentKey key) const {
-  const metadata::PartitionPtr partition = metadata_.view()->find_partition(key.partition);
+  const metadata::ViewPtr view = metadata_.view();
+  const metadata::PartitionPtr partition = view->find_partition(key.partition);
   const metadata::SegmentInfo* segment = partition ? partition->find(key.segment) : nullptr;
   if (segment == nullptr) return false;
   if (first_version_ == 0) return true;
-  return segment->epoch.value() <= first_version_ && loop_.now() < first_view_at_ + limits::kRestartWait;
+  if (segment->epoch.value() > first_version_ || loop_.now() >= first_view_at_ + limits::kRestartWait) return false;
+  const auto reply = replies_.find(segment->leader);
+  if (reply == replies_.end()) return true;
+  const auto& [version, under_replicated] = reply->second;
+  // In a view that is older than the reply, the segment may have another leader.
+  return version < segment->epoch.value() || view->version() < version || under_replicated.contains(key.partition);
 }
 
 /// Under a weaker fsync policy every failover is a truncation, and its losses are the policy's price.

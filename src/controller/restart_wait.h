@@ -2,11 +2,22 @@
 // of such a segment waits (docs/internals/adr/0059). Loop thread of the shard.
 #pragma once
 
+#include <map>
+#include <set>
+#include <utility>
+
 #include "io/loop.h"
 #include "metadata/metadata_client.h"
 #include "replication/replica_table.h"
 
 namespace walrus::controller {
+
+/// What a leader says after this node's restart: for these of its partitions, this node's replica may be the only other
+/// one with some record. For all others, it does not matter what this node has forgotten.
+struct UnderReplicated {
+  metadata::Version version = 0;  ///< nothing is said of segments with a later epoch
+  std::set<PartitionId> partitions = {};
+};
 
 class RestartWait {
  public:
@@ -15,6 +26,7 @@ class RestartWait {
 
   /// To be called with each view.
   void observe(const metadata::View& view);
+  void note(NodeId leader, UnderReplicated reply) { replies_[leader] = std::move(reply); }
   /// They refer to this object.
   replication::ReplicaTable::RestartRules rules() const;
 
@@ -28,6 +40,7 @@ class RestartWait {
   const bool weaker_fsync_;
   metadata::Version first_version_ = 0;
   io::TimePoint first_view_at_{};
+  std::map<NodeId, UnderReplicated> replies_;  // by leader
 };
 
 }  // namespace walrus::controller

@@ -159,6 +159,16 @@ std::size_t LeaderTable::for_some(std::size_t cursor, const std::function<void(P
   return 0;
 }
 
+bool LeaderTable::is_on_all_but(const metadata::PartitionInfo& partition, NodeId node) const {
+  const Epoch epoch = partition.last().epoch;
+  if (epoch.value() <= begun_at_) return false;  // an earlier process may have appended
+  const metadata::PartitionPtr now = context_.metadata.view()->find_partition(partition.id);
+  if (!now || now->last().epoch != epoch || now->last().state != metadata::SegmentState::kOpen) return false;
+  const auto leader = leaders_.find(partition.id);
+  if (leader == leaders_.end()) return true;  // nothing was appended in this epoch
+  return leader->second->epoch() == epoch && leader->second->is_on_all_but(node);
+}
+
 bool LeaderTable::drained() const {
   return std::ranges::all_of(leaders_, [](const auto& entry) { return entry.second->drained(); });
 }

@@ -65,6 +65,9 @@ class LeaderTable {
   /// Visits some of them, from `cursor` on, which begins at 0. Returns the next cursor, or 0 after the last leader. If
   /// leaders are opened between two calls, others may be missed or visited twice.
   std::size_t for_some(std::size_t cursor, const std::function<void(PartitionLeader&)>& visit) const;
+  /// Whether every replica of the partition's last segment, except perhaps that on `node`, is known to have all its
+  /// records. REQUIRES: `partition`, which may be from an earlier view, names this node as the leader.
+  bool is_on_all_but(const metadata::PartitionInfo& partition, NodeId node) const;
   /// Every append to these partitions is committed, or has failed.
   bool drained() const;
 

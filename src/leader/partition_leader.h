@@ -126,6 +126,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// This node's replica was fenced with a higher epoch.
   void fence();
   bool drained() const { return leader_.drained(); }
+  bool is_on_all_but(NodeId node) const { return leader_.is_on_all_but(node); }
   /// The node is about to stop: calls that wait for records get kUnavailable, and are repeated elsewhere.
   void fail_waiters() {
     groups_.fail_waiters();

@@ -11,15 +11,20 @@
 namespace walrus::replication {
 namespace {
 
-/// E-Q+1 replicas that have surely forgotten nothing end at or before `end`.
-bool enough_know_their_end(const RecoveryOptions& options, const FenceResponses& responses, Offset end) {
-  const auto knows = [&](NodeId node) {
+/// E-Q+1 sound replicas have responded in this way.
+bool enough_respond(const RecoveryOptions& options, const FenceResponses& responses, const auto& in_this_way) {
+  const auto does = [&](NodeId node) {
     const auto found = responses.find(node);
-    if (found == responses.end()) return false;
-    return !found->second.suspect && !found->second.restarted && found->second.durable_end <= end;
+    return found != responses.end() && !found->second.suspect && in_this_way(found->second);
   };
   const std::size_t replicas = options.replicas.size();
-  return static_cast<std::size_t>(std::ranges::count_if(options.replicas, knows)) > replicas - ack_quorum(replicas);
+  return static_cast<std::size_t>(std::ranges::count_if(options.replicas, does)) > replicas - ack_quorum(replicas);
+}
+
+/// They have surely forgotten nothing, and end at or before `end`.
+bool enough_know_their_end(const RecoveryOptions& options, const FenceResponses& responses, Offset end) {
+  return enough_respond(options, responses,
+                        [end](const FenceResponse& each) { return !each.restarted && each.durable_end <= end; });
 }
 
 bool is_silent(const RecoveryOptions& options, const FenceResponses& responses, NodeId node) {
@@ -71,11 +76,7 @@ std::optional<DecidedEnd> decide_end(const RecoveryOptions& options, const Fence
 }
 
 bool may_end_at(const RecoveryOptions& options, const FenceResponses& responses, Offset end) {
-  const auto has_no_more = [end](const auto& entry) {
-    return !entry.second.suspect && entry.second.durable_end <= end;
-  };
-  const std::size_t replicas = options.replicas.size();
-  return static_cast<std::size_t>(std::ranges::count_if(responses, has_no_more)) > replicas - ack_quorum(replicas);
+  return enough_respond(options, responses, [end](const FenceResponse& each) { return each.durable_end <= end; });
 }
 
 std::size_t needed_holders(const RecoveryOptions& options, const FenceResponses& responses) {

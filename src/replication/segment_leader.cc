@@ -219,6 +219,13 @@ void SegmentLeader::fail_waiting(const Error& error) {
   for (Waiting& waiting : failed) waiting.done(fail(error));
 }
 
+bool SegmentLeader::is_on_all_but(NodeId node) const {
+  for (std::size_t i = 0; i < replicas_.nodes.size(); ++i) {
+    if (replicas_.nodes[i] != node && quorum_.durable_end(i) < end()) return false;
+  }
+  return true;
+}
+
 std::vector<NodeId> SegmentLeader::holders() const {
   std::vector<NodeId> holding;
   for (std::size_t i = 0; i < replicas_.nodes.size(); ++i) {

@@ -113,6 +113,8 @@ class SegmentLeader {
 
   /// Replicas that hold everything up to high_watermark() durably.
   std::vector<NodeId> holders() const;
+  /// Every replica, except perhaps that on `node`, has all that was appended, durably.
+  bool is_on_all_but(NodeId node) const;
   /// Hash of the content below high_watermark(); 0 if it is not known.
   std::uint64_t hash() const {
     if (high_watermark() == end()) return segment_.hash();
