@@ -120,8 +120,9 @@ void Node::use_bucket(io::Loop& loop, BucketFor bucket_for, backup::Options opti
   backup_options_ = std::move(options);
   backup_loop_ = &loop;
   backup_metadata_ = metadata_->client_for(loop);
-  backup_ = std::make_unique<backup::NodeBackup>(
-      backup::Context{loop, *backup_metadata_, bucket_for_(loop), bucket_counters_, backup_options_});
+  backup_ = std::make_unique<backup::NodeBackup>(backup::Context{loop, *backup_metadata_, bucket_for_(loop),
+                                                                 bucket_counters_, backup_options_,
+                                                                 std::bind_front(&Node::flush_witnesses, this)});
   controller_->watch_excess([this] { return excess_bytes(); });
 }
 
@@ -155,6 +156,25 @@ io::Flow<> Node::rewrite_small_files() {
     const Status of_shard = shard.store().rewrite_small_files();
     if (!of_shard) log::warn("scrub: {}", of_shard.error().message());
     done();
+  });
+}
+
+/// In a cluster the other nodes make up for a loss, and a disk that hangs must not hold up the checkpoints.
+io::Flow<> Node::flush_witnesses() {
+  if (backup_metadata_->view()->nodes().size() > 1) co_return;
+  for (std::size_t shard = 0; shard < options_.shards; ++shard) {
+    co_await io::completion<void>([&](auto done) {
+      shards_.post(shard, [flushed = io::on_loop(*backup_loop_, std::move(done))](Shard& asked) mutable {
+        asked.store().flush_witness();
+        flushed();
+      });
+    });
+  }
+  co_await io::completion<void>([&](auto done) {
+    loop_.post([this, flushed = io::on_loop(*backup_loop_, std::move(done))]() mutable {
+      metadata_->flush_witness();
+      flushed();
+    });
   });
 }
 

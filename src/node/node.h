@@ -96,8 +96,11 @@ class Node {
 
   Node(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport);
   Status find_unknown_segments(bool may_join);
+  UnderReplicatedCalls::Parts under_replicated_parts();
   void on_message(NodeId from, io::Message message, io::Reply reply);
   io::Flow<> rewrite_small_files();
+  /// On the loop of the backup.
+  io::Flow<> flush_witnesses();
   void size_reserve(const metadata::View& view);
   void ask_for_problems(std::size_t shard, ProblemSurvey::Done done);
   void add_own_problems(const PartitionCount& led, Problems& problems) const;
