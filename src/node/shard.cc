@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/planted_bug.h"
 #include "consumer_groups/handover.h"
+#include "controller/repair/surplus_check.h"
 #include "metadata/scan.h"
 #include "node/node_table.h"
 #include "node/quorum_query.h"
@@ -116,13 +117,15 @@ void Shard::open_background_work() {
           .replace_from_bucket = std::bind_front(&controller::Repair::replace_from_bucket, &*repair_),
           .marks = {node_.disk_, options.directory}},
       controller::ScrubOptions{.self = self, .bytes_per_second = limits::kScrubBytesPerSecond}, node_.repair_counters_);
+  const controller::SurplusCheck surplus_check{loop, transport, metadata, *store_, broker_->replicas(), self};
   file_deletion_.emplace(
       controller::DeletionContext{.loop = loop,
                                   .metadata = metadata,
                                   .store = *store_,
                                   .replicas = broker_->replicas(),
                                   .owns = owns,
-                                  .before_delete = [this](storage::SegmentKey key) { repair_->stop_copying(key); }},
+                                  .before_delete = [this](storage::SegmentKey key) { repair_->stop_copying(key); },
+                                  .check_surplus = std::bind_front(controller::check_surplus, surplus_check)},
       self);
   cleaner_.emplace(cleaner::CleanerContext{.loop = loop,
                                            .metadata = metadata,

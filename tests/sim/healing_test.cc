@@ -146,6 +146,45 @@ TEST_P(LoneWithBucket, NoCheckpointCountsAsWholeWhileRecordsAreMissing) {
   EXPECT_TRUE(soon([&] { return request("CHECKPOINT").starts_with("OK"); }, 120s));
 }
 
+TEST_P(LoneWithBucket, TheLossOfALogsLastSecondIsNoticedIfACheckpointHasIt) {
+  io::SimDisk& disk = cluster_.disk(kFounder);
+  std::map<std::string, std::string> logs;
+  const std::string directory =
+      GetParam() % 2 == 0 ? "/node/raft" : log_of(broker::ShardDirectory{.shards = {{}, {}}}.shard_of("a"));
+  for (const auto names = disk.list(directory); const std::string& name : *names) {
+    if (name.starts_with("log-") || name.ends_with(".wal")) logs[name] = disk.read_file(directory + "/" + name).value();
+  }
+  ASSERT_EQ(put("a"), "OK");
+  ASSERT_THAT(request("CHECKPOINT"), testing::StartsWith("OK"));
+  cluster_.kill_process(kFounder);
+  for (const auto& [name, older] : logs) ASSERT_TRUE(disk.replace_file(directory + "/" + name, older));
+  cluster_.expect_damage(kFounder);
+  EXPECT_TRUE(!cluster_.try_restart(kFounder) || damage_found(kFounder) > 0);
+}
+
+using FewerReplicas = HealingStory<3, false>;
+
+TEST_P(FewerReplicas, TheOnlyIntactReplicaIsNotDeletedAsASurplusOne) {
+  const NodeId intact(1 + GetParam() % 3);
+  const std::string path = file_of({partition("a")->id, SegmentId(0)});
+  for (const NodeId id : cluster_.ids()) scrub(id);  // so that the next one is far away
+  const std::string content = cluster_.disk(intact).read_file(path).value();
+  ASSERT_EQ(unread("a"), "");
+  for (const NodeId id : cluster_.ids()) {
+    if (id != intact) cluster_.disk(id).flip_bits(path, 5'000);
+  }
+  ASSERT_THAT(request("ALTER a replicas=1"), testing::StartsWith("OK"));
+  const auto files = [&] {
+    return std::ranges::count_if(cluster_.ids(), [&](NodeId id) { return *cluster_.disk(id).exists(path); });
+  };
+  EXPECT_TRUE(soon([&] { return files() == 1; }, 90s));
+  const std::vector<NodeId> holders = partition("a")->segments.front().replicas;
+  ASSERT_EQ(holders.size(), 1U);
+  EXPECT_TRUE(cluster_.disk(holders[0]).read_file(path) == content);
+  expect_readable("a");
+  expect_well();
+}
+
 using IdleFollower = HealingStory<3, false>;
 
 TEST_P(IdleFollower, ItsMissingOpenSegmentIsReplacedWithNoReadOrWrite) {
@@ -162,6 +201,7 @@ TEST_P(IdleFollower, ItsMissingOpenSegmentIsReplacedWithNoReadOrWrite) {
   expect_well();
 }
 
+INSTANTIATE_TEST_SUITE_P(Seeds, FewerReplicas, testing::Range<std::uint64_t>(1, 7));
 INSTANTIATE_TEST_SUITE_P(Seeds, IdleFollower, testing::Range<std::uint64_t>(1, 3));
 INSTANTIATE_TEST_SUITE_P(Seeds, Rejoin, testing::Range<std::uint64_t>(1, 4));
 INSTANTIATE_TEST_SUITE_P(Seeds, LoneWithBucket, testing::Range<std::uint64_t>(1, 3));

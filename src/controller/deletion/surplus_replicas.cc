@@ -1,9 +1,11 @@
 #include "controller/deletion/surplus_replicas.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include "base/code_probe.h"
+#include "base/limits.h"
 #include "base/log.h"
 #include "controller/repair/repair_plan.h"
 #include "metadata/state/nodes/placement.h"
@@ -13,6 +15,9 @@ namespace walrus::controller {
 
 namespace {
 constexpr std::size_t kMaxProposed = 64;
+constexpr std::size_t kMaxChecks = 64;
+constexpr std::uint64_t kSmallCheckBytes = 256 * limits::kKiB;
+constexpr auto kNeededRecheckDelay = std::chrono::minutes(1);
 }  // namespace
 
 void SurplusReplicas::start() {
@@ -24,6 +29,7 @@ void SurplusReplicas::start() {
 void SurplusReplicas::stop() {
   subscription_.reset();
   timer_.cancel();
+  checks_.clear();
 }
 
 void SurplusReplicas::check(PartitionId partition) {
@@ -70,6 +76,8 @@ void SurplusReplicas::run_within(io::Duration delay) {
 
 void SurplusReplicas::run() {
   steps_left_ = DeletionContext::kStepsPerRound;
+  std::erase_if(checks_, [](const auto& check) { return !check.second.in_flight(); });
+  std::erase_if(not_before_, [now = shard_.loop.now()](const auto& delayed) { return delayed.second <= now; });
   const metadata::ViewPtr view = shard_.metadata.view();
   const bool all_seen =
       partitions_.round(steps_left_, [&](PartitionId partition) { return delete_surplus(*view, partition); });
@@ -100,6 +108,7 @@ bool SurplusReplicas::delete_surplus(const metadata::View& view, PartitionId id)
     const bool allowed =
         decided ? metadata::held_beside(view, segment, self_) : metadata::enough_holders(view, *partition, segment);
     if (!allowed || proposing_.contains(key) || proposing_.size() >= kMaxProposed) continue;
+    if (!decided && !may_begin_check(key, segment)) continue;
     if (steps_left_ == 0) break;
     --steps_left_;
     if (here && shard_.replicas.has_records_to_keep(key, segment.base, segment.end)) {
@@ -108,13 +117,29 @@ bool SurplusReplicas::delete_surplus(const metadata::View& view, PartitionId id)
       continue;
     }
     if (!decided) {
-      propose(discard_copy(view, *partition, segment, self_), key);
+      checks_[key].start(check_and_discard(partition, key));
       continue;
     }
     if (here && !delete_replica(*partition, key)) break;
     propose(confirm_discard(view, *partition, segment, self_), key);
   }
   return done;
+}
+
+/// A check reads the whole segment from another node, so a large one runs only when no other does.
+bool SurplusReplicas::may_begin_check(storage::SegmentKey key, const metadata::SegmentInfo& segment) const {
+  if (checks_.contains(key) || not_before_.contains(key)) return false;
+  return checks_.size() < (segment.bytes <= kSmallCheckBytes ? kMaxChecks : 1);
+}
+
+io::Flow<> SurplusReplicas::check_and_discard(metadata::PartitionPtr partition, storage::SegmentKey key) {
+  const Surplus surplus = co_await shard_.check_surplus(key);
+  if (surplus == Surplus::kRedundant) {
+    co_return propose(discard_copy(*shard_.metadata.view(), *partition, *partition->find(key.segment), self_), key);
+  }
+  const io::Duration delay = surplus == Surplus::kNeeded ? kNeededRecheckDelay : DeletionContext::kRetryDelay;
+  not_before_[key] = shard_.loop.now() + delay;
+  run_within(DeletionContext::kCloseDelay);  // other segments may wait for their turn
 }
 
 bool SurplusReplicas::delete_replica(const metadata::PartitionInfo& partition, storage::SegmentKey key) {

@@ -2,10 +2,10 @@
 // ones while this node was down, the replica lagged when the segment was sealed, or the topic wants fewer replicas now.
 //
 // Happy path: a view no longer lists this node as a holder of a segment, or copying it was abandoned. If files of the
-// segment are on this disk, DiscardCopy is proposed; it takes effect only while as many holders are up as the topic
-// wants (metadata/state/partitions/holder_table.cc). Once a view lists the discard, the files are deleted while a
-// holder is up, and ConfirmDiscard is proposed. Deletions that a crash interrupts are found in the first views after
-// the start.
+// segment are on this disk, and a holder proves intact (repair/surplus_check.h), DiscardCopy is proposed; it takes
+// effect only while as many holders are up as the topic wants (metadata/state/partitions/holder_table.cc). Once a view
+// lists the discard, the files are deleted while a holder is up, and ConfirmDiscard is proposed. Deletions that a crash
+// interrupts are found in the first views after the start.
 //
 // Failure: a discard that is refused, or a file that cannot be deleted, is retried in the next round, for as long as it
 // takes. Only replicas that a discard names are deleted; it is not enough that the metadata does not list a replica.
@@ -13,9 +13,11 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <set>
 #include <string_view>
 
+#include "controller/repair/surplus_check.h"
 #include "controller/round_robin_partitions.h"
 #include "io/callback_guard.h"
 #include "io/loop.h"
@@ -33,6 +35,7 @@ struct DeletionContext {
   replication::ReplicaTable& replicas;
   std::function<bool(std::string_view partition)> owns;
   std::function<void(storage::SegmentKey)> before_delete;  ///< ends other work on the segment
+  std::function<io::Flow<Surplus>(storage::SegmentKey)> check_surplus;
 
   /// After a change of the metadata: by then leaders and readers have closed the files.
   static constexpr auto kCloseDelay = std::chrono::milliseconds(100);
@@ -60,6 +63,8 @@ class SurplusReplicas {
   void run_within(io::Duration delay);
   void run();
   bool delete_surplus(const metadata::View& view, PartitionId id);
+  bool may_begin_check(storage::SegmentKey key, const metadata::SegmentInfo& segment) const;
+  io::Flow<> check_and_discard(metadata::PartitionPtr partition, storage::SegmentKey key);
   bool delete_replica(const metadata::PartitionInfo& partition, storage::SegmentKey key);
   void propose(metadata::Command command, storage::SegmentKey key);
 
@@ -67,7 +72,9 @@ class SurplusReplicas {
   const NodeId self_;
   RoundRobinPartitions partitions_;          // to be checked
   std::set<storage::SegmentKey> proposing_;  // a discard or its confirmation is in flight
-  std::size_t steps_left_ = 0;               // in this round
+  std::map<storage::SegmentKey, io::RunningFlow> checks_;
+  std::map<storage::SegmentKey, io::TimePoint> not_before_;  // after a check that has found no intact holder
+  std::size_t steps_left_ = 0;                               // in this round
   io::Timer timer_;
   io::TimePoint due_{};  // when the timer fires
   metadata::MetadataClient::Subscription subscription_;

@@ -64,12 +64,14 @@ class FileDeletionTest : public testing::Test {
   }
   std::unique_ptr<FileDeletion> start(bool owns = true) {
     auto deletion = std::make_unique<FileDeletion>(
-        DeletionContext{.loop = loop_,
-                        .metadata = metadata_,
-                        .store = store_,
-                        .replicas = replicas_,
-                        .owns = [owns](std::string_view) { return owns; },
-                        .before_delete = [this](storage::SegmentKey key) { before_delete_.push_back(key); }},
+        DeletionContext{
+            .loop = loop_,
+            .metadata = metadata_,
+            .store = store_,
+            .replicas = replicas_,
+            .owns = [owns](std::string_view) { return owns; },
+            .before_delete = [this](storage::SegmentKey key) { before_delete_.push_back(key); },
+            .check_surplus = [](storage::SegmentKey) -> io::Flow<Surplus> { co_return Surplus::kRedundant; }},
         NodeId(1));
     deletion->start();
     return deletion;

@@ -86,10 +86,15 @@ class SurplusCopiesTest : public testing::Test {
                         .store = store_,
                         .replicas = replicas_,
                         .owns = [owns](std::string_view) { return owns; },
-                        .before_delete = [this](storage::SegmentKey key) { before_delete_.push_back(key); }},
+                        .before_delete = [this](storage::SegmentKey key) { before_delete_.push_back(key); },
+                        .check_surplus = std::bind_front(&SurplusCopiesTest::check_surplus, this)},
         NodeId(1));
     deletion->start();
     return deletion;
+  }
+  io::Flow<Surplus> check_surplus(storage::SegmentKey key) {
+    ++checks_;
+    co_return key.segment == SegmentId(0) ? of_first_segment_ : Surplus::kRedundant;
   }
   std::vector<std::uint64_t> files() {
     std::vector<std::uint64_t> numbers;
@@ -140,6 +145,8 @@ class SurplusCopiesTest : public testing::Test {
   testing_fakes::FakeStore store_;
   replication::ReplicaTable replicas_{store_, [](storage::SegmentKey, Epoch) {}};
   std::vector<storage::SegmentKey> before_delete_;
+  Surplus of_first_segment_ = Surplus::kRedundant;
+  int checks_ = 0;
 };
 
 TEST_F(SurplusCopiesTest, ASurplusCopyIsDeleted) {
@@ -197,6 +204,19 @@ TEST_F(SurplusCopiesTest, ACopyStaysWhileTooFewOthersAreUp) {
   world_.run_for(60s);
   EXPECT_THAT(files(), ElementsAre(0));
   EXPECT_EQ(discards(), 0u);
+}
+
+TEST_F(SurplusCopiesTest, ACopyStaysUntilAHolderProvesIntactAndHoldsUpNoOther) {
+  seal(2, 1);
+  hold_on({2, 3});
+  of_first_segment_ = Surplus::kNeeded;
+  const auto deletion = start();
+  world_.run_for(50s);
+  EXPECT_THAT(files(), ElementsAre(0));
+  EXPECT_EQ(checks_, 2) << "each reads a whole segment";
+  of_first_segment_ = Surplus::kRedundant;
+  world_.run_for(20s);
+  EXPECT_THAT(files(), IsEmpty());
 }
 
 TEST_F(SurplusCopiesTest, ACopyToDiscardStaysWhileNoOtherHolderIsUp) {

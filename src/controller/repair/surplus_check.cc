@@ -1,0 +1,57 @@
+#include "controller/repair/surplus_check.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+#include <vector>
+
+#include "base/limits.h"
+#include "base/log.h"
+#include "controller/repair/repair_plan.h"
+#include "replication/holder_check.h"
+
+namespace walrus::controller {
+namespace {
+
+/// Then it is also cut at the segment's end, like that of any holder.
+io::Flow<bool> own_replica_is_intact(SurplusCheck check, replication::SealedSegment segment, Epoch next_epoch) {
+  const auto whole = co_await io::completion<Result<bool>>(
+      [&](auto done) { check.replicas.seal_at(segment.key, segment.base, segment.end, next_epoch, std::move(done)); });
+  if (!whole.value_or(false)) co_return false;
+  io::RateLimit limit(limits::kRepairBytesPerSecond);
+  replication::SegmentVerifier verifier(check.loop, check.store, limit, segment);
+  const Status verified = co_await verifier.verify_stored();
+  co_return verified.has_value();
+}
+
+}  // namespace
+
+io::Flow<Surplus> check_surplus(SurplusCheck check, storage::SegmentKey key) {
+  const metadata::ViewPtr view = check.metadata.view();
+  const metadata::PartitionPtr partition = view->find_partition(key.partition);
+  const metadata::SegmentInfo* const segment = partition ? partition->find(key.segment) : nullptr;
+  if (segment == nullptr || segment->has_replica(check.self)) co_return Surplus::kUnknown;
+  if (segment->fully_uploaded()) co_return Surplus::kRedundant;
+  std::vector<NodeId> holders;
+  std::ranges::copy_if(segment->replicas, std::back_inserter(holders), [&](NodeId node) { return view->is_up(node); });
+  if (holders.empty()) co_return Surplus::kUnknown;
+
+  const replication::SealedSegment sealed{key, segment->base, segment->end, segment->hash};
+  const replication::HolderCheck of_holders{check.loop, check.transport, sealed, holders, view->version(), sealed.base};
+  const replication::OtherHolders others = co_await replication::check_holders(of_holders);
+  if (others == replication::OtherHolders::kOneIsIntact) co_return Surplus::kRedundant;
+  if (others == replication::OtherHolders::kUnknown) co_return Surplus::kUnknown;
+
+  const bool is_intact = co_await own_replica_is_intact(check, sealed, partition->after(*segment).opened());
+  log::warn("topic {} segment {}: no holder that is up has it intact, so the surplus replica here {}", partition->name,
+            key.segment, is_intact ? "takes the place of a damaged one" : "stays, although it is not whole");
+  if (is_intact) {
+    // Both at once: with one holder too many, the controller might drop this node again.
+    const auto unheeded = [](const Result<metadata::Applied>&) {};
+    check.metadata.propose(add_holder(*view, *partition, *segment, check.self, view->version()), unheeded);
+    check.metadata.propose(drop_holder(*view, *partition, *segment, holders.front()), unheeded);
+  }
+  co_return is_intact ? Surplus::kUnknown : Surplus::kNeeded;
+}
+
+}  // namespace walrus::controller
