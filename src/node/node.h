@@ -123,7 +123,7 @@ class Node {
   std::unique_ptr<controller::Controller> controller_;
   io::RunningFlow no_bucket_;
   metadata::ViewPtr stored_view_;
-  std::vector<storage::SegmentKey> unknown_segments_;  // to the stored view; until start()
+  StoredSegments stored_segments_;  // until start()
   io::RunningFlow segment_check_;
   std::optional<NodeScrub> scrub_;
   ProblemSurvey survey_;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/assert.h"
+#include "base/log.h"
 #include "base/partition_id.h"
 #include "metadata/state/partitions/cleaning.h"
 #include "metadata/state/partitions/segments.h"
@@ -23,7 +24,24 @@ bool has_given_id(const metadata::View& view, storage::SegmentKey key) {
   return key.segment <= partition->cleaning->next_id;  // a pass of compaction writes the segment with the next id
 }
 
+bool has_forgotten(const metadata::View& view, storage::SegmentKey key) {
+  if (view.find_partition(key.partition)) return !has_given_id(view, key);
+  return !view.deleted_partitions().contains(key.partition);
+}
+
 }  // namespace
+
+std::vector<storage::SegmentKey> newest_known_segments(const metadata::View& view,
+                                                       std::span<const storage::SegmentKey> segments) {
+  std::vector<storage::SegmentKey> newest;
+  for (const storage::SegmentKey key : segments) {
+    const metadata::PartitionPtr partition = view.find_partition(key.partition);
+    if (!partition || key.segment > partition->last().id) continue;
+    if (!newest.empty() && newest.back().partition == key.partition) newest.pop_back();
+    newest.push_back(key);
+  }
+  return newest;
+}
 
 std::vector<storage::SegmentKey> unknown_segments(const metadata::View& view,
                                                   std::vector<storage::SegmentKey> segments) {
@@ -42,16 +60,26 @@ Error metadata_too_old(const std::string& directory, std::span<const storage::Se
                       directory, storage::layout::segment_log(directory, unknown.front()), unknown.size())};
 }
 
-io::Flow<> expect_cluster_to_know(io::Loop& loop, metadata::MetadataClient& metadata, std::string directory,
-                                  std::vector<storage::SegmentKey> segments) {
+io::Flow<> expect_cluster_to_know(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
+                                  std::string directory, StoredSegments segments) {
   while (true) {
     const Status caught_up = co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); });
     if (caught_up) break;
     if (caught_up.error().code == ErrorCode::kShuttingDown) co_return;
     co_await io::delay(loop, kBarrierRetryDelay);
   }
-  const std::vector<storage::SegmentKey> unknown = unknown_segments(*metadata.view(), std::move(segments));
+  const metadata::ViewPtr view = metadata.view();
+  const std::vector<storage::SegmentKey> unknown = unknown_segments(*view, std::move(segments.unknown));
   if (!unknown.empty()) fatal(ExitCode::kCorrupt, metadata_too_old(directory, unknown).message());
+  for (const storage::SegmentKey key : segments.newest_known) {
+    if (!has_forgotten(*view, key)) continue;
+    const std::string path = storage::layout::segment_log(directory, key);
+    if (!disk.exists(path).value_or(true)) continue;  // its topic was deleted meanwhile
+    log::error(
+        "the cluster has lost changes of the metadata that only this node had, and does not know {}. Its records may "
+        "have been acknowledged, and are not served. Save them now with walrus-cli export",
+        path);
+  }
 }
 
 }  // namespace walrus::node

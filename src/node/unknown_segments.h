@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "io/file.h"
 #include "io/flow.h"
 #include "io/loop.h"
 #include "metadata/metadata_client.h"
@@ -25,9 +26,20 @@ std::vector<storage::SegmentKey> unknown_segments(const metadata::View& view,
 /// The kCorrupt for the node's `directory`, with the remedy. REQUIRES: `unknown` is not empty. Any thread.
 Error metadata_too_old(const std::string& directory, std::span<const storage::SegmentKey> unknown);
 
-/// Waits until the view has all that the cluster has committed, and ends the process if it lacks one of the `segments`.
-/// On the loop of `metadata`.
-io::Flow<> expect_cluster_to_know(io::Loop& loop, metadata::MetadataClient& metadata, std::string directory,
-                                  std::vector<storage::SegmentKey> segments);
+/// Of each partition of the view, the last of the `segments` that it knows. REQUIRES: they are sorted. Any thread.
+std::vector<storage::SegmentKey> newest_known_segments(const metadata::View& view,
+                                                       std::span<const storage::SegmentKey> segments);
+
+/// The segments on a node's disk at its start, as its own Raft log sees them.
+struct StoredSegments {
+  std::vector<storage::SegmentKey> unknown;
+  std::vector<storage::SegmentKey> newest_known;
+};
+
+/// Waits until the view has all that the cluster has committed. Ends the process if it lacks an unknown segment. Logs
+/// those that only this node's log has known: the others went on without it (docs/internals/adr/0059). On the loop of
+/// `metadata`.
+io::Flow<> expect_cluster_to_know(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
+                                  std::string directory, StoredSegments segments);
 
 }  // namespace walrus::node
