@@ -13,7 +13,6 @@
 #include "node/node_table.h"
 #include "node/quorum_query.h"
 #include "node/shard.h"
-#include "node/unknown_segments.h"
 #include "peer.pb.h"
 #include "storage/layout.h"
 #include "storage/small_files.h"
@@ -91,6 +90,7 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   self->controller_ = std::make_unique<controller::Controller>(
       loop, transport, metadata.client(), self->id(), [&metadata] { return metadata.status().leader_id; },
       self->options_.leader.restart_grace);
+  self->under_replicated_.emplace(self->under_replicated_parts());
   transport.set_handler(std::bind_front(&Node::on_message, self.get()));
   self->scrub_.emplace(NodeScrub::Parts{loop, disk, metadata, self->repair_counters_, self->options_.directory,
                                         self->options_.scrub_interval,
@@ -110,9 +110,26 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
 Status Node::find_unknown_segments(bool may_join) {
   stored_view_ = metadata_->stored_view(disk_).value_or(nullptr);
   WALRUS_ASSIGN(auto segments, storage::list_segments(disk_, options_.directory));
-  unknown_segments_ = unknown_segments(stored_view_ ? *stored_view_ : *view(), std::move(segments));
-  if (unknown_segments_.empty() || !stored_view_ || !is_only_voter(*stored_view_, id(), may_join)) return {};
-  return fail(metadata_too_old(options_.directory, unknown_segments_));
+  stored_segments_.unknown = unknown_segments(stored_view_ ? *stored_view_ : *view(), segments);
+  if (!stored_view_) return {};
+  if (!is_only_voter(*stored_view_, id(), may_join)) {
+    stored_segments_.newest_known = newest_known_segments(*stored_view_, segments);
+    return {};
+  }
+  if (stored_segments_.unknown.empty()) return {};
+  return fail(metadata_too_old(options_.directory, stored_segments_.unknown));
+}
+
+UnderReplicatedCalls::Parts Node::under_replicated_parts() {
+  const auto ask_shard = [this](std::size_t shard, NodeId restarted, UnderReplicatedCalls::Done done) {
+    shards_.post(shard, [restarted, answer = io::on_loop(loop_, std::move(done))](Shard& asked) mutable {
+      asked.find_under_replicated(restarted, std::move(answer));
+    });
+  };
+  const auto on_reply = [this](NodeId leader, const controller::UnderReplicated& reply) {
+    shards_.post_to_all([leader, reply](Shard& shard) { shard.restart_wait().note(leader, reply); });
+  };
+  return {loop_, transport_, metadata_->client(), id(), options_.shards, ask_shard, on_reply};
 }
 
 void Node::use_bucket(io::Loop& loop, BucketFor bucket_for, backup::Options options) {
@@ -134,10 +151,11 @@ void Node::start() {
   metadata_->start();
   const bool has_lost = recovery_.promises_lost || recovery_.records_lost;
   if (has_lost) lost_promises_.find_bound(loop_, disk_, metadata_->client(), options_.directory);
-  if (!unknown_segments_.empty()) {
-    segment_check_.start(
-        expect_cluster_to_know(loop_, metadata_->client(), options_.directory, std::exchange(unknown_segments_, {})));
+  if (!stored_segments_.unknown.empty() || !stored_segments_.newest_known.empty()) {
+    segment_check_.start(expect_cluster_to_know(loop_, disk_, metadata_->client(), options_.directory,
+                                                std::exchange(stored_segments_, {})));
   }
+  under_replicated_->start();
   controller_->keep_time_in(disk_, options_.directory + "/passed_time");
   controller_->set_retention_times(options_.kafka.retention_times);
   reserve_ = metadata_->client().subscribe([this](const auto&, const metadata::ViewPtr& now) { size_reserve(*now); });
@@ -246,6 +264,7 @@ void Node::on_message(NodeId from, io::Message message, io::Reply reply) {
   if (message.type == peer::QUORUM) return reply(quorum_response(metadata_->status()));
   if (message.type == peer::ROUND_TRIP) return reply(io::Message{.type = peer::ROUND_TRIP});
   if (message.type == peer::PASSED_TIME) return reply(controller_->tell_passed_time());
+  if (message.type == peer::UNDER_REPLICATED) return under_replicated_->respond(from, std::move(reply));
   if (other_calls_) return other_calls_(from, std::move(message), std::move(reply));
   reply(fail(ErrorCode::kUnsupported, fmt::format("message type {}", message.type)));
 }
@@ -271,6 +290,7 @@ io::Duration Node::stop_timeout() const { return kStopTimeout + extra_stop_time(
 // Shards hand requests to each other, so all finish a step before the next begins.
 io::Flow<> Node::stop(StopSteps steps) {
   scrub_->stop();
+  under_replicated_->stop();
   co_await hand_partitions_over();
   if (has_peers()) metadata_->step_down();
   if (steps.refuse_connections) steps.refuse_connections();

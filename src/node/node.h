@@ -30,6 +30,8 @@
 #include "node/node_scrub.h"
 #include "node/options.h"
 #include "node/problem_survey.h"
+#include "node/under_replicated.h"
+#include "node/unknown_segments.h"
 #include "storage/shard_store.h"
 #include "storage/volume.h"
 
@@ -127,6 +129,7 @@ class Node {
   io::RunningFlow segment_check_;
   std::optional<NodeScrub> scrub_;
   ProblemSurvey survey_;
+  std::optional<UnderReplicatedCalls> under_replicated_;
 
   // Shared with the shards.
   controller::RepairCounters repair_counters_;

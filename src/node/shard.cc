@@ -241,6 +241,19 @@ io::Flow<> Shard::survey(ProblemSurvey::Done done) {
   done(std::move(problems));
 }
 
+io::Flow<> Shard::scan_under_replicated(NodeId restarted, UnderReplicatedCalls::Done done) {
+  const metadata::ViewPtr view = environment_.metadata.view();
+  controller::UnderReplicated found{.version = view->version()};
+  const auto visit = [&](const metadata::PartitionInfo& partition) {
+    const metadata::SegmentInfo& last = partition.last();
+    if (last.leader != node_.id() || !last.has_replica(restarted) || !broker_->owns(partition.name)) return;
+    if (found.partitions.size() > UnderReplicatedCalls::kMaxPartitions) return;
+    if (!broker_->leaders().is_on_all_but(partition, restarted)) found.partitions.insert(partition.id);
+  };
+  co_await metadata::scan_partitions(environment_.loop, view, visit);
+  done(std::move(found));
+}
+
 void Shard::stop_requests(io::Task done) {
   const auto left = std::make_shared<std::pair<int, io::Task>>(2, std::move(done));
   const auto one_done = [left] {

@@ -49,12 +49,17 @@ class Shard {
   void scrub(io::Task done) { scrubber_->begin_round(std::move(done)); }
   /// REQUIRES: `done` of the call before has run.
   void find_problems(ProblemSurvey::Done done) { survey_.start(survey(std::move(done))); }
+  /// REQUIRES: the same.
+  void find_under_replicated(NodeId restarted, UnderReplicatedCalls::Done done) {
+    under_replicated_.start(scan_under_replicated(restarted, std::move(done)));
+  }
 
   std::uint32_t number() const { return number_; }
   const std::shared_ptr<Counters>& counters() const { return counters_; }
   storage::ShardStore& store() const { return *store_; }
   broker::Broker& broker() { return *broker_; }
   consumer_groups::Coordinator& coordinator() { return *coordinator_; }
+  controller::RestartWait& restart_wait() { return failover_->restart_wait(); }
   text::Router& router() { return *router_; }
   kafka::Context& kafka() { return *kafka_; }
 
@@ -66,6 +71,7 @@ class Shard {
   void open_mirrors();
   void follow_cluster_size();
   io::Flow<> survey(ProblemSurvey::Done done);
+  io::Flow<> scan_under_replicated(NodeId restarted, UnderReplicatedCalls::Done done);
 
   Node& node_;
   const std::uint32_t number_;
@@ -91,6 +97,7 @@ class Shard {
   metadata::MetadataClient::Subscription node_table_;
   metadata::MetadataClient::Subscription cluster_size_;
   io::RunningFlow survey_;
+  io::RunningFlow under_replicated_;
 };
 
 }  // namespace walrus::node

@@ -137,6 +137,46 @@ TEST_P(RestartWait, DoesNotDelayAFailoverOnceTheLeaderHasReachedTheRestartedRepl
   EXPECT_TRUE(partition("a")->truncations.empty());
 }
 
+TEST_P(RestartWait, DoesNotDelayTheFailoverOfAnIdleSegment) {
+  ASSERT_EQ(request("REGISTER empty partitions=6"), "OK");
+  const NodeId leader = leader_of(cluster_, "a");
+  const NodeId follower(leader.value() % 3 + 1);
+  cluster_.kill_process(follower);
+  restart(follower);
+  ASSERT_TRUE(soon([&] { return cluster_.node(follower)->ready(); }));
+  cluster_.world().run_for(1s);
+  ASSERT_EQ(leader_of(cluster_, "a"), leader);
+  std::vector<std::string> led;
+  for (const metadata::PartitionPtr& each : backup::all_partitions(*cluster_.newest_view())) {
+    if (each->last().leader == leader) led.push_back(each->name);
+  }
+  ASSERT_GT(led.size(), 1U);
+  cluster_.kill_process(leader);
+  const io::TimePoint killed = cluster_.world().now();
+  for (const std::string& name : led) expect_writable(name);
+  EXPECT_LT(cluster_.world().now() - killed, 4s);
+  EXPECT_TRUE(partition("a")->truncations.empty());
+}
+
+TEST_P(RestartWait, HoldsForAnIdleSegmentThatTheThirdReplicaLacks) {
+  const NodeId leader = leader_of(cluster_, "a");
+  const NodeId forgetful(leader.value() % 3 + 1);
+  const NodeId lagging(forgetful.value() % 3 + 1);
+  auto before = cluster_.disk(forgetful).image_after_power_cut(cluster_.world(), io::CrashModel::kLoseUnsynced, 1);
+  cluster_.network().cut(leader, lagging);
+  ASSERT_EQ(ask(cluster_, leader, "PUT a only-two-have-it"), "OK");
+  cluster_.put_back(forgetful, std::move(before));
+  restart(forgetful);
+  ASSERT_TRUE(cluster_.world().run_until([&] { return cluster_.node(forgetful)->ready(); }, 5s));
+  cluster_.world().run_for(100ms);
+  cluster_.kill_process(leader);
+  cluster_.network().heal_all();
+  (void)soon([&] { return put("a") == "OK"; }, 5s);
+  restart(leader);
+  expect_writable("a");
+  EXPECT_TRUE(soon([&] { return request("FETCH a 5").contains("only-two-have-it"); })) << request("FETCH a 5");
+}
+
 INSTANTIATE_TEST_SUITE_P(Seeds, RestartWait, testing::Range<std::uint64_t>(1, 5));
 
 }  // namespace
