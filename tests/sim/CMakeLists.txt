@@ -1,5 +1,5 @@
-add_library(walrus_sim STATIC bucket_checks.cc chaos.cc consumers.cc fault_plan.cc file_faults.cc group_clients.cc health_checks.cc history.cc invariants.cc
-  keyed_clients.cc nemesis.cc newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc
+add_library(walrus_sim STATIC bucket_checks.cc chaos.cc consumers.cc fault_plan.cc file_faults.cc group_clients.cc health_checks.cc history.cc intact_copies.cc
+  invariants.cc keyed_clients.cc nemesis.cc newer_version.cc promises.cc scenarios.cc shrink.cc sim_cluster.cc sim_node.cc story.cc
   topic_checks.cc topic_clients.cc topic_scan.cc view_checks.cc)
 target_include_directories(walrus_sim PUBLIC ${PROJECT_SOURCE_DIR})
 target_link_libraries(walrus_sim PUBLIC walrus_options walrus_node walrus_sim_workloads PkgConfig::CODECS)

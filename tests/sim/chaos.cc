@@ -98,6 +98,7 @@ class Chaos {
       nemesis_->run_for(1s);
       for (const auto& workload : run_.workloads) workload->tick();
       wrong = each(&Workload::violation);
+      if (wrong.empty()) wrong = nemesis_->copies().erased();
     }
     nemesis_->heal();
     run_.healed = cluster_.world().now();
@@ -108,6 +109,9 @@ class Chaos {
   std::string check_copies() {
     const io::Duration until_scrubbed = run_.healed + kScrubbed - cluster_.world().now();
     if (nemesis_->rotted() && until_scrubbed > 0s) cluster_.world().run_for(until_scrubbed);
+    if (std::string erased = nemesis_->copies().erased(); !erased.empty()) return erased;
+    const std::string unhealed = run_.until_none([this] { return nemesis_->copies().unhealed(); }, kWholeAgain);
+    if (!unhealed.empty()) return unhealed;
     const std::string missing = run_.until_none([this] { return cluster_.missing_copy(); }, kWholeAgain);
     if (!missing.empty()) return "L1: copies are still missing: " + missing;
     const std::string uncut = run_.until_none([this] { return cluster_.uncut_copy(); }, kScrubbed);

@@ -85,6 +85,12 @@ std::string_view name_of(FaultKind kind) {
       return "upgrade";
     case FaultKind::kBadFile:
       return "bad file";
+    case FaultKind::kBadWitness:
+      return "bad witness";
+    case FaultKind::kBadSegment:
+      return "bad segment";
+    case FaultKind::kFailedSync:
+      return "failed sync";
     case FaultKind::kLostWrites:
       return "lost writes";
   }
@@ -150,7 +156,7 @@ std::string describe(const Fault& fault) {
   } else if (concerns_two(fault.kind)) {
     what += fmt::format(" {} node {} {} node {}", fault.kind == FaultKind::kCutOneWay ? "from" : "between", fault.node,
                         fault.kind == FaultKind::kCutOneWay ? "to" : "and", fault.other);
-  } else if (fault.kind != FaultKind::kPowerCutAll) {
+  } else if (fault.kind != FaultKind::kPowerCutAll && fault.kind != FaultKind::kBadSegment) {
     what += fmt::format(" of node {}", fault.node);
   }
   return what + fmt::format(", {:.3f} s", seconds(fault.lasts));

@@ -33,6 +33,9 @@ enum class FaultKind {
   kCleanStop,   ///< the process is started again `lasts` after it has ended
   kUpgrade,     ///< the same, with a later version
   kBadFile,     ///< any file is damaged: while the node runs, or at a kill or power cut
+  kBadWitness,  ///< the same for a file that says how far others must reach
+  kBadSegment,  ///< a sealed segment is damaged on up to all but one of its holders
+  kFailedSync,  ///< of any file or directory; the process is started anew afterwards
   kLostWrites,  ///< the disk goes back by less than a second; a node that had those writes is away for `lasts`
 };
 
@@ -46,7 +49,7 @@ struct Fault {
 };
 
 /// All faults of a run of `duration`, by time. One node at most has a disk that loses or changes what it was given: two
-/// of them could take away all copies of a record.
+/// of them could take away all copies of a record. Only kBadSegment hits others, since it knows which copies are left.
 std::vector<Fault> draw_faults(std::uint64_t seed, std::size_t nodes, io::Duration duration);
 
 /// That one node.

@@ -1,5 +1,7 @@
 #include "tests/sim/file_faults.h"
 
+#include <algorithm>
+#include <iterator>
 #include <vector>
 
 #include "storage/layout.h"
@@ -23,7 +25,7 @@ std::string damage_wal(io::SimDisk& disk, std::uint64_t shard, FileFault fault, 
   const storage::wal::GroupLocation& last = survey->groups.back();
   if (last.header.file != named.number || last.position + last.header.size() >= named.bytes) return {};
   std::vector<storage::wal::GroupLocation> groups = survey->groups;
-  if (fault == FileFault::kFlip || fault == FileFault::kZero) {
+  if (fault != FileFault::kTruncate && fault != FileFault::kDelete) {
     std::erase_if(groups, [&](const auto& group) { return group.header.group > survey->witness->durable_group; });
   }
   if (groups.empty()) return {};
@@ -33,13 +35,14 @@ std::string damage_wal(io::SimDisk& disk, std::uint64_t shard, FileFault fault, 
   return damage_at(disk, path, fault, at) ? path : "";
 }
 
-/// Of the newest ones: older segments are all alike.
-std::vector<std::string> newest_segment_files(io::SimDisk& disk) {
+/// Of the newest ones, which may be open. intact_copies.h has the older ones.
+std::vector<std::string> newest_segment_files(io::SimDisk& disk, bool indexes) {
+  const auto path_of = indexes ? storage::layout::segment_index : storage::layout::segment_log;
   const auto keys = storage::list_segments(disk, kDamagedNode).value_or(std::vector<storage::SegmentKey>());
   std::vector<std::string> paths;
   for (std::size_t i = 0; i < keys.size(); ++i) {
     const bool is_new = i + 2 >= keys.size() || keys[i + 2].partition != keys[i].partition;
-    if (is_new) paths.push_back(storage::layout::segment_log(kDamagedNode, keys[i]));
+    if (is_new) paths.push_back(path_of(kDamagedNode, keys[i]));
   }
   return paths;
 }
@@ -52,33 +55,64 @@ std::vector<std::string> raft_files(io::SimDisk& disk, bool also_raft_log) {
   return paths;
 }
 
+/// All but the logs and the segments, by a list of the disk, so that new kinds of files are among them.
+std::vector<std::string> small_files(io::SimDisk& disk, const std::string& directory = kDamagedNode) {
+  std::vector<std::string> paths;
+  for (const std::string& name : disk.list(directory).value_or(std::vector<std::string>())) {
+    const std::string path = directory + "/" + name;
+    const bool has_own_faults = name == "topics" || name == "raft" || name.ends_with(".wal");
+    const bool is_unused = name == "quarantine" || name.ends_with(".new");
+    if (has_own_faults || is_unused || name == "cluster") continue;  // the simulator keeps that in place of `identity`
+    if (disk.list(path)) {
+      std::ranges::move(small_files(disk, path), std::back_inserter(paths));
+    } else {
+      paths.push_back(path);
+    }
+  }
+  return paths;
+}
+
+bool is_witness(const std::string& path) { return path.contains("/witness/") || path.ends_with("/lengths"); }
+
+std::string damage_one_of(io::SimDisk& disk, const std::vector<std::string>& paths, io::Random& random) {
+  if (paths.empty()) return {};
+  const FileFault fault = draw_file_fault(random);
+  const std::string& path = any_of_these(paths, random);
+  const std::size_t used = disk.read_file(path).value_or("").find_last_not_of('\0') + 1;
+  if (used < 2) return {};
+  return damage_at(disk, path, fault, random.below(path.contains("/raft/log-") ? used / 2 : used)) ? path : "";
+}
+
 }  // namespace
 
 std::string damage_some_file(io::SimDisk& disk, std::uint64_t choice, bool also_raft_log) {
-  namespace layout = storage::layout;
   io::Random random(choice);
   const auto shards = storage::list_wals(disk, kDamagedNode);
   if (!shards || shards->empty()) return {};
-  const std::uint64_t shard = any_of_these(*shards, random);
-  const auto fault = static_cast<FileFault>(random.below(static_cast<std::uint64_t>(FileFault::kDelete) + 1));
   std::vector<std::string> paths;
   switch (random.below(4)) {
-    case 0:
-      return damage_wal(disk, shard, fault, random);
+    case 0: {
+      const std::uint64_t shard = any_of_these(*shards, random);
+      return damage_wal(disk, shard, draw_file_fault(random), random);
+    }
     case 1:
-      paths = newest_segment_files(disk);
+      paths = newest_segment_files(disk, random.chance(0.15));
       break;
     case 2:
       paths = raft_files(disk, also_raft_log);
       break;
     default:
-      paths = {layout::node_promises(kDamagedNode), layout::wal_checkpoint(layout::wal_directory(kDamagedNode, shard))};
+      paths = small_files(disk);
+      std::erase_if(paths, is_witness);
   }
-  if (paths.empty()) return {};
-  const std::string& path = any_of_these(paths, random);
-  const std::size_t used = disk.read_file(path).value_or("").find_last_not_of('\0') + 1;
-  if (used < 2) return {};
-  return damage_at(disk, path, fault, random.below(path.contains("/raft/log-") ? used / 2 : used)) ? path : "";
+  return damage_one_of(disk, paths, random);
+}
+
+std::string damage_some_witness(io::SimDisk& disk, std::uint64_t choice) {
+  io::Random random(choice);
+  std::vector<std::string> paths = small_files(disk);
+  std::erase_if(paths, [](const std::string& path) { return !is_witness(path); });
+  return damage_one_of(disk, paths, random);
 }
 
 }  // namespace walrus::sim

@@ -16,7 +16,8 @@ enum class FileFault : std::uint8_t { kFlip, kZero, kTruncate, kDelete, kOlderCo
 inline constexpr auto kFileFaultNames =
     std::to_array<std::string_view>({"flip", "zero", "truncate", "delete", "older copy", "bad sector"});
 
-/// A flip, zeros or a cut at this position, or the deletion of the file. In place, and durable when it returns.
+/// A flip, zeros, a cut or a bad sector at this position, or the deletion of the file. In place, and durable when it
+/// returns.
 inline Status damage_at(io::SimDisk& disk, const std::string& path, FileFault fault, std::uint64_t at) {
   constexpr std::uint64_t kBlock = 4'096;
   if (fault == FileFault::kDelete) {
@@ -27,6 +28,7 @@ inline Status damage_at(io::SimDisk& disk, const std::string& path, FileFault fa
   WALRUS_ASSIGN(const std::uint64_t size, file->size());
   const std::uint64_t block = at / kBlock * kBlock;
   if (fault == FileFault::kFlip) disk.flip_bits(path, at, 0x10);
+  if (fault == FileFault::kBadSector) disk.add_bad_sector(path, at);
   if (fault == FileFault::kZero) WALRUS_TRY(file->write(block, std::string(std::min(kBlock, size - block), '\0')));
   if (fault == FileFault::kTruncate) WALRUS_TRY(file->truncate(at % 2 == 0 ? at : block));
   return file->sync();
@@ -36,18 +38,23 @@ inline Status damage_at(io::SimDisk& disk, const std::string& path, FileFault fa
 inline Status damage_file(io::SimDisk& disk, const std::string& path, FileFault fault, io::Random& random,
                           const std::string& older) {
   if (fault == FileFault::kOlderCopy) return disk.replace_file(path, older);
-  if (fault == FileFault::kBadSector) {
-    disk.fail_nth(io::SimDisk::Operation::kRead, 1, path, 2);  // a read, and the one that repeats it
-    return {};
-  }
   WALRUS_ASSIGN(const std::string bytes, disk.read_file(path));
   const std::size_t used = bytes.find_last_not_of('\0') + 1;
   if (used == 0) return fail(ErrorCode::kNotFound, path + " is empty");
   return damage_at(disk, path, fault, bytes.find_first_not_of('\0', random.below(used)));
 }
 
-/// Damages one file of a node, which `choice` picks, and returns its path; empty if there is none of that kind. It
-/// spares the witnesses, and the newest bytes of a log, whose loss no program could notice.
+/// Any that damage_at() knows.
+inline FileFault draw_file_fault(io::Random& random) {
+  constexpr std::array kFaults = {FileFault::kFlip, FileFault::kZero, FileFault::kTruncate, FileFault::kDelete,
+                                  FileFault::kBadSector};
+  return kFaults.at(random.below(kFaults.size()));
+}
+
+/// These two damage one file of a node, which `choice` picks, and return its path; empty if there is none of that kind.
+/// The first spares the witnesses, and the newest bytes of a log, whose loss no program could notice.
 std::string damage_some_file(io::SimDisk& disk, std::uint64_t choice, bool also_raft_log);
+/// A file that only says how far other files must reach.
+std::string damage_some_witness(io::SimDisk& disk, std::uint64_t choice);
 
 }  // namespace walrus::sim

@@ -89,12 +89,17 @@ void Nemesis::begin(const Fault& fault) {
     case FaultKind::kSlowDisk:
     case FaultKind::kFullDisk:
     case FaultKind::kFailedWrite:
+    case FaultKind::kFailedSync:
     case FaultKind::kRot:
     case FaultKind::kWipe:
       harm_disk(fault);
       break;
     case FaultKind::kBadFile:
+    case FaultKind::kBadWitness:
       damage_file(fault);
+      break;
+    case FaultKind::kBadSegment:
+      damage_segment(fault);
       break;
     case FaultKind::kLostWrites:
       lose_writes(fault);
@@ -208,42 +213,66 @@ void Nemesis::harm_disk(const Fault& fault) {
       disk.set_capacity(1);
       return later(fault.lasts, [&disk] { disk.set_capacity(std::numeric_limits<std::uint64_t>::max()); });
     case FaultKind::kFailedWrite:
-      poisoned_.insert(node);
-      disk.fail_nth(io::SimDisk::Operation::kWrite, 1, fault.choice % 2 == 0 ? "/wal" : "/raft/log",
-                    1 + fault.choice % 3);
-      return later(fault.lasts, [this, node, &disk] {
-        disk.clear_faults();
-        poisoned_.erase(node);
-        cluster_.kill_process(node);  // whoever looks after it starts a failed node anew
-        start_again(node);
-      });
+    case FaultKind::kFailedSync:
+      return fail_operations(fault);
     case FaultKind::kRot:
-      rotted_ |= cluster_.rot(node, fault.choice);
+      rotted_ |= copies_.can_spare(node) && cluster_.rot(node, fault.choice);
       return;
     default:
       return wipe(node, fault.lasts);
   }
 }
 
+void Nemesis::fail_operations(const Fault& fault) {
+  using Operation = io::SimDisk::Operation;
+  const NodeId node = fault.node;
+  io::SimDisk& disk = cluster_.disk(node);
+  const std::uint64_t times = 1 + fault.choice % 3;
+  poisoned_.insert(node);
+  if (fault.kind == FaultKind::kFailedWrite) {
+    disk.fail_nth(Operation::kWrite, 1, fault.choice % 2 == 0 ? "/wal" : "/raft/log", times);
+  } else {
+    constexpr std::array kPlaces = {"/topics", "/raft", "/shard_", "/"};
+    io::Random random(fault.choice);
+    const Operation operation = random.chance(0.7) ? Operation::kSync : Operation::kSyncDirectory;
+    disk.fail_nth(operation, 1, kPlaces.at(random.below(kPlaces.size())), times);
+  }
+  later(fault.lasts, [this, node, &disk] {
+    disk.clear_faults();
+    poisoned_.erase(node);
+    cluster_.kill_process(node);  // whoever looks after it starts a failed node anew
+    start_again(node);
+  });
+}
+
 void Nemesis::wipe(NodeId node, io::Duration lasts) {
   // What lies nowhere else would be lost rightly.
-  if (!cluster_.can_spare(node)) return later(kWipeRetry, [this, node, lasts] { wipe(node, lasts); });
+  if (!can_spare(node)) return later(kWipeRetry, [this, node, lasts] { wipe(node, lasts); });
   wiped_ = true;
   cluster_.wipe(node);
   later(lasts, [this, node] { start_again(node); });
 }
 
 void Nemesis::damage_file(const Fault& fault) {
-  if (!cluster_.can_spare(fault.node)) return;
+  if (!can_spare(fault.node)) return;
   constexpr std::array kStops = {FaultKind::kKill, FaultKind::kPowerCut, FaultKind::kPowerCut};
   const std::size_t moment = (fault.choice >> 32) % (kStops.size() + 1);
   const bool may_rejoin =
       cluster_.newest_view()->level() >= metadata::kRejoinLevel && has_joined(cluster_.disk(fault.node));
   if (moment < kStops.size()) harm_node(kStops.at(moment), fault.node, fault);
-  const std::string path = damage_some_file(cluster_.disk(fault.node), fault.choice, may_rejoin);
+  io::SimDisk& disk = cluster_.disk(fault.node);
+  const std::string path = fault.kind == FaultKind::kBadWitness ? damage_some_witness(disk, fault.choice)
+                                                                : damage_some_file(disk, fault.choice, may_rejoin);
   if (path.empty()) return;
   tell_("damaged: " + path);
   cluster_.expect_damage(fault.node);
+  rotted_ = true;
+}
+
+void Nemesis::damage_segment(const Fault& fault) {
+  const std::string done = copies_.damage_some_segment(fault.choice, fault.node);
+  if (done.empty()) return;
+  tell_("damaged: " + done);
   rotted_ = true;
 }
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/sim/fault_plan.h"
+#include "tests/sim/intact_copies.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace walrus::sim {
@@ -26,6 +27,7 @@ class Nemesis {
   void on_sent(const io::SimSent& sent);
 
   std::uint64_t done() const { return done_; }
+  const IntactCopies& copies() const { return copies_; }
   bool wiped() const { return wiped_; }
   bool rotted() const { return rotted_; }
 
@@ -35,8 +37,11 @@ class Nemesis {
   void harm_node(FaultKind kind, NodeId node, const Fault& fault);
   void harm_link(const Fault& fault);
   void harm_disk(const Fault& fault);
+  void fail_operations(const Fault& fault);
+  bool can_spare(NodeId node) const { return cluster_.can_spare(node) && copies_.can_spare(node); }
   void wipe(NodeId node, io::Duration lasts);
   void damage_file(const Fault& fault);
+  void damage_segment(const Fault& fault);
   void lose_writes(const Fault& fault);
   void power_cut(NodeId node, std::uint64_t choice);
   void isolate(NodeId node, io::Duration lasts);
@@ -55,6 +60,7 @@ class Nemesis {
   };
 
   SimCluster& cluster_;
+  IntactCopies copies_{cluster_};
   std::function<void(const std::string&)> tell_;
   std::multimap<io::TimePoint, std::function<void()>> due_;
   std::vector<Armed> armed_;

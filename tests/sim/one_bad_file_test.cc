@@ -126,6 +126,7 @@ class BadFileStory : public DiskStory {
         {"checkpoint", {layout::wal_checkpoint(log_of(shard))}},
         {"open", {file_of(open_)}},
         {"sealed", {file_of({open_.partition, SegmentId(0)})}},
+        {"index", {layout::segment_index(kNodeDirectory, {open_.partition, SegmentId(0)})}},
         {"raft_log", in(kNodeDirectory + "/raft", "log-")},
         {"snapshot", in(kNodeDirectory + "/raft", "snapshot-")},
         {"second_snapshot", {kNodeDirectory + "/raft/second-snapshot"}},
@@ -190,7 +191,6 @@ class BadFileStory : public DiskStory {
       if (!unread("a").empty()) expect_named(ProblemKind::kUnreadable, "a");
       return;
     }
-    if (fault_ == FileFault::kBadSector && soon([&] { return put("a") == "OK"; }, 2s)) return expect_readable("a");
     expect_named(ProblemKind::kUnwritable, "a");
     ASSERT_THAT(request("RECOVER a lose-data"), testing::StartsWith("OK"));
     expect_writable("a");
@@ -225,8 +225,8 @@ TEST_P(OneBadFile, CostsNoRecordInSilence) {
 INSTANTIATE_TEST_SUITE_P(
     Seeds, OneBadFile,
     testing::Combine(testing::Values("one", "lag", "lone"),
-                     testing::Values("wal", "checkpoint", "open", "sealed", "raft_log", "snapshot", "vote", "promises",
-                                     "lengths", "shard_witness", "raft_witness")),
+                     testing::Values("wal", "checkpoint", "open", "sealed", "index", "raft_log", "snapshot", "vote",
+                                     "promises", "lengths", "shard_witness", "raft_witness")),
     [](const auto& each) { return fmt::format("{}_{}", std::get<0>(each.param), std::get<1>(each.param)); });
 INSTANTIATE_TEST_SUITE_P(SecondSnapshot, OneBadFile, testing::Values(std::tuple("lone", "second_snapshot")),
                          [](const auto&) { return "lone"; });

@@ -1,4 +1,5 @@
-// One node's files are damaged, among all other faults. The invariants hold its replicas to what they had.
+// One node's files, and the sealed segments of all, are damaged among all other faults. The invariants hold the
+// replicas to what they had.
 #include <fmt/core.h>
 
 #include "io/random.h"
@@ -42,32 +43,35 @@ class BadFilesWorkload : public Workload {
   SimRun& run_;
 };
 
+struct Range {
+  io::Duration low;
+  io::Duration high;
+};
+
+/// Of the node with the bad disk.
+void add_faults(const ChaosOptions& options, FaultKind kind, Range pause, Range lasts, std::vector<Fault>& faults) {
+  io::Random random(options.seed ^ (0xbadu * static_cast<unsigned>(kind)));
+  const NodeId node = node_with_bad_disk(options.seed, nodes_of(options));
+  const auto draw = [&random](Range range) { return random.between(range.low, range.high); };
+  for (io::Duration at = draw(pause); at < options.duration; at += draw(pause)) {
+    faults.push_back({.at = at, .kind = kind, .node = node, .lasts = draw(lasts), .choice = random.next()});
+  }
+}
+
 }  // namespace
 
 std::unique_ptr<Workload> bad_files_workload(SimRun& run) { return std::make_unique<BadFilesWorkload>(run); }
 
 void add_bad_files(const ChaosOptions& options, std::vector<Fault>& faults) {
-  io::Random random(options.seed ^ 0xbadu);
-  const NodeId node = node_with_bad_disk(options.seed, nodes_of(options));
-  for (io::Duration at = random.between(1s, 4s); at < options.duration; at += random.between(500ms, 5s)) {
-    faults.push_back({.at = at,
-                      .kind = FaultKind::kBadFile,
-                      .node = node,
-                      .lasts = random.between(20ms, 2s),
-                      .choice = random.next()});
-  }
+  // Walrus assumes that no fault hits both a file and its witness, so a run damages only one of the two kinds.
+  const FaultKind files = options.seed % 5 == 4 ? FaultKind::kBadWitness : FaultKind::kBadFile;
+  add_faults(options, files, {500ms, 5s}, {20ms, 2s}, faults);
+  add_faults(options, FaultKind::kBadSegment, {2s, 8s}, {}, faults);
+  add_faults(options, FaultKind::kFailedSync, {3s, 15s}, {500ms, 3s}, faults);
 }
 
 void add_lost_writes(const ChaosOptions& options, std::vector<Fault>& faults) {
-  io::Random random(options.seed ^ 0x1057u);
-  const NodeId node = node_with_bad_disk(options.seed, nodes_of(options));
-  for (io::Duration at = random.between(1s, 2s); at < options.duration; at += random.between(1s, 3s)) {
-    faults.push_back({.at = at,
-                      .kind = FaultKind::kLostWrites,
-                      .node = node,
-                      .lasts = random.between(1s, 4s),
-                      .choice = random.next()});
-  }
+  add_faults(options, FaultKind::kLostWrites, {1s, 3s}, {1s, 4s}, faults);
 }
 
 }  // namespace walrus::sim

@@ -1,0 +1,48 @@
+// Knows which disks have an intact copy of a sealed segment, by comparing their durable bytes with the segment's. It
+// asks no node. So it can damage the replicas on any nodes, down to the last intact one, and check that this one is
+// never erased (I13).
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "tests/sim/sim_cluster.h"
+
+namespace walrus::sim {
+
+class IntactCopies {
+ public:
+  explicit IntactCopies(SimCluster& cluster) : cluster_(cluster) {}
+
+  /// Damages all replicas of a sealed segment but one, or fewer, as `choice` picks. The one that stays is not on
+  /// `bad_disk`, which other faults may hit. Returns what it did, in words; empty if no segment has such a replica.
+  std::string damage_some_segment(std::uint64_t choice, NodeId bad_disk);
+  /// Each segment that was damaged has an intact replica on another holder.
+  bool can_spare(NodeId node) const;
+
+  /// A segment that was damaged, and that no disk has intact any more, in words; empty if there is none.
+  std::string erased() const;
+  /// The same for a holder whose replica is not intact.
+  std::string unhealed() const;
+
+ private:
+  struct Content {
+    std::string name;
+    std::vector<std::string> batches;
+    std::size_t bytes = 0;
+  };
+
+  /// Null once the nodes need not have it any more.
+  const metadata::SegmentInfo* find(const metadata::View& view, storage::SegmentKey key) const;
+  bool learn_content(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, NodeId from);
+  bool is_in_file(NodeId node, storage::SegmentKey key) const;
+  /// A new replica has some batches only in its write-ahead log.
+  bool is_on_disk(NodeId node, storage::SegmentKey key) const;
+
+  SimCluster& cluster_;
+  std::map<storage::SegmentKey, Content> damaged_;
+};
+
+}  // namespace walrus::sim
