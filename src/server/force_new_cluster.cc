@@ -14,6 +14,7 @@
 #include "node/unknown_segments.h"
 #include "storage/inspect.h"
 #include "storage/layout.h"
+#include "storage/offline_reader.h"
 #include "storage/quarantine.h"
 #include "storage/segment/content_hash.h"
 #include "storage/shard_store.h"
@@ -92,6 +93,22 @@ Result<std::map<PartitionId, metadata::SegmentContents>> find_later_segments(io:
   return files;
 }
 
+Result<bool> has_transactions_or_compaction(io::Disk& disk, const std::string& directory) {
+  WALRUS_ASSIGN(storage::OfflineReader reader, storage::OfflineReader::open(disk, directory));
+  bool has_transactions = false;
+  const auto visit = [&](const SharedBytes& batch) -> Status {
+    WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
+    has_transactions |= header.transactional();
+    return {};
+  };
+  for (const storage::SegmentKey key : reader.segments()) {
+    if (key.segment >= metadata::kFirstCleanedId) return true;
+    WALRUS_TRY(reader.read(key, visit));
+    if (has_transactions) return true;
+  }
+  return false;
+}
+
 /// A line for each segment that the metadata still does not know. Its partition will give the segment's id again, so
 /// its file goes to quarantine/. The id of an unknown partition is never given again, so that file stays.
 Result<std::string> set_aside(io::Disk& disk, const std::string& directory, const metadata::View& view,
@@ -103,7 +120,7 @@ Result<std::string> set_aside(io::Disk& disk, const std::string& directory, cons
       WALRUS_ASSIGN(const std::string path, storage::quarantine_segment(disk, directory, key));
       text += fmt::format(
           "topic {}: the metadata does not know segment {}; its records from offset {} on are not served, and kept in "
-          "{}\n",
+          "{}. New records get their offsets\n",
           partition->name, key.segment, file != found.segments.end() ? file->base : Offset(), path);
     } else {
       text += fmt::format("the metadata does not know the topic of {}; walrus-cli export reads its records\n",
@@ -127,7 +144,8 @@ Result<std::string> force_new_cluster(const Config& config) {
       .witness = storage::layout::raft_witness(directory),
       .quarantine = storage::layout::quarantine_directory(directory),
       .self = config.node_id,
-      .find_later_segments = [&](const metadata::View& view) { return find_later_segments(disk, directory, view); }};
+      .find_later_segments = [&](const metadata::View& view) { return find_later_segments(disk, directory, view); },
+      .has_transactions_or_compaction = [&] { return has_transactions_or_compaction(disk, directory); }};
   WALRUS_ASSIGN(const metadata::NewCluster made, metadata::force_new_cluster(disk, options));
   WALRUS_ASSIGN(const auto unknown, find_unknown_segments(disk, directory, *made.stored));
   WALRUS_ASSIGN(const storage::Inspection found, storage::inspect(disk, directory, {}));

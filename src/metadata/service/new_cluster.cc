@@ -113,8 +113,10 @@ Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& op
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
   WALRUS_ASSIGN(const auto new_id, raft::load_member_id(disk, directory));
   if (node == nullptr && !made.damage.empty()) return beyond_repair(made.damage.front());
-  if (!gaps->empty() && needs_every_entry(*made.stored)) {
-    return beyond_repair(gaps->front() + ", and transactions and compacted topics need every entry");
+  if (!gaps->empty()) {
+    WALRUS_ASSIGN(const bool needs_all,
+                  needs_every_entry(*made.stored) ? true : options.has_transactions_or_compaction());
+    if (needs_all) return beyond_repair(gaps->front() + ", and transactions and compacted topics need every entry");
   }
   if (node == nullptr || node->state == NodeState::kRemoved || !vote || (new_id && *new_id != node->raft_id)) {
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));

@@ -36,6 +36,9 @@ struct NewClusterOptions {
   NodeId self;
   /// Asked on a single node: the files of the partitions that have segments which the view does not know.
   std::function<Result<std::map<PartitionId, SegmentContents>>(const View&)> find_later_segments;
+  /// Asked if entries are lost, which may be the only ones that told of it: whether a segment here has a batch of a
+  /// transaction, or was compacted.
+  std::function<Result<bool>()> has_transactions_or_compaction;
 };
 
 struct NewCluster {
