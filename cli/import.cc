@@ -50,6 +50,10 @@ class Importer {
     const client::Result<void> written = producer_.flush();
     fmt::print(stderr, "{} records imported\n", stored_.load());
     if (null_headers_ > 0) fmt::print(stderr, "{} null values of headers were stored as empty ones\n", null_headers_);
+    if (of_unknown_transactions_ > 0) {
+      fmt::print(stderr, "{} records had \"transaction\":\"unknown\" and may have been aborted; all readers see them\n",
+                 of_unknown_transactions_);
+    }
     if (read && written) return ExitStatus::kOk;
     print_error(fmt::format("stopped at line {}", lines.line_number()));
     return report((written ? read : written).error(), RequestKind::kWrite, topic_);
@@ -86,6 +90,7 @@ class Importer {
       record.headers.emplace_back(name, value ? *value : std::string_view());
       null_headers_ += value ? 0 : 1;
     }
+    of_unknown_transactions_ += from.of_unknown_transaction ? 1 : 0;
     producer_.send(
         from.partition == 0 ? topic : fmt::format("{}#{}", topic, from.partition), record,
         [this](const client::Result<std::uint64_t>& offset) { offset ? void(++stored_) : void(failed_ = true); });
@@ -121,6 +126,7 @@ class Importer {
   const std::string topic_;
   std::map<std::string, Target> targets_;
   std::uint64_t null_headers_ = 0;
+  std::uint64_t of_unknown_transactions_ = 0;
   std::atomic<std::uint64_t> stored_ = 0;
   std::atomic<bool> failed_ = false;
   client::Connection connection_;
@@ -161,6 +167,7 @@ Result<ImportedRecord> parse_exported_line(std::string_view line) {
     if (!time.is_number_integer()) return wrong_line("timestamp_ms is not a whole number");
     record.timestamp_ms = time.get<std::int64_t>();
   }
+  record.of_unknown_transaction = json["transaction"] == "unknown";
   for (const auto& header : json["headers"]) {
     WALRUS_ASSIGN(auto name, bytes_field(header, "name"));
     WALRUS_ASSIGN(auto value, bytes_field(header, "value"));

@@ -20,6 +20,7 @@ struct ImportedRecord {
   std::optional<std::string> key = {};
   std::optional<std::string> value = {};
   std::vector<std::pair<std::string, std::optional<std::string>>> headers = {};
+  bool of_unknown_transaction = false;  ///< it may have been aborted
 };
 
 /// Safe with any bytes. kInvalidArgument.
