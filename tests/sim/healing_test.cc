@@ -185,6 +185,17 @@ TEST_P(FewerReplicas, TheOnlyIntactReplicaIsNotDeletedAsASurplusOne) {
   expect_well();
 }
 
+TEST_P(FewerReplicas, ReplicasThatAreAllDamagedMakeAnIntactOne) {
+  const std::string path = file_of({partition("a")->id, SegmentId(0)});
+  for (const NodeId id : cluster_.ids()) scrub(id);
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(path, 5'000 * id.value());
+  ASSERT_THAT(request("ALTER a replicas=1"), testing::StartsWith("OK"));
+  EXPECT_TRUE(
+      soon([&] { return cluster_.surplus_copy().empty() && partition("a")->segments[0].replicas.size() == 1; }, 90s));
+  expect_readable("a");
+  expect_well();
+}
+
 using IdleFollower = HealingStory<3, false>;
 
 TEST_P(IdleFollower, ItsMissingOpenSegmentIsReplacedWithNoReadOrWrite) {

@@ -35,6 +35,10 @@ Problem problem_of_damage(const DamageFacts& facts) {
   const std::string way_out =
       segment.sealed() ? fmt::format("topic trim <partition> {}`, which deletes all before that offset", segment.end)
                        : "topic recover <partition> --lose-data`";
+  const std::string surplus = segment.sealed() && segment.discarded != 0
+                                  ? " But if you have just lowered `replicas`, raise it again first: other nodes "
+                                    "keep their replicas of a damaged segment."
+                                  : "";
   return {ProblemKind::kUnreadable,
           fmt::format("{} that is up is damaged from offset {} on, in a segment that {}",
                       facts.held_beside ? "every replica" : "the only replica", *facts.from,
@@ -42,7 +46,7 @@ Problem problem_of_damage(const DamageFacts& facts) {
           facts.any_node_is_down
               ? "Start the nodes that are down: they may have the records."
               : "Stop the node and put the file back from a copy, or give the records up with `walrus-cli " + way_out +
-                    "."};
+                    "." + surplus};
 }
 
 }  // namespace walrus::controller

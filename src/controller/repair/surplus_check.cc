@@ -13,15 +13,18 @@
 namespace walrus::controller {
 namespace {
 
-/// Then it is also cut at the segment's end, like that of any holder.
-io::Flow<bool> own_replica_is_intact(SurplusCheck check, replication::SealedSegment segment, Epoch next_epoch) {
+/// Cuts it at the segment's end, like that of any holder, and takes its damaged batches from the holders. True if it is
+/// intact then.
+io::Flow<bool> complete_own_replica(SurplusCheck check, replication::HolderCheck holders, Epoch next_epoch) {
+  const replication::SealedSegment& segment = holders.segment;
   const auto whole = co_await io::completion<Result<bool>>(
       [&](auto done) { check.replicas.seal_at(segment.key, segment.base, segment.end, next_epoch, std::move(done)); });
   if (!whole.value_or(false)) co_return false;
   io::RateLimit limit(limits::kRepairBytesPerSecond);
   replication::SegmentVerifier verifier(check.loop, check.store, limit, segment);
-  const Status verified = co_await verifier.verify_stored();
-  co_return verified.has_value();
+  if (const Status verified = co_await verifier.verify_stored(); verified) co_return true;
+  const Offset intact_end = co_await replication::mend_from_holders(holders, check.store);
+  co_return intact_end == segment.end;
 }
 
 }  // namespace
@@ -42,7 +45,7 @@ io::Flow<Surplus> check_surplus(SurplusCheck check, storage::SegmentKey key) {
   if (others == replication::OtherHolders::kOneIsIntact) co_return Surplus::kRedundant;
   if (others == replication::OtherHolders::kUnknown) co_return Surplus::kUnknown;
 
-  const bool is_intact = co_await own_replica_is_intact(check, sealed, partition->after(*segment).opened());
+  const bool is_intact = co_await complete_own_replica(check, of_holders, partition->after(*segment).opened());
   log::warn("topic {} segment {}: no holder that is up has it intact, so the surplus replica here {}", partition->name,
             key.segment, is_intact ? "takes the place of a damaged one" : "stays, although it is not whole");
   if (is_intact) {
