@@ -1,5 +1,8 @@
 """Real nodes that start after a crash of all, with the default of --restart-wait-s and with other values."""
 
+import pathlib
+import shutil
+
 from node_case import NodeCase
 from nodes import Client, until
 
@@ -10,6 +13,9 @@ class RestartWait(NodeCase):
         client = Client(nodes)
         client.ask("REGISTER t")
         client.ask("APPEND t 1")
+        return self.crash(nodes)
+
+    def crash(self, nodes):
         for node in nodes:
             self.freeze(node)
         for node in nodes:
@@ -35,3 +41,28 @@ class RestartWait(NodeCase):
             self.launch(node, "--restart-wait-s", "1", first=nodes[0])
         self.assertEqual(Client(nodes).ask("APPEND t 2"), b"1")
         until(lambda: "topic t: it goes on at offset 1 after a restart" in "".join(map(self.log, nodes)), "the warning")
+
+    def test_a_late_node_names_the_files_of_a_topic_that_the_others_have_forgotten(self):
+        nodes = self.crash_all()
+        directories = [pathlib.Path(node.folder) / f"node_{node.number}" for node in nodes]
+        for directory in directories[:2]:
+            shutil.copytree(directory, f"{directory}-before")
+        for node in nodes:
+            self.launch(node, first=nodes[0])
+        self.cli(nodes[0], "status", "--wait", "60")
+        Client(nodes).ask("REGISTER newest")
+        Client(nodes).ask("APPEND newest 77777")
+        until(lambda: any(b"77777" in file.read_bytes() for file in directories[2].glob("shard_*/wal/*.wal")), "node 3 has it")
+        self.crash(nodes)
+        for node, directory in zip(nodes[:2], directories):
+            shutil.rmtree(directory)
+            shutil.move(f"{directory}-before", directory)
+        # Twice, so that their term is later than any that node 3 has seen.
+        for _ in range(2):
+            for node in nodes[:2]:
+                self.launch(node, "--restart-wait-s", "0", first=nodes[0])
+            Client(nodes[:2]).ask("APPEND t 2")
+            self.crash(nodes[:2])
+        for node in nodes:
+            self.launch(node, first=nodes[0])
+        self.await_log(nodes[2], "the cluster has lost changes of the metadata that only this node had")
