@@ -179,7 +179,7 @@ io::Flow<> Node::rewrite_small_files() {
 
 /// In a cluster the other nodes make up for a loss, and a disk that hangs must not hold up the checkpoints.
 io::Flow<> Node::flush_witnesses() {
-  if (backup_metadata_->view()->nodes().size() > 1) co_return;
+  if (!is_only_voter(*backup_metadata_->view(), id(), /*may_join=*/true)) co_return;
   for (std::size_t shard = 0; shard < options_.shards; ++shard) {
     co_await io::completion<void>([&](auto done) {
       shards_.post(shard, [flushed = io::on_loop(*backup_loop_, std::move(done))](Shard& asked) mutable {
