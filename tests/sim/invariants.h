@@ -57,6 +57,8 @@ class Invariants {
   void on_sent(const io::SimSent& sent) { promises_.on_sent(sent); }
   /// The first violation, by name; empty when there was none.
   const std::string& violation() const { return violation_; }
+  /// Of all views that any node has had.
+  metadata::Version newest_version() const { return views_.newest().version(); }
   std::uint64_t looks() const { return looks_; }
 
  private:

@@ -67,6 +67,8 @@ class BackupWorkload : public Workload {
   };
 
   void check_bucket() {
+    // If only a node that lags is up, its view names objects that were rightly deleted since.
+    if (cluster_.newest_view()->version() < run_.invariants.newest_version()) return;
     const backup::CheckReport report = check_kept_checkpoints(cluster_);
     if (wrong_.empty() && !report.faults.empty()) wrong_ = report.faults.front();
   }
