@@ -15,8 +15,8 @@ namespace {
 /// Of the seeds, the one to begin with: a bug that most of them miss is looked for where it was found last.
 std::uint64_t first_of(std::string_view name) {
   if (name == "ack-after-fence") return 61;
-  if (name == "promise-not-persisted") return 20;
-  if (name == "one-fence-answer") return 6;
+  if (name == "promise-not-persisted") return 128;
+  if (name == "one-fence-answer") return 9;
   return 0;
 }
 
