@@ -78,12 +78,13 @@ class Inspector {
     return {};
   }
 
-  /// Batches that are still in a WAL need not be in their file yet. Of those, replay finds what is missing.
+  /// Batches that are still in a WAL need not be in their file yet, but those before them must.
   void find_short_segments() {
     for (const auto& [key, synced] : lengths_.table()) {
+      const std::uint64_t needed = logged_.contains(key) ? std::min(synced, logged_.at(key)) : synced;
       const auto found = std::ranges::lower_bound(result_.segments, key, {}, &SegmentInspection::key);
       const bool has_file = found != result_.segments.end() && found->key == key;
-      if (logged_.contains(key) || (has_file && (found->sealed || found->bytes >= synced))) continue;
+      if (needed == 0 || (has_file && (found->sealed || found->bytes >= needed))) continue;
       result_.short_segments.push_back(fmt::format("{}: {} of {} synced bytes are left",
                                                    layout::segment_log(directory_, key), has_file ? found->bytes : 0,
                                                    synced));
@@ -93,7 +94,7 @@ class Inspector {
   /// The newest promises and batches are in the WALs only.
   Status take_entry(const wal::EntryView& entry) {
     const SegmentKey key = entry.header.key;
-    if (entry.header.kind != wal::EntryKind::kPromise) logged_.insert(key);
+    if (entry.header.kind != wal::EntryKind::kPromise) logged_.try_emplace(key, entry.header.position);
     switch (entry.header.kind) {
       case wal::EntryKind::kBatch:
         if (const auto batch = parse_batch_header(entry.batch)) result_.logged_ends[key] = batch->end_offset();
@@ -112,6 +113,7 @@ class Inspector {
         [[fallthrough]];
       case wal::EntryKind::kTruncate:
         torn_from_.erase(key);
+        logged_[key] = 0;
     }
     return {};
   }
@@ -224,7 +226,7 @@ class Inspector {
   Inspection result_;
   PromiseTable promises_;
   NodeLengths lengths_{disk_, directory_};
-  std::set<SegmentKey> logged_;                    // a WAL changes their files
+  std::map<SegmentKey, std::uint64_t> logged_;     // a WAL changes their files from this position on
   std::map<SegmentKey, std::uint64_t> torn_from_;  // where a run may begin that a crash has interrupted
 };
 
