@@ -44,16 +44,34 @@ Status shrink_wal(io::Disk& disk, const std::string& directory, std::uint64_t sh
   return {};
 }
 
+/// The node's file of promises is intact and another one than the witnesses name, and no shard has one.
+bool promises_look_gathered(io::Disk& disk, const std::string& directory,
+                            const std::map<std::uint64_t, wal::PromiseFiles>& witnessed) {
+  const std::string bytes = disk.read_file(layout::node_promises(directory)).value_or("");
+  return PromiseTable::decode(bytes) && std::ranges::none_of(witnessed, [&](const auto& shard) {
+           return shard.second.node_crc == PromiseTable::crc_of(bytes) ||
+                  disk.exists(layout::shard_promises(directory, shard.first)).value_or(true);
+         });
+}
+
 /// What the shards' witnesses say of the files of promises. A damaged witness is reported with its WAL.
+///
+/// An older program that refuses the metadata has run its recovery by then, and left the witnesses as they were. That
+/// shows in two files at once, which one fault would not change: the node's promises, and those of a shard or its
+/// checkpoint. Then the witnesses say nothing.
 std::map<std::uint64_t, wal::PromiseFiles> witnessed_promise_files(io::Disk& disk, const std::string& directory,
                                                                    const std::vector<std::uint64_t>& shards) {
   std::map<std::uint64_t, wal::PromiseFiles> witnessed;
+  bool had_any_to_gather = false;
   for (const std::uint64_t shard : shards) {
     const auto witness = wal::read_witness(disk, directory, shard).value_or(std::nullopt);
     const auto bytes = disk.read_file(layout::wal_checkpoint(layout::wal_directory(directory, shard)));
     const auto checkpoint = wal::decode_checkpoint(bytes.value_or("")).value_or(wal::Checkpoint());
-    if (witness && witness->describes(checkpoint)) witnessed[shard] = witness->promises;
+    if (!witness || !witness->describes(checkpoint)) continue;
+    witnessed[shard] = witness->promises;
+    had_any_to_gather |= witness->promises.has_shard_file || checkpoint.first_group > witness->checkpoint.first_group;
   }
+  if (had_any_to_gather && promises_look_gathered(disk, directory, witnessed)) witnessed.clear();
   return witnessed;
 }
 

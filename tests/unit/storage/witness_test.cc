@@ -119,6 +119,23 @@ TEST_F(Witnessed, ALossIsNotForgottenWithThePromises) {
   EXPECT_TRUE(sim_.segment(kSecond).damaged());
 }
 
+TEST_F(Witnessed, TheRecoveryOfAProgramThatKnowsNoWitnessIsNoDamage) {
+  const std::string path = layout::shard_witness(kNode, 0);
+  for (const std::uint64_t epoch : {5, 6, 7, 8}) {
+    bool promised = false;
+    sim_.segment().promise(Epoch(epoch), [&](const Status& status) { promised = status.has_value(); });
+    ASSERT_TRUE(sim_.world.run_until([&] { return promised; }, 60s));
+    if (epoch % 2 == 0) ASSERT_TRUE(sim_.close());
+    if (epoch % 2 == 1) sim_.kill();
+    const std::string witness = sim_.disk->read_file(path).value();
+    ASSERT_TRUE(recover(*sim_.disk, kNode));
+    ASSERT_TRUE(sim_.disk->replace_file(path, witness));
+    EXPECT_THAT(recover(*sim_.disk, kNode).value().damage, testing::IsEmpty());
+    ASSERT_TRUE(sim_.open());
+    EXPECT_EQ(sim_.segment().promised(), Epoch(epoch));
+  }
+}
+
 TEST_F(Witnessed, AZeroedEndOfTheWalIsNoTornTailOnceTheWitnessHasIt) {
   sim_.world.run_for(1s);
   sim_.crash(io::CrashModel::kLoseUnsynced);
