@@ -40,5 +40,5 @@ dev_upgrade() {
   step "from $RELEASED_WITH_KAFKA to transactions and compaction" upgrade_test kafka_features_test "$RELEASED_WITH_KAFKA"
   step "node by node from $RELEASED_WITH_TRANSACTIONS" upgrade_test rolling_test "$RELEASED_WITH_TRANSACTIONS"
   step "node by node from $RELEASED_AS_0_2_0" upgrade_test rolling_test "$RELEASED_AS_0_2_0"
-  step "node by node from $RELEASED_WITH_MIRRORS, and back" upgrade_test rolling_test "$RELEASED_WITH_MIRRORS" --same-level
+  step "node by node from $RELEASED_WITH_MIRRORS, and back" upgrade_test rolling_test "$RELEASED_WITH_MIRRORS" --hold-level
 }
