@@ -83,7 +83,7 @@ void Shard::open_background_work() {
   decltype(controller::Repair::Shard::read_bucket) read_bucket;
   if (node_.backup_) {
     read_bucket = [this](const auto& partition, const auto& segment, Offset from, storage::BatchesDone done) {
-      if (node_.excess_bytes() > 0) {
+      if (segment.remote() && node_.excess_bytes() > 0) {  // a holder replaces its damaged replica all the same
         return done(fail(ErrorCode::kDiskFull, "it stays in the bucket while the disk is above --evict-above-percent"));
       }
       sealed::ColdSource* const bucket = broker_->sealed_reader().cold_source();
