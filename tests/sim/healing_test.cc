@@ -34,6 +34,25 @@ class HealingStory : public WithBucket, public DiskStory, public testing::TestWi
     EXPECT_EQ(info(before.id).incarnation, before.incarnation);
     expect_well();
   }
+  void keep_one_replica_while_two_are_damaged() {
+    const NodeId intact(1 + GetParam() % 3);
+    const std::string path = file_of({partition("a")->id, SegmentId(0)});
+    for (const NodeId id : cluster_.ids()) scrub(id);  // so that the next one is far away
+    const std::string content = cluster_.disk(intact).read_file(path).value();
+    ASSERT_EQ(unread("a"), "");
+    for (const NodeId id : cluster_.ids()) {
+      if (id != intact) cluster_.disk(id).flip_bits(path, 5'000);
+    }
+    ASSERT_THAT(request("ALTER a replicas=1"), testing::StartsWith("OK"));
+    const auto files = [&] {
+      return std::ranges::count_if(cluster_.ids(), [&](NodeId id) { return *cluster_.disk(id).exists(path); });
+    };
+    EXPECT_TRUE(soon([&] { return files() == 1; }, 90s));
+    const std::vector<NodeId> holders = partition("a")->segments.front().replicas;
+    ASSERT_EQ(holders.size(), 1U);
+    EXPECT_TRUE(cluster_.disk(holders[0]).read_file(path) == content);
+    expect_readable("a");
+  }
 };
 using Rejoin = HealingStory<3, false>;
 using LoneWithBucket = HealingStory<1, true>;
@@ -163,26 +182,20 @@ TEST_P(LoneWithBucket, TheLossOfALogsLastSecondIsNoticedIfACheckpointHasIt) {
 }
 
 using FewerReplicas = HealingStory<3, false>;
+using FewerReplicasWithBucket = HealingStory<3, true>;
 
 TEST_P(FewerReplicas, TheOnlyIntactReplicaIsNotDeletedAsASurplusOne) {
-  const NodeId intact(1 + GetParam() % 3);
-  const std::string path = file_of({partition("a")->id, SegmentId(0)});
-  for (const NodeId id : cluster_.ids()) scrub(id);  // so that the next one is far away
-  const std::string content = cluster_.disk(intact).read_file(path).value();
-  ASSERT_EQ(unread("a"), "");
-  for (const NodeId id : cluster_.ids()) {
-    if (id != intact) cluster_.disk(id).flip_bits(path, 5'000);
-  }
-  ASSERT_THAT(request("ALTER a replicas=1"), testing::StartsWith("OK"));
-  const auto files = [&] {
-    return std::ranges::count_if(cluster_.ids(), [&](NodeId id) { return *cluster_.disk(id).exists(path); });
-  };
-  EXPECT_TRUE(soon([&] { return files() == 1; }, 90s));
-  const std::vector<NodeId> holders = partition("a")->segments.front().replicas;
-  ASSERT_EQ(holders.size(), 1U);
-  EXPECT_TRUE(cluster_.disk(holders[0]).read_file(path) == content);
-  expect_readable("a");
+  keep_one_replica_while_two_are_damaged();
   expect_well();
+}
+
+TEST_P(FewerReplicasWithBucket, AnUploadDoesNotCountAsAnIntactReplica) {
+  ASSERT_THAT(request("CHECKPOINT"), testing::StartsWith("OK"));
+  ASSERT_TRUE(partition("a")->segments.front().fully_uploaded());
+  for (auto& [key, bytes] : bucket_.objects) {
+    if (key.contains("/data/")) bytes = SharedBytes::copy_of(std::string(bytes.size(), '\0'));
+  }
+  keep_one_replica_while_two_are_damaged();
 }
 
 TEST_P(FewerReplicas, ReplicasThatAreAllDamagedMakeAnIntactOne) {
@@ -213,6 +226,7 @@ TEST_P(IdleFollower, ItsMissingOpenSegmentIsReplacedWithNoReadOrWrite) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, FewerReplicas, testing::Range<std::uint64_t>(1, 7));
+INSTANTIATE_TEST_SUITE_P(Seeds, FewerReplicasWithBucket, testing::Range<std::uint64_t>(1, 4));
 INSTANTIATE_TEST_SUITE_P(Seeds, IdleFollower, testing::Range<std::uint64_t>(1, 3));
 INSTANTIATE_TEST_SUITE_P(Seeds, Rejoin, testing::Range<std::uint64_t>(1, 4));
 INSTANTIATE_TEST_SUITE_P(Seeds, LoneWithBucket, testing::Range<std::uint64_t>(1, 3));

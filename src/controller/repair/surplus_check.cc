@@ -34,7 +34,6 @@ io::Flow<Surplus> check_surplus(SurplusCheck check, storage::SegmentKey key) {
   const metadata::PartitionPtr partition = view->find_partition(key.partition);
   const metadata::SegmentInfo* const segment = partition ? partition->find(key.segment) : nullptr;
   if (segment == nullptr || segment->has_replica(check.self)) co_return Surplus::kUnknown;
-  if (segment->fully_uploaded()) co_return Surplus::kRedundant;
   std::vector<NodeId> holders;
   std::ranges::copy_if(segment->replicas, std::back_inserter(holders), [&](NodeId node) { return view->is_up(node); });
   if (holders.empty()) co_return Surplus::kUnknown;
