@@ -150,8 +150,8 @@ Result<storage::Segment*> SealedReader::open_local(PartitionId partition, const 
   WALRUS_ASSIGN(storage::Segment * opened, store_.open_segment(key, segment.base));
   if (opened->end() >= segment.end) return opened;
   damaged_(key);
-  // No other node has a replica, so the remaining records are read from this one.
-  if (segment.replicas.size() == 1 && from < opened->end()) return opened;
+  // What is left of a short file is read, since the other replicas may be damaged there.
+  if (from < opened->end()) return opened;
   return fail(ErrorCode::kCorrupt, fmt::format("topic {} segment {}: the file here ends at {}, not at {}",
                                                now ? now->name : "(deleted)", segment.id, opened->end(), segment.end));
 }
