@@ -12,7 +12,23 @@
 namespace walrus::replication {
 
 namespace {
+
 constexpr io::Duration kOverloadedPause = std::chrono::milliseconds(100);
+
+/// A damaged replica that was here before the copy may have batches that no source has. So it is given up only for an
+/// intact one.
+io::Flow<Status> await_intact_source(const SegmentCopier::Context& context, const CopyOptions& options) {
+  const SealedSegment& sealed = options.segment;
+  if (options.read_bucket || sealed.end == sealed.base) co_return Status();
+  const OtherHolders sources =
+      co_await check_holders({context.loop, context.transport, sealed, options.sources, options.version, sealed.base});
+  if (sources == OtherHolders::kOneIsIntact) co_return Status();
+  if (sources == OtherHolders::kUnknown) {
+    co_return fail(ErrorCode::kUnavailable, "no node that holds the segment could send it");
+  }
+  co_return fail(ErrorCode::kCorrupt, "every replica is damaged");
+}
+
 }  // namespace
 
 SegmentCopier::SegmentCopier(Context context, CopyOptions options, io::Done done)
@@ -30,6 +46,7 @@ io::Flow<Status> SegmentCopier::copy() {
     context_.replicas.seal_at(sealed.key, sealed.base, sealed.end, options_.next_epoch, std::move(done));
   });
   if (!whole) {
+    WALRUS_CO_TRY(co_await await_intact_source(context_, options_));
     WALRUS_CO_TRY(co_await quarantine_own());
   } else if (*whole) {
     left_over_ = true;
@@ -48,6 +65,7 @@ io::Flow<Status> SegmentCopier::copy() {
     if (left_over_) {
       const HolderCheck others{context_.loop, context_.transport, sealed, options_.sources, options_.version, {}};
       if (co_await mend_from_holders(others, context_.store) == sealed.end && sealed.end > sealed.base) break;
+      WALRUS_CO_TRY(co_await await_intact_source(context_, options_));
     }
     // If all records came from the sources, the last one has sent wrong records.
     if (!left_over_ && ++source_ >= options_.sources.size()) co_return verified;
@@ -68,6 +86,7 @@ io::Flow<Status> SegmentCopier::fill() {
     const auto segment = own();
     if (segment && !(*segment)->status() && !left_over_) co_return delete_own((*segment)->status());
     if (!segment || !(*segment)->status() || ((*segment)->sealed() && (*segment)->end() < end)) {
+      if (left_over_) WALRUS_CO_TRY(co_await await_intact_source(context_, options_));
       WALRUS_CO_TRY(co_await quarantine_own());
     } else if ((*segment)->end() < end) {
       WALRUS_CO_TRY(co_await fetch((*segment)->end()));

@@ -209,6 +209,38 @@ TEST_P(FewerReplicas, ReplicasThatAreAllDamagedMakeAnIntactOne) {
   expect_well();
 }
 
+TEST_P(FewerReplicas, DamagedOnesStayInPlaceWhenMoreAreWantedAgain) {
+  const std::string path = file_of({partition("a")->id, SegmentId(0)});
+  for (const NodeId id : cluster_.ids()) scrub(id);
+  for (const NodeId id : cluster_.ids()) cluster_.disk(id).flip_bits(path, 5'000);
+  const std::string damaged = cluster_.disk(kFounder).read_file(path).value();
+  for (const char* change : {"ALTER a replicas=1", "ALTER a replicas=3"}) {
+    ASSERT_THAT(request(change), testing::StartsWith("OK"));
+    cluster_.world().run_for(60s);
+  }
+  for (const NodeId id : cluster_.ids()) EXPECT_TRUE(cluster_.disk(id).read_file(path) == damaged) << id.value();
+}
+
+using AllDamaged = HealingStory<3, false>;
+
+TEST_P(AllDamaged, AShortReplicaGivesTheOthersTheBatchThatTheyLack) {
+  const NodeId shortened(1 + GetParam() % 3);
+  const std::string path = file_of({partition("a")->id, SegmentId(0)});
+  const std::string content = cluster_.disk(shortened).read_file(path).value();
+  for (const NodeId id : cluster_.ids()) {
+    stop_cleanly(id);
+    if (id != shortened) cluster_.disk(id).flip_bits(path, 5'000);
+    if (id == shortened) {
+      ASSERT_TRUE(cluster_.disk(id).replace_file(path, content.substr(0, content.size() - 100)));
+    }
+    restart(id);
+  }
+  expect_readable("a");
+  for (const NodeId id : cluster_.ids()) scrub(id);
+  const auto is_whole = [&](NodeId id) { return cluster_.disk(id).read_file(path) == content; };
+  EXPECT_TRUE(soon([&] { return std::ranges::all_of(cluster_.ids(), is_whole); }, 180s)) << told();
+}
+
 using IdleFollower = HealingStory<3, false>;
 
 TEST_P(IdleFollower, ItsMissingOpenSegmentIsReplacedWithNoReadOrWrite) {
@@ -225,6 +257,7 @@ TEST_P(IdleFollower, ItsMissingOpenSegmentIsReplacedWithNoReadOrWrite) {
   expect_well();
 }
 
+INSTANTIATE_TEST_SUITE_P(Seeds, AllDamaged, testing::Range<std::uint64_t>(1, 4));
 INSTANTIATE_TEST_SUITE_P(Seeds, FewerReplicas, testing::Range<std::uint64_t>(1, 7));
 INSTANTIATE_TEST_SUITE_P(Seeds, FewerReplicasWithBucket, testing::Range<std::uint64_t>(1, 4));
 INSTANTIATE_TEST_SUITE_P(Seeds, IdleFollower, testing::Range<std::uint64_t>(1, 3));

@@ -22,7 +22,7 @@ Problem problem_of_damage(const DamageFacts& facts) {
   }
   if (segment.sealed() && segment.fully_uploaded()) {
     return {ProblemKind::kBadReplica, "no replica on a node that is up is intact; readers use the bucket",
-            "Check the disks, and keep the bucket."};
+            "Check the disks, and keep the bucket. `walrus-cli bucket check` tells whether its copy is intact."};
   }
   if (facts.held_beside && facts.others == OtherHolders::kDamagedElsewhere) {
     return {ProblemKind::kBadReplica, "the replicas of a segment are all damaged, in different places",
@@ -36,8 +36,8 @@ Problem problem_of_damage(const DamageFacts& facts) {
       segment.sealed() ? fmt::format("topic trim <partition> {}`, which deletes all before that offset", segment.end)
                        : "topic recover <partition> --lose-data`";
   const std::string surplus = segment.sealed() && segment.discarded != 0
-                                  ? " But if you have just lowered `replicas`, raise it again first: other nodes "
-                                    "keep their replicas of a damaged segment."
+                                  ? " But if you have just lowered `replicas`, other nodes still have their files of "
+                                    "it. Raise it again first; if that does not help, `walrus-cli export` reads them."
                                   : "";
   return {ProblemKind::kUnreadable,
           fmt::format("{} that is up is damaged from offset {} on, in a segment that {}",
