@@ -165,9 +165,7 @@ Result<std::string> force_new_cluster(const Config& config) {
                                    made.continued->topic_count());
   for (const std::string& damage : made.damage) report += damage + "\n";
   if (!made.damage.empty()) {
-    report +=
-        "So changes of topics, users, ACLs and positions of groups may be missing, and transactions may have "
-        "another outcome than they had.\n";
+    report += "So changes of topics, users, ACLs and positions of groups may be missing.\n";
   }
   for (const auto& [name, of_partition] : lines) report += of_partition;
   std::vector<storage::SegmentKey> left = unknown;
@@ -183,7 +181,7 @@ Result<std::string> force_new_cluster(const Config& config) {
   if (std::ranges::any_of(made.stored->nodes(), is_other)) {
     report +=
         "Whatever the other nodes did after this one last heard of them is missing, too: records, topics, users, "
-        "positions of groups.\n";
+        "positions of groups, outcomes of transactions.\n";
   }
   return report + "Start this node without --force-new-cluster. Other nodes join it with empty directories.\n";
 }

@@ -11,7 +11,13 @@ BLOCK = 4096
 
 
 class DamagedMetadata(NodeCase):
-    def test_only_export_and_import_are_left_and_they_tell_of_open_transactions(self):
+    def test_after_a_gap_only_export_and_import_are_left_and_they_tell_of_open_transactions(self):
+        self.lose_transactions(lambda log: log[:BLOCK] + bytes(BLOCK) + log[2 * BLOCK:])
+
+    def test_the_same_holds_for_a_lost_end(self):
+        self.lose_transactions(lambda log: log[:BLOCK])
+
+    def lose_transactions(self, damage):
         node = self.start()
         client = Client([node])
         client.ask("REGISTER t")
@@ -29,9 +35,7 @@ class DamagedMetadata(NodeCase):
         fill_log_to(3 * BLOCK)
         node.process.kill()
         node.process.wait()
-        with open(log, "r+b") as file:
-            file.seek(BLOCK)
-            file.write(bytes(BLOCK))
+        log.write_bytes(damage(log.read_bytes()))
 
         forced = subprocess.run([WALRUSD, "--data-dir", node.folder, "--force-new-cluster"], capture_output=True, text=True)
         self.assertIn("transactions and compacted topics need every entry", forced.stderr)

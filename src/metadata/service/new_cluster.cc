@@ -48,14 +48,16 @@ bool needs_every_entry(const View& view) {
   return has_transactions || view.has_compacted_topics();
 }
 
+bool is_only_node(const View& view, NodeId self) {
+  return std::ranges::all_of(
+      view.nodes(), [&](const auto& node) { return node.first == self || node.second.state == NodeState::kRemoved; });
+}
+
 /// Takes the segments that only files know of. Others may be missing which consumers have read, so all epochs end.
 Status continue_partitions(ClusterState& state, const NewClusterOptions& options) {
   const ViewPtr view = state.view();
-  const auto is_alone = [&](const auto& node) {
-    return node.first == options.self || node.second.state == NodeState::kRemoved;
-  };
   std::map<PartitionId, SegmentContents> files;
-  if (std::ranges::all_of(view->nodes(), is_alone)) {
+  if (is_only_node(*view, options.self)) {
     WALRUS_ASSIGN(files, options.find_later_segments(*view));
   }
   state.advance(state.version() + kSkippedIndexes);
@@ -113,10 +115,12 @@ Result<NewCluster> force_new_cluster(io::Disk& disk, const NewClusterOptions& op
   WALRUS_ASSIGN(const auto vote, raft::load_vote(disk, directory));
   WALRUS_ASSIGN(const auto new_id, raft::load_member_id(disk, directory));
   if (node == nullptr && !made.damage.empty()) return beyond_repair(made.damage.front());
-  if (!gaps->empty()) {
+  // The survivor of a cluster always lacks the end of the log, and has no better way out.
+  if (!gaps->empty() || (!made.damage.empty() && is_only_node(*made.stored, self))) {
     WALRUS_ASSIGN(const bool needs_all,
                   needs_every_entry(*made.stored) ? true : options.has_transactions_or_compaction());
-    if (needs_all) return beyond_repair(gaps->front() + ", and transactions and compacted topics need every entry");
+    const std::string& loss = gaps->empty() ? made.damage.front() : gaps->front();
+    if (needs_all) return beyond_repair(loss + ", and transactions and compacted topics need every entry");
   }
   if (node == nullptr || node->state == NodeState::kRemoved || !vote || (new_id && *new_id != node->raft_id)) {
     return fail(ErrorCode::kRefused, fmt::format("{}: node {} is no member of a cluster", directory, self));
