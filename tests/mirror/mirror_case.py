@@ -76,9 +76,9 @@ class MirrorCase(NodeCase):
 
     def await_copy(self, *partitions):
         for name in partitions:
-            end = self.range_of(self.source, name)[1]
-            self.assertIsNotNone(end)
-            until(lambda: self.range_of(self.target, name)[1] == end, f"{name} is copied")
+            self.assertIsNotNone(self.range_of(self.source, name)[1])
+            # The source's end is read each time: a marker is written after its transaction has ended.
+            until(lambda: self.range_of(self.target, name)[1] == self.range_of(self.source, name)[1], f"{name} is copied")
 
     def await_stop(self, topic, reason):
         until(lambda: self.status(topic).get("state") == "stopped", f"{topic} stops")
