@@ -183,8 +183,7 @@ io::Flow<> Node::flush_witnesses() {
   for (std::size_t shard = 0; shard < options_.shards; ++shard) {
     co_await io::completion<void>([&](auto done) {
       shards_.post(shard, [flushed = io::on_loop(*backup_loop_, std::move(done))](Shard& asked) mutable {
-        asked.store().flush_witness();
-        flushed();
+        asked.store().flush_witness(std::move(flushed));
       });
     });
   }

@@ -180,8 +180,9 @@ class LocalShardStore final : public ShardStore, private WalListener {
     return context_->promises.rewrite();
   }
 
-  void flush_witness() override {
-    if (!closing_) wal_.witness().flush();
+  void flush_witness(io::Task done) override {
+    if (closing_) return done();
+    wal_.witness().flush(std::move(done));
   }
 
   void enable_wal_bypass() override { bypass_.enable(); }

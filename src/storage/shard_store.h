@@ -93,8 +93,8 @@ class ShardStore {
   virtual io::Flow<Status> check_wal(io::RateLimit& limit);
   /// Blocking. Writes anew, from memory, the shard's files that only a start reads (small_files.h).
   virtual Status rewrite_small_files() { return {}; }
-  /// Blocking. The witness (wal/witness.h) then names all that is durable, and not only what was a second ago.
-  virtual void flush_witness() {}
+  /// When `done` runs, the witness (wal/witness.h) names all that is durable now, and not only what was a second ago.
+  virtual void flush_witness(io::Task done) { done(); }
 
   /// From now on large batches are written once (segment/wal_bypass.h). Versions before metadata level 6 cannot recover
   /// such a WAL.

@@ -53,10 +53,10 @@ void WitnessWriter::write_now() {
   if (!writing_) note_outcome(file_.write(encode()));
 }
 
-void WitnessWriter::flush() {
-  if (!timer_.armed()) return;
-  if (writing_) return write_soon();
-  write_now();
+void WitnessWriter::flush(io::Task done) {
+  if (!file_.is_open() || (!timer_.armed() && !writing_)) return done();
+  flushes_.push_back(std::move(done));
+  write_soon();
 }
 
 void WitnessWriter::write_anew() {
@@ -74,10 +74,11 @@ void WitnessWriter::write_soon() {
   if (writing_ || !file_.is_open()) return;
   timer_.cancel();
   writing_ = true;
-  file_.async_write(encode(), [this](const Status& written) {
+  file_.async_write(encode(), [this, flushes = std::exchange(flushes_, {})](const Status& written) mutable {
     writing_ = false;
     note_outcome(written);
     if (write_again_) write_soon();
+    for (io::Task& done : flushes) done();
   });
 }
 

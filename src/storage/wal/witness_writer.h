@@ -10,6 +10,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "io/loop.h"
 #include "io/witness_file.h"
@@ -35,8 +36,8 @@ class WitnessWriter {
 
   /// Blocking, when the WAL is opened or closed. Does nothing while another write is in flight.
   void write_now();
-  /// Blocking. Writes what would have been written within a second.
-  void flush();
+  /// Writes at once what would have been written within a second. `done` runs when that write has ended.
+  void flush(io::Task done);
   /// Blocking. For a file that may be damaged or gone.
   void write_anew();
 
@@ -52,7 +53,8 @@ class WitnessWriter {
   io::WitnessFile file_;
   wal::Witness witness_;
   bool writing_ = false;
-  bool write_again_ = false;  // when the write in flight is done
+  bool write_again_ = false;       // when the write in flight is done
+  std::vector<io::Task> flushes_;  // they wait for the next write
   bool warned_ = false;
   io::Timer timer_;
 };
