@@ -29,7 +29,7 @@ struct SurplusCheck {
 };
 
 enum class Surplus : std::uint8_t {
-  kRedundant,  ///< a holder or the bucket has the segment intact
+  kRedundant,  ///< a holder has the segment intact
   kUnknown,    ///< a holder does not respond, or the holders are changing
   kNeeded,     ///< no replica is intact
 };

@@ -84,7 +84,7 @@ Result<SegmentFile::Found> SegmentFile::examine(io::File& data_file, std::uint64
 /// Checks with which offset the file begins. Returns the timestamp of the first record.
 Result<std::int64_t> SegmentFile::check_base(io::File& data_file) {
   std::string bytes(kBatchHeaderBytes, '\0');
-  WALRUS_ASSIGN(const std::size_t read, read_stored_bytes(data_file, 0, bytes.data(), bytes.size()));
+  WALRUS_ASSIGN(const std::size_t read, io::read_stored_bytes(data_file, 0, bytes.data(), bytes.size()));
   if (read < bytes.size() || bytes[16] != 2) {
     return fail(ErrorCode::kCorrupt, position_text(0) + ": the file does not begin with a batch");
   }

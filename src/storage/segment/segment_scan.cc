@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "base/limits.h"
+#include "io/stored_file.h"
 
 namespace walrus::storage {
 namespace {
@@ -76,16 +77,9 @@ Result<BatchHeader> checked_batch(Piece& piece, std::uint64_t position) {
 
 }  // namespace
 
-Result<std::size_t> read_stored_bytes(io::File& file, std::uint64_t position, char* into, std::size_t size) {
-  auto read = file.read(position, into, size);
-  if (!read && read.error().code == ErrorCode::kIo) read = file.read(position, into, size);
-  if (!read && read.error().code == ErrorCode::kIo) return fail(ErrorCode::kCorrupt, read.error().detail);
-  return read;
-}
-
 Result<Offset> first_offset(io::File& file) {
   std::string bytes(kBatchHeaderBytes, '\0');
-  const auto read = read_stored_bytes(file, 0, bytes.data(), bytes.size());
+  const auto read = io::read_stored_bytes(file, 0, bytes.data(), bytes.size());
   if (!read && read.error().code != ErrorCode::kCorrupt) return fail(read.error());
   if (read != bytes.size() || bytes[16] != 2) return Offset();
   return Offset(load_big<std::uint64_t>(bytes.data()));

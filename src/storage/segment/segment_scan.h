@@ -23,9 +23,6 @@ struct ScanEnd {
   bool unreadable = false;  ///< the damage is a bad sector, and so no torn write
 };
 
-/// As File::read(), but a bad sector is kCorrupt: an error that comes twice.
-Result<std::size_t> read_stored_bytes(io::File& file, std::uint64_t position, char* into, std::size_t size);
-
 /// The offset that a segment file begins with; 0 when it does not begin with a batch.
 Result<Offset> first_offset(io::File& file);
 
