@@ -12,10 +12,11 @@ namespace walrus::sim {
 using namespace std::chrono_literals;
 using object_store::BlockingBucket;
 
-std::vector<backup::CheckpointName> kept_checkpoints(const SimCluster& cluster) {
+namespace {
+
+std::vector<backup::CheckpointName> checkpoints_kept_in(const metadata::View& view, const SimCluster& cluster) {
   std::vector<backup::CheckpointName> kept;
-  const metadata::ViewPtr view = cluster.newest_view();
-  const metadata::BackupState& state = view->backup().state;
+  const metadata::BackupState& state = view.backup().state;
   for (const auto& [key, bytes] : cluster.bucket()->objects) {
     const auto name = key.contains("/checkpoints/") ? backup::CheckpointName::parse(key) : std::nullopt;
     if (name && name->timeline == state.timeline() && name->version >= state.kept_from()) kept.push_back(*name);
@@ -23,17 +24,24 @@ std::vector<backup::CheckpointName> kept_checkpoints(const SimCluster& cluster) 
   return kept;
 }
 
-backup::CheckReport check_kept_checkpoints(const SimCluster& cluster) {
+}  // namespace
+
+std::vector<backup::CheckpointName> kept_checkpoints(const SimCluster& cluster) {
+  return checkpoints_kept_in(*cluster.newest_view(), cluster);
+}
+
+backup::CheckReport check_kept_checkpoints(const SimCluster& cluster, const metadata::View& view) {
   object_store::SimBucket kept;
   kept.objects = cluster.bucket()->objects;
   std::erase_if(kept.objects, [](const auto& object) { return object.first.contains("/checkpoints/"); });
-  for (const auto& name : kept_checkpoints(cluster)) kept.objects[name.key()] = cluster.bucket()->objects[name.key()];
+  for (const auto& name : checkpoints_kept_in(view, cluster)) {
+    kept.objects[name.key()] = cluster.bucket()->objects[name.key()];
+  }
   BlockingBucket blocking(kept);
   backup::CheckReport report = BlockingBucket::run(backup::check_bucket(blocking, {})).value();
   if (report.checkpoints == 0) report.faults.clear();
   for (std::string& fault : report.faults) fault.insert(0, "S2: ");
-  const metadata::ViewPtr view = cluster.newest_view();
-  for (const metadata::PartitionPtr& partition : backup::all_partitions(*view)) {
+  for (const metadata::PartitionPtr& partition : backup::all_partitions(view)) {
     for (const metadata::SegmentInfo& segment : partition->segments) {
       if (segment.evicted && !segment.evictable()) {
         report.faults.push_back(
@@ -58,7 +66,7 @@ std::string await_sweep(SimCluster& cluster) {
     for (int polls = 0; polls < 480 && !has_passed(); ++polls) cluster.world().run_for(250ms);
     if (!has_passed()) return "S4: no checkpoint expires; " + metadata::bucket_error(*cluster.newest_view());
     cluster.world().run_for(1s);
-    const backup::CheckReport report = check_kept_checkpoints(cluster);
+    const backup::CheckReport report = check_kept_checkpoints(cluster, *cluster.newest_view());
     if (!report.faults.empty()) return report.faults.front();
     unneeded = report.unneeded;
   }

@@ -11,8 +11,9 @@ namespace walrus::sim {
 
 /// Those of the cluster's timeline that have not expired.
 std::vector<backup::CheckpointName> kept_checkpoints(const SimCluster& cluster);
-/// The faults of the report begin with S1 or S2.
-backup::CheckReport check_kept_checkpoints(const SimCluster& cluster);
+/// The faults of the report begin with S1 or S2. An older `view` than the newest may name objects that are rightly
+/// gone.
+backup::CheckReport check_kept_checkpoints(const SimCluster& cluster, const metadata::View& view);
 /// S4: lets the world run until the bucket has nothing that no checkpoint needs. What is wrong, or empty.
 std::string await_sweep(SimCluster& cluster);
 

@@ -303,7 +303,7 @@ void BucketSite::expect_written(const std::string& topic) {
 std::vector<backup::CheckpointName> BucketSite::kept_checkpoints() const { return sim::kept_checkpoints(cluster); }
 
 backup::CheckReport BucketSite::expect_sound_bucket() {
-  const backup::CheckReport report = check_kept_checkpoints(cluster);
+  const backup::CheckReport report = check_kept_checkpoints(cluster, *cluster.newest_view());
   EXPECT_THAT(report.faults, ::testing::IsEmpty());
   return report;
 }

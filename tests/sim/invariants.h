@@ -58,7 +58,7 @@ class Invariants {
   /// The first violation, by name; empty when there was none.
   const std::string& violation() const { return violation_; }
   /// Of all views that any node has had.
-  metadata::Version newest_version() const { return views_.newest().version(); }
+  const metadata::View& newest_view() const { return views_.newest(); }
   std::uint64_t looks() const { return looks_; }
 
  private:

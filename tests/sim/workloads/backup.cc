@@ -67,9 +67,10 @@ class BackupWorkload : public Workload {
   };
 
   void check_bucket() {
-    // If only a node that lags is up, its view names objects that were rightly deleted since.
-    if (cluster_.newest_view()->version() < run_.invariants.newest_version()) return;
-    const backup::CheckReport report = check_kept_checkpoints(cluster_);
+    const metadata::ViewPtr of_running_nodes = cluster_.newest_view();
+    const metadata::View& of_all_nodes = run_.invariants.newest_view();
+    const backup::CheckReport report = check_kept_checkpoints(
+        cluster_, of_all_nodes.version() > of_running_nodes->version() ? of_all_nodes : *of_running_nodes);
     if (wrong_.empty() && !report.faults.empty()) wrong_ = report.faults.front();
   }
 
