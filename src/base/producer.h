@@ -22,6 +22,13 @@ constexpr ProducerId kafka_producer_id(std::uint64_t raft_index, std::uint64_t n
   return ProducerId(kFirstKafkaProducerId + raft_index * kIdsOfACommand + number);
 }
 
+/// The id under which a producer is known here if it comes with an id from Apache Kafka, as after a move without a
+/// restart. Those ids are low, like the ones of PRODUCER; no Raft index reaches the range that they are moved to.
+constexpr ProducerId adopted_producer_id(ProducerId foreign) {
+  constexpr std::uint64_t kRange = kFirstKafkaProducerId / 2;
+  return ProducerId(kFirstKafkaProducerId + kRange + foreign.value() % kRange);
+}
+
 struct ProducerStamp {
   ProducerId id;
   std::uint16_t epoch = 0;     ///< counts the instances that used the name; up to kMaxProducerEpoch

@@ -52,6 +52,11 @@ class CheckedBatch {
   static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget,
                                     InvalidRecords* invalid = nullptr);
 
+  void set_producer_id(ProducerId id) {
+    header_.producer_id = static_cast<std::int64_t>(id.value());
+    store_batch_header(bytes_, header_);
+  }
+
   const BatchHeader& header() const { return header_; }
   const std::string& bytes() const { return bytes_; }
   std::string take_bytes() && { return std::move(bytes_); }

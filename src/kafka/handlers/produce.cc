@@ -17,6 +17,7 @@
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
 #include "kafka/slow_lane.h"
+#include "producers/kafka_producer_ids.h"
 #include "storage/checked_batch.h"
 #include "transactions/coordinator.h"
 
@@ -181,6 +182,10 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
       refuse_outside_transaction(*next.response, refused,
                                  "its transactional id is missing, or it has batches of two producers");
       return true;
+    }
+    const ProducerId producer(static_cast<std::uint64_t>(batch->header().producer_id));  // none: above all ids
+    if (!producers::is_kafka_producer(producer) && !batch->header().transactional()) {
+      batch->set_producer_id(adopted_producer_id(producer));
     }
     next.response->append_time_ms = next.rules.append_time_ms.value_or(-1);
     const bool by_id = responder_.version() >= ProduceRequest::kByIdSince;
