@@ -311,8 +311,10 @@ inline constexpr std::size_t kMaxTombstoneCheckpoints = 16;        ///< per part
 
 // Mirrors.
 inline constexpr std::size_t kMaxMirrors = 16;
-inline constexpr std::size_t kMaxMirrorServers = 32;  ///< that an operator names for a source
-inline constexpr std::size_t kMaxMirrorNotices = 50;  ///< of a mirror; the last one counts the rest
+inline constexpr std::size_t kMaxMirrorServers = 32;          ///< that an operator names for a source
+inline constexpr std::size_t kMaxMirrorNotices = 50;          ///< of a mirror; the last one counts the rest
+inline constexpr std::size_t kMaxPromotionBytes = 16 * kMiB;  ///< of all records of promotions; the oldest go first
+inline constexpr std::size_t kMaxComparedKeys = 1'000'000;    ///< of a compacted partition, that only one side has
 inline constexpr std::size_t kMaxSourceBrokers = 512;
 inline constexpr std::size_t kMaxSourceResponseBytes = 64 * kMiB;  ///< a shard receives twice as much at a time
 inline constexpr std::size_t kMaxSourceElements = 1'000'000;       ///< of all arrays of a response
@@ -320,6 +322,9 @@ inline constexpr std::uint64_t kMaxSourceGap = 1'000'000'000'000;  ///< offsets 
 inline constexpr std::size_t kMirrorBytesInFlight = 32 * kMiB;     ///< appended but not committed, per shard
 inline constexpr std::chrono::milliseconds kMirrorRefresh = 30s;   ///< default of a mirror's refresh_ms
 inline constexpr std::chrono::milliseconds kMirrorOffsetsInterval = 5s;
+inline constexpr std::chrono::milliseconds kLongestPromotion = 1min;         ///< after its verification
+inline constexpr std::chrono::milliseconds kLongestComparison = 10min;       ///< of `mirror verify`, after its wait
+inline constexpr std::chrono::milliseconds kLongestRecordComparison = 168h;  ///< the same with --records
 
 // Metadata.
 inline constexpr std::uint64_t kMetadataBytes = 1024 * kMiB;     ///< default of --metadata-bytes

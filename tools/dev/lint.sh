@@ -36,7 +36,7 @@ lint_text() {
 
 # The preset lint builds nothing but the generated headers. It tells how each source is compiled alone.
 generate_headers() {
-  build lint src/protocol/{peer,replication,tokens}.pb.h src/metadata/{metadata,{backup,client,mirror,partition}_commands}.pb.h \
+  build lint src/protocol/{peer,replication,tokens}.pb.h src/metadata/{metadata,since_level,{backup,client,mirror,partition}_commands}.pb.h \
     src/stats/stats.pb.h walrus_commit
 }
 

@@ -165,6 +165,7 @@ raft::SnapshotSteps write_snapshot(std::shared_ptr<const Draft> state) {
   tables.push_back(
       in_parts(View::kBuckets, [&from](std::size_t i, Snapshot& to) { write_group_configs(from.bucket(i), to); }));
   tables.push_back(write_mirrors(from));
+  tables.push_back(write_promotions(from));
   return [state = std::move(state), tables = std::move(tables)](std::string& out) mutable {
     while (!tables.empty() && tables.front()(out)) tables.pop_front();
     return tables.empty();

@@ -15,8 +15,8 @@ Status change_mirror(Draft& draft, Version index, const ChangeMirror& command);
 
 /// Whether the command may give the topic its new partitions.
 Status check_mirrored(const Draft& draft, const TopicInfo& topic, const SetPartitions& command);
-/// The partition has just been created for the mirror.
-void add_mirrored(Draft& draft, const PartitionInfo& partition, const MirroredPartitions& mirrored);
+/// The partition has just been created for the mirror. `position`: among the new ones of `mirrored`.
+void add_mirrored(Draft& draft, const PartitionInfo& partition, const MirroredPartitions& mirrored, int position);
 /// The partition is about to be deleted.
 void forget_mirrored(Draft& draft, const PartitionInfo& partition);
 
@@ -26,6 +26,7 @@ std::optional<Offset> copied_offset(const ConsumerGroup* group, const MirrorProg
 
 /// `draft` outlives the steps.
 raft::SnapshotSteps write_mirrors(const Draft& draft);
+raft::SnapshotSteps write_promotions(const Draft& draft);
 /// REQUIRES: the topics are restored.
 Status restore_mirrors(Draft& draft, const Snapshot& from);
 /// Empty unless the partition names a mirror that does not have it.

@@ -2,6 +2,10 @@
 
 #include <fmt/core.h>
 
+#include <utility>
+
+#include "metadata/state/consumer_groups/consumer_groups.h"
+
 namespace walrus::metadata {
 
 MirrorPtr find_mirror(const View& view, std::string_view name) {
@@ -20,6 +24,33 @@ std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror) {
     if (TopicPtr topic = view.find_topic(id)) topics.push_back(std::move(topic));
   }
   return topics;
+}
+
+std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr>& topics) {
+  std::set<std::string> copied;
+  for (const TopicPtr& topic : topics) {
+    for (std::string& name : groups_in_topic(view, topic->id)) {
+      if (copied.contains(name)) continue;
+      const ConsumerGroupPtr group = find_consumer_group(view, name);
+      bool has_copy = false;
+      for (std::uint32_t i = 0; i < topic->partitions && !has_copy; ++i) {
+        const ConsumerPosition* const position = group->positions.find(view.find_partition(*topic, i)->id);
+        has_copy = position != nullptr && position->mirrored;
+      }
+      if (has_copy) copied.insert(std::move(name));
+    }
+  }
+  return copied;
+}
+
+Offset retention_limit(const View& view, const PartitionInfo& partition) {
+  const MirrorProgressPtr progress = find_progress(view, partition);
+  return Offset(progress ? progress->source_start() : UINT64_MAX);
+}
+
+Version compaction_limit(const View& view, const PartitionInfo& partition) {
+  const MirrorPtr mirror = find_mirror(view, partition.topic->mirror);
+  return mirror && view.level() >= kPromotionLevel ? mirror->configs_read_after : view.version();
 }
 
 Error wrong_writer(const TopicInfo& topic) {

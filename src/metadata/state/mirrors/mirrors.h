@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -18,6 +19,13 @@
 namespace walrus::metadata {
 
 inline constexpr std::uint32_t kMirrorLevel = 9;
+/// From this level on promotions are recorded, and a mirror records how recently it has seen the source's topics.
+inline constexpr std::uint32_t kPromotionLevel = 10;
+
+/// The problem of a partition that ChangeMirror.Halt has stopped.
+inline constexpr std::string_view kHaltedProblem =
+    "its promotion has not finished: promote it again, or resume the mirror";
+inline bool is_halted(const MirrorProgress& progress) { return progress.problem() == kHaltedProblem; }
 
 using MirrorProgressPtr = std::shared_ptr<const MirrorProgress>;
 
@@ -25,6 +33,8 @@ struct MirrorInfo {
   MirrorConfig config;
   Version version = 0;             ///< Raft index of the command that set the config
   Version offsets_read_after = 0;  ///< see ChangeMirror.CopyOffsets
+  std::int64_t topics_ms = 0;      ///< all topics and partitions that the source had at that time are here; 0: never
+  Version configs_read_after = 0;  ///< the source's configs were last read after this version
   std::vector<MirrorNotice> notices;
   SharedSet<std::string> promoted;                       ///< names of topics
   SharedMap<PartitionId, MirrorProgressPtr> partitions;  ///< all of the topics that name this mirror
@@ -34,12 +44,18 @@ struct MirrorInfo {
     return std::chrono::milliseconds(std::max<std::size_t>(1'000, partitions.size()));
   }
   /// The same for one that does not move.
-  std::chrono::milliseconds idle_report_interval() const { return 5 * report_interval(); }
+  std::chrono::milliseconds idle_report_interval() const {
+    return std::max(report_interval(), std::min(5 * report_interval(), std::chrono::milliseconds(60'000)));
+  }
 };
 using MirrorPtr = std::shared_ptr<const MirrorInfo>;
 
+using PromotionPtr = std::shared_ptr<const PromotionRecord>;
+
 struct Mirrors {
   std::map<std::string, MirrorPtr, std::less<>> by_name;
+  SharedMap<Version, PromotionPtr> promotions;  ///< the latest ones, also of mirrors that were removed
+  std::size_t promotion_bytes = 0;
 };
 
 /// Null when there is none.
@@ -47,6 +63,13 @@ MirrorPtr find_mirror(const View& view, std::string_view name);
 /// Null unless the partition is mirrored.
 MirrorProgressPtr find_progress(const View& view, const PartitionInfo& partition);
 std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror);
+/// The groups that have an offset which the mirror has copied, in one of these topics.
+std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr>& topics);
+
+/// Retention deletes no record from this offset on: the source of a mirrored partition still has them.
+Offset retention_limit(const View& view, const PartitionInfo& partition);
+/// Compaction takes no segment that was sealed after this version: the source may have stopped compacting since.
+Version compaction_limit(const View& view, const PartitionInfo& partition);
 
 /// kRefused, for a client that writes to a mirrored topic, or a mirror that writes to another one.
 Error wrong_writer(const TopicInfo& topic);

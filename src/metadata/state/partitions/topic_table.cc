@@ -80,7 +80,8 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
   // The nodes stay the same meanwhile, so only the first new partition can be refused, before anything has changed.
   for (std::uint32_t number = before; number < count; ++number) {
     WALRUS_ASSIGN(SegmentInfo first, first_segment(draft, index, topic->replicas_wanted));
-    if (!topic->mirror.empty()) first.base = first.end = Offset(mirrored.starts(static_cast<int>(number - before)));
+    const auto position = static_cast<int>(number - before);
+    if (!topic->mirror.empty()) first.base = first.end = Offset(mirrored.starts(position));
     ++draft.segments_led_for_writing()[first.leader];
     draft.put_partition(std::make_shared<const PartitionInfo>(PartitionInfo{.id = make_partition_id(index, number),
                                                                             .name = partition_name(topic->name, number),
@@ -88,7 +89,7 @@ Status put_topic(Draft& draft, Version index, TopicInfo changed, std::uint32_t c
                                                                             .index = number,
                                                                             .segments = SegmentList({std::move(first)}),
                                                                             .epoch_shift = first_epoch}));
-    if (!topic->mirror.empty()) add_mirrored(draft, *draft.find_partition(*topic, number), mirrored);
+    if (!topic->mirror.empty()) add_mirrored(draft, *draft.find_partition(*topic, number), mirrored, position);
   }
   replace_topic(draft, topic, before);
   return {};
