@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/compaction.h"
 
 namespace walrus::controller {
@@ -30,6 +31,7 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
   if (partition.segments.size() == 1 || pauses_after_failure(cleaning, time)) return std::nullopt;
   const metadata::EffectiveConfigs& configs = partition.topic->effective;
   const Offset limit = metadata::cleanable_end(view, partition);
+  const metadata::Version sealed_by = metadata::compaction_limit(view, partition);
   DuePass due{.partition = &partition, .dirty_end = partition.segments.front().base};
   std::uint64_t bytes = 0;
   std::uint64_t dirty_bytes = 0;
@@ -40,7 +42,8 @@ std::optional<DuePass> due_pass(const metadata::View& view, const metadata::Part
     const std::uint64_t size = std::max<std::uint64_t>(segment.bytes, 1);  // 0: not known
     if (segment.end > cleaning.clean_end) {
       // Its records were written between the command that opened it and the one that opened the next.
-      if (time.ms_since(partition.after(segment).opened().value()) < configs.min_compaction_lag_ms) break;
+      const metadata::Version sealed_at = partition.after(segment).opened().value();
+      if (sealed_at > sealed_by || time.ms_since(sealed_at) < configs.min_compaction_lag_ms) break;
       const bool left_unfinished = segment.cleaned();
       overdue = overdue || left_unfinished || time.ms_since(segment.opened().value()) >= configs.max_compaction_lag_ms;
       dirty_bytes += size;

@@ -1,5 +1,7 @@
 #include "controller/deletion/retention.h"
 
+#include "metadata/state/mirrors/mirrors.h"
+
 namespace walrus::controller {
 namespace {
 
@@ -22,8 +24,10 @@ bool is_due(const metadata::PartitionInfo& partition, const metadata::SegmentInf
   return options.retention_records != 0 && later.records >= options.retention_records;
 }
 
-std::optional<Offset> trim_before(const metadata::PartitionInfo& partition, const PassedTime& time) {
+std::optional<Offset> trim_before(const metadata::View& view, const metadata::PartitionInfo& partition,
+                                  const PassedTime& time) {
   if (partition.topic->options.retains_all()) return std::nullopt;
+  const Offset limit = metadata::retention_limit(view, partition);
   const auto evicted = partition.segments.evicted();
   LaterContent later{.bytes = partition.segments.evicted_bytes(),
                      .records = evicted.end()->base - evicted.begin()->base};
@@ -40,7 +44,7 @@ std::optional<Offset> trim_before(const metadata::PartitionInfo& partition, cons
     later.bytes -= segment.bytes;
     later.records -= segment.end - segment.base;
     if (segment.end == segment.base) continue;
-    if (!is_due(partition, segment, time, later)) break;
+    if (segment.end > limit || !is_due(partition, segment, time, later)) break;
     before = segment.end;
     ++due;
   }
@@ -54,7 +58,7 @@ std::optional<metadata::Command> plan_trim(const metadata::View& view, const met
   // An unfinished transaction may have kept segments whose records were deleted by offset.
   const metadata::SegmentInfo& first = partition.segments.front();
   const bool left_over = first.sealed() && first.base < partition.first_kept && first.end <= partition.first_kept;
-  const auto before = left_over ? partition.first_kept : trim_before(partition, time);
+  const auto before = left_over ? partition.first_kept : trim_before(view, partition, time);
   if (!before || view.stable_base(partition) <= first.base) return std::nullopt;
   metadata::Command command;
   command.mutable_trim_topic()->set_topic_id(partition.id.value());
