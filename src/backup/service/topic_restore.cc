@@ -10,6 +10,7 @@
 #include "backup/format/restored_state.h"
 #include "backup/format/upload_index.h"
 #include "base/limits.h"
+#include "metadata/state/mirrors/mirrors.h"
 
 namespace walrus::backup {
 namespace {
@@ -105,6 +106,14 @@ io::Flow<Status> propose_in_pieces(const Context& context, std::string bytes) {
   co_return Status();
 }
 
+Status check_not_trimmed_by_mirror(const metadata::View& view, const metadata::TopicInfo& topic) {
+  const metadata::MirrorPtr mirror = metadata::find_mirror(view, topic.mirror);
+  if (!mirror || mirror->config.keeps_deleted()) return {};
+  return fail(ErrorCode::kRefused, fmt::format("mirror {} would delete the records again, as its source has: restore "
+                                               "them under another name, or first give the mirror --keep-deleted",
+                                               topic.mirror));
+}
+
 }  // namespace
 
 io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore request) {
@@ -130,6 +139,7 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   if (topic.content().topics().empty()) {
     co_return fail(ErrorCode::kNotFound, fmt::format("the checkpoint of {} has no topic {}", time, request.topic));
   }
+  if (topic.in_place()) WALRUS_CO_TRY(check_not_trimmed_by_mirror(*view, *view->find_topic(request.topic)));
   if (topic.in_place()) WALRUS_CO_TRY(keep_trimmed(*topic.mutable_content(), *view));
   if (const auto uploads = uploads_in(topic.content()); !uploads.empty()) {
     // The sweep of a full bucket may have deleted it.
