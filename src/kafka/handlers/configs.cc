@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "admin/group_configs.h"
+#include "admin/mirrored_options.h"
 #include "admin/topic_configs.h"
 #include "admin/topics.h"
 #include "kafka/broker_configs.h"
@@ -63,14 +64,17 @@ void add_synonyms(DescribeConfigsResponse::Config& config, std::span<const admin
 
 /// On an error, sets it in `resource_response` and returns no configs.
 std::vector<admin::TopicConfig> configs_of_resource(const Context& context, const Caller& caller,
+                                                    const std::set<std::string_view>& keys,
                                                     DescribeConfigsResponse::Resource& resource_response) {
   const metadata::ViewPtr view = context.metadata.view();
   const admin::TopicDefaults& defaults = context.options.topic_defaults;
   if (resource_response.type == ResourceType::kTopic) {
     const FoundTopic found = find_topic(caller, Operation::kDescribeConfigs, *view, resource_response.name);
     if (found.topic) {
-      return admin::all_configs(*view, admin::configs_of(*found.topic, defaults), found.topic->replicas_wanted,
-                                defaults);
+      auto configs =
+          admin::all_configs(*view, admin::configs_of(*found.topic, defaults), found.topic->replicas_wanted, defaults);
+      if (keys.contains(admin::kOptionsConfig)) configs.push_back(admin::options_config(*found.topic));
+      return configs;
     }
     const bool invalid = found.error == KafkaError::kUnknownTopicOrPartition && !valid_topic(resource_response.name);
     refuse(resource_response, invalid ? KafkaError::kInvalidTopic : found.error, found.message);
@@ -224,7 +228,7 @@ void handle_describe_configs(const Context& context, const Caller& caller, Owned
     if (resource_request.keys) keys.insert(resource_request.keys->begin(), resource_request.keys->end());
     const auto defaults =
         request->wants_synonyms ? default_configs(context, resource_request.type) : std::vector<admin::TopicConfig>();
-    for (const admin::TopicConfig& config : configs_of_resource(context, requester, resource_response)) {
+    for (const admin::TopicConfig& config : configs_of_resource(context, requester, keys, resource_response)) {
       if (!keys.empty() && !keys.contains(config.name)) continue;
       auto& described = resource_response.configs.emplace_back(describe(config, resource_request.type));
       if (request->wants_synonyms) add_synonyms(described, defaults);
