@@ -5,13 +5,16 @@
 #include <fmt/ranges.h>
 #include <nlohmann/json.hpp>
 
+#include <algorithm>
 #include <chrono>
 
+#include "base/limits.h"
 #include "base/text_encoding.h"
 #include "cli/console.h"
+#include "cli/mirror_text.h"
 #include "cli/one_off.h"
-#include "cli/table.h"
 #include "cli/typed_words.h"
+#include "protocol/typed_position.h"
 
 namespace walrus::cli {
 namespace {
@@ -39,74 +42,93 @@ void add_mirror_settings(CLI::App& command, MirrorOptions& options, bool is_new)
   add("groups", "the groups whose offsets are copied, likewise; by default all, and with '' none", "\\x20");
   add("credentials", "a file in each node's --mirror-credentials-dir, for TLS and the login");
   add("bytes-per-second", "the most that all nodes together fetch; 0: no limit");
-  add("refresh-ms", "how often new topics, partitions and configs are looked for (30000)");
+  add("refresh-ms", "how often the source's configs are read (30000)");
+  const auto store_start = [&options](const std::string& typed) {
+    const auto time_ms = protocol::parse_typed_time(typed);
+    if (!time_ms) throw CLI::ValidationError("--start-at", time_ms.error().detail);
+    options.settings["start_at"] = std::to_string(*time_ms);
+  };
+  command.add_option_function<std::string>(
+      "--start-at", store_start, "older records are not copied: a time such as 2026-12-20T10:00:00Z, or latest");
   command.add_flag_function(
       "--keep-deleted,!--no-keep-deleted",
       [&options](std::int64_t on) { options.settings["keep_deleted"] = on > 0 ? "1" : "0"; },
       "records that the source deletes stay here, until this cluster's retention deletes them");
 }
 
-std::string mirror_text(const Json& mirror) {
-  const Json& settings = mirror.at("settings");
-  std::string text =
-      fmt::format("Mirror {} of {}: {}; lag {} records, {} s\n", mirror.value("name", ""),
-                  fmt::join(settings.value("source", std::vector<std::string>()), ","), mirror.value("state", ""),
-                  mirror.at("lag_records").dump(), mirror.at("lag_seconds").dump());
-  std::vector<TableRow> rows{{"TOPIC", "PARTITIONS", "STATE", "LAG", "SECONDS", "SKIPPED"}};
-  std::string notes;
-  for (const Json& topic : mirror.at("topics")) {
-    rows.push_back({topic.value("name", ""), topic.at("partitions").dump(), topic.value("state", ""),
-                    topic.at("lag_records").dump(), topic.at("lag_seconds").dump(),
-                    topic.at("skipped_records").dump()});
-    const std::string problem = topic.value("problem", "");
-    if (!problem.empty()) notes += fmt::format("! topic {} {}\n", rows.back().front(), printable(problem));
-  }
-  text += rows.size() > 1 ? table_text(rows) : "It copies no topic now.\n";
-  if (const std::size_t count = mirror.value("topic_count", 0U); count >= rows.size()) {
-    text += fmt::format("These are the furthest behind of {}.\n", count);
-  }
-  for (const Json& notice : mirror.at("notices")) {
-    const std::string topic = notice.value("topic", "");
-    notes += fmt::format("{} {}{}\n", notice.value("is_problem", false) ? "!" : "Note:",
-                         topic.empty() ? "" : "topic " + topic + ": ", printable(notice.value("text", "")));
-  }
-  if (mirror.value("partitions_stopped", 0U) > 0) {
-    notes +=
-        "A stopped topic waits for: mirror resume (try again), mirror skip (go on without what is missing),\n"
-        "topic delete (copy it anew), or mirror promote --force (keep it as it is).\n";
-  }
-  return text + notes;
+std::string topic_option(const MirrorOptions& options) {
+  return options.name.empty() ? "" : " topic=" + as_typed(options.name);
+}
+
+/// The topics or the mirror that VERIFY or PROMOTE is for.
+std::string selection_option(const MirrorOptions& options) {
+  std::vector<std::string> topics = options.topics;
+  std::ranges::transform(topics, topics.begin(), as_typed);
+  return topics.empty() ? "mirror=" + options.name : fmt::format("topics={}", fmt::join(topics, ","));
 }
 
 ExitStatus print_mirrors(client::Connection& connection, const MirrorOptions& options) {
-  const auto reply = ask(connection, "MIRRORS");
+  const auto reply = ask(connection, "MIRRORS" + topic_option(options));
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
   const Json all = Json::parse(*reply, nullptr, false);
   if (options.json || !all.contains("mirrors")) return print_reply(*reply);
   std::vector<std::string> texts;
   for (const Json& mirror : all["mirrors"]) texts.push_back(mirror_text(mirror));
+  if (texts.empty() && !options.name.empty())
+    return report(ExitStatus::kRefused, "no mirror copies a topic of that name");
   return print_text(texts.empty() ? "There is no mirror.\n" : fmt::to_string(fmt::join(texts, "\n")));
+}
+
+ExitStatus print_history(client::Connection& connection, const MirrorOptions& options) {
+  const auto reply = ask(connection, "MIRRORS promotions=1" + topic_option(options));
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  const Json history = Json::parse(*reply, nullptr, false);
+  return options.json || !history.contains("promotions") ? print_reply(*reply) : print_text(history_text(history));
+}
+
+ExitStatus verify(client::Connection& connection, MirrorOptions options) {
+  if (options.topics.empty() && options.name.empty()) {
+    const auto reply = ask(connection, "MIRRORS");
+    if (!reply) return report(reply.error(), RequestKind::kOther, {});
+    const Json all = Json::parse(*reply, nullptr, false);
+    if (!all.contains("mirrors") || all["mirrors"].size() != 1)
+      return report(ExitStatus::kUsage, "name topics, or --all MIRROR");
+    options.name = all["mirrors"][0].value("name", "");
+  }
+  const std::chrono::milliseconds wait = std::chrono::seconds(options.wait_seconds);
+  const auto reply = ask(connection,
+                         fmt::format("MIRROR VERIFY {} records={:d} wait={}", selection_option(options),
+                                     options.all_records, wait.count()),
+                         wait + (options.all_records ? limits::kLongestRecordComparison : limits::kLongestComparison));
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  const Json verified = Json::parse(*reply, nullptr, false);
+  if (!verified.contains("complete")) return print_reply(*reply);
+  const ExitStatus printed =
+      options.json ? print_reply(*reply) : print_text(verification_text(verified, options.all_records));
+  return printed == ExitStatus::kOk && !verified.value("complete", false) ? ExitStatus::kRefused : printed;
 }
 
 ExitStatus promote(client::Connection& connection, const MirrorOptions& options) {
   if (options.topics.empty() && options.name.empty()) return report(ExitStatus::kUsage, "name topics, or --all MIRROR");
-  std::vector<std::string> topics = options.topics;
-  std::ranges::transform(topics, topics.begin(), as_typed);
   const std::chrono::milliseconds wait = std::chrono::seconds(options.wait_seconds);
-  const std::string what = topics.empty() ? "mirror=" + options.name : fmt::format("topics={}", fmt::join(topics, ","));
   const auto reply =
-      ask(connection, fmt::format("MIRROR PROMOTE {} force={:d} wait={}", what, options.force, wait.count()), wait);
+      ask(connection,
+          fmt::format("MIRROR PROMOTE {} force={:d} wait={}", selection_option(options), options.force, wait.count()),
+          wait + limits::kLongestPromotion);
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
   const Json promoted = Json::parse(*reply, nullptr, false);
-  if (options.json || !promoted.contains("topics")) return print_reply(*reply);
-  std::string text = promoted["topics"].empty() ? "The mirror has no topic.\n" : "";
-  for (const Json& topic : promoted["topics"]) {
-    text += fmt::format("Topic {} takes writes now.\n", topic.get<std::string>());
-  }
-  for (const Json& warning : promoted.at("warnings")) {
-    text += fmt::format("Warning: {}\n", printable(warning.get<std::string>()));
-  }
-  return print_text(text);
+  return options.json || !promoted.contains("topics") ? print_reply(*reply) : print_text(promotion_text(promoted));
+}
+
+void add_selection(CLI::App& command, MirrorOptions& options) {
+  auto* topics = command.add_option("topics", options.topics, "their names")->check(check_one_word);
+  command.add_option("--all", options.name, "all topics of this mirror")->check(check_one_word)->excludes(topics);
+  command.add_flag("--json", options.json, "as one line of JSON");
+}
+
+void add_listing(CLI::App& command, MirrorOptions& options, const char* about_topic) {
+  command.add_option("topic", options.name, about_topic)->check(check_one_word);
+  command.add_flag("--json", options.json, "as one line of JSON");
 }
 
 }  // namespace
@@ -120,24 +142,31 @@ void add_mirror_commands(CLI::App& family, MirrorOptions& options) {
   };
   add_mirror_settings(*add("add", "begin to copy topics from Apache Kafka or another Walrus"), options, true);
   add_mirror_settings(*add("alter", "change the settings that are given"), options, false);
-  add("status", "print the lag of each topic, or why it has stopped", nullptr)
-      ->add_flag("--json", options.json, "as one line of JSON");
+  add_listing(*add("status", "print the lag of each topic, or why it has stopped", nullptr), options,
+              "only this one, with the offsets of each partition");
   add("pause", "copy nothing until it is resumed");
   add("resume", "go on; stopped partitions try again");
   add("skip", "a stopped topic goes on without what the source no longer has", "topic");
-  CLI::App* promotion = add("promote", "wait until topics are complete, then let clients write to them", nullptr);
-  auto* topics = promotion->add_option("topics", options.topics, "their names")->check(check_one_word);
-  promotion->add_option("--all", options.name, "all topics of this mirror")->check(check_one_word)->excludes(topics);
+  CLI::App* verification = add("verify", "wait until topics are complete, and compare them with the source", nullptr);
+  add_selection(*verification, options);
+  verification->add_flag("--records", options.all_records, "compare every record, and not only the last ones");
+  verification->add_option("--wait", options.wait_seconds, "seconds to wait at most (60)")
+      ->check(CLI::Range(0, 86'400));
+  CLI::App* promotion = add("promote", "verify topics, then let clients write to them", nullptr);
+  add_selection(*promotion, options);
   promotion->add_flag("--force", options.force, "at once and without the source; prints what may be missing");
   promotion->add_option("--wait", options.wait_seconds, "seconds to wait at most (60)")
       ->check(CLI::Range(3, 86'400))
       ->excludes("--force");
-  promotion->add_flag("--json", options.json, "as one line of JSON");
+  add_listing(*add("history", "print where promoted topics were cut, and what may be missing", nullptr), options,
+              "only this one");
   add("remove", "remove a mirror whose topics are promoted or deleted");
 }
 
 ExitStatus run_mirror(client::Connection& connection, const MirrorOptions& options) {
   if (options.action == "status") return print_mirrors(connection, options);
+  if (options.action == "history") return print_history(connection, options);
+  if (options.action == "verify") return verify(connection, options);
   if (options.action == "promote") return promote(connection, options);
   std::string request = fmt::format("MIRROR {} {}", upper_case(options.action), options.name);
   for (const auto& [name, value] : options.settings) request += fmt::format(" {}={}", name, value);

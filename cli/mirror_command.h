@@ -1,4 +1,4 @@
-// walrus-cli mirror add|alter|status|pause|resume|skip|promote|remove. Main thread.
+// walrus-cli mirror add|alter|status|pause|resume|skip|verify|promote|history|remove. Main thread.
 #pragma once
 
 #include <cstdint>
@@ -17,10 +17,11 @@ namespace walrus::cli {
 
 struct MirrorOptions {
   std::string action{};
-  std::string name{};                             ///< of the mirror; for skip, of a topic
+  std::string name{};                             ///< of the mirror; for skip, status and history, of a topic
   std::map<std::string, std::string> settings{};  ///< as the text protocol names them
-  std::vector<std::string> topics{};              ///< to promote
+  std::vector<std::string> topics{};              ///< to verify or promote
   bool force = false;
+  bool all_records = false;
   std::uint32_t wait_seconds = 60;
   bool json = false;
 };

@@ -13,7 +13,7 @@ const TONES: Record<Mirror["state"], Tone> = { copying: "good", starting: "muted
 function Summary({ mirror }: { mirror: Mirror }) {
   return (
     <>
-      <State tone={TONES[mirror.state]}>{mirror.state}</State> · {counted(mirror.topic_count, "topic")} ·
+      <State tone={TONES[mirror.state]}>{mirror.state}</State> · {counted(mirror.topic_count, "topic")} · {counted(mirror.group_count, "group")} ·
       lag {counted(mirror.lag_records, "record")}, <LagTime value={mirror.lag_seconds} />
     </>
   );

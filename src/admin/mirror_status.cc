@@ -12,9 +12,30 @@ namespace {
 constexpr std::size_t kMaxMirroredTopicsListed = 500;
 constexpr std::int64_t kLateMirrorSeconds = 300;
 
+std::vector<MirroredPartition> partitions_of(const metadata::View& view, const metadata::TopicInfo& topic,
+                                             std::int64_t now_ms) {
+  std::vector<MirroredPartition> all;
+  for (std::uint32_t i = 0; i < topic.partitions; ++i) {
+    const metadata::PartitionPtr partition = view.find_partition(topic, i);
+    all.push_back({.start = partition->start(), .progress = metadata::find_progress(view, *partition)});
+    all.back().lag.add(*all.back().progress, now_ms);
+  }
+  return all;
+}
+
 }  // namespace
 
-void MirrorLag::add(const metadata::MirrorInfo& mirror, const metadata::MirrorProgress& progress, std::int64_t now_ms) {
+std::int64_t seconds_since(std::int64_t then_ms, std::int64_t now_ms) {
+  return (std::max<std::int64_t>(now_ms - then_ms, 0) + 999) / 1'000;
+}
+
+std::string sentence_of(const metadata::MirrorNotice& notice) {
+  if (notice.topic().empty()) return notice.text();
+  return fmt::format("topic {}{} {}", notice.topic(), notice.text().starts_with("partition ") ? "" : ":",
+                     notice.text());
+}
+
+void MirrorLag::add(const metadata::MirrorProgress& progress, std::int64_t now_ms) {
   ++partitions;
   if (progress.revision() == 0) ++starting;
   if (!progress.problem().empty()) ++(progress.stopped() ? stopped : failing);
@@ -22,10 +43,8 @@ void MirrorLag::add(const metadata::MirrorInfo& mirror, const metadata::MirrorPr
   const std::uint64_t behind = progress.source_end() - std::min(progress.source_end(), progress.end());
   records = std::min<std::uint64_t>(records + behind, INT64_MAX);
   skipped += progress.skipped();
-  const bool reports = !mirror.config.paused() && progress.problem().empty() &&
-                       now_ms - progress.reported_ms() < 2 * mirror.idle_report_interval().count();
-  seconds = std::max(seconds, ((reports ? progress.reported_ms() : now_ms) - progress.complete_ms()) / 1'000);
-  unconfirmed_seconds = std::max(unconfirmed_seconds, (now_ms - progress.complete_ms()) / 1'000 + 1);
+  if (progress.throttled()) ++throttled;
+  seconds = std::max(seconds, seconds_since(progress.complete_ms(), now_ms));
 }
 
 std::string_view MirrorLag::state() const {
@@ -33,7 +52,9 @@ std::string_view MirrorLag::state() const {
 }
 
 std::string_view MirrorSummary::state() const {
-  return paused ? "paused" : problems > 0 && lag.stopped == 0 ? "failing" : lag.state();
+  if (paused) return "paused";
+  if (problems > 0 && lag.stopped == 0) return "failing";
+  return is_new && lag.stopped + lag.failing == 0 ? "starting" : lag.state();
 }
 
 std::string MirrorSummary::finding() const {
@@ -50,7 +71,11 @@ std::vector<MirrorSummary> summarize_mirrors(const metadata::View& view, std::in
   std::vector<MirrorSummary> all;
   for (const auto& [name, mirror] : view.mirrors().by_name) {
     MirrorSummary summary{.name = name, .paused = mirror->config.paused()};
-    for (const auto& [id, progress] : mirror->partitions) summary.lag.add(*mirror, *progress, now_ms);
+    for (const auto& [id, progress] : mirror->partitions) summary.lag.add(*progress, now_ms);
+    summary.is_new = mirror->topics_ms == 0 && view.level() >= metadata::kPromotionLevel;
+    if (mirror->topics_ms != 0) {
+      summary.lag.seconds = std::max(summary.lag.seconds, seconds_since(mirror->topics_ms, now_ms));
+    }
     summary.problems =
         static_cast<std::uint64_t>(std::ranges::count_if(mirror->notices, &metadata::MirrorNotice::is_problem));
     all.push_back(std::move(summary));
@@ -67,22 +92,53 @@ MirroredTopic describe_mirrored(const metadata::View& view, const metadata::Topi
     if (is_worse && !progress->problem().empty()) {
       described.problem = fmt::format("partition {}: {}", i, progress->problem());
     }
-    described.lag.add(*mirror, *progress, now_ms);
+    described.lag.add(*progress, now_ms);
   }
   return described;
 }
 
-std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::View& view, std::int64_t now_ms) {
+std::vector<std::string> known_omissions(const metadata::View& view, const metadata::TopicInfo& topic) {
+  std::uint64_t skipped = 0;
+  std::uint64_t trimmed = 0;
+  std::uint64_t left_out = 0;
+  bool may_keep_deleted_keys = false;
+  for (const auto& [start, progress, lag] : partitions_of(view, topic, 0)) {
+    skipped += progress->skipped();
+    may_keep_deleted_keys |= progress->may_keep_deleted_keys();
+    const std::uint64_t expected_start = std::max(progress->source_start(), progress->chosen_start());
+    left_out += expected_start - progress->source_start();
+    if (progress->caught_up()) trimmed += start.value() - std::min(start.value(), expected_start);
+  }
+  std::vector<std::string> omissions;
+  if (skipped > 0) omissions.push_back(fmt::format("{} offsets were skipped", skipped));
+  if (may_keep_deleted_keys)
+    omissions.emplace_back("tombstones may have been skipped, so deleted keys may still be here");
+  if (left_out > 0) omissions.push_back(fmt::format("{} offsets before --start-at were not copied", left_out));
+  if (trimmed > 0) omissions.push_back(fmt::format("{} offsets were deleted here, but not at the source", trimmed));
+  return omissions;
+}
+
+std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::View& view, std::int64_t now_ms,
+                                           std::string_view only_topic) {
   const auto sees = [&](const std::string& topic) {
-    return topic.empty() || call.may_describe(metadata::Resource::kTopic, topic);
+    if (topic.empty()) return true;
+    return (only_topic.empty() || topic == only_topic) && call.may_describe(metadata::Resource::kTopic, topic);
   };
   std::vector<MirrorStatus> all;
   for (MirrorSummary& summary : summarize_mirrors(view, now_ms)) {
     const metadata::MirrorPtr mirror = metadata::find_mirror(view, summary.name);
     MirrorStatus& status = all.emplace_back(std::move(summary), mirror->config, mirror->notices);
     std::erase_if(status.notices, [&](const metadata::MirrorNotice& notice) { return !sees(notice.topic()); });
-    for (const metadata::TopicPtr& topic : metadata::topics_of(view, *mirror)) {
-      if (sees(topic->name)) status.topics.push_back(describe_mirrored(view, *topic, now_ms));
+    if (status.summary.lag.throttled > 0 && !status.summary.paused) {
+      status.notices.emplace_back().set_text(
+          "a quota of the source slows the mirror down, and the source does not tell its ends meanwhile");
+    }
+    std::vector<metadata::TopicPtr> topics = metadata::topics_of(view, *mirror);
+    std::erase_if(topics, [&](const metadata::TopicPtr& topic) { return !sees(topic->name); });
+    status.group_count = metadata::copied_groups(view, topics).size();
+    for (const metadata::TopicPtr& topic : topics) {
+      status.topics.push_back(describe_mirrored(view, *topic, now_ms));
+      if (!only_topic.empty()) status.topics.back().partitions = partitions_of(view, *topic, now_ms);
     }
     std::ranges::sort(status.topics, {}, [](const MirroredTopic& topic) {
       return std::tuple(topic.lag.stopped == 0, topic.lag.failing == 0, ~topic.lag.records,
@@ -91,6 +147,7 @@ std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::Vie
     status.topic_count = status.topics.size();
     status.topics.resize(std::min(status.topic_count, kMaxMirroredTopicsListed));
   }
+  if (!only_topic.empty()) std::erase_if(all, [](const MirrorStatus& status) { return status.topics.empty(); });
   return all;
 }
 

@@ -12,6 +12,12 @@
 
 namespace walrus::admin {
 
+/// Rounded up, so that a lag is never too low.
+std::int64_t seconds_since(std::int64_t then_ms, std::int64_t now_ms);
+
+/// The notice with its topic, as one line.
+std::string sentence_of(const metadata::MirrorNotice& notice);
+
 /// Of some partitions.
 struct MirrorLag {
   std::uint64_t partitions = 0;
@@ -21,10 +27,10 @@ struct MirrorLag {
   std::uint64_t diverged = 0;  ///< of those
   std::uint64_t records = 0;   ///< offsets up to the ends that the source has last told
   std::uint64_t skipped = 0;
-  std::int64_t seconds = 0;              ///< of the worst: what the source had so long before its report is here
-  std::int64_t unconfirmed_seconds = 0;  ///< the same before now
+  std::uint64_t throttled = 0;
+  std::int64_t seconds = 0;  ///< the copy may lack what the source got within so many seconds before now
 
-  void add(const metadata::MirrorInfo& mirror, const metadata::MirrorProgress& progress, std::int64_t now_ms);
+  void add(const metadata::MirrorProgress& progress, std::int64_t now_ms);
   /// "stopped", "failing", "starting" or "copying": the worst.
   std::string_view state() const;
 };
@@ -34,6 +40,7 @@ struct MirrorSummary {
   bool paused = false;
   MirrorLag lag = {};
   std::uint64_t problems = 0;  ///< among its notices
+  bool is_new = false;         ///< it has not had all the source's topics yet
 
   /// As that of its lag, or "paused".
   std::string_view state() const;
@@ -42,13 +49,23 @@ struct MirrorSummary {
 };
 std::vector<MirrorSummary> summarize_mirrors(const metadata::View& view, std::int64_t now_ms);
 
+struct MirroredPartition {
+  Offset start;
+  metadata::MirrorProgressPtr progress;
+  MirrorLag lag = {};
+};
+
 struct MirroredTopic {
   std::string name;
   MirrorLag lag = {};
-  std::string problem = {};  ///< of its first partition that has stopped, or else fails
+  std::string problem = {};                        ///< of its first partition that has stopped, or else fails
+  std::vector<MirroredPartition> partitions = {};  ///< only if this topic was asked for
 };
 /// REQUIRES: it is mirrored.
 MirroredTopic describe_mirrored(const metadata::View& view, const metadata::TopicInfo& topic, std::int64_t now_ms);
+
+/// What the copy is known to lack below its end, or to have in excess. REQUIRES: it is mirrored.
+std::vector<std::string> known_omissions(const metadata::View& view, const metadata::TopicInfo& topic);
 
 struct MirrorStatus {
   MirrorSummary summary;
@@ -56,8 +73,10 @@ struct MirrorStatus {
   std::vector<metadata::MirrorNotice> notices = {};
   std::vector<MirroredTopic> topics = {};  ///< the worst first, up to a limit
   std::size_t topic_count = 0;
+  std::size_t group_count = 0;  ///< whose offsets it has copied
 };
-/// With the topics that the client may describe.
-std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::View& view, std::int64_t now_ms);
+/// With the topics that the client may describe. With `only_topic`: just that one, with its partitions and its mirror.
+std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::View& view, std::int64_t now_ms,
+                                           std::string_view only_topic = {});
 
 }  // namespace walrus::admin

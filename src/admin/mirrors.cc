@@ -17,20 +17,6 @@ namespace {
 
 using metadata::ChangeMirror;
 
-constexpr std::size_t kPromotedPerCommand = 10'000;
-
-Result<metadata::MirrorPtr> mirror_named(const metadata::View& view, const std::string& name) {
-  if (metadata::MirrorPtr mirror = metadata::find_mirror(view, name)) return mirror;
-  return fail(ErrorCode::kNotFound, "no mirror " + printable(name));
-}
-
-Result<metadata::TopicPtr> mirrored_topic(const metadata::View& view, const std::string& name) {
-  metadata::TopicPtr topic = view.find_topic(name);
-  if (!topic) return fail(ErrorCode::kTopicNotFound, printable(name));
-  if (topic->mirror.empty()) return fail(metadata::wrong_writer(*topic));
-  return topic;
-}
-
 /// `fill(mirror, change)` completes the command.
 Plan change_of_mirror(std::string name, auto fill) {
   return [name = std::move(name), fill](const metadata::View& view) -> Result<metadata::Command> {
@@ -107,64 +93,9 @@ Result<metadata::Command> plan_mirror(const metadata::View& view, const std::str
   if (change.keeps_deleted) config.set_keeps_deleted(*change.keeps_deleted);
   if (change.bytes_per_second) config.set_bytes_per_second(*change.bytes_per_second);
   if (change.refresh_ms) config.set_refresh_ms(*change.refresh_ms);
+  if (change.start_ms) config.set_start_ms(*change.start_ms);
   WALRUS_TRY(check_mirror_config(config));
   return command;
-}
-
-/// Also sets the promotion's mirror.
-Result<std::vector<metadata::TopicPtr>> topics_in(const metadata::View& view, Promotion& promotion) {
-  if (promotion.topics.empty()) {
-    WALRUS_ASSIGN(const metadata::MirrorPtr mirror, mirror_named(view, promotion.mirror));
-    return metadata::topics_of(view, *mirror);
-  }
-  std::vector<metadata::TopicPtr> topics;
-  for (const std::string& name : promotion.topics) {
-    WALRUS_ASSIGN(metadata::TopicPtr topic, mirrored_topic(view, name));
-    topics.push_back(std::move(topic));
-    if (topics.back()->mirror != topics.front()->mirror) {
-      return fail(ErrorCode::kRefused, "the topics are of two mirrors");
-    }
-  }
-  promotion.mirror = topics.front()->mirror;
-  return topics;
-}
-
-std::string what_may_be_missing(const MirroredTopic& topic) {
-  return fmt::format("topic {} {}, and may lack all that the source got in the last {} s{}{}", topic.name,
-                     topic.lag.starting > 0
-                         ? "has partitions that were never copied"
-                         : fmt::format("was {} offsets behind at its last report", topic.lag.records),
-                     topic.lag.unconfirmed_seconds, topic.problem.empty() ? "" : "; ", topic.problem);
-}
-
-MirrorSources::CaughtUp as_they_are(const Call& call, const metadata::View& view, const std::string& mirror,
-                                    const std::vector<metadata::TopicPtr>& topics, std::int64_t now_ms) {
-  MirrorSources::CaughtUp result;
-  for (const metadata::TopicPtr& topic : topics) {
-    result.topics.push_back(topic->id);
-    if (!call.may_describe(metadata::Resource::kTopic, topic->name)) continue;
-    result.warnings.push_back(what_may_be_missing(describe_mirrored(view, *topic, now_ms)));
-  }
-  for (const metadata::MirrorNotice& notice : metadata::find_mirror(view, mirror)->notices) {
-    if (notice.topic().empty() || !call.may_describe(metadata::Resource::kTopic, notice.topic())) continue;
-    result.warnings.push_back(fmt::format("topic {}: {}", notice.topic(), notice.text()));
-  }
-  result.warnings.emplace_back("partitions end independently, so a transaction may be present in only some of them");
-  result.warnings.emplace_back("groups go on from the offsets that were last copied, and may read records again");
-  return result;
-}
-
-void propose_promotion(const Call& call, const std::string& mirror, std::vector<PartitionId> topics, io::Done done) {
-  if (topics.empty()) return done({});
-  ChangeMirror::Promote some;
-  for (; !topics.empty() && std::cmp_less(some.topic_ids_size(), kPromotedPerCommand); topics.pop_back()) {
-    some.add_topic_ids(topics.back().value());
-  }
-  propose(call,
-          change_of_mirror(mirror, [some](const auto&, ChangeMirror& change) { *change.mutable_promote() = some; }),
-          [call, mirror, topics = std::move(topics), done = std::move(done)](const Status& outcome) mutable {
-            outcome ? propose_promotion(call, mirror, std::move(topics), std::move(done)) : done(outcome);
-          });
 }
 
 /// Audits the outcome, and then gives `value` or the error.
@@ -176,6 +107,18 @@ io::Done giving(const Call& call, T value, std::move_only_function<void(Result<T
 }
 
 }  // namespace
+
+Result<metadata::MirrorPtr> mirror_named(const metadata::View& view, const std::string& name) {
+  if (metadata::MirrorPtr mirror = metadata::find_mirror(view, name)) return mirror;
+  return fail(ErrorCode::kNotFound, "no mirror " + printable(name));
+}
+
+Result<metadata::TopicPtr> mirrored_topic(const metadata::View& view, const std::string& name) {
+  metadata::TopicPtr topic = view.find_topic(name);
+  if (!topic) return fail(ErrorCode::kTopicNotFound, printable(name));
+  if (topic->mirror.empty()) return fail(metadata::wrong_writer(*topic));
+  return topic;
+}
 
 void configure_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
                       std::move_only_function<void(Result<std::size_t>)> done) {
@@ -238,32 +181,6 @@ void skip_missing(const Call& call, std::string topic, io::Done done) {
     })(view);
   };
   change_cluster(call, access::Action::kAlterCluster, {}, std::move(plan), std::move(done));
-}
-
-void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::int64_t now_ms,
-                    std::move_only_function<void(Result<Promoted>)> done) {
-  auto begin = [call, &sources, promotion = std::move(promotion), now_ms,
-                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    if (!view) return done(fail(view.error()));
-    const auto topics = topics_in(**view, promotion);
-    auto promote = [call, mirror = promotion.mirror,
-                    done = std::move(done)](Result<MirrorSources::CaughtUp> ready) mutable {
-      if (!ready) return giving(call, Promoted(), std::move(done))(fail(ready.error()));
-      if (const Status allowed = call.authorize(access::Action::kAlterCluster); !allowed) {
-        return done(fail(allowed.error()));
-      }
-      Promoted promoted{.warnings = std::move(ready->warnings)};
-      for (const PartitionId id : ready->topics) {
-        const metadata::TopicPtr topic = call.metadata.view()->find_topic(id);
-        if (topic && call.may_describe(metadata::Resource::kTopic, topic->name)) promoted.topics.push_back(topic->name);
-      }
-      propose_promotion(call, mirror, std::move(ready->topics), giving(call, std::move(promoted), std::move(done)));
-    };
-    if (!topics) return promote(fail(topics.error()));
-    if (promotion.force) return promote(as_they_are(call, **view, promotion.mirror, *topics, now_ms));
-    sources.catch_up({promotion.mirror, promotion.topics, promotion.timeout}, std::move(promote));
-  };
-  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
 }
 
 bool is_plain_name(std::string_view name) {

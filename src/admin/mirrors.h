@@ -1,4 +1,4 @@
-// Adds, changes and removes mirrors, and promotes their topics, for every protocol. Works on any node.
+// Adds, changes and removes mirrors, for every protocol. Works on any node.
 //
 // Failure: those of call.h; kInvalidArgument and kRefused with the reason; kExists, kNotFound; the errors of the
 // source.
@@ -7,14 +7,45 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "admin/call.h"
+#include "base/limits.h"
+#include "metadata/state/mirrors/mirrors.h"
 
 namespace walrus::admin {
+
+/// Topics of one mirror.
+struct TopicSelection {
+  std::vector<std::string> topics = {};
+  std::string mirror = {};  ///< without topics: all of them
+};
+
+/// A comparison of copies with their source.
+struct Verification : TopicSelection {
+  std::chrono::milliseconds timeout = std::chrono::minutes(1);  ///< for so long it waits until nothing differs
+  bool all_records = false;                                     ///< otherwise only the last one of each partition
+  bool for_promotion = false;  ///< the source must get no more records, and a difference is an error
+
+  /// Then the call fails, whatever it has found.
+  std::chrono::milliseconds longest_time() const {
+    if (for_promotion) return timeout;
+    return timeout + (all_records ? limits::kLongestRecordComparison : limits::kLongestComparison);
+  }
+};
+
+struct Verified {
+  std::vector<metadata::MirrorNotice> notices = {};  ///< the problems among them are differences
+  std::vector<std::string> not_copied = {};          ///< by the mirror's settings, or by any mirror
+  std::vector<PartitionId> topics = {};
+  std::map<PartitionId, Offset> source_ends = {};
+  std::uint64_t groups = 0;   ///< with offsets in these topics at the source
+  std::uint64_t records = 0;  ///< that `all_records` has found on both sides
+};
 
 /// What these calls need of a source. Results come on the caller's loop.
 class MirrorSources {
@@ -23,21 +54,15 @@ class MirrorSources {
     std::string cluster_id;
     std::size_t topics = 0;  ///< that the patterns select
   };
-  struct CatchUp {
-    std::string mirror;
-    std::vector<std::string> topics;  ///< none: all
-    std::chrono::milliseconds timeout;
-  };
-  struct CaughtUp {
-    std::vector<PartitionId> topics = {};
-    std::vector<std::string> warnings = {};
-  };
 
   virtual ~MirrorSources() = default;
   /// Connects and logs in.
   virtual void probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) = 0;
-  /// Waits until the topics have all that the source has and it gets no more, and copies the offsets of groups.
-  virtual void catch_up(CatchUp request, std::move_only_function<void(Result<CaughtUp>)> done) = 0;
+  /// Brings configs and the offsets of groups up to date, and compares the topics. REQUIRES: it names the mirror.
+  virtual void verify(Verification request, std::move_only_function<void(Result<Verified>)> done) = 0;
+  /// Halts the topics of `record`, finds their cuts and promotes them. The source is not asked.
+  virtual void promote(metadata::PromotionRecord record,
+                       std::move_only_function<void(Result<metadata::PromotionRecord>)> done) = 0;
 };
 
 /// What is not given stays as it is. The fields are those of metadata::MirrorConfig.
@@ -51,6 +76,7 @@ struct MirrorChange {
   std::optional<bool> keeps_deleted = {};
   std::optional<std::uint64_t> bytes_per_second = {};
   std::optional<std::uint32_t> refresh_ms = {};
+  std::optional<std::int64_t> start_ms = {};
 };
 /// The source has to respond. Gives the number of its topics that the patterns select.
 void configure_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
@@ -62,21 +88,14 @@ void remove_mirror(const Call& call, std::string name, io::Done done);
 /// The topic's stopped partitions go on without what the source no longer has.
 void skip_missing(const Call& call, std::string topic, io::Done done);
 
-struct Promotion {
-  std::vector<std::string> topics = {};  ///< all of one mirror
-  std::string mirror = {};               ///< instead: all its topics
-  bool force = false;                    ///< the source is not asked
-  std::chrono::milliseconds timeout = std::chrono::minutes(1);
-};
-struct Promoted {
-  std::vector<std::string> topics;
-  std::vector<std::string> warnings;  ///< what may be missing
-};
-void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::int64_t now_ms,
-                    std::move_only_function<void(Result<Promoted>)> done);
+/// kNotFound, kTopicNotFound or kRefused when there is no such mirror, or no mirrored topic of that name.
+Result<metadata::MirrorPtr> mirror_named(const metadata::View& view, const std::string& name);
+Result<metadata::TopicPtr> mirrored_topic(const metadata::View& view, const std::string& name);
 
 /// A mirror's name, or that of its credentials file: so it cannot lead out of the directory.
 bool is_plain_name(std::string_view name);
+/// The id is that of a Walrus cluster. Those of Apache Kafka have another form.
+inline bool is_walrus_cluster(std::string_view cluster_id) { return Uuid::parse(cluster_id).has_value(); }
 /// The topic config is about the cluster's own nodes and bucket, so no mirror copies it.
 bool is_local_config(std::string_view name);
 /// The mirror keeps this config of its topics as the source has it.

@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "admin/mirrored_options.h"
 #include "admin/mirrors.h"
 #include "admin/topic_configs.h"
 #include "base/limits.h"
@@ -107,6 +108,7 @@ TopicPage page_of(const Call& call, metadata::ViewPtr view, std::string_view aft
 /// The topic with the options and configs that the command sets.
 Result<metadata::TopicInfo> with_options(metadata::TopicInfo topic, const metadata::SetTopicOptions& command) {
   WALRUS_TRY(metadata::apply_settings(command.settings(), topic.options));
+  if (command.has_segment_entries()) topic.segment_entries = command.segment_entries();
   if (command.has_configs()) {
     WALRUS_ASSIGN(topic.configs, metadata::read_configs(command.configs()));
   }
@@ -121,10 +123,14 @@ Status check_not_followed(const View& view, const metadata::TopicInfo& topic, co
   std::vector<std::pair<std::string, std::string>> changed;
   std::ranges::set_symmetric_difference(configs_of(topic, defaults), configs_of(after, defaults),
                                         std::back_inserter(changed));
-  for (const auto& [name, value] : changed) {
-    if (!follows_config(mirror->config, name)) continue;
+  const auto refuse = [&](std::string_view name) {
     return fail(ErrorCode::kRefused, fmt::format("mirror {} copies {}: change it at the source", topic.mirror, name));
+  };
+  for (const auto& [name, value] : changed) {
+    if (follows_config(mirror->config, name)) return refuse(name);
   }
+  const std::string_view option = changed_mirrored_option(topic, after, mirror->config.keeps_deleted());
+  if (!option.empty() && is_walrus_cluster(mirror->config.source_cluster())) return refuse(option);
   return {};
 }
 

@@ -199,6 +199,17 @@ void PartitionReader::find_max_time(const std::string& partition, FoundDone done
                 {.partition = partition, .what = OffsetQuery::What::kMaxTime, .isolation = isolation}, std::move(done));
 }
 
+void PartitionReader::await_appended(const metadata::PartitionInfo& partition, metadata::Version version,
+                                     storage::OffsetDone done) {
+  auto ask = [id = partition.id, version, done = io::on_loop(loop_, std::move(done))](Broker& broker) mutable {
+    const metadata::ViewPtr view = broker.tails().context().metadata.view();
+    const metadata::PartitionPtr current = view->find_partition(id);
+    if (!current || view->version() < version) return done(Result<Offset>(fail(ErrorCode::kUnavailable)));
+    broker.tails().context().leader.await_appended(*current, std::move(done));
+  };
+  directory_.post_to_owner(partition.name, std::move(ask));
+}
+
 void PartitionReader::describe_producers(const metadata::PartitionPtr& partition,
                                          leader::LeaderClient::ProducersDone done) {
   directory_.post_to_owner(partition->name,

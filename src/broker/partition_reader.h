@@ -89,6 +89,9 @@ class PartitionReader {
   /// The first record with the greatest timestamp; the end, without a timestamp, when there is no record.
   void find_max_time(const std::string& partition, FoundDone done, Isolation isolation = Isolation::kReadUncommitted);
 
+  /// The end of the log once all that the leader has accepted is committed. The leader's view has at least this
+  /// `version`; kUnavailable until it has.
+  void await_appended(const metadata::PartitionInfo& partition, metadata::Version version, storage::OffsetDone done);
   /// What the leader knows of the partition's producers.
   void describe_producers(const metadata::PartitionPtr& partition,
                           std::move_only_function<void(Result<peer::ProducersReply>)> done);

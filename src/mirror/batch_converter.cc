@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/limits.h"
+#include "mirror/message_set.h"
 #include "storage/checked_batch.h"
 #include "storage/plain_batch.h"
 #include "storage/transaction_batch.h"
@@ -35,7 +36,7 @@ std::string gap_with_marker(const ConvertedBatch& gap, std::int64_t time_ms) {
 
 }  // namespace
 
-std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch) {
+std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch, bool is_skipped) {
   std::vector<ConvertedBatch> batches;
   for (; first < end; first = batches.back().end) {
     storage::BatchHeader header{
@@ -43,15 +44,17 @@ std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t s
         .last_offset_delta = static_cast<std::uint32_t>(std::min(end - first, kMaxGapBatchOffsets) - 1),
         .first_timestamp_ms = -1,
         .max_timestamp_ms = -1};
-    batches.push_back({std::string(storage::kBatchHeaderBytes, '\0'), first, header.end_offset(), source_epoch});
+    batches.push_back(
+        {std::string(storage::kBatchHeaderBytes, '\0'), first, header.end_offset(), source_epoch, is_skipped});
     storage::store_batch_header(batches.back().bytes, header);
   }
   return batches;
 }
 
-BatchConverter::BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next)
+BatchConverter::BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next, bool may_skip)
     : rest_(fetched.records.batches.empty() ? std::string_view() : fetched.records.batches.front().view()),
       last_stable_(fetched.last_stable_offset),
+      may_skip_(may_skip),
       first_(next),
       covered_(next),
       next_(next) {
@@ -63,12 +66,16 @@ std::uint64_t BatchConverter::step() {
   if (error_ || rest_.size() <= kMagicPosition || next_ - first_ > kMaxGapBatchOffsets) return 0;
   const std::size_t size = kLengthEnd + load_big<std::uint32_t>(rest_.data() + kLengthPosition);
   if (size > rest_.size()) return 0;  // the byte limit has cut it
-  const std::string_view batch = rest_.substr(0, size);
-  const bool is_old = rest_[kMagicPosition] == 0 || rest_[kMagicPosition] == 1;
-  rest_.remove_prefix(size);
   std::uint64_t budget = UINT64_MAX;
-  const Status converted =
-      is_old ? fail(ErrorCode::kUnsupported, "it has the format of Kafka before 0.11") : convert(batch, budget);
+  Status converted;
+  if (rest_[kMagicPosition] == 0 || rest_[kMagicPosition] == 1) {
+    const Result<std::string> batch = take_old_messages(rest_);
+    converted = batch ? convert(*batch, budget) : fail(batch.error());
+  } else {
+    const std::string_view batch = rest_.substr(0, size);
+    rest_.remove_prefix(size);
+    converted = convert(batch, budget);
+  }
   if (!converted) {
     error_ = fmt::format("the source's batch at offset {} cannot be stored: {}", next_, converted.error().message());
   }
@@ -78,20 +85,24 @@ std::uint64_t BatchConverter::step() {
 Status BatchConverter::convert(std::string_view bytes, std::uint64_t& budget) {
   WALRUS_ASSIGN(storage::BatchHeader header, storage::parse_batch_header(bytes));
   std::string batch;
+  Status storable;
   if (header.records == 0) {  // it may name a codec, and has nothing to decompress
     WALRUS_TRY(storage::check_batch(bytes));
     budget -= bytes.size();
+  } else if (auto checked = storage::CheckedBatch::check(bytes, {.from_log = true}, budget)) {
+    header = checked->header();
+    batch = std::move(*checked).take_bytes();
+  } else if (checked.error().code == ErrorCode::kTooLarge || checked.error().code == ErrorCode::kInvalidArgument) {
+    storable = fail(checked.error());  // its CRC is right, so its header can be trusted
   } else {
-    WALRUS_ASSIGN(auto checked, storage::CheckedBatch::check(bytes, {.from_log = true}, budget));
-    header = checked.header();
-    batch = std::move(checked).take_bytes();
+    return fail(checked.error());
   }
   if (next_ != first_ && header.base_offset < next_) {
     batches_.clear();  // no checksum covers a base offset, so the wrong one may be among them
     next_ = covered_ = first_;
     return fail(ErrorCode::kCorrupt, "the offsets after it go back");
   }
-  WALRUS_ASSIGN(const bool for_readers, is_for_readers(header, batch));
+  WALRUS_ASSIGN(const bool for_readers, is_for_readers(header, bytes));
   if (header.end_offset() <= next_) return {};
   const std::int32_t epoch = std::max(static_cast<std::int32_t>(header.leader_epoch), -1);
   if (std::cmp_greater(header.end_offset().value(), last_stable_) || (epoch != epoch_ && ++epochs_ > kMaxEpochs)) {
@@ -105,6 +116,7 @@ Status BatchConverter::convert(std::string_view bytes, std::uint64_t& budget) {
   epoch_ = epoch;
   const bool lacks_records = !header.control() && header.records <= header.last_offset_delta;
   found_removed_ = found_removed_ || header.base_offset > next_ || lacks_records;
+  if (for_readers && !storable) return skip(header, storable.error());
   if (for_readers && header.records > 0) return add_records(std::move(batch), header);
   if (!for_readers) marker_ms_ = header.max_timestamp_ms;
   next_ = header.end_offset();
@@ -121,6 +133,25 @@ Result<bool> BatchConverter::is_for_readers(const storage::BatchHeader& header, 
   WALRUS_ASSIGN(const storage::Marker marker, storage::parse_marker(batch));
   if (!marker.commit) aborting_.erase(header.producer_id);
   return false;
+}
+
+Status BatchConverter::skip(const storage::BatchHeader& header, const Error& refusal) {
+  if (!may_skip_) {
+    return fail(refusal.code, fmt::format("{}; a skip would give up offsets {} to {}", refusal.detail,
+                                          header.base_offset, header.end_offset().value() - 1));
+  }
+  next_ = std::max(next_, header.base_offset);
+  cover_gap();
+  std::ranges::move(gap_batches(next_, header.end_offset(), epoch_, /*is_skipped=*/true), std::back_inserter(batches_));
+  next_ = covered_ = header.end_offset();
+  return {};
+}
+
+void BatchConverter::cover_cleaned_tail() {
+  const Offset end(static_cast<std::uint64_t>(std::max<std::int64_t>(last_stable_, 0)));
+  if (end <= next_ || end - next_ > limits::kMaxSourceGap) return;
+  next_ = end;
+  found_removed_ = true;
 }
 
 Status BatchConverter::add_records(std::string batch, storage::BatchHeader header) {

@@ -2,7 +2,7 @@
 // (docs/internals/format/record_batch.md).
 //
 // They cover every offset from `next` on. A committed record keeps its offset, time, key, headers and codec. Nothing of
-// producers and transactions remains: aborted batches and markers become gaps.
+// producers and transactions remains: aborted batches and markers become gaps. Messages of old formats become batches.
 //
 // Safe with any bytes. Failure: it stops before a batch that it cannot store, and error() says why. Pure; one thread.
 #pragma once
@@ -24,10 +24,11 @@ struct ConvertedBatch {
   Offset base;
   Offset end;
   std::int32_t source_epoch = -1;
+  bool is_skipped = false;  ///< a gap in place of records that were given up
 };
 
 /// Empty batches for these offsets. REQUIRES: they are at most limits::kMaxSourceGap.
-std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch);
+std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch, bool is_skipped = false);
 
 class BatchConverter {
  public:
@@ -35,10 +36,16 @@ class BatchConverter {
   static constexpr std::size_t kMaxEpochs = 8;
 
   /// `fetched` is of a read_committed Fetch from `next`, and outlives the converter.
-  BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next);
+  /// `may_skip`: an intact batch that this cluster cannot store, as one that is too large, becomes a gap.
+  BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next, bool may_skip = false);
 
   /// Converts one batch. Returns the bytes that it has looked at; 0 at the end.
   std::uint64_t step();
+
+  /// The offsets before this one are converted.
+  Offset end() const { return next_; }
+  /// Compaction has removed all that the source had up to its last stable offset.
+  void cover_cleaned_tail();
 
   // After the last step.
   std::vector<ConvertedBatch> take_batches();
@@ -52,11 +59,13 @@ class BatchConverter {
   Status convert(std::string_view bytes, std::uint64_t& budget);
   /// Follows the list of aborted transactions, as a consumer does.
   Result<bool> is_for_readers(const storage::BatchHeader& header, std::string_view batch);
+  Status skip(const storage::BatchHeader& header, const Error& refusal);
   Status add_records(std::string batch, storage::BatchHeader header);
   void cover_gap();
 
   std::string_view rest_;
   const std::int64_t last_stable_;
+  const bool may_skip_;
   std::vector<kafka::FetchResponse::Aborted> aborted_;  // those that have not begun, the latest first
   std::set<std::int64_t> aborting_;                     // producers
   const Offset first_;

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "admin/topic_defaults.h"
+#include "broker/partition_reader.h"
 #include "leader/leader_client.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "mirror/network.h"
@@ -18,6 +19,7 @@ struct Context {
   io::Loop& loop;
   metadata::MetadataClient& metadata;
   leader::LeaderClient& leaders;
+  broker::PartitionReader& reader;
   Network& network;
   NodeId self;
   std::function<bool(std::string_view name)> owns;  ///< the partition, or the mirror, belongs to this shard
@@ -25,6 +27,9 @@ struct Context {
   /// Appended but not committed. Appends may complete after the mirrors are gone.
   std::shared_ptr<std::size_t> bytes_in_flight = std::make_shared<std::size_t>(0);
   std::size_t fetchers = 0;
+
+  /// The cluster's commands may have the fields of metadata::kPromotionLevel.
+  bool has_promotion_level() const { return metadata.view()->level() >= metadata::kPromotionLevel; }
 };
 
 /// A command to be completed by the caller.

@@ -4,30 +4,23 @@
 #include <memory>
 #include <utility>
 
+#include "admin/mirrors.h"
+#include "mirror/last_records.h"
+
 namespace walrus::mirror {
 namespace {
 
 using kafka::KafkaError;
 using namespace std::chrono_literals;
 
-constexpr Api kFetchById{1, "Fetch", 10, 13, 12};
-constexpr Api kFetchByName{1, "Fetch", 10, 12, 12};
-constexpr Api kOffsetForLeaderEpoch{23, "OffsetForLeaderEpoch", 3, 4, 4};
 constexpr std::size_t kMinFetchBytes = 64 * limits::kKiB;
 constexpr std::size_t kMaxFetchBytes = 2 * limits::kMiB;
 constexpr std::size_t kMaxFetchPartitions = 2'000;
-constexpr std::uint64_t kWorkPerTurn = 512 * limits::kKiB;
 constexpr auto kLongWait = 500ms;
 constexpr auto kShortWait = 5ms;
 /// A request costs by its partitions, so small responses are not followed by the next one at once.
 constexpr auto kRestPerPartition = 50us;
 constexpr int kMaxBusyStorePauses = 1'000;
-
-Offset offset_of(std::int64_t number) { return Offset(static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0))); }
-
-auto next_turn(io::Loop& loop) {
-  return io::completion<void>([&loop](auto done) { loop.post(std::move(done)); });
-}
 
 }  // namespace
 
@@ -37,7 +30,7 @@ Fetcher::Fetcher(Context& context, const metadata::MirrorConfig& config, std::st
       connection_(context.loop, context.network, config, std::move(address)),
       reporter_(reporter),
       throttle_(std::move(throttle)),
-      bytes_per_second_(config.bytes_per_second()),
+      config_(config),
       fetch_bytes_(kMaxFetchBytes) {
   ++context_.fetchers;
 }
@@ -123,20 +116,41 @@ io::Flow<Status> Fetcher::check_epochs(Round& round) {
   co_return Status();
 }
 
+io::Flow<> Fetcher::check_last_records(Round& round) {
+  const metadata::ViewPtr view = context_.metadata.view();
+  std::vector<Part*> compared;
+  std::vector<CopyEnd> ends;
+  for (Part& part : round.parts) {
+    if (!part.is_current()) continue;
+    PartitionCopy& copy = *part.copy;
+    copy.follow_connection(connection_.id());
+    if (copy.is_compared()) continue;
+    metadata::PartitionPtr partition = view->find_partition(copy.id);
+    part.waits = !partition || copy.bytes_in_flight > 0;
+    round.others_wait |= part.waits;
+    if (part.waits) continue;
+    compared.push_back(&part);
+    ends.push_back({std::move(partition), copy.source_id, copy.leader_epoch(), *copy.next()});
+  }
+  if (ends.empty()) co_return;
+  const std::vector<Status> outcomes = co_await compare_last_records(context_, connection_, ends);
+  for (std::size_t i = 0; i < outcomes.size(); ++i) {
+    if (compared[i]->is_current()) compared[i]->copy->on_compared(outcomes[i]);
+  }
+}
+
 io::Flow<Result<kafka::FetchResponse>> Fetcher::fetch(Round& round) {
   std::size_t bytes = std::min(fetch_bytes_, limits::kMirrorBytesInFlight / context_.fetchers);
-  if (bytes_per_second_ != 0) bytes = std::min<std::uint64_t>(bytes, bytes_per_second_ / 8);
+  if (config_.bytes_per_second() != 0) bytes = std::min<std::uint64_t>(bytes, config_.bytes_per_second() / 8);
   const auto max_bytes = static_cast<std::int32_t>(std::max(bytes, kMinFetchBytes));
   kafka::FetchRequest request{
       .max_wait_ms = static_cast<std::int32_t>((round.others_wait ? kShortWait : kLongWait).count()),
       .min_bytes = 1,
       .max_bytes = max_bytes,
       .isolation = 1};
-  std::map<Uuid, std::string_view> names;
   for (const Part& part : round.parts) {
     if (!part.is_current()) continue;
     const PartitionCopy& copy = *part.copy;
-    names[copy.source_id] = copy.name.first;
     add_partition(request.topics, copy.name.first,
                   {.index = copy.name.second,
                    .leader_epoch = copy.leader_epoch(),
@@ -146,31 +160,28 @@ io::Flow<Result<kafka::FetchResponse>> Fetcher::fetch(Round& round) {
   }
   if (request.topics.empty()) co_return kafka::FetchResponse();
   round.asked_ms = context_.loop.wall_ms();
-  auto response =
-      co_await connection_.call<kafka::FetchResponse>(names.contains(Uuid()) ? kFetchByName : kFetchById, request);
+  auto response = co_await fetch_from(connection_, request);
   // On a slow link, a smaller response comes in time.
   const bool timed_out = !response && response.error().code == ErrorCode::kTimedOut;
   fetch_bytes_ = timed_out ? kMinFetchBytes : std::min(fetch_bytes_ + kMinFetchBytes, kMaxFetchBytes);
-  if (!response) co_return response;
-  if (response->error != KafkaError::kNone) {
-    co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(response->error));
-  }
-  for (auto& topic : response->topics) {
-    if (topic.name.empty()) topic.name = names[topic.id];
-  }
   co_return response;
 }
 
 io::Flow<Result<io::Duration>> Fetcher::copy_records(Round& round) {
   WALRUS_CO_TRY(co_await check_epochs(round));
+  WALRUS_CO_TRY(co_await connection_.agree_on(kFetchByName));  // connects
+  const std::uint64_t checked_connection = connection_.id();
+  co_await check_last_records(round);
   WALRUS_CO_ASSIGN(kafka::FetchResponse response, co_await fetch(round));
+  if (connection_.id() != checked_connection) co_return io::Duration();
+  round.is_throttled = response.throttle_ms > 0;
   for (auto& topic : response.topics) {
     for (auto& partition : topic.partitions) {
       round.bytes += total_size(partition.records.batches);
       Part* const part = round.find(topic.name, partition.index);
       if (part == nullptr || part->fetched != nullptr) continue;
       part->fetched = &partition;
-      co_await convert(*part, round.asked_ms);
+      co_await convert(*part, round);
       partition.records = {};
     }
   }
@@ -179,7 +190,8 @@ io::Flow<Result<io::Duration>> Fetcher::copy_records(Round& round) {
   if (!std::ranges::all_of(round.parts, is_ready)) co_await reporter_.flush();
   for (Part& part : round.parts) {
     if (!part.is_current()) continue;
-    if (part.fetched == nullptr && response.throttle_ms <= 0) part.copy->retry("the source's response leaves it out");
+    part.copy->note_throttle(round.is_throttled);
+    if (part.fetched == nullptr && !round.is_throttled) part.copy->retry("the source's response leaves it out");
     if (!is_ready(part)) part.copy->retry("the source's leader epoch cannot be recorded: this cluster has no majority");
     if (!part.batches.empty()) last_served_ = part.copy->name;
     co_await append(part);
@@ -187,10 +199,10 @@ io::Flow<Result<io::Duration>> Fetcher::copy_records(Round& round) {
     part.copy->on_fetched(offset_of(part.fetched->start_offset), offset_of(part.fetched->high_watermark),
                           round.asked_ms);
   }
-  co_return std::min<io::Duration>(std::chrono::milliseconds(response.throttle_ms), 30s);
+  co_return throttle_of(response);
 }
 
-io::Flow<> Fetcher::convert(Part& part, std::int64_t asked_ms) {
+io::Flow<> Fetcher::convert(Part& part, const Round& round) {
   const kafka::FetchResponse::Partition& fetched = *part.fetched;
   PartitionCopy& copy = *part.copy;
   part.out_of_range = fetched.error == KafkaError::kOffsetOutOfRange;
@@ -200,15 +212,22 @@ io::Flow<> Fetcher::convert(Part& part, std::int64_t asked_ms) {
     co_return copy.doubt("the source names an impossible last stable offset");
   }
   copy.note_source_end(offset_of(fetched.high_watermark));
-  BatchConverter converter(fetched, *copy.next());
+  BatchConverter converter(fetched, *copy.next(), copy.progress().may_skip());
   while (const std::uint64_t bytes = converter.step()) {
-    if (should_yield(bytes)) co_await next_turn(context_.loop);
+    if (pacer_.should_yield(bytes)) co_await pacer_.next_turn();
   }
   const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(copy.id);
   if (!part.is_current() || !partition) co_return;
+  // Kafka's cleaner may remove the last batches of a log (KAFKA-17076). Walrus covers every offset with a batch.
+  const bool withholds =
+      round.bytes == 0 && !round.is_throttled && offset_of(fetched.last_stable_offset) > *copy.next();
+  if (withholds && partition->topic->options.compacted && !admin::is_walrus_cluster(config_.source_cluster()) &&
+      copy.on_nothing_sent()) {
+    converter.cover_cleaned_tail();
+  }
   std::vector<ConvertedBatch> batches = converter.take_batches();
   part.out_of_range = offset_of(fetched.start_offset) > *copy.next() && (batches.empty() || converter.found_removed());
-  if (!part.out_of_range && copy.admit(converter, batches, *partition->topic, asked_ms)) {
+  if (!part.out_of_range && copy.admit(converter, batches, *partition->topic, round.asked_ms)) {
     part.batches = std::move(batches);
   }
 }
@@ -229,7 +248,7 @@ io::Flow<Status> Fetcher::find_ranges(Round& round) {
     if (!part.out_of_range || !part.is_current()) continue;
     const SourcePartition& name = part.copy->name;
     if (starts.contains(name) && ends.contains(name)) {
-      part.batches = part.copy->on_out_of_range(starts.at(name), ends.at(name));
+      part.batches = part.copy->on_out_of_range(starts.at(name), ends.at(name), config_.keeps_deleted());
     } else {
       part.copy->retry("the source answers OFFSET_OUT_OF_RANGE, and does not tell its range");
     }
@@ -256,17 +275,21 @@ io::Flow<> Fetcher::append(Part& part) {
       }
       co_await io::delay(context_.loop, kShortWait);
     }
-    if (part.out_of_range) part.copy->count_skipped(batch.base, batch.end);
+    if (batch.is_skipped) part.copy->count_skipped(batch.base, batch.end);
     if (part.is_current()) part.copy->on_appended(batch.end);
-    if (should_yield(limits::kKiB)) co_await next_turn(context_.loop);
+    if (pacer_.should_yield(limits::kKiB)) co_await pacer_.next_turn();
   }
 }
 
 /// Returns an error that the leader gives at once. A later one goes to the copy.
 Status Fetcher::append_one(const CopyPtr& copy, const ConvertedBatch& batch,
                            const std::shared_ptr<std::string>& bytes) {
-  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(copy->id);
+  const metadata::ViewPtr view = context_.metadata.view();
+  const metadata::PartitionPtr partition = view->find_partition(copy->id);
   if (!partition || !context_.leaders.local(*partition)) return fail(ErrorCode::kNotLeader);
+  // A promotion takes the end that the leader has in a view with the halt for the cut.
+  const metadata::MirrorProgressPtr stored = metadata::find_progress(*view, *partition);
+  if (stored && stored->stopped()) return fail(ErrorCode::kNotLeader);
   const auto at_once = std::make_shared<Status>();
   copy->bytes_in_flight += bytes->size();
   *context_.bytes_in_flight += bytes->size();
@@ -288,11 +311,6 @@ Status Fetcher::append_one(const CopyPtr& copy, const ConvertedBatch& batch,
       {.records = static_cast<std::uint32_t>(batch.end - batch.base), .mirrored = true, .expected_end = batch.base}, {},
       std::move(done));
   return *at_once;
-}
-
-bool Fetcher::should_yield(std::uint64_t bytes) {
-  work_ = work_ + bytes < kWorkPerTurn ? work_ + bytes : 0;
-  return work_ == 0;
 }
 
 }  // namespace walrus::mirror

@@ -1,6 +1,6 @@
 // Copies the partitions that one broker of the source leads, in rounds:
 //
-//   find the end here → check for truncation → Fetch → convert → record new leader epochs → append
+//   find the end here → check epochs and last records → Fetch → convert → record new leader epochs → append
 //
 // The next Fetch is in flight while the appends are committed. Each append names the end that it expects, so no offset
 // is written twice or left out, whatever else has happened. Failure: it goes to the partition's PartitionCopy, and
@@ -15,6 +15,7 @@
 
 #include "io/flow.h"
 #include "mirror/context.h"
+#include "mirror/pacer.h"
 #include "mirror/reporter.h"
 
 namespace walrus::mirror {
@@ -40,16 +41,18 @@ class Fetcher {
     std::uint64_t generation;
     const kafka::FetchResponse::Partition* fetched = nullptr;
     bool out_of_range = false;
+    bool waits = false;  // for the next round
     std::vector<ConvertedBatch> batches = {};
 
-    bool is_current() const { return copy->generation() == generation; }
+    bool is_current() const { return !waits && copy->generation() == generation; }
   };
   struct Round {
     std::vector<Part> parts = {};
     std::map<std::pair<std::string_view, std::int32_t>, std::size_t> positions = {};
     bool others_wait = false;  // some partitions are left out, for a moment
     std::int64_t asked_ms = 0;
-    std::size_t bytes = 0;
+    std::size_t bytes = 0;  // of the response, so far
+    bool is_throttled = false;
 
     /// Null unless it is a current part.
     Part* find(std::string_view topic, std::int32_t index);
@@ -59,26 +62,25 @@ class Fetcher {
   Round begin_round();
   void find_end(const CopyPtr& copy);
   io::Flow<Status> check_epochs(Round& round);
+  io::Flow<> check_last_records(Round& round);
   /// Gives the pause that the source's quota asks for.
   io::Flow<Result<io::Duration>> copy_records(Round& round);
   io::Flow<Result<kafka::FetchResponse>> fetch(Round& round);
-  io::Flow<> convert(Part& part, std::int64_t asked_ms);
+  io::Flow<> convert(Part& part, const Round& round);
   io::Flow<Status> find_ranges(Round& round);
   bool is_recorded(const Part& part) const;
   io::Flow<> append(Part& part);
   Status append_one(const CopyPtr& copy, const ConvertedBatch& batch, const std::shared_ptr<std::string>& bytes);
-  /// Lets the loop serve others, once enough work has been done.
-  bool should_yield(std::uint64_t bytes);
 
   Context& context_;
   SourceConnection connection_;
   Reporter& reporter_;
   const Throttle throttle_;
-  const std::uint64_t bytes_per_second_;
+  const metadata::MirrorConfig& config_;
   std::vector<CopyPtr> copies_;  // by name
   SourcePartition last_served_;  // the next round begins after it
   std::size_t fetch_bytes_;
-  std::uint64_t work_ = 0;
+  Pacer pacer_{context_.loop};
   io::RunningFlow running_;
 };
 

@@ -3,14 +3,14 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <map>
+#include <set>
 #include <span>
 #include <utility>
-#include <vector>
 
 #include "admin/name_pattern.h"
 #include "kafka/messages/groups.h"
 #include "kafka/messages/offsets.h"
+#include "kafka/messages/security.h"
 #include "kafka/partitions.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/mirrors/mirror_table.h"
@@ -21,38 +21,70 @@ namespace {
 using kafka::KafkaError;
 using ListedGroup = kafka::ListGroupsResponse::Group;
 
-constexpr Api kOffsetFetch{9, "OffsetFetch", 5, 8, 6};
-constexpr Api kFindCoordinator{10, "FindCoordinator", 1, 3, 3};
-constexpr Api kListGroups{16, "ListGroups", 1, 4, 3};
 constexpr std::size_t kGroupsPerRequest = 20;
 
 class GroupSync {
  public:
-  GroupSync(Context& context, std::string mirror, Source& source, std::set<PartitionId> promoted,
-            admin::NamePattern pattern)
+  GroupSync(Context& context, std::string mirror, Source& source, const std::vector<metadata::TopicPtr>& topics,
+            bool for_promotion, admin::NamePattern pattern)
       : context_(context),
         mirror_(std::move(mirror)),
         source_(source),
-        promoted_(std::move(promoted)),
+        for_promotion_(for_promotion),
         pattern_(std::move(pattern)),
-        read_after_(context.metadata.view()->version()) {}
-
-  io::Flow<Notices> run() {
-    for (const PartitionId topic : promoted_) {
-      for (std::string& name : metadata::groups_in_topic(*context_.metadata.view(), topic)) {
-        if (pattern_.matches(name)) unlisted_.insert(std::move(name));
-      }
+        read_after_(context.metadata.view()->version()) {
+    const metadata::ViewPtr view = context.metadata.view();
+    std::vector<metadata::TopicPtr> existing;
+    for (const metadata::TopicPtr& topic : topics) {
+      if (topics_.insert(topic->id).second && view->find_topic(topic->id)) existing.push_back(topic);
     }
+    unlisted_ = metadata::copied_groups(*view, existing);
+    std::erase_if(unlisted_, [&](const std::string& name) { return !pattern_.matches(name); });
+  }
+
+  io::Flow<SyncedGroups> run() {
     for (const auto& [id, address] : source_.brokers()) note(co_await copy_from(source_.connection_to(address)));
-    // A group whose coordinator has just changed is in no broker's list.
-    for (const std::string& name : unlisted_) note(co_await copy_unlisted(name));
-    if (!pending_.groups().empty() || !promoted_.empty()) note(co_await propose());
-    co_return std::move(notices_);
+    // A group whose coordinator has just changed is in no broker's list, and neither is one that was deleted.
+    for (const std::string& name : unlisted_) {
+      if (!result_.notices.has_failure()) note(co_await copy_unlisted(name));
+    }
+    if (!pending_.groups().empty() || for_promotion_) note(co_await propose());
+    co_return std::move(result_);
   }
 
  private:
+  /// Of one group.
+  struct Findings {
+    KafkaError error = KafkaError::kNone;
+    std::set<PartitionId> at_source = {};  // partitions with an offset there, or an error
+    bool reads = false;
+    bool has_own_offsets = false;
+    bool is_past_the_end = false;
+  };
+
   void note(const Status& status) {
-    if (!status) notices_.add_problem("offsets of groups are not copied: " + reason_of(status.error()));
+    if (!status) result_.notices.add_failure("offsets of groups are not copied: " + reason_of(status.error()));
+  }
+  void warn(const std::string& group, std::string_view what) {
+    result_.notices.add_warning(fmt::format("group {} {}", group.substr(0, limits::kMaxTopicNameBytes), what));
+  }
+
+  bool is_copied(const ListedGroup& group) {
+    if (!pattern_.matches(group.name)) {
+      ++result_.unselected;
+      return false;
+    }
+    unlisted_.erase(group.name);
+    if (group.protocol_type == "share") {
+      warn(group.name, "is not copied: it is a share group");
+    } else if (group.name.empty()) {
+      warn("\"\"", "is not copied: its name is empty");
+    } else if (group.name.size() > metadata::kMaxConsumerGroupBytes) {
+      warn(group.name, "is not copied: its name is too long");
+    } else {
+      return true;
+    }
+    return false;
   }
 
   io::Flow<Status> copy_from(SourceConnection& broker) {
@@ -61,16 +93,8 @@ class GroupSync {
     if (listed.error != KafkaError::kNone) {
       co_return fail(ErrorCode::kUnavailable, broker.address() + " answers " + name_of(listed.error));
     }
-    std::erase_if(listed.groups, [&](const ListedGroup& group) {
-      if (group.name.empty() || !pattern_.matches(group.name)) return true;
-      unlisted_.erase(group.name);
-      const bool is_share = group.protocol_type == "share";
-      if (!is_share && group.name.size() <= metadata::kMaxConsumerGroupBytes) return false;
-      notices_.add_warning(fmt::format("group {} is not copied: {}", group.name.substr(0, limits::kMaxTopicNameBytes),
-                                       is_share ? "it is a share group" : "its name is too long"));
-      return true;
-    });
     std::ranges::sort(listed.groups, {}, &ListedGroup::name);
+    std::erase_if(listed.groups, [&](const ListedGroup& group) { return !is_copied(group); });
     WALRUS_CO_ASSIGN(const std::int16_t version, co_await broker.agree_on(kOffsetFetch));
     const std::size_t at_once = version >= kafka::OffsetFetchRequest::kManySince ? kGroupsPerRequest : 1;
     for (std::span<const ListedGroup> rest(listed.groups); !rest.empty();) {
@@ -86,7 +110,7 @@ class GroupSync {
     WALRUS_CO_ASSIGN(const auto found,
                      co_await source_.any_broker().call<kafka::FindCoordinatorResponse>(kFindCoordinator, request));
     if (found.only.error == KafkaError::kGroupAuthorizationFailed) {
-      notices_.add_warning(fmt::format("group {} is not copied: the mirror's user may not describe it", name));
+      warn(name, "is not copied: the mirror's user may not describe it");
       co_return Status();
     }
     const auto broker = source_.brokers().find(found.only.node);
@@ -98,84 +122,117 @@ class GroupSync {
   }
 
   io::Flow<Status> copy_groups(SourceConnection& broker, std::span<const ListedGroup> groups) {
-    kafka::OffsetFetchRequest request{.only = {.name = groups.front().name}, .stable = !promoted_.empty()};
+    kafka::OffsetFetchRequest request{.only = {.name = groups.front().name}, .stable = for_promotion_};
     for (const ListedGroup& group : groups) request.groups.push_back({.name = group.name});
     WALRUS_CO_ASSIGN(auto response, co_await broker.call<kafka::OffsetFetchResponse>(kOffsetFetch, request));
     if (response.groups.empty()) response.groups.emplace_back(std::move(response.only)).name = groups.front().name;
     for (const ListedGroup& group : groups) {
       const auto found = std::ranges::find(response.groups, group.name, &kafka::OffsetFetchResponse::Group::name);
       const KafkaError error = found == response.groups.end() ? KafkaError::kUnknownServerError : found->error;
-      if (error == KafkaError::kNone) {
+      if (error == KafkaError::kNone || error == KafkaError::kGroupIdNotFound) {
         WALRUS_CO_TRY(co_await copy_group(group, *found));
-      } else if (error != KafkaError::kGroupIdNotFound) {
-        notices_.add_problem(fmt::format("group {}: the source answers {}", group.name, name_of(error)));
+      } else {
+        result_.notices.add_problem(fmt::format("group {}: the source answers {}", group.name, name_of(error)));
       }
     }
     co_return Status();
+  }
+
+  /// Null unless the partition's offsets are copied now. With a problem, the source's may be those of other records.
+  metadata::MirrorProgressPtr progress_of(const metadata::View& view, const metadata::PartitionPtr& partition) const {
+    if (!partition || !topics_.contains(partition->topic->id)) return nullptr;
+    metadata::MirrorProgressPtr progress = metadata::find_progress(view, *partition);
+    return progress && (progress->problem().empty() || metadata::is_halted(*progress)) ? progress : nullptr;
   }
 
   io::Flow<Status> copy_group(const ListedGroup& group, const kafka::OffsetFetchResponse::Group& offsets) {
     const metadata::ViewPtr view = context_.metadata.view();
     const metadata::ConsumerGroupPtr here = metadata::find_consumer_group(*view, group.name);
-    KafkaError error = KafkaError::kNone;
-    bool reads = false;
-    bool is_own = false;
+    Findings found;
     for (const auto& topic : offsets.topics) {
       for (const auto& one : topic.partitions) {
-        const metadata::PartitionPtr partition = kafka::find_partition(*view, topic.name, one.partition);
-        if (!partition || partition->topic->mirror != mirror_) continue;
-        if (!promoted_.empty() && !promoted_.contains(partition->topic->id)) continue;
-        const bool is_long = one.metadata.size() > metadata::kMaxPositionMetadataBytes;
-        if (one.error != KafkaError::kNone || is_long) {
-          error = is_long ? KafkaError::kOffsetMetadataTooLarge : one.error;
-        }
-        const metadata::MirrorProgressPtr progress = metadata::find_progress(*view, *partition);
-        // With a problem, the source's offsets may be those of other records.
-        if (one.error != KafkaError::kNone || is_long || one.offset < 0 || !progress->problem().empty()) continue;
-        const auto offset =
-            metadata::copied_offset(here.get(), *progress, Offset(static_cast<std::uint64_t>(one.offset)));
-        const metadata::ConsumerPosition* const known = here ? here->positions.find(partition->id) : nullptr;
-        reads = true;
-        is_own = is_own || !offset;
-        if (!offset ||
-            (promoted_.empty() && known != nullptr && known->offset == offset && known->metadata == one.metadata)) {
-          continue;
-        }
-        add_position(group, partition->id, one);
+        const auto progress = progress_of(*view, kafka::find_partition(*view, topic.name, one.partition));
+        if (progress) copy_offset(group, here.get(), *progress, one, found);
         if (pending_bytes_ > limits::kMaxCommandBytes / 4) WALRUS_CO_TRY(co_await propose());
       }
     }
-    if (error != KafkaError::kNone) notices_.add_problem(fmt::format("group {}: {}", group.name, name_of(error)));
-    if (is_own) {
-      notices_.add_warning(
-          fmt::format("group {} has committed offsets here, which stay in place of the source's", group.name));
+    if (here) WALRUS_CO_TRY(co_await follow_deletions(*view, group, *here, found));
+    if (found.reads) ++result_.copied;
+    if (found.error != KafkaError::kNone) {
+      result_.notices.add_problem(fmt::format("group {}: {}", group.name, name_of(found.error)));
     }
-    if (reads && !promoted_.empty() && !group.state.empty() && group.state != "Empty" && group.state != "Dead") {
-      notices_.add_warning(fmt::format(
-          "group {} still has members at the source: what they read from now on is read again here", group.name));
+    if (found.has_own_offsets) warn(group.name, "has committed offsets here, which stay in place of the source's");
+    if (!for_promotion_) co_return Status();
+    if (found.is_past_the_end) warn(group.name, "has an offset past the end of a partition, and goes on at that end");
+    if (found.reads && !group.state.empty() && group.state != "Empty" && group.state != "Dead") {
+      warn(group.name, "still has members at the source: what they read from now on is read again here");
     }
     co_return Status();
   }
 
-  void add_position(const ListedGroup& group, PartitionId partition,
-                    const kafka::OffsetFetchResponse::Partition& from) {
+  void copy_offset(const ListedGroup& group, const metadata::ConsumerGroup* here,
+                   const metadata::MirrorProgress& progress, const kafka::OffsetFetchResponse::Partition& from,
+                   Findings& found) {
+    if (from.error == KafkaError::kNone && from.offset < 0) return;
+    const PartitionId partition(progress.partition());
+    found.at_source.insert(partition);
+    const bool is_long = from.metadata.size() > metadata::kMaxPositionMetadataBytes;
+    if (from.error != KafkaError::kNone || is_long) {
+      found.error = is_long ? KafkaError::kOffsetMetadataTooLarge : from.error;
+      return;
+    }
+    const auto offset = metadata::copied_offset(here, progress, offset_of(from.offset));
+    found.reads = true;
+    found.has_own_offsets |= !offset;
+    if (!offset) return;
+    found.is_past_the_end |= *offset < offset_of(from.offset);
+    const metadata::ConsumerPosition* const known = here != nullptr ? here->positions.find(partition) : nullptr;
+    if (!for_promotion_ && known != nullptr && known->offset == offset && known->metadata == from.metadata) return;
+    metadata::ChangeMirror::CopyOffsets::Position position;
+    position.set_partition(partition.value());
+    position.set_offset(offset_of(from.offset).value());
+    position.set_metadata(from.metadata);
+    add_position(group, std::move(position));
+  }
+
+  io::Flow<Status> follow_deletions(const metadata::View& view, const ListedGroup& group,
+                                    const metadata::ConsumerGroup& here, const Findings& found) {
+    std::vector<PartitionId> deleted;
+    here.positions.each([&](const metadata::ConsumerPosition& position) {
+      if (!position.mirrored || found.at_source.contains(position.partition)) return;
+      if (progress_of(view, view.find_partition(position.partition))) deleted.push_back(position.partition);
+    });
+    if (deleted.empty()) co_return Status();
+    if (!for_promotion_ || !context_.has_promotion_level()) {
+      warn(group.name, "has offsets here that the source has deleted. Only a promotion without --force deletes them");
+      co_return Status();
+    }
+    warn(group.name, "has lost offsets at the source, so they are deleted here, too");
+    for (const PartitionId partition : deleted) {
+      metadata::ChangeMirror::CopyOffsets::Position position;
+      position.set_partition(partition.value());
+      position.set_deleted(true);
+      add_position(group, std::move(position));
+      if (pending_bytes_ > limits::kMaxCommandBytes / 4) WALRUS_CO_TRY(co_await propose());
+    }
+    co_return Status();
+  }
+
+  void add_position(const ListedGroup& group, metadata::ChangeMirror::CopyOffsets::Position position) {
     if (pending_.groups().empty() || pending_.groups().rbegin()->name() != group.name) {
       auto& added = *pending_.add_groups();
       added.set_name(group.name);
       added.set_has_consumers(!group.protocol_type.empty());
       pending_bytes_ += added.ByteSizeLong();
     }
-    auto& position = *pending_.mutable_groups()->rbegin()->add_positions();
-    position.set_partition(partition.value());
-    position.set_offset(static_cast<std::uint64_t>(from.offset));
-    position.set_metadata(from.metadata);
     pending_bytes_ += position.ByteSizeLong();
+    *pending_.mutable_groups()->rbegin()->add_positions() = std::move(position);
   }
 
   io::Flow<Status> propose() {
     pending_.set_time_ms(context_.loop.wall_ms());
     pending_.set_read_after(read_after_);
-    pending_.set_for_promotion(!promoted_.empty());
+    pending_.set_for_promotion(for_promotion_);
     pending_bytes_ = 0;
     metadata::Command command = command_for(mirror_);
     command.mutable_change_mirror()->mutable_copy_offsets()->Swap(&pending_);
@@ -186,22 +243,39 @@ class GroupSync {
   Context& context_;
   const std::string mirror_;
   Source& source_;
-  const std::set<PartitionId> promoted_;
+  const bool for_promotion_;
   const admin::NamePattern pattern_;
   const metadata::Version read_after_;
+  std::set<PartitionId> topics_;
   std::set<std::string> unlisted_;
   metadata::ChangeMirror::CopyOffsets pending_;
   std::size_t pending_bytes_ = 0;
-  Notices notices_;
+  SyncedGroups result_;
 };
 
 }  // namespace
 
-io::Flow<Notices> sync_groups(Context& context, std::string mirror, Source& source, std::set<PartitionId> promoted) {
+io::Flow<SyncedGroups> sync_groups(Context& context, std::string mirror, Source& source,
+                                   std::vector<metadata::TopicPtr> topics, bool for_promotion) {
   const auto pattern = admin::NamePattern::compile(source.config().groups());
-  if (!pattern || source.config().groups().empty()) co_return Notices();
-  GroupSync sync(context, std::move(mirror), source, std::move(promoted), *pattern);
+  if (!pattern || source.config().groups().empty()) co_return SyncedGroups();
+  GroupSync sync(context, std::move(mirror), source, topics, for_promotion, *pattern);
   co_return co_await sync.run();
+}
+
+/// A source lists all groups to a user who may describe the cluster, and DescribeAcls needs the same ACL.
+io::Flow<> check_hidden_groups(Source& source, Notices& notices) {
+  if (source.config().groups().empty()) co_return;
+  constexpr std::int8_t kClusterResource = 4;
+  const kafka::DescribeAclsRequest request{.filter = {.resource = kClusterResource, .name = "kafka-cluster"}};
+  const auto response = co_await source.any_broker().call<kafka::DescribeAclsResponse>(kDescribeAcls, request);
+  if (!response) {
+    notices.add_warning("it is not known whether the source shows all groups: " + reason_of(response.error()));
+  } else if (response->error == KafkaError::kClusterAuthorizationFailed) {
+    notices.add_warning(
+        "the source hides the groups that the mirror's user may not describe, and their offsets are not copied. Give "
+        "that user Describe on the cluster, so that they are named");
+  }
 }
 
 }  // namespace walrus::mirror

@@ -1,10 +1,14 @@
 // Copies the offsets that the source's consumer groups have committed in a mirror's topics.
 //
+// Offsets that the source no longer has are only named, until a promotion deletes them. They also vanish with a topic
+// that is deleted by mistake, and a promotion has verified that it is still there.
+//
 // Failure: what it cannot do is in the notices. Loop thread only.
 #pragma once
 
-#include <set>
+#include <cstdint>
 #include <string>
+#include <vector>
 
 #include "io/flow.h"
 #include "mirror/notices.h"
@@ -12,9 +16,18 @@
 
 namespace walrus::mirror {
 
-/// REQUIRES: the last describe() of `source` has succeeded. With the ids of topics that are about to be promoted, it
-/// copies only their offsets, all of them anew, and none may be in an open transaction.
-io::Flow<Notices> sync_groups(Context& context, std::string mirror, Source& source,
-                              std::set<PartitionId> promoted = {});
+struct SyncedGroups {
+  Notices notices = {};
+  std::uint64_t copied = 0;      ///< groups with offsets in the topics
+  std::uint64_t unselected = 0;  ///< that do not match the mirror's pattern
+};
+
+/// REQUIRES: the last describe() of `source` has succeeded. `for_promotion`: all offsets are copied anew, and none may
+/// be in an open transaction.
+io::Flow<SyncedGroups> sync_groups(Context& context, std::string mirror, Source& source,
+                                   std::vector<metadata::TopicPtr> topics, bool for_promotion = false);
+
+/// Adds a warning if the source may hide groups from the mirror's user. It does so without an error.
+io::Flow<> check_hidden_groups(Source& source, Notices& notices);
 
 }  // namespace walrus::mirror

@@ -16,6 +16,8 @@ namespace {
 constexpr auto kQuietFailureTime = std::chrono::seconds(3);
 /// Before the committed end, since a weak fsync policy can lose records.
 constexpr int kKeptEpochs = 3;
+/// A source throttles only some of its responses. A partition counts as throttled for so long after one.
+constexpr auto kThrottledTime = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -27,15 +29,19 @@ PartitionCopy::PartitionCopy(io::Loop& loop, const metadata::PartitionInfo& part
       loop_(loop),
       writer_(loop.random() | 1),
       progress_(stored),
-      segment_epoch_(partition.last().epoch) {}
+      segment_epoch_(partition.last().epoch),
+      tombstone_life_ms_(partition.topic->effective.delete_retention_ms) {}
 
 // This cluster.
 
 void PartitionCopy::follow(const metadata::PartitionInfo& partition, const metadata::MirrorProgress& stored) {
   if (std::exchange(segment_epoch_, partition.last().epoch) != partition.last().epoch) forget_end();
+  tombstone_life_ms_ = partition.topic->effective.delete_retention_ms;
+  progress_.set_tombstone_life_ms(std::min(progress_.tombstone_life_ms(), tombstone_life_ms_));
   if (stored.writer() == writer_ || stored.revision() == progress_.revision()) return;
   progress_ = stored;
   doubted_since_.reset();
+  compared_ = false;
   forget_end();
 }
 
@@ -67,7 +73,7 @@ void PartitionCopy::on_committed(Offset end) {
   }
   for (; !samples_.empty() && samples_.front().end.value() <= progress_.end(); samples_.erase(samples_.begin())) {
     progress_.set_complete_ms(samples_.front().time_ms);
-    if (progress_.tombstones_ms() != 0) progress_.set_tombstones_ms(samples_.front().time_ms);
+    if (progress_.tombstones_ms() != 0) note_tombstones(samples_.front().time_ms);
     progress_.set_caught_up(true);
     if (samples_.size() == 1) progress_.clear_may_skip();
   }
@@ -123,15 +129,54 @@ void PartitionCopy::on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Part
        true);
 }
 
+void PartitionCopy::follow_connection(std::uint64_t connection) {
+  if (std::exchange(connection_, connection) == connection) return;
+  compared_ = false;
+  doubted_since_ = nothing_sent_since_ = std::nullopt;
+}
+
+void PartitionCopy::on_compared(const Status& outcome) {
+  compared_ = outcome.has_value();
+  if (compared_) return;
+  if (outcome.error().code == ErrorCode::kConflict) return doubt(outcome.error().detail, true);
+  retry(reason_of(outcome.error()));
+}
+
+bool PartitionCopy::on_nothing_sent() {
+  if (!nothing_sent_since_) nothing_sent_since_ = loop_.now();
+  return loop_.now() >= *nothing_sent_since_ + kDoubtTime;
+}
+
+void PartitionCopy::note_throttle(bool throttled) {
+  if (throttled) throttled_at_ = loop_.turn_time();
+  tried_ |= throttled;
+  progress_.set_throttled(throttled_at_ && loop_.turn_time() < *throttled_at_ + kThrottledTime);
+}
+
+void PartitionCopy::note_tombstones(std::int64_t time_ms) {
+  progress_.set_tombstones_ms(time_ms);
+  progress_.set_tombstone_life_ms(tombstone_life_ms_);
+}
+
+/// A delete.retention.ms that was raised meanwhile brings no tombstone back, so the lowest one counts.
+bool PartitionCopy::may_have_missed_tombstones() const {
+  const std::uint64_t recorded = progress_.tombstone_life_ms();
+  const std::uint64_t life_ms = recorded == 0 ? tombstone_life_ms_ : std::min(recorded, tombstone_life_ms_);
+  return progress_.tombstones_ms() != 0 && std::cmp_greater(loop_.wall_ms() - progress_.tombstones_ms(), life_ms);
+}
+
 bool PartitionCopy::admit(const BatchConverter& converter, const std::vector<ConvertedBatch>& batches,
                           const metadata::TopicInfo& topic, std::int64_t asked_ms) {
   if (batches.empty()) {
     if (converter.error()) doubt(*converter.error());
     return !converter.error();
   }
-  const bool is_late = progress_.tombstones_ms() != 0 && std::cmp_greater(loop_.wall_ms() - progress_.tombstones_ms(),
-                                                                          topic.effective.delete_retention_ms);
-  if (topic.options.compacted && converter.found_removed() && is_late && !progress_.may_skip()) {
+  nothing_sent_since_.reset();
+  const bool may_miss_tombstones = topic.options.compacted && converter.found_removed() && may_have_missed_tombstones();
+  if (may_miss_tombstones && progress_.may_skip()) {
+    progress_.set_may_keep_deleted_keys(true);
+  } else if (may_miss_tombstones) {
+    progress_.set_needs_skip(true);
     stop(
         fmt::format("the copy is behind by more than delete.retention.ms, so compaction at the source may have removed "
                     "tombstones after offset {}, whose keys would stay here",
@@ -139,7 +184,7 @@ bool PartitionCopy::admit(const BatchConverter& converter, const std::vector<Con
         false);
     return false;
   }
-  if (progress_.tombstones_ms() == 0) progress_.set_tombstones_ms(asked_ms);
+  if (progress_.tombstones_ms() == 0) note_tombstones(asked_ms);
   if (!progress_.caught_up() && converter.latest_ms() > 0) {
     progress_.set_complete_ms(std::min(converter.latest_ms(), progress_.tombstones_ms()));
   }
@@ -172,18 +217,21 @@ void PartitionCopy::on_fetched(Offset source_start, Offset source_end, std::int6
   on_committed(Offset(progress_.end()));
 }
 
-std::vector<ConvertedBatch> PartitionCopy::on_out_of_range(Offset source_start, Offset source_end) {
+/// A first copy begins with the records that retention deletes next, so it may well lose the race for some.
+std::vector<ConvertedBatch> PartitionCopy::on_out_of_range(Offset source_start, Offset source_end, bool keeps_deleted) {
+  const bool is_first_copy = !progress_.caught_up();
   progress_.set_source_end(source_end.value());
   if (*next_ > source_end) {
     stop(fmt::format("the source was truncated: it ends at offset {}, and the copy at {}", source_end, *next_), true);
   } else if (*next_ >= source_start) {
     doubt(fmt::format("the source does not serve offset {}, though it has {} to {}", *next_, source_start, source_end));
-  } else if (!progress_.may_skip() || source_start - *next_ > limits::kMaxSourceGap) {
+  } else if (!(progress_.may_skip() || is_first_copy) || source_start - *next_ > limits::kMaxSourceGap) {
     stop(fmt::format("the source has deleted offsets {} to {} before they were copied", *next_,
                      source_start.value() - 1),
          false);
   } else {
-    std::vector<ConvertedBatch> gap = gap_batches(*next_, source_start, -1);
+    std::vector<ConvertedBatch> gap =
+        gap_batches(*next_, source_start, -1, /*is_skipped=*/keeps_deleted || !is_first_copy);
     note_epochs(gap);
     samples_.clear();
     return gap;
@@ -234,19 +282,26 @@ bool PartitionCopy::is_recorded(const metadata::MirrorProgress& stored) const {
 
 bool PartitionCopy::needs_report(const metadata::MirrorInfo& mirror, const metadata::MirrorProgress& stored) const {
   if (!is_recorded(stored) || progress_.stopped() != stored.stopped()) return true;
-  const bool moved = progress_.end() != stored.end() || progress_.source_end() != stored.source_end() ||
+  if (progress_.caught_up() && !stored.caught_up()) return true;
+  const bool moved = progress_.throttled() != stored.throttled() || progress_.end() != stored.end() ||
+                     progress_.source_end() != stored.source_end() ||
                      progress_.source_start() != stored.source_start() || progress_.problem() != stored.problem();
   if (!tried_ || (!moved && progress_.complete_ms() == stored.complete_ms())) return false;
   return !reported_at_ ||
          loop_.turn_time() >= *reported_at_ + (moved ? mirror.report_interval() : mirror.idle_report_interval());
 }
 
-metadata::MirrorProgress PartitionCopy::report(const metadata::MirrorProgress& stored) {
+metadata::MirrorProgress PartitionCopy::report(const metadata::MirrorProgress& stored, std::uint32_t level) {
   reported_at_ = loop_.turn_time();
   metadata::MirrorProgress next = progress_;
   next.set_revision(stored.revision() + 1);
   next.set_writer(writer_);
   next.set_reported_ms(loop_.wall_ms());
+  if (level >= metadata::kPromotionLevel) return next;
+  next.clear_needs_skip();
+  next.clear_may_keep_deleted_keys();
+  next.clear_tombstone_life_ms();
+  next.clear_throttled();
   return next;
 }
 

@@ -66,14 +66,22 @@ class PartitionCopy {
   std::optional<EpochEnd> unchecked_epoch() const;
   /// REQUIRES: unchecked_epoch().
   void on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Partition& response);
+  /// The source's leader is asked over this connection now. After each new one the last records are compared.
+  void follow_connection(std::uint64_t connection);
+  bool is_compared() const { return compared_; }
+  /// `outcome`: of compare_last_records().
+  void on_compared(const Status& outcome);
+  /// The source has sent nothing, although it ends later and its response had room. True once that has lasted.
+  bool on_nothing_sent();
+  void note_throttle(bool throttled);
   /// Whether the batches may be appended. If so, their epochs have to be in the metadata first (is_recorded()).
   bool admit(const BatchConverter& converter, const std::vector<ConvertedBatch>& batches,
              const metadata::TopicInfo& topic, std::int64_t asked_ms);
   void note_source_end(Offset end) { progress_.set_source_end(end.value()); }
   /// After a Fetch without a fault, whose batches were appended.
   void on_fetched(Offset source_start, Offset source_end, std::int64_t asked_ms);
-  /// next() is not among the source's offsets. Gives what to append, if an operator has allowed to skip.
-  std::vector<ConvertedBatch> on_out_of_range(Offset source_start, Offset source_end);
+  /// next() is not among the source's offsets. Gives what to append, if the copy may go on without them.
+  std::vector<ConvertedBatch> on_out_of_range(Offset source_start, Offset source_end, bool keeps_deleted);
   void count_skipped(Offset first, Offset end);
 
   /// It is tried again after a pause, with fresh metadata.
@@ -85,7 +93,8 @@ class PartitionCopy {
 
   bool is_recorded(const metadata::MirrorProgress& stored) const;
   bool needs_report(const metadata::MirrorInfo& mirror, const metadata::MirrorProgress& stored) const;
-  metadata::MirrorProgress report(const metadata::MirrorProgress& stored);
+  /// `level`: of the metadata.
+  metadata::MirrorProgress report(const metadata::MirrorProgress& stored, std::uint32_t level);
 
  private:
   /// The source's high watermark at some time.
@@ -95,6 +104,9 @@ class PartitionCopy {
   };
 
   void forget_end();
+  /// The tombstones that the copy still needs were at the source at that time.
+  void note_tombstones(std::int64_t time_ms);
+  bool may_have_missed_tombstones() const;
   void stop(std::string_view reason, bool diverged);
   void note_epochs(const std::vector<ConvertedBatch>& batches);
 
@@ -108,11 +120,16 @@ class PartitionCopy {
   std::int32_t leader_ = -1;
   std::int32_t leader_epoch_ = -1;
   bool checked_ = false;
-  std::vector<Sample> samples_;  // that the log has not reached: the oldest and the newest
+  std::uint64_t connection_ = 0;
+  bool compared_ = false;            // over that connection
+  std::uint64_t tombstone_life_ms_;  // the topic's delete.retention.ms
+  std::vector<Sample> samples_;      // that the log has not reached: the oldest and the newest
   RetryDelay retry_delay_{std::chrono::milliseconds(50), std::chrono::seconds(2)};
   io::TimePoint retry_at_{};
   std::optional<io::TimePoint> failing_since_;
   std::optional<io::TimePoint> doubted_since_;
+  std::optional<io::TimePoint> nothing_sent_since_;
+  std::optional<io::TimePoint> throttled_at_;
   std::optional<io::TimePoint> reported_at_;
   bool tried_ = false;
 };

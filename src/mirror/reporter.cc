@@ -58,7 +58,9 @@ std::optional<PartitionId> Reporter::add_reports(PartitionId from, metadata::Cha
       continue;
     }
     copy.follow(*view->find_partition(copy.id), *stored);
-    if (copy.needs_report(*mirror, *stored)) bytes += (*to.add_partitions() = copy.report(*stored)).ByteSizeLong();
+    if (copy.needs_report(*mirror, *stored)) {
+      bytes += (*to.add_partitions() = copy.report(*stored, view->level())).ByteSizeLong();
+    }
     ++entry;
   }
   return std::nullopt;

@@ -3,19 +3,18 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
-#include <vector>
 
-#include "base/log.h"
-#include "metadata/await_proposal.h"
 #include "metadata/state/partitions/changed_partitions.h"
-#include "mirror/catch_up.h"
+#include "mirror/coordinator.h"
 #include "mirror/copier.h"
-#include "mirror/group_sync.h"
+#include "mirror/promotion.h"
 #include "mirror/topic_sync.h"
+#include "mirror/verification.h"
 
 namespace walrus::mirror {
 namespace {
 
+/// That wait for sources. As many more may promote, so that those cannot hold up a failover.
 constexpr std::size_t kMaxOperatorCalls = 16;
 constexpr auto kProbeTimeout = std::chrono::seconds(25);
 
@@ -23,20 +22,11 @@ io::Flow<Result<admin::MirrorSources::Found>> probe_source(Context& context, met
   Source source(context, std::move(config));
   const auto topics = co_await source.describe();
   if (!topics) co_return fail(ErrorCode::kRefused, topics.error().detail);
-  co_return admin::MirrorSources::Found{source.cluster_id(), selected_topics(source.config(), *topics).size()};
-}
-
-io::Flow<> publish_notices(Context& context, const std::string& name, std::vector<metadata::MirrorNotice> notices) {
-  const metadata::MirrorPtr mirror = metadata::find_mirror(*context.metadata.view(), name);
-  const auto key = [](const metadata::MirrorNotice& notice) { return notice.SerializeAsString(); };
-  if (!mirror || std::ranges::equal(notices, mirror->notices, {}, key, key)) co_return;
-  metadata::Command command = command_for(name);
-  command.mutable_change_mirror()->mutable_set_notices()->mutable_notices()->Add(notices.begin(), notices.end());
-  if (!co_await metadata::await_proposal(context.metadata, std::move(command))) co_return;
-  for (const metadata::MirrorNotice& notice : notices) {
-    if (std::ranges::count(mirror->notices, key(notice), key) > 0) continue;
-    log::warn("mirror {}{}{}: {}", name, notice.topic().empty() ? "" : ", topic ", notice.topic(), notice.text());
+  for (const Api& api : kRequiredApis) {
+    const auto version = co_await source.any_broker().agree_on(api);
+    if (!version) co_return fail(ErrorCode::kRefused, version.error().detail);
   }
+  co_return admin::MirrorSources::Found{source.cluster_id(), selected_topics(source.config(), *topics).size()};
 }
 
 }  // namespace
@@ -51,6 +41,7 @@ struct ShardMirrors::Running {
 };
 
 struct ShardMirrors::OperatorCall {
+  bool changes = false;
   std::string obstacle = "the source has not been checked in time";
   std::move_only_function<void(Error)> refuse;
   io::Timer timeout;
@@ -59,6 +50,7 @@ struct ShardMirrors::OperatorCall {
   void end(Error error) {
     if (!flow.in_flight()) return;
     flow.cancel();
+    if (changes) error = {ErrorCode::kOutcomeUnknown, "the topics may be halted or promoted: promote them again"};
     std::exchange(refuse, nullptr)(std::move(error));
   }
 };
@@ -98,7 +90,7 @@ void ShardMirrors::follow() {
     if (!coordinates(*view, name)) {
       running->coordinating.cancel();
     } else if (!running->coordinating.in_flight()) {
-      running->coordinating.start(coordinate(name, mirror->config));
+      running->coordinating.start(coordinate(context_, name, mirror->config));
     }
   }
   if (running_.empty()) return followed_.reset();
@@ -114,33 +106,16 @@ bool ShardMirrors::coordinates(const metadata::View& view, const std::string& na
   return first != view.nodes().end() && first->first == context_.self && context_.owns(name);
 }
 
-io::Flow<> ShardMirrors::coordinate(std::string name, metadata::MirrorConfig config) {
-  const std::chrono::milliseconds refresh(config.refresh_ms());
-  Source source(context_, std::move(config));
-  Notices of_topics;
-  for (io::TimePoint refresh_at{};;
-       co_await io::delay(context_.loop, std::min(refresh, limits::kMirrorOffsetsInterval))) {
-    const bool refreshes = context_.loop.now() >= refresh_at;
-    const auto topics = co_await source.describe(refreshes ? std::nullopt : std::optional(std::vector<std::string>()));
-    Notices all;
-    if (!topics) all.add_problem("the source cannot be used: " + topics.error().detail);
-    if (topics && refreshes) {
-      of_topics = co_await sync_topics(context_, name, source, *topics);
-      refresh_at = context_.loop.now() + refresh;
-    }
-    all.add_all(of_topics);
-    if (topics) all.add_all(co_await sync_groups(context_, name, source));
-    if (topics && std::ranges::any_of(all.list(), &metadata::MirrorNotice::is_problem)) source.change_broker();
-    co_await publish_notices(context_, name, all.list());
-  }
-}
-
 template <class T>
-void ShardMirrors::run_call(io::Duration timeout, auto begin, std::move_only_function<void(Result<T>)> done) {
+void ShardMirrors::run_call(io::Duration timeout, bool changes, auto begin,
+                            std::move_only_function<void(Result<T>)> done) {
   std::erase_if(calls_, [](const auto& call) { return !call->flow.in_flight(); });
   if (!subscription_) return done(fail(ErrorCode::kShuttingDown));
-  if (calls_.size() >= kMaxOperatorCalls) return done(fail(ErrorCode::kOverloaded, "too many calls wait for sources"));
+  if (calls_.size() >= (changes ? 2 : 1) * kMaxOperatorCalls) {
+    return done(fail(ErrorCode::kOverloaded, "too many calls wait for sources"));
+  }
   OperatorCall& call = *calls_.emplace_back(std::make_unique<OperatorCall>());
+  call.changes = changes;
   const auto shared = std::make_shared<decltype(done)>(std::move(done));
   const auto finish = [shared](Result<T> result) { std::exchange(*shared, nullptr)(std::move(result)); };
   call.refuse = [finish](Error error) { finish(fail(std::move(error))); };
@@ -150,13 +125,19 @@ void ShardMirrors::run_call(io::Duration timeout, auto begin, std::move_only_fun
 }
 
 void ShardMirrors::probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) {
-  run_call(kProbeTimeout, [&](std::string&) { return probe_source(context_, std::move(config)); }, std::move(done));
+  const auto begin = [&](std::string&) { return probe_source(context_, std::move(config)); };
+  run_call(kProbeTimeout, /*changes=*/false, begin, std::move(done));
 }
 
-void ShardMirrors::catch_up(CatchUp request, std::move_only_function<void(Result<CaughtUp>)> done) {
-  run_call(
-      request.timeout, [&](std::string& obstacle) { return mirror::catch_up(context_, request, obstacle); },
-      std::move(done));
+void ShardMirrors::verify(admin::Verification request, std::move_only_function<void(Result<admin::Verified>)> done) {
+  const auto begin = [&](std::string& obstacle) { return verify_copies(context_, request, obstacle); };
+  run_call(request.longest_time(), /*changes=*/false, begin, std::move(done));
+}
+
+void ShardMirrors::promote(metadata::PromotionRecord record,
+                           std::move_only_function<void(Result<metadata::PromotionRecord>)> done) {
+  const auto begin = [&](std::string&) { return halt_and_promote(context_, std::move(record)); };
+  run_call(limits::kLongestPromotion, /*changes=*/true, begin, std::move(done));
 }
 
 }  // namespace walrus::mirror

@@ -1,6 +1,6 @@
 // The mirrors of one shard (docs/internals/adr/0049). It follows the view: for each mirror that is not paused, a Copier
-// copies the partitions that this shard leads. One shard of the cluster also copies that mirror's topics, configs and
-// offsets. And it asks sources on behalf of operators.
+// copies the partitions that this shard leads. One shard of the cluster also coordinates that mirror (coordinator.h).
+// And it probes, verifies and promotes on behalf of operators.
 //
 // Without a mirror it does nothing. Loop thread only.
 #pragma once
@@ -25,7 +25,9 @@ class ShardMirrors final : public admin::MirrorSources {
   void stop();
 
   void probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) override;
-  void catch_up(CatchUp request, std::move_only_function<void(Result<CaughtUp>)> done) override;
+  void verify(admin::Verification request, std::move_only_function<void(Result<admin::Verified>)> done) override;
+  void promote(metadata::PromotionRecord record,
+               std::move_only_function<void(Result<metadata::PromotionRecord>)> done) override;
 
  private:
   struct Running;
@@ -33,10 +35,9 @@ class ShardMirrors final : public admin::MirrorSources {
 
   void follow();
   bool coordinates(const metadata::View& view, const std::string& name) const;
-  io::Flow<> coordinate(std::string name, metadata::MirrorConfig config);
-  /// Runs `begin(obstacle)` for `timeout` at most.
+  /// Runs `begin(obstacle)` for `timeout` at most. A call that `changes` the cluster has an unknown outcome then.
   template <class T>
-  void run_call(io::Duration timeout, auto begin, std::move_only_function<void(Result<T>)> done);
+  void run_call(io::Duration timeout, bool changes, auto begin, std::move_only_function<void(Result<T>)> done);
 
   Context context_;
   metadata::ViewPtr followed_;  // null while no mirror runs

@@ -4,7 +4,6 @@
 
 #include <algorithm>
 #include <ranges>
-#include <set>
 
 #include "kafka/partitions.h"
 
@@ -13,8 +12,6 @@ namespace {
 
 using kafka::KafkaError;
 
-constexpr Api kListOffsets{2, "ListOffsets", 4, 6, 6};
-constexpr Api kMetadata{3, "Metadata", 7, 12, 9};
 constexpr std::size_t kMaxDescribeAttempts = 4;
 constexpr std::size_t kMaxHostBytes = 255;
 
@@ -22,19 +19,34 @@ constexpr std::size_t kMaxHostBytes = 255;
 
 io::Flow<Result<SourceOffsets>> list_offsets(SourceConnection& leader, const kafka::ListOffsetsRequest& request) {
   WALRUS_CO_ASSIGN(const auto response, co_await leader.call<kafka::ListOffsetsResponse>(kListOffsets, request));
-  std::set<std::pair<std::string_view, std::int32_t>> asked;
+  std::map<std::pair<std::string_view, std::int32_t>, std::int64_t> asked;
   for (const auto& topic : request.topics) {
-    for (const auto& partition : topic.partitions) asked.emplace(topic.name, partition.index);
+    for (const auto& partition : topic.partitions) asked[{topic.name, partition.index}] = partition.timestamp;
   }
   SourceOffsets offsets;
   for (const auto& topic : response.topics) {
     for (const auto& partition : topic.partitions) {
-      if (!asked.contains({topic.name, partition.index})) continue;
-      if (partition.error != KafkaError::kNone || partition.offset < 0) continue;
-      offsets[{topic.name, partition.index}] = Offset(static_cast<std::uint64_t>(partition.offset));
+      const auto which = asked.find({topic.name, partition.index});
+      if (which == asked.end() || partition.error != KafkaError::kNone) continue;
+      if (partition.offset >= 0) offsets[{topic.name, partition.index}] = offset_of(partition.offset);
+      if (partition.offset < 0 && which->second >= 0) offsets[{topic.name, partition.index}] = kNoLaterRecord;
     }
   }
   co_return offsets;
+}
+
+io::Flow<Result<kafka::FetchResponse>> fetch_from(SourceConnection& leader, const kafka::FetchRequest& request) {
+  std::map<Uuid, std::string_view> names;
+  for (const auto& topic : request.topics) names[topic.id] = topic.name;
+  WALRUS_CO_ASSIGN(kafka::FetchResponse response, co_await leader.call<kafka::FetchResponse>(
+                                                      names.contains(Uuid()) ? kFetchByName : kFetchById, request));
+  if (response.error != KafkaError::kNone) {
+    co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(response.error));
+  }
+  for (auto& topic : response.topics) {
+    if (topic.name.empty()) topic.name = names[topic.id];
+  }
+  co_return response;
 }
 
 io::Flow<Result<SourceTopics>> Source::describe(std::optional<std::vector<std::string>> names) {
@@ -100,6 +112,12 @@ Result<SourceTopics> Source::accept(kafka::MetadataResponse response) {
 
 SourceConnection& Source::connection_to(const std::string& address) {
   return connections_.try_emplace(address, context_.loop, context_.network, config_, address).first->second;
+}
+
+SourceConnection* Source::leader_of(const SourceTopic& topic, std::uint32_t partition) {
+  if (partition >= topic.partitions.size()) return nullptr;
+  const auto broker = brokers_.find(topic.partitions[partition].leader);
+  return broker == brokers_.end() ? nullptr : &connection_to(broker->second);
 }
 
 io::Flow<SourceOffsets> Source::offsets(const std::vector<const SourceTopic*>& topics, std::int64_t which) {

@@ -3,6 +3,8 @@
 // Failure: as in source_connection.h. One call at a time; loop thread only.
 #pragma once
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -32,7 +34,21 @@ void add_partition(std::vector<Topic>& topics, std::string_view name,
   topics.back().partitions.push_back(partition);
 }
 
+/// Of a response, where -1 stands for none.
+inline Offset offset_of(std::int64_t number) {
+  return Offset(static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0)));
+}
+/// The pause that a quota of the source asks for.
+inline io::Duration throttle_of(const kafka::FetchResponse& response) {
+  return std::chrono::milliseconds(std::clamp(response.throttle_ms, 0, 30'000));
+}
+
+/// The result of a search by time in a partition that has no record so late.
+inline constexpr Offset kNoLaterRecord{UINT64_MAX};
 io::Flow<Result<SourceOffsets>> list_offsets(SourceConnection& leader, const kafka::ListOffsetsRequest& request);
+
+/// Fetches by the topics' ids if all have one. Each topic of the response has its name.
+io::Flow<Result<kafka::FetchResponse>> fetch_from(SourceConnection& leader, const kafka::FetchRequest& request);
 
 class Source {
  public:
@@ -55,7 +71,9 @@ class Source {
   SourceConnection& connection_to(const std::string& address);
   /// REQUIRES: the last describe() has succeeded.
   SourceConnection& any_broker() { return *described_by_; }
-  /// Of all partitions of these topics. `which`: kEarliest, or kLatest for the high watermark.
+  /// Null if that partition has no leader. Valid until the next describe().
+  SourceConnection* leader_of(const SourceTopic& topic, std::uint32_t partition);
+  /// Of all partitions of these topics. `which`: kEarliest, kLatest for the high watermark, or a time.
   io::Flow<SourceOffsets> offsets(const std::vector<const SourceTopic*>& topics, std::int64_t which);
 
  private:

@@ -13,9 +13,6 @@
 namespace walrus::mirror {
 namespace {
 
-constexpr Api kSaslHandshake{17, "SaslHandshake", 1, 1, 2};
-constexpr Api kApiVersions{18, "ApiVersions", 0, 0, 3};
-constexpr Api kSaslAuthenticate{36, "SaslAuthenticate", 0, 0, 2};
 constexpr std::string_view kClientId = "walrus-mirror";
 constexpr auto kConnectTimeout = std::chrono::seconds(5);
 constexpr auto kResponseTimeout = std::chrono::seconds(20);
@@ -44,7 +41,8 @@ io::Flow<Result<std::int16_t>> SourceConnection::agree_on(Api api) {
   const auto served = versions_.find(api.key);
   if (served == versions_.end() || served->second.newest < api.oldest || served->second.oldest > api.newest) {
     co_return close(ErrorCode::kUnsupported,
-                    fmt::format("it serves none of the versions {} to {} of {}", api.oldest, api.newest, api.name));
+                    fmt::format("it serves none of the versions {} to {} of {}; a source must be Kafka {} or later",
+                                api.oldest, api.newest, api.name, kOldestKafka));
   }
   co_return std::min(api.newest, served->second.newest);
 }
@@ -75,6 +73,7 @@ io::Flow<Status> SourceConnection::connect() {
   auto opened = network_.open(address_, credentials);
   if (!opened) co_return close(opened.error().code, opened.error().detail);
   link_ = *std::move(opened);
+  id_ = loop_.random() | 1;
   std::string bytes;
   WALRUS_CO_ASSIGN(const auto served,
                    co_await send<kafka::ApiVersionsResponse>(kApiVersions, 0, kafka::ApiVersionsRequest(), bytes));

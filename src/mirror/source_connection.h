@@ -17,18 +17,10 @@
 #include "kafka/messages/api_versions.h"
 #include "kafka/messages/wire.h"
 #include "metadata.pb.h"
+#include "mirror/apis.h"
 #include "mirror/network.h"
 
 namespace walrus::mirror {
-
-/// With the versions that a mirror speaks.
-struct Api {
-  std::int16_t key;
-  std::string_view name;
-  std::int16_t oldest;
-  std::int16_t newest;
-  std::int16_t first_flexible;
-};
 
 /// Text that may come from a source, made fit for a log and for the metadata.
 std::string shown(std::string_view text);
@@ -46,6 +38,8 @@ class SourceConnection {
       : loop_(loop), network_(network), config_(config), address_(std::move(address)) {}
 
   const std::string& address() const { return address_; }
+  /// A random number that is drawn anew whenever it connects. The broker may have restarted in between.
+  std::uint64_t id() const { return id_; }
   /// The version that call() uses next.
   io::Flow<Result<std::int16_t>> agree_on(Api api);
 
@@ -91,6 +85,7 @@ class SourceConnection {
   std::unique_ptr<Link> link_;
   std::map<std::int16_t, kafka::ApiVersionsResponse::Range> versions_;
   std::uint32_t correlation_ = 0;
+  std::uint64_t id_ = 0;
 };
 
 }  // namespace walrus::mirror

@@ -13,8 +13,13 @@
 
 namespace walrus::mirror {
 
+/// No mirror copies such a topic.
+bool is_internal_to_source(const SourceTopic& topic);
 /// Those that the mirror's patterns select.
 std::vector<const SourceTopic*> selected_topics(const metadata::MirrorConfig& config, const SourceTopics& topics);
+
+/// This cluster has a copy of each partition that the mirror should copy.
+bool has_all_partitions(const metadata::View& view, const metadata::MirrorInfo& mirror, const SourceTopics& topics);
 
 /// `topics`: from the last describe() of `source`.
 io::Flow<Notices> sync_topics(Context& context, std::string mirror, Source& source, const SourceTopics& topics);

@@ -210,6 +210,7 @@ void Shard::open_mirrors() {
   mirrors_.emplace(mirror::Context{.loop = environment_.loop,
                                    .metadata = environment_.metadata,
                                    .leaders = broker_->tails().context().leader,
+                                   .reader = broker_->partition_reader(),
                                    .network = environment_.sources,
                                    .self = node_.id(),
                                    .owns = std::bind_front(&broker::Broker::owns, &*broker_),

@@ -103,6 +103,11 @@ Result<Request> parse_abort(Verb verb, std::string_view rest) {
   return Request{.verb = verb, .name = id};
 }
 
+/// The request's handler parses the options.
+Result<Request> parse_mirrors(Verb verb, std::string_view rest) {
+  return Request{.verb = verb, .payload = without_trailing_blanks(without_leading_blanks(rest))};
+}
+
 /// The request's handler parses the rest.
 Result<Request> parse_mirror(Verb verb, std::string_view rest) {
   rest = without_trailing_blanks(without_leading_blanks(rest));
@@ -149,7 +154,7 @@ constexpr VerbRule kVerbs[] = {
     {"RESTORE", Verb::kRestore, parse_restore},
     {"CHECKPOINT", Verb::kCheckpoint, parse_checkpoint},
     {"SCRUB", Verb::kScrub, parse_nothing},
-    {"MIRRORS", Verb::kMirrors, parse_nothing},
+    {"MIRRORS", Verb::kMirrors, parse_mirrors},
     {"MIRROR", Verb::kMirror, parse_mirror},
     {"NODES", Verb::kNodes, parse_nothing},
     {"DRAIN", Verb::kDrain, parse_node},

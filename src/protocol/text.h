@@ -136,8 +136,9 @@ using Arguments =
 struct Request {
   Verb verb = Verb::kMetrics;
   std::string_view topic;
-  /// For a write: the whole record; for MPUT: its records (record.h). For AUTH, MIRROR and the verbs about users: all
-  /// that follows the verb, or the user. For REGISTER and ALTER: their options, if a Kafka config is among them.
+  /// For a write: the whole record; for MPUT: its records (record.h). For AUTH, MIRROR, MIRRORS and the verbs about
+  /// users: all that follows the verb, or the user. For REGISTER and ALTER: their options, if a Kafka config is among
+  /// them.
   std::string_view payload;
   std::string_view name = {};  ///< of the group, producer or user; TOPICS: list only the topics after this one
   Arguments arguments = {};

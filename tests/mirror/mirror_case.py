@@ -61,13 +61,19 @@ class MirrorCase(NodeCase):
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return done.stderr
 
-    def add(self, *flags):
-        return self.mirror("add", "m", "--source", f"127.0.0.1:{self.source.kafka_port}", "--topics", ".*", "--refresh-ms", "200", *flags)
+    def add(self, *flags, refresh_ms=200):
+        source = f"127.0.0.1:{self.source.kafka_port}"
+        return self.mirror("add", "m", "--source", source, "--topics", ".*", "--refresh-ms", str(refresh_ms), *flags)
 
     def status(self, topic=None):
         time.sleep(0.1)  # it is polled
         mirror, = json.loads(self.mirror("status", "--json"))["mirrors"]
         return next((each for each in mirror["topics"] if each["name"] == topic), {}) if topic else mirror
+
+    def verify(self, *flags, complete=True):
+        done = self.try_cli(self.target, "mirror", "verify", *flags)
+        self.assertEqual(done.returncode, 0 if complete else 1, done.stdout + done.stderr)
+        return done.stdout
 
     def range_of(self, node, partition):
         done = self.try_cli(node, "state", partition)

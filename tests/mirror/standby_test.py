@@ -24,7 +24,7 @@ class StandbyTest(MirrorCase):
         self.source, self.target = self.start(number=11), standby[1]
         sites = {"site-a": self.source, "site-b": self.target}
         self.create("orders", 3)
-        self.assertIn("Mirror from-a: ", self.follow("Set it up", sites))
+        self.assertIn("The copy is complete.", self.follow("Set it up", sites))
         self.await_copy("orders")
         for partition in range(3):
             self.write(self.source, "orders", 100, partition=partition)

@@ -17,7 +17,7 @@ class StopTest(MirrorCase):
         self.create("t", **configs)
         self.write(self.source, "t", 10)
         self.add(*flags)
-        self.await_copy("t")
+        self.verify()
         self.mirror("pause", "m")
 
     def test_a_source_that_has_outrun_the_mirror_stops_it_until_an_operator_skips(self):
@@ -37,6 +37,16 @@ class StopTest(MirrorCase):
         self.assertEqual([record[0] for record in self.read(self.target, "t")], [*range(10), *range(15, 20)])
         until(lambda: self.status("t")["skipped_records"] == 5, "the skip is counted")
         self.assertIn("skips offsets 10 to 14", self.log(self.target))
+
+    def test_a_first_copy_goes_on_when_retention_overtakes_it(self):
+        self.create("t")
+        self.write(self.source, "t", 4000, **{"batch.size": 16_000})
+        self.add("--bytes-per-second", "10000")
+        until(lambda: self.range_of(self.target, "t")[1], "it has begun")
+        self.kafka(self.source).call(DeleteRecords([("t", [(0, 3900)])], 60_000))
+        self.mirror("alter", "m", "--bytes-per-second", "0")
+        self.assertNotIn("Warning", self.verify("--records"))
+        self.assertEqual(self.range_of(self.target, "t"), (3900, 4000))
 
     def test_a_topic_that_was_created_again_is_copied_only_after_its_copy_is_deleted(self):
         self.copy_and_pause()
@@ -64,14 +74,31 @@ class StopTest(MirrorCase):
         self.assertIn("was truncated", self.mirror("promote", "t", "--force"))
         self.assertEqual(len(self.read(self.target, "t")), 20)
 
+    def test_a_source_that_has_given_offsets_again_in_the_same_epoch_stops_it(self):
+        self.copy_and_pause()
+        data, earlier = self.folder / "node_11", self.folder / "earlier"
+        self.restart(self.source, lambda: shutil.copytree(data, earlier))
+        self.write(self.source, "t", 10, "lost")
+        self.mirror("resume", "m")
+        self.await_copy("t")
+        self.mirror("pause", "m")
+        self.restart(self.source, lambda: (shutil.rmtree(data), earlier.rename(data)))
+        self.write(self.source, "t", 30, "other")
+        self.mirror("resume", "m")
+        self.await_stop("t", "its record at offset 19 is not the copy's")
+        self.assertEqual(self.range_of(self.target, "t"), (0, 20))
+
     def test_a_tombstone_that_may_be_gone_stops_it(self):
         self.copy_and_pause(cleanup_policy="compact", delete_retention_ms=1000, segment_ms=100, max_compaction_lag_ms=200)
         self.write(self.source, "t", 30)
         until(lambda: all(record[3] for record in self.read(self.source, "t")), "the tombstones are gone")
         self.mirror("resume", "m")
         self.await_stop("t", "tombstones")
+        self.cli(self.source, "topic", "alter", "t", "delete.retention.ms=86400000")
+        self.mirror("resume", "m")
+        self.assertEqual(self.status("t")["state"], "stopped")
         self.mirror("skip", "t")
-        self.await_copy("t")
+        self.assertIn("deleted keys may still be here", self.verify())
 
     def test_a_topic_of_the_same_name_is_left_alone_and_reported(self):
         self.create("t")

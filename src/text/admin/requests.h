@@ -10,6 +10,7 @@
 
 #include "admin/call.h"
 #include "admin/mirrors.h"
+#include "admin/promotions.h"
 #include "admin/topic_defaults.h"
 #include "io/loop.h"
 #include "metadata/state/access/access.h"
@@ -52,6 +53,8 @@ void execute_user_request(const admin::Call& call, const protocol::Request& requ
 Result<admin::MirrorChange> parse_mirror_change(std::string_view text);
 /// What follows MIRROR PROMOTE.
 Result<admin::Promotion> parse_promotion(std::string_view text);
+/// What follows MIRROR VERIFY.
+Result<admin::Verification> parse_verification(std::string_view text);
 /// What SETUSER says after the user: "[new=1|0] [admin=1] [rate=N] [scram-sha-256=…] [scram-sha-512=…]".
 Result<metadata::SetUser> parse_user_change(std::string_view user, std::string_view text);
 /// What GRANT and REVOKE say after the user: "[deny=1] [host=address] <operation>[,<operation>…] <resource>", where a

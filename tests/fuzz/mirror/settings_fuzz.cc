@@ -15,5 +15,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   (void)walrus::text::parse_mirror_change(text);
   (void)walrus::text::parse_promotion(text);
+  (void)walrus::text::parse_verification(text);
   return 0;
 }

@@ -122,7 +122,7 @@ std::string write_out(const protocol::Request& request) {
     case protocol::Verb::kTransactions:
       return "TRANSACTIONS";
     case protocol::Verb::kMirrors:
-      return "MIRRORS";
+      return "MIRRORS " + std::string(request.payload);
     case protocol::Verb::kMirror:
       return "MIRROR " + std::string(request.payload);
     case protocol::Verb::kAbort:

@@ -4,6 +4,7 @@
 
 #include <map>
 #include <random>
+#include <vector>
 
 #include "storage/plain_batch.h"
 #include "storage/transaction_batch.h"
@@ -108,6 +109,26 @@ TEST(BatchConverter, CopiesExactlyWhatIsCommittedFromAnyOffsetToAnyByte) {
     const Copied copy = copy_from(log, first);
     ASSERT_FALSE(copy.failed);
     ASSERT_EQ(copy.values, Values(log.committed.lower_bound(first), log.committed.lower_bound(copy.end)));
+  }
+}
+
+TEST(BatchConverter, SkipsABatchThatIsTooLargeOnlyWhenItMay) {
+  kafka::FetchResponse::Partition fetched{.last_stable_offset = 3};
+  std::string bytes;
+  for (std::uint64_t offset = 0; offset < 3; ++offset) {
+    storage::BatchBuilder builder;
+    builder.add(std::string(offset == 1 ? limits::kMaxRecordBytes + 1 : 1, 'x'), 1'000);
+    bytes += compressed_batch(builder.finish(Offset(offset)), storage::Codec::kZstd);
+  }
+  fetched.records.batches.emplace_back(std::move(bytes));
+  for (const bool may_skip : {false, true}) {
+    BatchConverter converter(fetched, Offset(0), may_skip);
+    while (converter.step() > 0) {
+    }
+    std::vector<bool> skipped;
+    for (const ConvertedBatch& batch : converter.take_batches()) skipped.push_back(batch.is_skipped);
+    EXPECT_EQ(skipped, may_skip ? (std::vector{false, true, false}) : std::vector{false});
+    EXPECT_EQ(converter.error().value_or("").contains("offsets 1 to 1"), !may_skip);
   }
 }
 

@@ -1,0 +1,249 @@
+#include "admin/promotions.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "admin/mirror_status.h"
+#include "base/limits.h"
+
+namespace walrus::admin {
+namespace {
+
+using metadata::PromotionRecord;
+
+constexpr std::size_t kMaxListedCuts = 20'000;
+constexpr std::size_t kMaxListedPromotions = 500;
+
+bool may_see(const Call& call, const std::string& topic) {
+  return topic.empty() || call.may_describe(metadata::Resource::kTopic, topic);
+}
+
+/// Also sets the selection's mirror.
+Result<std::vector<metadata::TopicPtr>> topics_in(const metadata::View& view, TopicSelection& selection) {
+  if (selection.topics.empty()) {
+    WALRUS_ASSIGN(const metadata::MirrorPtr mirror, mirror_named(view, selection.mirror));
+    return metadata::topics_of(view, *mirror);
+  }
+  std::vector<metadata::TopicPtr> topics;
+  for (const std::string& name : selection.topics) {
+    WALRUS_ASSIGN(metadata::TopicPtr topic, mirrored_topic(view, name));
+    topics.push_back(std::move(topic));
+    if (topics.back()->mirror != topics.front()->mirror) {
+      return fail(ErrorCode::kRefused, "the topics are of two mirrors");
+    }
+  }
+  selection.mirror = topics.front()->mirror;
+  return topics;
+}
+
+VerifyReport report_of(const Call& call, const metadata::View& view, Verified verified) {
+  VerifyReport report{.not_copied = std::move(verified.not_copied),
+                      .topics = verified.topics.size(),
+                      .groups = verified.groups,
+                      .records = verified.records};
+  for (const metadata::MirrorNotice& notice : verified.notices) {
+    auto& sentences = notice.is_problem() ? report.differences : report.warnings;
+    sentences.push_back(may_see(call, notice.topic()) ? sentence_of(notice)
+                                                      : "a topic that you may not describe differs");
+  }
+  for (const PartitionId id : verified.topics) {
+    const metadata::TopicPtr topic = view.find_topic(id);
+    if (!topic || topic->mirror.empty()) continue;
+    report.partitions += topic->partitions;
+    if (!may_see(call, topic->name)) continue;
+    for (const std::string& omission : known_omissions(view, *topic)) {
+      if (report.warnings.size() == 2 * limits::kMaxMirrorNotices) report.warnings.emplace_back("more are left out");
+      if (report.warnings.size() > 2 * limits::kMaxMirrorNotices) break;
+      report.warnings.push_back(fmt::format("topic {}: {}", topic->name, omission));
+    }
+  }
+  return report;
+}
+
+/// Its cuts are those of the last reports.
+PromotionRecord::Topic entry_of(const metadata::View& view, const metadata::TopicInfo& topic,
+                                const std::map<PartitionId, Offset>& verified_ends, std::int64_t now_ms) {
+  PromotionRecord::Topic entry;
+  entry.set_id(topic.id.value());
+  entry.set_name(topic.name);
+  entry.set_complete_ms(now_ms);
+  for (std::uint32_t i = 0; i < topic.partitions; ++i) {
+    const metadata::PartitionPtr partition = view.find_partition(topic, i);
+    const metadata::MirrorProgressPtr progress = metadata::find_progress(view, *partition);
+    entry.set_source_topic_id(progress->source_topic_id());
+    entry.add_cuts(progress->end());
+    const auto verified = verified_ends.find(partition->id);
+    entry.add_source_ends(verified == verified_ends.end() ? progress->source_end() : verified->second.value());
+    if (verified != verified_ends.end()) continue;
+    entry.set_complete_ms(std::min(entry.complete_ms(), progress->complete_ms()));
+    if (progress->revision() == 0) entry.set_never_copied(true);
+  }
+  const std::string problem = describe_mirrored(view, topic, now_ms).problem;
+  if (!problem.empty() && !problem.ends_with(metadata::kHaltedProblem)) entry.add_warnings(problem);
+  for (std::string& omission : known_omissions(view, topic)) entry.add_warnings(std::move(omission));
+  return entry;
+}
+
+/// What a forced promotion has in place of a verification.
+Verified as_last_reported(const metadata::View& view, const metadata::MirrorInfo& mirror,
+                          const std::vector<metadata::TopicPtr>& topics, std::int64_t now_ms) {
+  Verified known{.notices = mirror.notices, .groups = metadata::copied_groups(view, topics).size()};
+  for (const metadata::TopicPtr& topic : topics) known.topics.push_back(topic->id);
+  const auto warn = [&](std::string text) { known.notices.emplace_back().set_text(std::move(text)); };
+  if (mirror.topics_ms == 0) {
+    warn("topics and partitions that are new at the source may be missing");
+  } else {
+    warn(fmt::format("topics and partitions that the source got in the last {} s may be missing",
+                     seconds_since(mirror.topics_ms, now_ms)));
+  }
+  warn("partitions end independently, so a transaction may be present in only some of them");
+  warn("groups go on from the offsets that were last copied, and may read records again");
+  return known;
+}
+
+Result<PromotionRecord> plan_record(const metadata::View& view, const Promotion& promotion, const Verified& verified,
+                                    std::int64_t now_ms) {
+  WALRUS_ASSIGN(const metadata::MirrorPtr mirror, mirror_named(view, promotion.mirror));
+  PromotionRecord record;
+  record.set_mirror(promotion.mirror);
+  record.set_source_cluster(mirror->config.source_cluster());
+  record.set_time_ms(now_ms);
+  record.set_forced(promotion.force);
+  record.set_groups(verified.groups);
+  record.mutable_warnings()->Add(verified.notices.begin(), verified.notices.end());
+  for (const PartitionId id : verified.topics) {
+    const metadata::TopicPtr topic = view.find_topic(id);
+    if (topic && !topic->mirror.empty()) *record.add_topics() = entry_of(view, *topic, verified.source_ends, now_ms);
+  }
+  return record;
+}
+
+void add_warnings(const PromotionRecord& record, const PromotionRecord::Topic& topic, std::vector<std::string>& to) {
+  std::uint64_t behind = 0;
+  for (int i = 0; i < topic.cuts_size(); ++i)
+    behind += topic.source_ends(i) - std::min(topic.source_ends(i), topic.cuts(i));
+  if (record.forced()) {
+    const std::string lag = topic.never_copied() ? "has partitions that were never copied"
+                                                 : fmt::format("was {} offsets behind at its last report", behind);
+    to.push_back(fmt::format("topic {} {}, and may lack all that the source got in the last {} s", topic.name(), lag,
+                             seconds_since(topic.complete_ms(), record.time_ms())));
+  } else if (!std::ranges::equal(topic.cuts(), topic.source_ends())) {
+    to.push_back(
+        fmt::format("topic {} got records at the source during its promotion, and may lack some", topic.name()));
+  }
+  if (!topic.uncertain_cuts().empty()) {
+    to.push_back(fmt::format("topic {}: the cut may be higher than is shown, in partitions {}", topic.name(),
+                             fmt::join(topic.uncertain_cuts(), ", ")));
+  }
+  for (const std::string& warning : topic.warnings()) to.push_back(fmt::format("topic {}: {}", topic.name(), warning));
+}
+
+/// With the topics whose names `is_shown` accepts.
+Promoted shown_part_of(const PromotionRecord& record, const auto& is_shown) {
+  Promoted promoted{.record = record};
+  promoted.record.clear_topics();
+  promoted.record.clear_warnings();
+  for (const PromotionRecord::Topic& topic : record.topics()) {
+    if (!is_shown(topic.name())) continue;
+    *promoted.record.add_topics() = topic;
+    add_warnings(record, topic, promoted.warnings);
+  }
+  for (const metadata::MirrorNotice& notice : record.warnings()) {
+    if (notice.topic().empty() || is_shown(notice.topic())) promoted.warnings.push_back(sentence_of(notice));
+  }
+  return promoted;
+}
+
+/// Audits `result`, and passes it on.
+template <class T>
+void finish(const Call& call, Result<T> result, std::move_only_function<void(Result<T>)> done) {
+  call.audit(result ? Status() : fail(result.error()));
+  done(std::move(result));
+}
+
+void promote_verified(const Call& call, MirrorSources& sources, const Promotion& promotion, Verified verified,
+                      std::int64_t now_ms, std::move_only_function<void(Result<Promoted>)> done) {
+  if (const Status allowed = call.authorize(access::Action::kAlterCluster); !allowed) {
+    return done(fail(allowed.error()));
+  }
+  auto planned = plan_record(*call.metadata.view(), promotion, verified, now_ms);
+  auto respond = [call, not_copied = std::move(verified.not_copied),
+                  done = std::move(done)](const Result<PromotionRecord>& record) mutable {
+    if (!record) return finish<Promoted>(call, fail(record.error()), std::move(done));
+    Promoted promoted = shown_part_of(*record, std::bind_front(may_see, std::cref(call)));
+    promoted.not_copied = std::move(not_copied);
+    finish<Promoted>(call, std::move(promoted), std::move(done));
+  };
+  if (!planned) return respond(planned);
+  sources.promote(*std::move(planned), std::move(respond));
+}
+
+}  // namespace
+
+void verify_topics(const Call& call, MirrorSources& sources, Verification verification,
+                   std::move_only_function<void(Result<VerifyReport>)> done) {
+  auto begin = [call, &sources, request = std::move(verification),
+                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
+    if (!view) return done(fail(view.error()));
+    if (request.topics.size() == 1 && !(*view)->find_topic(request.topics[0]) &&
+        metadata::find_mirror(**view, request.topics[0])) {
+      request.mirror = std::exchange(request.topics, {})[0];
+    }
+    auto respond = [call, done = std::move(done)](Result<Verified> verified) mutable {
+      if (!verified) return finish<VerifyReport>(call, fail(verified.error()), std::move(done));
+      finish<VerifyReport>(call, report_of(call, *call.metadata.view(), *std::move(verified)), std::move(done));
+    };
+    if (const auto topics = topics_in(**view, request); !topics) return respond(fail(topics.error()));
+    sources.verify(std::move(request), std::move(respond));
+  };
+  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
+}
+
+void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::function<std::int64_t()> now_ms,
+                    std::move_only_function<void(Result<Promoted>)> done) {
+  auto begin = [call, &sources, promotion = std::move(promotion), now_ms = std::move(now_ms),
+                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
+    if (!view) return done(fail(view.error()));
+    const auto topics = topics_in(**view, promotion);
+    auto promote = [call, &sources, promotion, now_ms, done = std::move(done)](Result<Verified> verified) mutable {
+      if (!verified) return finish<Promoted>(call, fail(verified.error()), std::move(done));
+      promote_verified(call, sources, promotion, *std::move(verified), now_ms(), std::move(done));
+    };
+    if (!topics) return promote(fail(topics.error()));
+    if (promotion.force) {
+      return promote(as_last_reported(**view, *metadata::find_mirror(**view, promotion.mirror), *topics, now_ms()));
+    }
+    sources.verify({promotion, promotion.timeout, /*all_records=*/false, /*for_promotion=*/true}, std::move(promote));
+  };
+  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
+}
+
+PromotionList list_promotions(const Call& call, const metadata::View& view, std::string_view topic) {
+  const auto is_shown = [&](const std::string& name) {
+    return (topic.empty() || name == topic) && may_see(call, name);
+  };
+  std::vector<metadata::PromotionPtr> records;
+  for (const auto& [version, record] : view.mirrors().promotions) records.push_back(record);
+  std::ranges::reverse(records);
+  PromotionList list;
+  std::size_t cuts = 0;
+  for (const metadata::PromotionPtr& record : records) {
+    const auto shown = std::ranges::count_if(record->topics(), is_shown, &PromotionRecord::Topic::name);
+    if (shown == 0) continue;
+    if (cuts >= kMaxListedCuts || list.promotions.size() == kMaxListedPromotions) {
+      list.omitted_topics += static_cast<std::size_t>(shown);
+      continue;
+    }
+    list.promotions.push_back(shown_part_of(*record, is_shown));
+    for (const PromotionRecord::Topic& one : list.promotions.back().record.topics()) {
+      cuts += static_cast<std::size_t>(one.cuts_size());
+    }
+  }
+  return list;
+}
+
+}  // namespace walrus::admin

@@ -1,0 +1,52 @@
+// Verifies and promotes mirrored topics, and lists the records of promotions (docs/internals/adr/0060). Works on any
+// node.
+//
+// Failure: as in mirrors.h. kOutcomeUnknown: some topics may have been promoted.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "admin/mirrors.h"
+
+namespace walrus::admin {
+
+/// The sentences name only topics that the client may describe.
+struct VerifyReport {
+  std::vector<std::string> differences = {};  ///< none: the copy is complete
+  std::vector<std::string> warnings = {};
+  std::vector<std::string> not_copied = {};
+  std::uint64_t topics = 0;
+  std::uint64_t partitions = 0;
+  std::uint64_t groups = 0;
+  std::uint64_t records = 0;
+};
+/// A single name that no topic has may be that of a mirror.
+void verify_topics(const Call& call, MirrorSources& sources, Verification verification,
+                   std::move_only_function<void(Result<VerifyReport>)> done);
+
+struct Promotion : TopicSelection {
+  bool force = false;  ///< the source is not asked
+  std::chrono::milliseconds timeout = std::chrono::minutes(1);
+};
+struct Promoted {
+  metadata::PromotionRecord record = {};   ///< with the topics that the client may describe
+  std::vector<std::string> warnings = {};  ///< what may be missing
+  std::vector<std::string> not_copied = {};
+};
+/// Unless it is forced, the topics are verified first. `now_ms` reads the wall clock.
+void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::function<std::int64_t()> now_ms,
+                    std::move_only_function<void(Result<Promoted>)> done);
+
+struct PromotionList {
+  std::vector<Promoted> promotions = {};  ///< the latest first
+  std::size_t omitted_topics = 0;         ///< of older ones, for the size of the list
+};
+/// Those of one topic, or with an empty name of all.
+PromotionList list_promotions(const Call& call, const metadata::View& view, std::string_view topic);
+
+}  // namespace walrus::admin
