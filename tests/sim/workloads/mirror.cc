@@ -2,6 +2,7 @@
 // it. One topic may be promoted by force in the middle, and the rest is at the end.
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <map>
 #include <set>
 
@@ -54,8 +55,7 @@ class MirrorWorkload : public Workload {
     return {};
   }
   std::string check() override {
-    if (std::string refused = insist("MIRROR PROMOTE mirror=m wait=20000"); !refused.empty())
-      return violation_.empty() ? refused : violation_;
+    if (std::string wrong = verify_and_promote(); !wrong.empty()) return violation_.empty() ? wrong : violation_;
     for (const std::string& name : partitions_) {
       const Result<TopicScan> original = scan_topic(run_.cluster, name);
       const Result<TopicScan> copy = scan_topic(standby_, name);
@@ -76,14 +76,30 @@ class MirrorWorkload : public Workload {
     if (const std::vector<NodeId> up = standby_.up(); !up.empty())
       submit(standby_, up[random().below(up.size())], request);
   }
-  std::string insist(const std::string& request) {
+  /// Until the reply is OK, and has `wanted`.
+  std::string insist(const std::string& request, std::string_view wanted = {}) {
     const auto attempt = [&] {
       skip_stopped();
       const std::vector<NodeId> up = standby_.up();
       const std::string reply = ask(standby_, up[random().below(up.size())], request);
-      return reply.starts_with("OK") ? "" : fmt::format("L1: {}: {}", request, reply);
+      return reply.starts_with("OK") && reply.contains(wanted) ? "" : fmt::format("L1: {}: {}", request, reply);
     };
     return run_.until_none(attempt, 240s, 1s);
+  }
+
+  /// After a skip, deleted keys may differ. A forced promotion that was cut short has left its topic halted.
+  std::string verify_and_promote() {
+    if (!forced_.empty()) {
+      const auto finish = [&] {
+        send("MIRROR PROMOTE force=1 topics=" + forced_);
+        return standby_.newest_view()->find_topic(forced_)->mirror.empty() ? "" : "L1: a forced promotion does not end";
+      };
+      if (std::string stuck = run_.until_none(finish, 120s, 1s); !stuck.empty()) return stuck;
+    }
+    const std::string_view complete = R"("complete":true)";
+    std::string wrong = insist("MIRROR VERIFY mirror=m wait=5000", complete);
+    if (wrong.empty() && skipped_.empty()) wrong = insist("MIRROR VERIFY mirror=m wait=5000 records=1", complete);
+    return wrong.empty() ? insist("MIRROR PROMOTE mirror=m wait=20000") : wrong;
   }
 
   /// Only trims and short-lived tombstones are reasons to stop: the source loses nothing.
@@ -92,7 +108,7 @@ class MirrorWorkload : public Workload {
     const metadata::MirrorPtr now = mirror();
     if (!now) return;
     for (const auto& [id, progress] : now->partitions) {
-      if (!progress->stopped()) continue;
+      if (!progress->stopped() || metadata::is_halted(*progress)) continue;
       const metadata::PartitionPtr partition = view->find_partition(id);
       if (!progress->problem().contains("tombstones") && !progress->problem().contains("has deleted")) {
         violation_ = fmt::format("L1: the mirror has stopped in {}: {}", partition->name, progress->problem());
@@ -126,6 +142,7 @@ class MirrorWorkload : public Workload {
         return fmt::format("M1: offset {} is not the source's", offset);
       }
     }
+    if (std::string wrong = check_cut(*partition, copied_end); !wrong.empty()) return wrong;
     if (!forced && copy.end != original.end) return fmt::format("M2: it ends at {}, not {}", copy.end, original.end);
     for (const auto& [offset, record] : original.records) {
       if (!compacted && offset < copied_end && !copy.records.contains(offset))
@@ -136,6 +153,20 @@ class MirrorWorkload : public Workload {
     if (compacted && !skipped_.contains(name) && latest_values(copy) != latest_values(original))
       return "M2: a deleted key stays";
     return compare_offsets(*partition, copied_end, forced);
+  }
+
+  std::string check_cut(const metadata::PartitionInfo& partition, Offset copied_end) const {
+    const metadata::ViewPtr view = standby_.newest_view();
+    for (const auto& [version, record] : view->mirrors().promotions) {
+      const auto topic =
+          std::ranges::find(record->topics(), partition.topic->name, &metadata::PromotionRecord::Topic::name);
+      if (topic == record->topics().end()) continue;
+      const Offset cut(topic->cuts(static_cast<int>(partition.index)));
+      const bool is_uncertain = std::ranges::count(topic->uncertain_cuts(), partition.index) > 0;
+      if (cut == copied_end || (is_uncertain && cut < copied_end)) return {};
+      return fmt::format("M5: the recorded cut is {}, and the copied records end at {}", cut, copied_end);
+    }
+    return "M5: its promotion is not recorded";
   }
 
   std::string compare_offsets(const metadata::PartitionInfo& partition, Offset end, bool forced) const {
