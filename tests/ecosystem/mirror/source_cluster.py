@@ -32,6 +32,7 @@ class Source:
         eventually("brokers", lambda: len(self.admin.list_topics(timeout=120).brokers), 3)
         acls = [AclBinding(kind, "*", "LITERAL", "User:mirror", "*", operation, "ALLOW")
                 for kind, operation in (("TOPIC", "READ"), ("TOPIC", "DESCRIBE_CONFIGS"), ("GROUP", "DESCRIBE"))]
+        acls.append(AclBinding("BROKER", "kafka-cluster", "LITERAL", "User:mirror", "*", "DESCRIBE", "ALLOW"))
         for created in self.admin.create_acls(acls).values():
             created.result()
 
