@@ -43,13 +43,25 @@ class MirrorCoordinator {
     }
     if (lists_topics) co_await follow_topics(*topics, asked_ms);
     all.add_all(of_topics_);
-    if (const metadata::MirrorPtr now = mirror()) {
-      auto mirrored = metadata::topics_of(*context_.metadata.view(), *now);
-      all.add_all((co_await sync_groups(context_, name_, source_, std::move(mirrored))).notices);
-    }
-    if (all.has_failure()) keep_published(all, /*also_of_topics=*/of_topics_.has_failure());
+    const metadata::MirrorPtr now = mirror();
+    if (!now) co_return all;
+    auto mirrored = metadata::topics_of(*context_.metadata.view(), *now);
+    const bool omits_topics = std::erase_if(mirrored, [this](const auto& topic) { return !is_confirmed(*topic); }) > 0;
+    all.add_all((co_await sync_groups(context_, name_, source_, std::move(mirrored))).notices);
+    if (all.has_failure() || omits_topics) keep_published(all, /*also_of_topics=*/of_topics_.has_failure());
     if (all.has_problem()) source_.change_broker();
     co_return all;
+  }
+
+  /// After a pause or a restart the source may have another log under this name, and its groups' offsets are then those
+  /// of other records. Each partition's leader checks that before its next report.
+  bool is_confirmed(const metadata::TopicInfo& topic) const {
+    const metadata::ViewPtr view = context_.metadata.view();
+    for (std::uint32_t i = 0; i < topic.partitions; ++i) {
+      const metadata::MirrorProgressPtr progress = metadata::find_progress(*view, *view->find_partition(topic, i));
+      if (progress->reported_ms() < began_ms_ && progress->problem().empty()) return false;
+    }
+    return true;
   }
 
   bool has_all(const SourceTopics& topics) const {
@@ -108,6 +120,7 @@ class MirrorCoordinator {
   Context& context_;
   const std::string name_;
   const std::chrono::milliseconds refresh_;
+  const std::int64_t began_ms_ = context_.loop.wall_ms();
   Source source_;
   Notices of_topics_;  // from the last refresh
   io::TimePoint refresh_at_{};

@@ -247,18 +247,35 @@ class Verifier {
     }
   }
 
+  /// In the others the source's offsets may be those of other records.
+  std::vector<metadata::TopicPtr> topics_without_difference() const {
+    std::set<std::string> differing;
+    std::size_t problems = 0;
+    for (const metadata::MirrorNotice& notice : notices_.list()) {
+      if (!notice.is_problem()) continue;
+      differing.insert(notice.topic());
+      ++problems;
+    }
+    const bool some_are_unnamed = problems + 1 >= limits::kMaxMirrorNotices;
+    std::vector<metadata::TopicPtr> topics = topics_;
+    std::erase_if(topics, [&](const auto& topic) { return some_are_unnamed || differing.contains(topic->name); });
+    return topics;
+  }
+
   io::Flow<Status> compare_groups() {
     // The barrier gives this reading of offsets a higher version than all that have begun.
     WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context_.metadata.barrier(done); }));
     const SyncedGroups groups =
-        co_await sync_groups(context_, request_.mirror, source_, topics_, request_.for_promotion);
+        co_await sync_groups(context_, request_.mirror, source_, topics_without_difference(), request_.for_promotion);
     notices_.add_all(groups.notices);
     co_await check_hidden_groups(source_, notices_);
     result_.groups = groups.copied;
-    if (source_.config().groups().empty())
+    if (source_.config().groups().empty()) {
       result_.not_copied.emplace_back("the offsets of all groups, since --groups is empty");
-    if (groups.unselected > 0)
+    }
+    if (groups.unselected > 0) {
       result_.not_copied.push_back(fmt::format("{} groups that --groups does not select", groups.unselected));
+    }
     co_return Status();
   }
 
