@@ -23,6 +23,13 @@ std::vector<MirroredPartition> partitions_of(const metadata::View& view, const m
   return all;
 }
 
+bool has_cleaned_segments(const metadata::View& view, const metadata::TopicInfo& topic) {
+  for (std::uint32_t i = 0; i < topic.partitions; ++i) {
+    if (!view.find_partition(topic, i)->segments.cleaned().empty()) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 std::int64_t seconds_since(std::int64_t then_ms, std::int64_t now_ms) {
@@ -111,8 +118,12 @@ std::vector<std::string> known_omissions(const metadata::View& view, const metad
   }
   std::vector<std::string> omissions;
   if (skipped > 0) omissions.push_back(fmt::format("{} offsets were skipped", skipped));
-  if (may_keep_deleted_keys)
+  if (may_keep_deleted_keys) {
     omissions.emplace_back("tombstones may have been skipped, so deleted keys may still be here");
+  }
+  if (!topic.options.compacted && has_cleaned_segments(view, topic)) {
+    omissions.emplace_back("it was compacted here earlier, so it may lack older values that the source still has");
+  }
   if (left_out > 0) omissions.push_back(fmt::format("{} offsets before --start-at were not copied", left_out));
   if (trimmed > 0) omissions.push_back(fmt::format("{} offsets were deleted here, but not at the source", trimmed));
   return omissions;

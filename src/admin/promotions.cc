@@ -100,6 +100,9 @@ Verified as_last_reported(const metadata::View& view, const metadata::MirrorInfo
     warn(fmt::format("topics and partitions that the source got in the last {} s may be missing",
                      seconds_since(mirror.topics_ms, now_ms)));
   }
+  const std::int64_t listed_s = mirror.topics_ms == 0 ? 0 : seconds_since(mirror.topics_ms, now_ms);
+  warn(fmt::format("changes of configs in the last {} s may be missing: check each retention and cleanup.policy now",
+                   listed_s + seconds_since(0, mirror.config.refresh_ms())));
   warn("partitions end independently, so a transaction may be present in only some of them");
   warn("groups go on from the offsets that were last copied, and may read records again");
   return known;
@@ -124,8 +127,9 @@ Result<PromotionRecord> plan_record(const metadata::View& view, const Promotion&
 
 void add_warnings(const PromotionRecord& record, const PromotionRecord::Topic& topic, std::vector<std::string>& to) {
   std::uint64_t behind = 0;
-  for (int i = 0; i < topic.cuts_size(); ++i)
+  for (int i = 0; i < topic.cuts_size(); ++i) {
     behind += topic.source_ends(i) - std::min(topic.source_ends(i), topic.cuts(i));
+  }
   if (record.forced()) {
     const std::string lag = topic.never_copied() ? "has partitions that were never copied"
                                                  : fmt::format("was {} offsets behind at its last report", behind);

@@ -82,7 +82,12 @@ io::Flow<> find_cuts(Context& context, PromotionRecord& record) {
       co_await ask_leaders(context, std::span(unknown).subspan(first, count), halted->version());
     }
     for (const Cut& cut : unknown) {
-      if (cut.offset) cut.topic->set_cuts(static_cast<int>(cut.partition->index), cut.offset->value());
+      if (!cut.offset) continue;
+      const auto index = static_cast<int>(cut.partition->index);
+      cut.topic->set_cuts(index, cut.offset->value());
+      if (record.forced()) {
+        cut.topic->set_source_ends(index, std::max(cut.topic->source_ends(index), cut.offset->value()));
+      }
     }
     std::erase_if(unknown, [](const Cut& cut) { return cut.offset.has_value(); });
   }
@@ -118,11 +123,12 @@ std::string growth_of(const PromotionRecord::Topic& promoted, const SourceTopic&
     const Offset cut(partition.index < promoted.cuts_size() ? promoted.cuts(partition.index) : 0);
     const auto end = ends.find({promoted.name(), partition.index});
     if (end == ends.end() || end->second <= cut) continue;
+    const bool is_uncertain =
+        std::ranges::count(promoted.uncertain_cuts(), static_cast<std::uint32_t>(partition.index)) > 0;
     return fmt::format(
-        "partition {} was promoted at offset {}, and ends at {} at the source. Those records are not here. Move or "
-        "stop "
+        "partition {} was promoted at offset {}{}, and ends at {} at the source. Those records {} here. Move or stop "
         "its producers; --exclude ends this notice",
-        partition.index, cut, end->second);
+        partition.index, cut, is_uncertain ? " or later" : "", end->second, is_uncertain ? "may not be" : "are not");
   }
   return {};
 }

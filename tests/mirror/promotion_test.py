@@ -31,6 +31,7 @@ class PromotionTest(MirrorCase):
         for said in (promoted, self.mirror("history"), self.mirror("history", "t")):
             self.assertRegex(said, r"\nt +0 +71 +71\nt +1 +62 +\d+\n")
             self.assertRegex(said, r"partitions that the source got in the last \d+ s may be missing")
+            self.assertRegex(said, r"changes of configs in the last 6\d\d s may be missing")
             self.assertIn("group tried has committed offsets here", said)
         self.assertEqual(self.mirror("history", "other"), "No promotion is recorded.\n")
 
