@@ -74,8 +74,9 @@ ExitStatus print_mirrors(client::Connection& connection, const MirrorOptions& op
   if (options.json || !all.contains("mirrors")) return print_reply(*reply);
   std::vector<std::string> texts;
   for (const Json& mirror : all["mirrors"]) texts.push_back(mirror_text(mirror));
-  if (texts.empty() && !options.name.empty())
+  if (texts.empty() && !options.name.empty()) {
     return report(ExitStatus::kRefused, "no mirror copies a topic of that name");
+  }
   return print_text(texts.empty() ? "There is no mirror.\n" : fmt::to_string(fmt::join(texts, "\n")));
 }
 
@@ -91,8 +92,9 @@ ExitStatus verify(client::Connection& connection, MirrorOptions options) {
     const auto reply = ask(connection, "MIRRORS");
     if (!reply) return report(reply.error(), RequestKind::kOther, {});
     const Json all = Json::parse(*reply, nullptr, false);
-    if (!all.contains("mirrors") || all["mirrors"].size() != 1)
+    if (!all.contains("mirrors") || all["mirrors"].size() != 1) {
       return report(ExitStatus::kUsage, "name topics, or --all MIRROR");
+    }
     options.name = all["mirrors"][0].value("name", "");
   }
   const std::chrono::milliseconds wait = std::chrono::seconds(options.wait_seconds);

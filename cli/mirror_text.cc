@@ -70,8 +70,9 @@ std::string mirror_text(const nlohmann::json& mirror) {
     text += fmt::format("These are the furthest behind of {}.\n", count);
   }
   text += partitions;
-  if (mirror.contains("group_count"))
+  if (mirror.contains("group_count")) {
     text += fmt::format("Groups whose offsets are copied: {}\n", mirror.value("group_count", 0U));
+  }
   for (const nlohmann::json& notice : mirror.at("notices")) {
     const std::string topic = notice.value("topic", "");
     notes += fmt::format("{} {}{}\n", notice.value("is_problem", false) ? "!" : "Note:",

@@ -40,9 +40,10 @@ Result<CopiedConfigs> copied_configs(const SourceConfigs& described, const metad
     const admin::KnownConfig* const known = admin::find_config(config.name);
     const bool is_local = admin::is_local_config(config.name);
     if (known == nullptr || is_local) {
-      if (is_set)
+      if (is_set) {
         copied.omitted.push_back(
             {shown(config.name), is_local ? "each cluster has its own" : "Walrus does not have it"});
+      }
       continue;
     }
     const bool acts = known->effect == admin::KnownConfig::Effect::kActs;

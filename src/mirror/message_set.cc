@@ -150,8 +150,9 @@ Result<std::string> take_old_messages(std::string_view& rest) {
   std::vector<OldMessage> messages{first};
   for (std::string_view after = rest; size_before - rest.size() < kJoinedMessageBytes; rest = after) {
     const Result<OldMessage> next = take_message(after);
-    if (!next || !can_follow(first, messages.back(), *next) || next->has_append_time() != first.has_append_time())
+    if (!next || !can_follow(first, messages.back(), *next) || next->has_append_time() != first.has_append_time()) {
       break;
+    }
     if (first.has_append_time() && next->timestamp_ms != first.timestamp_ms) break;
     messages.push_back(*next);
   }

@@ -116,16 +116,18 @@ class RecordScan {
     if (fetched.error != kafka::KafkaError::kNone) {
       co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(fetched.error));
     }
-    if (offset_of(fetched.start_offset) > next_)
+    if (offset_of(fetched.start_offset) > next_) {
       co_return fail(ErrorCode::kUnavailable, "the source's start has moved");
+    }
     const io::Duration pause = rate_.charge(total_size(fetched.records.batches), context_.loop.now());
     if (pause > io::Duration()) co_await io::delay(context_.loop, pause);
     WALRUS_CO_ASSIGN(Digests digests, co_await digests_at_source(context_.loop, fetched, next_, enough));
     digests.is_compacted |= partition_->topic->options.compacted;
     if (digests.end > next_) co_return digests;
     const bool has_cleaned_tail = digests.is_compacted && !admin::is_walrus_cluster(source_.cluster_id());
-    if (has_cleaned_tail && offset_of(fetched.last_stable_offset) >= enough)
+    if (has_cleaned_tail && offset_of(fetched.last_stable_offset) >= enough) {
       co_return Digests{.end = enough, .is_compacted = true};
+    }
     co_return fail(ErrorCode::kUnavailable, fmt::format("the source sends nothing from offset {} on", next_));
   }
 
@@ -141,8 +143,9 @@ class RecordScan {
       WALRUS_CO_ASSIGN(const std::size_t bytes, digests.add(batch));
       if (pacer_.should_yield(bytes)) co_await pacer_.next_turn();
     }
-    if (digests.end == next_)
+    if (digests.end == next_) {
       co_return fail(ErrorCode::kUnavailable, fmt::format("offset {} cannot be read here", next_));
+    }
     co_return digests;
   }
 

@@ -135,8 +135,9 @@ class TopicSync {
       Status synced;
       for (int attempt = 0; attempt < kAttemptsPerTopic; ++attempt) {
         synced = co_await sync_one(*topic, part_of(configs), options_in(part_of(options)), ranges);
-        if (synced && !options.resources.empty())
+        if (synced && !options.resources.empty()) {
           synced = co_await sync_options(*topic->name, options_in(part_of(options)));
+        }
         if (synced || synced.error().code != ErrorCode::kConflict) break;
       }
       if (!synced) notices_.add_problem(reason_of(synced.error()), *topic->name);

@@ -84,8 +84,9 @@ TEST_F(Promotions, TheRecordIsKeptOnceWithEveryPartitionAndOutlivesItsMirrorInAS
 TEST_F(Promotions, TheOldestRecordsMakeRoom) {
   constexpr std::size_t kWarningBytes = 200 * limits::kKiB;
   constexpr std::size_t kKept = limits::kMaxPromotionBytes / kWarningBytes;
-  for (std::size_t i = 0; i < kKept + 2; ++i)
+  for (std::size_t i = 0; i < kKept + 2; ++i) {
     promote(copy("t" + std::to_string(i), 1), std::string(kWarningBytes, 'w'));
+  }
   const ViewPtr view = cluster_.view();
   EXPECT_EQ(view->mirrors().promotions.size(), kKept);
   EXPECT_EQ(view->mirrors().promotions.begin()->second->topics(0).id(), view->find_topic("t2")->id.value());
