@@ -16,6 +16,11 @@ constexpr std::size_t kAbortEntryBytes = 3 * sizeof(std::uint64_t) + 1;
 constexpr std::size_t kMaxStoredEntries = 1'024;   // in one marker
 constexpr std::size_t kMaxCachedEntries = 65'536;  // 2 MiB
 
+std::tuple<PartitionId, SegmentId, Offset> key_of_marker(const metadata::PartitionInfo& partition, Offset marker) {
+  const metadata::SegmentInfo* const segment = partition.holding(marker);
+  return {partition.id, segment != nullptr ? segment->id : SegmentId(), marker};
+}
+
 }  // namespace
 
 metadata::AbortEntries entries_to_store(const metadata::AbortEntries& root) {
@@ -101,7 +106,7 @@ void AbortIndex::begin(const SearchPtr& search) {
 void AbortIndex::descend(const SearchPtr& search) {
   while (!search->pointers.empty() && !planted(PlantedBug::kAbortIndexIsFlat)) {
     const metadata::AbortEntry pointer = search->pointers.back();
-    if (const auto cached = cache_.find({search->id, pointer.marker}); cached != cache_.end()) {
+    if (const auto cached = cache_.find(key_of_marker(*search->partition, pointer.marker)); cached != cache_.end()) {
       search->pointers.pop_back();
       search->add(cached->second);
       continue;
@@ -111,7 +116,8 @@ void AbortIndex::descend(const SearchPtr& search) {
     const auto other_is_done = std::make_shared<bool>(false);
     read_(*search->partition, pointer.marker,
           [this, search, pointer, other_is_done](const Result<storage::Batches>& read) {
-            if (Status stored = remember(search->id, pointer, read); !stored) return search->done(fail(stored.error()));
+            if (Status stored = remember(*search->partition, pointer, read); !stored)
+              return search->done(fail(stored.error()));
             if (std::exchange(*other_is_done, true)) descend(search);
           });
     if (!std::exchange(*other_is_done, true)) return;
@@ -122,7 +128,7 @@ void AbortIndex::descend(const SearchPtr& search) {
   search->done(std::move(search->found));
 }
 
-Status AbortIndex::remember(PartitionId partition, const metadata::AbortEntry& pointer,
+Status AbortIndex::remember(const metadata::PartitionInfo& partition, const metadata::AbortEntry& pointer,
                             const Result<storage::Batches>& read) {
   if (!read) return fail(read.error());
   if (read->empty()) return fail(ErrorCode::kUnavailable, "a marker cannot be read yet");
@@ -136,7 +142,7 @@ Status AbortIndex::remember(PartitionId partition, const metadata::AbortEntry& p
     cached_entries_ = 0;
   }
   cached_entries_ += entries.size();
-  cache_[{partition, pointer.marker}] = std::move(entries);
+  cache_[key_of_marker(partition, pointer.marker)] = std::move(entries);
   return {};
 }
 

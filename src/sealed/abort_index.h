@@ -11,6 +11,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <tuple>
 
 #include "metadata/metadata_client.h"
 #include "metadata/state/transactions/transactions.h"
@@ -46,11 +47,13 @@ class AbortIndex {
 
   void begin(const SearchPtr& search);
   void descend(const SearchPtr& search);
-  Status remember(PartitionId partition, const metadata::AbortEntry& pointer, const Result<storage::Batches>& read);
+  Status remember(const metadata::PartitionInfo& partition, const metadata::AbortEntry& pointer,
+                  const Result<storage::Batches>& read);
 
   metadata::MetadataClient& metadata_;
   const ReadBatch read_;
-  std::map<std::pair<PartitionId, Offset>, metadata::AbortEntries> cache_;  // by marker
+  // By marker. After a truncation another segment may have another marker at the same offset.
+  std::map<std::tuple<PartitionId, SegmentId, Offset>, metadata::AbortEntries> cache_;
   std::size_t cached_entries_ = 0;
 };
 
