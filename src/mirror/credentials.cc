@@ -74,10 +74,64 @@ std::string take_property(Properties& properties, const std::string& name, const
   return first ? first.mapped() : other ? other.mapped() : std::string();
 }
 
+Status read_extensions(Properties& properties, Properties& jaas, Credentials& to) {
+  constexpr std::string_view kJaasPrefix = "extension_";
+  const std::string listed = take_property(properties, "sasl.oauthbearer.extensions");
+  for (const std::string_view item : admin::list_items(listed)) {
+    if (!item.contains('='))
+      return wrong_property("sasl.oauthbearer.extensions must be NAME=VALUE, with commas between");
+    to.extensions[std::string(trimmed(item.substr(0, item.find('='))))] = trimmed(item.substr(item.find('=') + 1));
+  }
+  for (const auto& [name, value] : jaas) {
+    if (name.starts_with(kJaasPrefix)) to.extensions[name.substr(kJaasPrefix.size())] = value;
+  }
+  std::erase_if(jaas, [&](const auto& option) { return option.first.starts_with(kJaasPrefix); });
+  const auto is_letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); };
+  for (const auto& [name, value] : to.extensions) {
+    if (!name.empty() && name != "auth" && std::ranges::all_of(name, is_letter) && !value.contains('\x01')) continue;
+    return wrong_property("the name of an extension of OAUTHBEARER has only letters, and is not auth");
+  }
+  return {};
+}
+
+/// The client credentials grant of OAuth 2.0, or a token in a file. Each value has a name in librdkafka, and two in
+/// Java.
+Status read_oauth(Properties& properties, Credentials& to) {
+  WALRUS_ASSIGN(Properties jaas, jaas_options(take_property(properties, "sasl.jaas.config")));
+  const std::string method = lower_case(take_property(properties, "sasl.oauthbearer.method"));
+  const std::string handler = take_property(properties, "sasl.login.callback.handler.class");
+  if ((!method.empty() && method != "oidc") ||
+      (!handler.empty() && !handler.ends_with(".OAuthBearerLoginCallbackHandler"))) {
+    return wrong_property("a mirror gets tokens as with sasl.oauthbearer.method=oidc, or Kafka's own login handler");
+  }
+  WALRUS_TRY(read_extensions(properties, jaas, to));
+  const std::string url = take_property(properties, "sasl.oauthbearer.token.endpoint.url");
+  if (url.starts_with("file:")) {
+    to.token_file = url.substr(url.starts_with("file://") ? url.find('/') + 2 : url.find(':') + 1);
+  } else {
+    const auto take = [&](const std::string& name, const std::string& java_name, const std::string& jaas_name) {
+      if (jaas.contains(jaas_name)) return take_property(jaas, jaas_name);
+      return take_property(properties, "sasl.oauthbearer." + name, "sasl.oauthbearer." + java_name);
+    };
+    to.token_url = url;
+    to.user = take("client.id", "client.credentials.client.id", "clientId");
+    to.password = take("client.secret", "client.credentials.client.secret", "clientSecret");
+    to.scope = take("scope", "scope", "scope");
+    to.token_ca = take_property(properties, "https.ca.location");
+  }
+  if (!jaas.empty())
+    return wrong_property("sasl.jaas.config may have clientId, clientSecret, scope and extension_NAME");
+  if (!to.token_file.empty() || (!to.token_url.empty() && !to.user.empty() && !to.password.empty())) return {};
+  return wrong_property(
+      "give sasl.oauthbearer.token.endpoint.url, and unless that is file:PATH, sasl.oauthbearer.client.id and "
+      "sasl.oauthbearer.client.secret");
+}
+
 Status read_login(Properties& properties, Credentials& to) {
   to.mechanism = upper_case(take_property(properties, "sasl.mechanism", "sasl.mechanisms"));
+  if (to.mechanism == "OAUTHBEARER") return read_oauth(properties, to);
   if (to.mechanism != "PLAIN" && !security::scram_hash(to.mechanism)) {
-    return wrong_property("sasl.mechanism must be PLAIN, SCRAM-SHA-256 or SCRAM-SHA-512");
+    return wrong_property("sasl.mechanism must be PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER");
   }
   WALRUS_ASSIGN(Properties jaas, jaas_options(take_property(properties, "sasl.jaas.config")));
   to.user = jaas.empty() ? take_property(properties, "sasl.username") : take_property(jaas, "username");

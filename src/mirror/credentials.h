@@ -3,6 +3,7 @@
 // Failure: kInvalidArgument names the line or the property, and never a value. Pure; any thread.
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -17,8 +18,14 @@ struct Credentials {
   std::string certificate = {};
   std::string key = {};
   std::string mechanism = {};  ///< empty: no login
-  std::string user = {};
-  std::string password = {};
+  std::string user = {};       ///< with OAUTHBEARER: the client's id
+  std::string password = {};   ///< likewise its secret
+  // Of OAUTHBEARER.
+  std::string token_url = {};   ///< where the client gets a token
+  std::string token_file = {};  ///< in its place: the path of a file that has one
+  std::string token_ca = {};    ///< the path of a PEM file, for the URL
+  std::string scope = {};
+  std::map<std::string, std::string> extensions = {};
   std::vector<std::string> servers = {};  ///< if there are any, no mirror of another source may use the file
 };
 

@@ -28,6 +28,10 @@ class Network {
   virtual Result<Credentials> credentials(const std::string& name) = 0;
   /// `address` is host:port. The first exchange makes the connection.
   virtual Result<std::unique_ptr<Link>> open(const std::string& address, const Credentials& credentials) = 0;
+  /// An access token for OAUTHBEARER. `done` may run within the call. No error has a secret.
+  virtual void token(const Credentials& credentials, std::move_only_function<void(Result<std::string>)> done) = 0;
+  /// A source has refused the token, so the next one is a new one.
+  virtual void forget_token(const Credentials& credentials) = 0;
 };
 
 }  // namespace walrus::mirror

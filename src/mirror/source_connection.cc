@@ -91,6 +91,7 @@ io::Flow<Status> SourceConnection::log_in(const Credentials& credentials) {
     co_return close(ErrorCode::kRefused, fmt::format("it does not offer {}, but [{}]", credentials.mechanism,
                                                      fmt::join(agreed.mechanisms, ", ")));
   }
+  if (credentials.mechanism == "OAUTHBEARER") co_return co_await log_in_with_token(credentials);
   const auto hash = security::scram_hash(credentials.mechanism);
   if (!hash) {
     WALRUS_CO_TRY(co_await authenticate('\0' + credentials.user + '\0' + credentials.password));
@@ -103,6 +104,21 @@ io::Flow<Status> SourceConnection::log_in(const Credentials& credentials) {
   WALRUS_CO_ASSIGN(const std::string last, co_await authenticate(*proof));
   if (!scram.check(last)) co_return close(ErrorCode::kRefused, "it has not proved that it knows the user");
   co_return Status();
+}
+
+/// RFC 7628. A broker refuses a token with a message, and an error only follows the client's next one.
+io::Flow<Status> SourceConnection::log_in_with_token(const Credentials& credentials) {
+  const auto token =
+      co_await io::completion<Result<std::string>>([&](auto done) { network_.token(credentials, std::move(done)); });
+  if (!token) co_return close(ErrorCode::kRefused, "the mirror gets no token: " + token.error().detail);
+  constexpr char kSeparator = '\x01';
+  std::string message = fmt::format("n,,{0}auth=Bearer {1}{0}", kSeparator, *token);
+  for (const auto& [name, value] : credentials.extensions) message += fmt::format("{}={}{}", name, value, kSeparator);
+  const auto response = co_await authenticate(message + kSeparator);
+  if (response && response->empty()) co_return Status();
+  if (!response && response.error().code != ErrorCode::kRefused) co_return fail(response.error());
+  network_.forget_token(credentials);
+  co_return close(ErrorCode::kRefused, "it does not accept the mirror's token; its log has the cause");
 }
 
 /// The broker's own message is left out: it might repeat the password.

@@ -75,6 +75,7 @@ class SourceConnection {
   io::Flow<Result<std::string>> exchange(Api api, kafka::Writer body);
   io::Flow<Status> connect();
   io::Flow<Status> log_in(const Credentials& credentials);
+  io::Flow<Status> log_in_with_token(const Credentials& credentials);
   io::Flow<Result<std::string>> authenticate(std::string message);
   std::unexpected<Error> close(ErrorCode code, std::string_view why);
 

@@ -13,13 +13,18 @@
 namespace walrus::oidc {
 namespace {
 
-Result<http_client::Response> send_to(const Endpoint& endpoint, http_client::Request request, const Settings& settings,
-                                      const std::stop_token& stop) {
+http_client::Trust trust_of(const Settings& settings) { return {.ca_file = settings.ca_file, .flag = "--oidc-ca"}; }
+
+std::string basic_authorization(const std::string& id, const std::string& secret) {
+  return "Basic " + security::to_base64(http_client::url_encoded(id) + ':' + http_client::url_encoded(secret));
+}
+
+Result<http_client::Response> send_to(const Endpoint& endpoint, http_client::Request request,
+                                      const http_client::Trust& trust, const std::stop_token& stop) {
   using Route = http_client::Client::Route;
   // What is not encrypted stays on this machine.
   const Route route = endpoint.server.tls ? Route::kByEnvironment : Route::kDirect;
-  WALRUS_ASSIGN(const auto client,
-                http_client::Client::open(endpoint.server, {.ca_file = settings.ca_file, .flag = "--oidc-ca"}, route));
+  WALRUS_ASSIGN(const auto client, http_client::Client::open(endpoint.server, trust, route));
   const std::stop_callback interrupt(stop, [&client] { client->interrupt(); });
   request.path = endpoint.target;
   request.headers["accept"] = "application/json, */*";
@@ -34,7 +39,7 @@ std::unexpected<Error> unexpected_status(const Endpoint& endpoint, unsigned stat
 }
 
 Result<std::string> get_document(const Endpoint& endpoint, const Settings& settings, const std::stop_token& stop) {
-  WALRUS_ASSIGN(http_client::Response response, send_to(endpoint, {.method = "GET"}, settings, stop));
+  WALRUS_ASSIGN(http_client::Response response, send_to(endpoint, {.method = "GET"}, trust_of(settings), stop));
   if (response.status != 200) return unexpected_status(endpoint, response.status);
   return std::move(response.body);
 }
@@ -87,7 +92,6 @@ Result<std::string> read_client_secret(const Settings& settings) {
 
 Result<Granted> exchange_code(const Settings& settings, const Discovery& discovery,
                               const access::IdentityProvider::SignIn& sign_in, const std::stop_token& stop) {
-  using http_client::url_encoded;
   http_client::Request request{.method = "POST", .headers = {{"content-type", "application/x-www-form-urlencoded"}}};
   http_client::Fields form = {{"grant_type", "authorization_code"},
                               {"code", sign_in.code},
@@ -99,14 +103,14 @@ Result<Granted> exchange_code(const Settings& settings, const Discovery& discove
     if (discovery.wants_secret_in_body) {
       form["client_secret"] = secret;
     } else {
-      request.headers["authorization"] =
-          "Basic " + security::to_base64(url_encoded(settings.client_id) + ':' + url_encoded(secret));
+      request.headers["authorization"] = basic_authorization(settings.client_id, secret);
       form.erase("client_id");
     }
   }
   const std::string body = http_client::query_text(form);
   request.body = body;
-  WALRUS_ASSIGN(const http_client::Response response, send_to(discovery.token, std::move(request), settings, stop));
+  WALRUS_ASSIGN(const http_client::Response response,
+                send_to(discovery.token, std::move(request), trust_of(settings), stop));
   const Json json = parse_json(response.body);
   if (response.status == 400 || response.status == 401 || response.status == 403) {
     return fail(ErrorCode::kLoginFailed, fmt::format("the identity provider refuses the sign-in: {}",
@@ -115,6 +119,30 @@ Result<Granted> exchange_code(const Settings& settings, const Discovery& discove
   if (response.status != 200) return unexpected_status(discovery.token, response.status);
   if (!json.contains("id_token")) return fail(ErrorCode::kLoginFailed, "the identity provider has sent no ID token");
   return Granted{.id_token = string_member(json, "id_token"), .access_token = string_member(json, "access_token")};
+}
+
+Result<AccessToken> request_token(const ClientLogin& client, const std::stop_token& stop) {
+  WALRUS_ASSIGN(const Endpoint endpoint, from_source("the token endpoint", parse_endpoint(client.token_url)));
+  http_client::Fields form = {{"grant_type", "client_credentials"}};
+  if (!client.scope.empty()) form["scope"] = client.scope;
+  const std::string body = http_client::query_text(form);
+  http_client::Request request{.method = "POST",
+                               .headers = {{"content-type", "application/x-www-form-urlencoded"},
+                                           {"authorization", basic_authorization(client.id, client.secret)}},
+                               .body = body};
+  WALRUS_ASSIGN(const http_client::Response response,
+                send_to(endpoint, std::move(request), {.ca_file = client.ca_file, .flag = "https.ca.location"}, stop));
+  const Json json = parse_json(response.body);
+  for (const std::string_view known :
+       {"invalid_client", "unauthorized_client", "invalid_scope", "unsupported_grant_type"}) {
+    if (string_member(json, "error") != known) continue;
+    return fail(ErrorCode::kLoginFailed, fmt::format("{} answers {}", endpoint.url, known));
+  }
+  if (response.status != 200) return unexpected_status(endpoint, response.status);
+  const Json& lifetime = member(json, "expires_in");
+  return AccessToken{
+      .text = string_member(json, "access_token"),
+      .lifetime = std::chrono::seconds(lifetime.is_number_unsigned() ? lifetime.get<std::uint32_t>() : 0)};
 }
 
 }  // namespace walrus::oidc

@@ -3,6 +3,8 @@
 // Each request blocks for up to limits::kOidcRequestTimeout, or until `stop`. No error has a secret. Any thread.
 #pragma once
 
+#include <chrono>
+#include <compare>
 #include <stop_token>
 #include <string>
 
@@ -32,5 +34,21 @@ struct Granted {
 /// kLoginFailed if the provider refuses.
 Result<Granted> exchange_code(const Settings& settings, const Discovery& discovery,
                               const access::IdentityProvider::SignIn& sign_in, const std::stop_token& stop);
+
+/// A client that logs in to another cluster in its own name (RFC 6749, 4.4).
+struct ClientLogin {
+  std::string token_url;
+  std::string id;
+  std::string secret;
+  std::string scope;    ///< may be empty
+  std::string ca_file;  ///< likewise
+
+  friend auto operator<=>(const ClientLogin&, const ClientLogin&) = default;
+};
+struct AccessToken {
+  std::string text;
+  std::chrono::seconds lifetime{0};  ///< 0: the provider has not told it
+};
+Result<AccessToken> request_token(const ClientLogin& client, const std::stop_token& stop);
 
 }  // namespace walrus::oidc

@@ -136,7 +136,7 @@ Result<mirror::Credentials> MirrorNetwork::credentials(const std::string& name) 
   const auto text = read_text_file(directory_ + "/" + name, 64 * limits::kKiB);
   auto parsed = text ? mirror::parse_credentials(*text) : fail(text.error());
   if (!parsed) return refuse(parsed.error().detail);
-  for (std::string* path : {&parsed->ca, &parsed->certificate, &parsed->key}) {
+  for (std::string* path : {&parsed->ca, &parsed->certificate, &parsed->key, &parsed->token_file, &parsed->token_ca}) {
     if (!path->empty() && !path->starts_with('/')) path->insert(0, directory_ + "/");
   }
   return parsed;

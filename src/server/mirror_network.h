@@ -13,6 +13,7 @@
 #include "io/asio_loop.h"
 #include "mirror/network.h"
 #include "security/tls_context.h"
+#include "server/mirror_tokens.h"
 
 namespace walrus::server {
 
@@ -25,6 +26,10 @@ class MirrorNetwork final : public mirror::Network {
   Result<mirror::Credentials> credentials(const std::string& name) override;
   Result<std::unique_ptr<mirror::Link>> open(const std::string& address,
                                              const mirror::Credentials& credentials) override;
+  void token(const mirror::Credentials& credentials, MirrorTokens::Done done) override {
+    tokens_.get(credentials, std::move(done));
+  }
+  void forget_token(const mirror::Credentials& credentials) override { tokens_.forget(credentials); }
 
  private:
   Result<std::shared_ptr<const security::TlsContext>> tls_for(const mirror::Credentials& credentials);
@@ -35,6 +40,7 @@ class MirrorNetwork final : public mirror::Network {
   std::map<std::string, std::shared_ptr<const security::TlsContext>>
       tls_;                         // by a hash of the files; making one is slow
   std::size_t received_bytes_ = 0;  // of incomplete responses
+  MirrorTokens tokens_{loop_};
 };
 
 }  // namespace walrus::server

@@ -63,6 +63,13 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_POST(self):
         form = dict(urllib.parse.parse_qsl(self.rfile.read(int(self.headers["Content-Length"])).decode()))
+        if form["grant_type"] == "client_credentials":
+            self.server.asked.append(form)
+            client, secret = map(urllib.parse.unquote, base64.b64decode(self.headers["Authorization"].split()[1]).decode().split(":"))
+            if self.server.clients.get(client) != secret:
+                return self.reply(401, {"error": "invalid_client"})
+            life = self.server.token_seconds
+            return self.reply(200, {"access_token": self.server.token(sub=client, exp=int(time.time()) + life), "expires_in": life})
         tokens = self.server.codes.pop((form["code"], challenge_of(form["code_verifier"])), None)
         self.reply(*((200, tokens) if tokens else (400, {"error": "invalid_grant"})))
 
@@ -81,6 +88,7 @@ class Issuer(http.server.ThreadingHTTPServer):
                       "next": ec.generate_private_key(CURVES["ES256"])}
         self.published = set(self.keys) - {"next"}
         self.asked, self.codes, self.signed, self.is_down, self.may_answer = [], {}, [], False, threading.Event()
+        self.clients, self.token_seconds = {}, 3600  # secrets by id, for the client credentials grant
         self.may_answer.set()
         threading.Thread(target=self.serve_forever, args=[0.05], daemon=True).start()
 

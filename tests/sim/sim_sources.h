@@ -19,6 +19,10 @@ class SimSources final : public mirror::Network {
 
   Result<mirror::Credentials> credentials(const std::string&) override { return mirror::Credentials(); }
   Result<std::unique_ptr<mirror::Link>> open(const std::string& address, const mirror::Credentials&) override;
+  void token(const mirror::Credentials&, std::move_only_function<void(Result<std::string>)> done) override {
+    done(fail(ErrorCode::kUnsupported, "the simulator has no identity provider"));
+  }
+  void forget_token(const mirror::Credentials&) override {}
 
  private:
   io::Loop& loop_;
