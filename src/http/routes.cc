@@ -69,7 +69,7 @@ constexpr Route kRoutes[] = {
     {"POST", "/v1/topics/{topic}/groups/{group}/redrive", redrive, kFull, Action::kWrite, "offsets"},
     {"GET", "/v1/transactions", list_transactions, kStatus, kLoginOnly, "topic"},
     {"DELETE", "/v1/transactions/{id}", abort_transaction, kFull, Action::kAlterCluster, "serial"},
-    {"GET", "/v1/mirrors", list_mirrors, kStatus, Action::kDescribeCluster},
+    {"GET", "/v1/mirrors", list_mirrors, kStatus, Action::kDescribeCluster, "topic"},
     {"GET", "/v1/login", get_login, kStatus, Action::kNone},
     {"POST", "/v1/login", log_in, kStatus, Action::kNone, "user password"},
     {"POST", "/v1/login/oidc", sign_in, kStatus, Action::kNone, "code code_verifier nonce"},

@@ -11,3 +11,5 @@ class Mirrors(ApiCase):
         mirror, = api("GET /mirrors")["mirrors"]
         self.assertEqual(mirror["settings"]["source"], [f"127.0.0.1:{source.kafka_port}"])
         self.assertEqual([(topic["name"], topic["state"]) for topic in mirror["topics"]], [("copied", "copying")])
+        offsets, = api("GET /mirrors?topic=copied")["mirrors"][0]["topics"][0]["offsets"]
+        self.assertEqual((offsets["end_offset"], offsets["source_end_offset"]), (1, 1))
