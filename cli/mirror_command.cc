@@ -26,7 +26,7 @@ std::string check_one_word(const std::string& value) {
   return value.empty() || value.find_first_of(" \t\r\n") != std::string::npos ? "must be one word" : "";
 }
 
-void add_mirror_settings(CLI::App& command, MirrorOptions& options, bool is_new) {
+void add_mirror_settings(CLI::App& command, MirrorOptions& options) {
   const auto add = [&](const std::string& flag, const char* description, const char* for_blank = "") {
     std::string name = flag;
     std::ranges::replace(name, '-', '_');
@@ -36,13 +36,21 @@ void add_mirror_settings(CLI::App& command, MirrorOptions& options, bool is_new)
     };
     return command.add_option_function<std::string>("--" + flag, store, description);
   };
-  add("source", "HOST:PORT of some of the source's Kafka brokers, with commas between")->required(is_new);
-  add("topics", "a regular expression for whole names, such as 'orders|pay.*'")->required(is_new);
+  add("source", "HOST:PORT of some of the source's Kafka brokers, with commas between");
+  add("topics", "a regular expression for whole names, such as 'orders|pay.*'");
   add("exclude", "topics that are left out, likewise");
   add("groups", "the groups whose offsets are copied, likewise; by default all, and with '' none", "\\x20");
+  add("acls", "the users whose ACLs are copied, likewise; by default none", "\\x20");
   add("credentials", "a file in each node's --mirror-credentials-dir, for TLS and the login");
   add("bytes-per-second", "the most that all nodes together fetch; 0: no limit");
   add("refresh-ms", "how often the source's configs are read (30000)");
+  command.add_flag_function(
+      "--keep-deleted,!--no-keep-deleted",
+      [&options](std::int64_t on) { options.settings["keep_deleted"] = on > 0 ? "1" : "0"; },
+      "records that the source deletes stay here, until this cluster's retention deletes them");
+}
+
+void add_start_option(CLI::App& command, MirrorOptions& options) {
   const auto store_start = [&options](const std::string& typed) {
     const auto time_ms = protocol::parse_typed_time(typed);
     if (!time_ms) throw CLI::ValidationError("--start-at", time_ms.error().detail);
@@ -50,10 +58,12 @@ void add_mirror_settings(CLI::App& command, MirrorOptions& options, bool is_new)
   };
   command.add_option_function<std::string>(
       "--start-at", store_start, "older records are not copied: a time such as 2026-12-20T10:00:00Z, or latest");
-  command.add_flag_function(
-      "--keep-deleted,!--no-keep-deleted",
-      [&options](std::int64_t on) { options.settings["keep_deleted"] = on > 0 ? "1" : "0"; },
-      "records that the source deletes stay here, until this cluster's retention deletes them");
+}
+
+std::string settings_text(const MirrorOptions& options) {
+  std::string text;
+  for (const auto& [name, value] : options.settings) text += fmt::format(" {}={}", name, value);
+  return text;
 }
 
 std::string topic_option(const MirrorOptions& options) {
@@ -122,6 +132,18 @@ ExitStatus promote(client::Connection& connection, const MirrorOptions& options)
   return options.json || !promoted.contains("topics") ? print_reply(*reply) : print_text(promotion_text(promoted));
 }
 
+ExitStatus reverse(client::Connection& connection, const MirrorOptions& options) {
+  const std::chrono::milliseconds wait = std::chrono::seconds(options.wait_seconds);
+  const auto reply =
+      ask(connection, fmt::format("MIRROR REVERSE {}{} wait={}", options.name, settings_text(options), wait.count()),
+          wait + limits::kLongestReversal);
+  if (!reply) return report(reply.error(), RequestKind::kOther, {});
+  const Json reversed = Json::parse(*reply, nullptr, false);
+  if (!reversed.contains("finished")) return print_reply(*reply);
+  const ExitStatus printed = options.json ? print_reply(*reply) : print_text(reversal_text(reversed));
+  return printed == ExitStatus::kOk && !reversed.value("finished", false) ? ExitStatus::kRefused : printed;
+}
+
 void add_selection(CLI::App& command, MirrorOptions& options) {
   auto* topics = command.add_option("topics", options.topics, "their names")->check(check_one_word);
   command.add_option("--all", options.name, "all topics of this mirror")->check(check_one_word)->excludes(topics);
@@ -142,8 +164,12 @@ void add_mirror_commands(CLI::App& family, MirrorOptions& options) {
     if (argument != nullptr) command->add_option(argument, options.name, "its name")->required()->check(check_one_word);
     return command;
   };
-  add_mirror_settings(*add("add", "begin to copy topics from Apache Kafka or another Walrus"), options, true);
-  add_mirror_settings(*add("alter", "change the settings that are given"), options, false);
+  CLI::App* addition = add("add", "begin to copy topics from Apache Kafka or another Walrus");
+  for (CLI::App* command : {addition, add("alter", "change the settings that are given")}) {
+    add_mirror_settings(*command, options);
+    add_start_option(*command, options);
+  }
+  for (const char* flag : {"--source", "--topics"}) addition->get_option(flag)->required();
   add_listing(*add("status", "print the lag of each topic, or why it has stopped", nullptr), options,
               "only this one, with the offsets of each partition");
   add("pause", "copy nothing until it is resumed");
@@ -160,8 +186,13 @@ void add_mirror_commands(CLI::App& family, MirrorOptions& options) {
   promotion->add_option("--wait", options.wait_seconds, "seconds to wait at most (60)")
       ->check(CLI::Range(3, 86'400))
       ->excludes("--force");
-  add_listing(*add("history", "print where promoted topics were cut, and what may be missing", nullptr), options,
-              "only this one");
+  CLI::App* reversal = add("reverse", "make this cluster the standby of the one that has promoted its topics");
+  add_mirror_settings(*reversal, options);
+  reversal->get_option("--source")->required();
+  reversal->add_option("--wait", options.wait_seconds, "seconds to wait at most (60)")->check(CLI::Range(0, 86'400));
+  reversal->add_flag("--json", options.json, "as one line of JSON");
+  add_listing(*add("history", "print where promoted and reversed topics were cut, and what may be missing", nullptr),
+              options, "only this one");
   add("remove", "remove a mirror whose topics are promoted or deleted");
 }
 
@@ -170,8 +201,9 @@ ExitStatus run_mirror(client::Connection& connection, const MirrorOptions& optio
   if (options.action == "history") return print_history(connection, options);
   if (options.action == "verify") return verify(connection, options);
   if (options.action == "promote") return promote(connection, options);
-  std::string request = fmt::format("MIRROR {} {}", upper_case(options.action), options.name);
-  for (const auto& [name, value] : options.settings) request += fmt::format(" {}={}", name, value);
+  if (options.action == "reverse") return reverse(connection, options);
+  const std::string request =
+      fmt::format("MIRROR {} {}{}", upper_case(options.action), options.name, settings_text(options));
   const auto reply = ask(connection, request, std::chrono::seconds(25));
   if (!reply) return report(reply.error(), RequestKind::kOther, {});
   return print_text(

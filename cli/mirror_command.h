@@ -1,4 +1,4 @@
-// walrus-cli mirror add|alter|status|pause|resume|skip|verify|promote|history|remove. Main thread.
+// walrus-cli mirror add|alter|status|pause|resume|skip|verify|promote|reverse|history|remove. Main thread.
 #pragma once
 
 #include <cstdint>

@@ -5,6 +5,8 @@
 #include <nlohmann/json.hpp>
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <string_view>
 #include <vector>
 
@@ -44,6 +46,27 @@ std::string cuts_text(const nlohmann::json& promotion) {
   }
   if (rows.size() == 1) return {};
   return table_text(rows) + fmt::format("Groups whose offsets were copied: {}\n", promotion.value("groups", 0U));
+}
+
+std::string reversed_topic_text(const nlohmann::json& reversal) {
+  const std::string topic = reversal.value("topic", "");
+  std::vector<TableRow> rows{{"PARTITION", "CUT", "FORMER END", "OFFSETS SET ASIDE", "COPIED FROM"}};
+  std::size_t index = 0;
+  for (const nlohmann::json& one : reversal.at("partitions")) {
+    const auto first = one.value("set_aside_start", std::uint64_t{0});
+    const auto end = one.value("former_end", std::uint64_t{0});
+    const bool is_anew = one.value("copied_anew", false);
+    if (first < end || is_anew) {
+      rows.push_back({std::to_string(index), one.at("cut").dump(), std::to_string(end),
+                      first < end ? fmt::format("{} to {}", first, end - 1) : "none",
+                      is_anew ? "the start" : "the cut"});
+    }
+    ++index;
+  }
+  const std::string set_aside = reversal.value("set_aside_topic", "");
+  const std::string extra =
+      set_aside.empty() ? "It had no extra records" : "Its extra records are in topic " + set_aside;
+  return fmt::format("Topic {} is a copy now. {}.\n{}", topic, extra, rows.size() > 1 ? table_text(rows) : "");
 }
 
 }  // namespace
@@ -104,15 +127,35 @@ std::string promotion_text(const nlohmann::json& promotion) {
          labelled_lines(promotion, "warnings", "Warning");
 }
 
-std::string history_text(const nlohmann::json& history) {
-  std::vector<std::string> texts;
-  for (const nlohmann::json& promotion : history.at("promotions")) {
-    texts.push_back(fmt::format("{}: promoted{} from mirror {} of cluster {}\n{}{}",
-                                backup::time_text(promotion.value("time_ms", std::int64_t{0})),
-                                promotion.value("forced", false) ? " by force" : "", promotion.value("mirror", ""),
-                                printable(promotion.value("source_cluster", "")), cuts_text(promotion),
-                                labelled_lines(promotion, "warnings", "Warning")));
+std::string reversal_text(const nlohmann::json& report) {
+  std::string text;
+  for (const nlohmann::json& reversal : report.at("reversals")) text += reversed_topic_text(reversal);
+  if (const std::size_t omitted = report.value("omitted_topics", 0U); omitted > 0) {
+    text += fmt::format("{} more topics are copies now; mirror history TOPIC shows one.\n", omitted);
   }
+  text += labelled_lines(report, "warnings", "Warning") + labelled_lines(report, "unfinished", "Not finished");
+  if (!report.value("finished", false))
+    return text + "The cluster goes on by itself. Repeat the command to wait again.\n";
+  return text + "This cluster is the standby now. mirror verify waits until it has caught up.\n";
+}
+
+std::string history_text(const nlohmann::json& history) {
+  std::multimap<std::int64_t, std::string, std::greater<>> by_time;
+  const auto add = [&](const nlohmann::json& event, std::string_view what, const std::string& details) {
+    const auto time_ms = event.value("time_ms", std::int64_t{0});
+    by_time.emplace(time_ms,
+                    fmt::format("{}: {} mirror {} of cluster {}\n{}", backup::time_text(time_ms), what,
+                                event.value("mirror", ""), printable(event.value("source_cluster", "")), details));
+  };
+  for (const nlohmann::json& promotion : history.at("promotions")) {
+    add(promotion, promotion.value("forced", false) ? "promoted by force from" : "promoted from",
+        cuts_text(promotion) + labelled_lines(promotion, "warnings", "Warning"));
+  }
+  for (const nlohmann::json& reversal : history.value("reversals", nlohmann::json::array())) {
+    add(reversal, "reversed by", reversed_topic_text(reversal));
+  }
+  std::vector<std::string> texts;
+  for (const auto& [time_ms, text] : by_time) texts.push_back(text);
   if (const std::size_t omitted = history.value("omitted_topics", 0U); omitted > 0) {
     texts.push_back(fmt::format("{} earlier topics are left out. Name one to see it.\n", omitted));
   }

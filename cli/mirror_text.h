@@ -13,6 +13,8 @@ std::string mirror_text(const nlohmann::json& mirror);
 std::string verification_text(const nlohmann::json& report, bool all_records);
 /// The reply of MIRROR PROMOTE.
 std::string promotion_text(const nlohmann::json& promotion);
+/// The reply of MIRROR REVERSE.
+std::string reversal_text(const nlohmann::json& report);
 /// The reply of MIRRORS promotions=1.
 std::string history_text(const nlohmann::json& history);
 

@@ -6,6 +6,8 @@
 #include <tuple>
 #include <utility>
 
+#include "admin/mirrors.h"
+
 namespace walrus::admin {
 namespace {
 
@@ -44,8 +46,9 @@ std::string sentence_of(const metadata::MirrorNotice& notice) {
 
 void MirrorLag::add(const metadata::MirrorProgress& progress, std::int64_t now_ms) {
   ++partitions;
-  if (progress.revision() == 0) ++starting;
-  if (!progress.problem().empty()) ++(progress.stopped() ? stopped : failing);
+  if (progress.revision() == 0 || progress.reversing()) ++starting;
+  if (!progress.problem().empty() && progress.problem() != metadata::kReversingProblem)
+    ++(progress.stopped() ? stopped : failing);
   if (progress.diverged()) ++diverged;
   const std::uint64_t behind = progress.source_end() - std::min(progress.source_end(), progress.end());
   records = std::min<std::uint64_t>(records + behind, INT64_MAX);
@@ -124,7 +127,12 @@ std::vector<std::string> known_omissions(const metadata::View& view, const metad
   if (!topic.options.compacted && has_cleaned_segments(view, topic)) {
     omissions.emplace_back("it was compacted here earlier, so it may lack older values that the source still has");
   }
-  if (left_out > 0) omissions.push_back(fmt::format("{} offsets before --start-at were not copied", left_out));
+  if (left_out > 0) {
+    const bool has_start_time = metadata::find_mirror(view, topic.mirror)->config.start_ms() > 0;
+    const std::string_view why =
+        has_start_time ? "before --start-at were not copied" : "at the source are older than the copy's start";
+    omissions.push_back(fmt::format("{} offsets {}", left_out, why));
+  }
   if (trimmed > 0) omissions.push_back(fmt::format("{} offsets were deleted here, but not at the source", trimmed));
   return omissions;
 }
@@ -132,8 +140,7 @@ std::vector<std::string> known_omissions(const metadata::View& view, const metad
 std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::View& view, std::int64_t now_ms,
                                            std::string_view only_topic) {
   const auto sees = [&](const std::string& topic) {
-    if (topic.empty()) return true;
-    return (only_topic.empty() || topic == only_topic) && call.may_describe(metadata::Resource::kTopic, topic);
+    return (topic.empty() || only_topic.empty() || topic == only_topic) && may_see_topic(call, topic);
   };
   std::vector<MirrorStatus> all;
   for (MirrorSummary& summary : summarize_mirrors(view, now_ms)) {

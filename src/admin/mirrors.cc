@@ -57,7 +57,7 @@ Status check_mirror_config(const metadata::MirrorConfig& config) {
     return refuse("the credentials are the name of a file in the nodes' --mirror-credentials-dir, not a path");
   }
   if (config.topics().empty()) return refuse("a mirror needs a pattern of topics; .* is all");
-  for (const std::string& pattern : {config.topics(), config.excluded(), config.groups()}) {
+  for (const std::string& pattern : {config.topics(), config.excluded(), config.groups(), config.acl_users()}) {
     const auto compiled = is_utf8(pattern) ? NamePattern::compile(pattern) : refuse("it is not UTF-8");
     if (!compiled) return refuse("a pattern is a regular expression, such as orders|pay.*: " + compiled.error().detail);
   }
@@ -68,6 +68,8 @@ Status check_mirror_config(const metadata::MirrorConfig& config) {
   }
   return {};
 }
+
+}  // namespace
 
 Result<metadata::Command> plan_mirror(const metadata::View& view, const std::string& name, const MirrorChange& change) {
   if (!is_plain_name(name)) {
@@ -94,19 +96,10 @@ Result<metadata::Command> plan_mirror(const metadata::View& view, const std::str
   if (change.bytes_per_second) config.set_bytes_per_second(*change.bytes_per_second);
   if (change.refresh_ms) config.set_refresh_ms(*change.refresh_ms);
   if (change.start_ms) config.set_start_ms(*change.start_ms);
+  if (change.acl_users) config.set_acl_users(*change.acl_users);
   WALRUS_TRY(check_mirror_config(config));
   return command;
 }
-
-/// Audits the outcome, and then gives `value` or the error.
-template <class T>
-io::Done giving(const Call& call, T value, std::move_only_function<void(Result<T>)> done) {
-  return audited(call, [value = std::move(value), done = std::move(done)](const Status& outcome) mutable {
-    outcome ? done(std::move(value)) : done(fail(outcome.error()));
-  });
-}
-
-}  // namespace
 
 Result<metadata::MirrorPtr> mirror_named(const metadata::View& view, const std::string& name) {
   if (metadata::MirrorPtr mirror = metadata::find_mirror(view, name)) return mirror;
@@ -127,8 +120,10 @@ void configure_mirror(const Call& call, MirrorSources& sources, std::string name
     if (!view) return done(fail(view.error()));
     const auto planned = plan_mirror(**view, name, change);
     auto store = [call, command = planned, done = std::move(done)](const Result<MirrorSources::Found>& found) mutable {
-      io::Done finish = giving(call, found ? found->topics : 0, std::move(done));
-      if (!found) return finish(fail(found.error()));
+      if (!found) return finish_call<std::size_t>(call, fail(found.error()), std::move(done));
+      auto finish = [call, topics = found->topics, done = std::move(done)](const Status& stored) mutable {
+        finish_call(call, stored ? Result<std::size_t>(topics) : fail(stored.error()), std::move(done));
+      };
       command->mutable_change_mirror()->mutable_configure()->mutable_config()->set_source_cluster(found->cluster_id);
       propose(call, [command](const metadata::View&) { return command; }, std::move(finish));
     };

@@ -9,8 +9,10 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "admin/call.h"
@@ -47,6 +49,17 @@ struct Verified {
   std::uint64_t records = 0;  ///< that `all_records` has found on both sides
 };
 
+/// Topics of this cluster become copies of those that the source has promoted from them.
+struct ReversalRequest {
+  std::string mirror;
+  metadata::ChangeMirror::Configure configure;  ///< creates or changes the mirror
+  std::chrono::milliseconds timeout;            ///< for so long it waits for open transactions, and for the end
+};
+struct BegunReversal {
+  std::set<std::string> only_here = {};          ///< topics that the source does not have
+  std::set<std::string> mirrors_at_source = {};  ///< that have promoted the topics, and still exist
+};
+
 /// What these calls need of a source. Results come on the caller's loop.
 class MirrorSources {
  public:
@@ -63,6 +76,8 @@ class MirrorSources {
   /// Halts the topics of `record`, finds their cuts and promotes them. The source is not asked.
   virtual void promote(metadata::PromotionRecord record,
                        std::move_only_function<void(Result<metadata::PromotionRecord>)> done) = 0;
+  /// The reversals go on after the call, if they have not finished by its timeout.
+  virtual void reverse(ReversalRequest request, std::move_only_function<void(Result<BegunReversal>)> done) = 0;
 };
 
 /// What is not given stays as it is. The fields are those of metadata::MirrorConfig.
@@ -77,7 +92,10 @@ struct MirrorChange {
   std::optional<std::uint64_t> bytes_per_second = {};
   std::optional<std::uint32_t> refresh_ms = {};
   std::optional<std::int64_t> start_ms = {};
+  std::optional<std::string> acl_users = {};
 };
+/// The command lacks the id of a new mirror's source.
+Result<metadata::Command> plan_mirror(const metadata::View& view, const std::string& name, const MirrorChange& change);
 /// The source has to respond. Gives the number of its topics that the patterns select.
 void configure_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
                       std::move_only_function<void(Result<std::size_t>)> done);
@@ -91,6 +109,17 @@ void skip_missing(const Call& call, std::string topic, io::Done done);
 /// kNotFound, kTopicNotFound or kRefused when there is no such mirror, or no mirrored topic of that name.
 Result<metadata::MirrorPtr> mirror_named(const metadata::View& view, const std::string& name);
 Result<metadata::TopicPtr> mirrored_topic(const metadata::View& view, const std::string& name);
+
+/// Audits `result`, and passes it on.
+template <class T>
+void finish_call(const Call& call, Result<T> result, std::move_only_function<void(Result<T>)> done) {
+  call.audit(result ? Status() : fail(result.error()));
+  done(std::move(result));
+}
+/// Whether the client may learn of this topic. An empty name stands for none.
+inline bool may_see_topic(const Call& call, const std::string& topic) {
+  return topic.empty() || call.may_describe(metadata::Resource::kTopic, topic);
+}
 
 /// A mirror's name, or that of its credentials file: so it cannot lead out of the directory.
 bool is_plain_name(std::string_view name);

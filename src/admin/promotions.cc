@@ -15,12 +15,7 @@ namespace {
 
 using metadata::PromotionRecord;
 
-constexpr std::size_t kMaxListedCuts = 20'000;
 constexpr std::size_t kMaxListedPromotions = 500;
-
-bool may_see(const Call& call, const std::string& topic) {
-  return topic.empty() || call.may_describe(metadata::Resource::kTopic, topic);
-}
 
 /// Also sets the selection's mirror.
 Result<std::vector<metadata::TopicPtr>> topics_in(const metadata::View& view, TopicSelection& selection) {
@@ -47,14 +42,14 @@ VerifyReport report_of(const Call& call, const metadata::View& view, Verified ve
                       .records = verified.records};
   for (const metadata::MirrorNotice& notice : verified.notices) {
     auto& sentences = notice.is_problem() ? report.differences : report.warnings;
-    sentences.push_back(may_see(call, notice.topic()) ? sentence_of(notice)
-                                                      : "a topic that you may not describe differs");
+    sentences.push_back(may_see_topic(call, notice.topic()) ? sentence_of(notice)
+                                                            : "a topic that you may not describe differs");
   }
   for (const PartitionId id : verified.topics) {
     const metadata::TopicPtr topic = view.find_topic(id);
     if (!topic || topic->mirror.empty()) continue;
     report.partitions += topic->partitions;
-    if (!may_see(call, topic->name)) continue;
+    if (!may_see_topic(call, topic->name)) continue;
     for (const std::string& omission : known_omissions(view, *topic)) {
       if (report.warnings.size() == 2 * limits::kMaxMirrorNotices) report.warnings.emplace_back("more are left out");
       if (report.warnings.size() > 2 * limits::kMaxMirrorNotices) break;
@@ -162,13 +157,6 @@ Promoted shown_part_of(const PromotionRecord& record, const auto& is_shown) {
   return promoted;
 }
 
-/// Audits `result`, and passes it on.
-template <class T>
-void finish(const Call& call, Result<T> result, std::move_only_function<void(Result<T>)> done) {
-  call.audit(result ? Status() : fail(result.error()));
-  done(std::move(result));
-}
-
 void promote_verified(const Call& call, MirrorSources& sources, const Promotion& promotion, Verified verified,
                       std::int64_t now_ms, std::move_only_function<void(Result<Promoted>)> done) {
   if (const Status allowed = call.authorize(access::Action::kAlterCluster); !allowed) {
@@ -177,10 +165,10 @@ void promote_verified(const Call& call, MirrorSources& sources, const Promotion&
   auto planned = plan_record(*call.metadata.view(), promotion, verified, now_ms);
   auto respond = [call, not_copied = std::move(verified.not_copied),
                   done = std::move(done)](const Result<PromotionRecord>& record) mutable {
-    if (!record) return finish<Promoted>(call, fail(record.error()), std::move(done));
-    Promoted promoted = shown_part_of(*record, std::bind_front(may_see, std::cref(call)));
+    if (!record) return finish_call<Promoted>(call, fail(record.error()), std::move(done));
+    Promoted promoted = shown_part_of(*record, std::bind_front(may_see_topic, std::cref(call)));
     promoted.not_copied = std::move(not_copied);
-    finish<Promoted>(call, std::move(promoted), std::move(done));
+    finish_call<Promoted>(call, std::move(promoted), std::move(done));
   };
   if (!planned) return respond(planned);
   sources.promote(*std::move(planned), std::move(respond));
@@ -198,8 +186,8 @@ void verify_topics(const Call& call, MirrorSources& sources, Verification verifi
       request.mirror = std::exchange(request.topics, {})[0];
     }
     auto respond = [call, done = std::move(done)](Result<Verified> verified) mutable {
-      if (!verified) return finish<VerifyReport>(call, fail(verified.error()), std::move(done));
-      finish<VerifyReport>(call, report_of(call, *call.metadata.view(), *std::move(verified)), std::move(done));
+      if (!verified) return finish_call<VerifyReport>(call, fail(verified.error()), std::move(done));
+      finish_call<VerifyReport>(call, report_of(call, *call.metadata.view(), *std::move(verified)), std::move(done));
     };
     if (const auto topics = topics_in(**view, request); !topics) return respond(fail(topics.error()));
     sources.verify(std::move(request), std::move(respond));
@@ -214,7 +202,7 @@ void promote_topics(const Call& call, MirrorSources& sources, Promotion promotio
     if (!view) return done(fail(view.error()));
     const auto topics = topics_in(**view, promotion);
     auto promote = [call, &sources, promotion, now_ms, done = std::move(done)](Result<Verified> verified) mutable {
-      if (!verified) return finish<Promoted>(call, fail(verified.error()), std::move(done));
+      if (!verified) return finish_call<Promoted>(call, fail(verified.error()), std::move(done));
       promote_verified(call, sources, promotion, *std::move(verified), now_ms(), std::move(done));
     };
     if (!topics) return promote(fail(topics.error()));
@@ -228,7 +216,7 @@ void promote_topics(const Call& call, MirrorSources& sources, Promotion promotio
 
 PromotionList list_promotions(const Call& call, const metadata::View& view, std::string_view topic) {
   const auto is_shown = [&](const std::string& name) {
-    return (topic.empty() || name == topic) && may_see(call, name);
+    return (topic.empty() || name == topic) && may_see_topic(call, name);
   };
   std::vector<metadata::PromotionPtr> records;
   for (const auto& [version, record] : view.mirrors().promotions) records.push_back(record);
@@ -236,10 +224,16 @@ PromotionList list_promotions(const Call& call, const metadata::View& view, std:
   PromotionList list;
   std::size_t cuts = 0;
   for (const metadata::PromotionPtr& record : records) {
-    const auto shown = std::ranges::count_if(record->topics(), is_shown, &PromotionRecord::Topic::name);
+    const auto shown = std::ranges::count_if(record->topics(), is_shown, &PromotionRecord::Topic::name) +
+                       (record->has_reversal() && is_shown(record->reversal().name()) ? 1 : 0);
     if (shown == 0) continue;
-    if (cuts >= kMaxListedCuts || list.promotions.size() == kMaxListedPromotions) {
+    if (cuts >= kMaxListedCuts || list.promotions.size() + list.reversals.size() == kMaxListedPromotions) {
       list.omitted_topics += static_cast<std::size_t>(shown);
+      continue;
+    }
+    if (record->has_reversal()) {
+      list.reversals.push_back(record);
+      cuts += static_cast<std::size_t>(record->reversal().partitions_size());
       continue;
     }
     list.promotions.push_back(shown_part_of(*record, is_shown));

@@ -37,6 +37,26 @@ Json partitions_json(const std::vector<admin::MirroredPartition>& partitions, bo
   return all;
 }
 
+Json reversals_json(const std::vector<metadata::PromotionPtr>& records) {
+  Json all = Json::array();
+  for (const metadata::PromotionPtr& record : records) {
+    Json partitions = Json::array();
+    for (const metadata::Reversal::Partition& one : record->reversal().partitions()) {
+      partitions.push_back({{"cut", one.cut()},
+                            {"former_end", one.former_end()},
+                            {"set_aside_start", one.set_aside_start()},
+                            {"copied_anew", one.copied_anew()}});
+    }
+    all.push_back({{"topic", record->reversal().name()},
+                   {"mirror", record->mirror()},
+                   {"source_cluster", record->source_cluster()},
+                   {"time_ms", record->time_ms()},
+                   {"set_aside_topic", record->reversal().set_aside_name()},
+                   {"partitions", std::move(partitions)}});
+  }
+  return all;
+}
+
 }  // namespace
 
 Json mirror_summary_json(const admin::MirrorSummary& summary) {
@@ -56,7 +76,8 @@ Json mirrors_json(const std::vector<admin::MirrorStatus>& mirrors) {
                         {"keep_deleted", config.keeps_deleted()},
                         {"bytes_per_second", config.bytes_per_second()},
                         {"refresh_ms", config.refresh_ms()},
-                        {"start_at_ms", config.start_ms()}};
+                        {"start_at_ms", config.start_ms()},
+                        {"acls", config.acl_users()}};
     json["notices"] = Json::array();
     for (const metadata::MirrorNotice& notice : mirror.notices) {
       json["notices"].push_back(
@@ -107,10 +128,20 @@ Json promoted_json(const admin::Promoted& promoted) {
   return json;
 }
 
+Json reversal_report_json(const admin::ReversalReport& report) {
+  return {{"finished", report.unfinished.empty()},
+          {"reversals", reversals_json(report.reversals)},
+          {"omitted_topics", report.omitted_topics},
+          {"unfinished", report.unfinished},
+          {"warnings", report.warnings}};
+}
+
 Json promotions_json(const admin::PromotionList& list) {
   Json all = Json::array();
   for (const admin::Promoted& promoted : list.promotions) all.push_back(promoted_json(promoted));
-  return {{"promotions", std::move(all)}, {"omitted_topics", list.omitted_topics}};
+  return {{"promotions", std::move(all)},
+          {"reversals", reversals_json(list.reversals)},
+          {"omitted_topics", list.omitted_topics}};
 }
 
 }  // namespace walrus::api

@@ -324,6 +324,7 @@ inline constexpr std::chrono::milliseconds kMirrorRefresh = 30s;   ///< default 
 inline constexpr std::chrono::milliseconds kMirrorOffsetsInterval = 5s;
 inline constexpr std::chrono::milliseconds kLongestPromotion = 1min;         ///< after its verification
 inline constexpr std::chrono::milliseconds kLongestComparison = 10min;       ///< of `mirror verify`, after its wait
+inline constexpr std::chrono::milliseconds kLongestReversal = 10min;         ///< of `mirror reverse`, after its wait
 inline constexpr std::chrono::milliseconds kLongestRecordComparison = 168h;  ///< the same with --records
 
 // Metadata.

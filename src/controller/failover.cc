@@ -217,8 +217,9 @@ void Failover::hand_over(const metadata::PartitionInfo& partition) {
 
 void Failover::cut_sealed_replicas(const metadata::PartitionInfo* before, const metadata::PartitionInfo& partition) {
   const auto visit = [&](const metadata::SegmentInfo& segment, const metadata::SegmentInfo* earlier) {
-    const bool replicated = segment.replicas.size() > 1;  // a single replica ends where the segment does
-    if (!segment.sealed() || segment.cleaned() || !replicated || !segment.has_replica(self_)) return;
+    // A single replica ends where the segment does, unless a truncation has shortened the segment.
+    const bool may_be_longer = segment.replicas.size() > 1 || (earlier != nullptr && earlier->end > segment.end);
+    if (!segment.sealed() || segment.cleaned() || !may_be_longer || !segment.has_replica(self_)) return;
     const bool cut_begun = replicas_.seal_began({partition.id, segment.id}, partition.after(segment).opened());
     if (needs_cut(segment, earlier, partition.last().id, cut_begun)) cut_at_end(partition, segment);
   };

@@ -30,7 +30,7 @@ io::Duration retry_delay(std::uint64_t attempts) {
 
 bool needs_cut(const metadata::SegmentInfo& segment, const metadata::SegmentInfo* earlier, SegmentId newest,
                bool cut_begun) {
-  if (earlier != nullptr) return !earlier->sealed();
+  if (earlier != nullptr) return !earlier->sealed() || earlier->end > segment.end;
   // The segment was sealed while this node was away. Only the newest cut can have been interrupted by a crash; the
   // scrubber finds an older one that was.
   const bool newest_sealed = segment.id.value() + 2 >= newest.value();

@@ -199,6 +199,19 @@ void GroupTable::drop_idle() {
   });
 }
 
+void GroupTable::drop_mirrored() {
+  const metadata::ViewPtr view = metadata_.view();
+  const metadata::PartitionPtr partition = view->find_partition(context_->partition);
+  if (!partition || frozen_) return;
+  for (const auto& [name, stored] : *view->groups(*partition)) {
+    if (!stored.mirrored) continue;
+    if (const auto entry = groups_.extract(name)) {
+      entry.mapped()->freeze();
+      entry.mapped()->end();
+    }
+  }
+}
+
 void GroupTable::freeze() {
   frozen_ = true;
   expiry_.cancel();

@@ -35,6 +35,8 @@ class GroupTable {
   /// To be called from time to time; see GroupCursor. It also unloads the queues of share groups that are unused or
   /// have expired, since nothing limits their number.
   void drop_idle();
+  /// A mirror may have moved these groups in the metadata, so their next use reads them from there.
+  void drop_mirrored();
   /// For a roll or a clean stop: freezes the groups, and has their leases handed over.
   void freeze();
   // See Group.

@@ -436,6 +436,7 @@ void PartitionLeader::read_anywhere(Offset from, storage::BatchesDone on_plain) 
 
 void PartitionLeader::follow(const metadata::PartitionInfo& partition) {
   if (topic_ != partition.topic) {
+    if (topic_ && !topic_->mirror.empty()) groups_.drop_mirrored();
     topic_ = partition.topic;
     policy_.follow(*topic_);
     min_insync_ = topic_->effective.min_insync_replicas;

@@ -28,6 +28,7 @@ inline constexpr Api kOffsetForLeaderEpoch{23, "OffsetForLeaderEpoch", 3, 4, 4};
 inline constexpr Api kDescribeAcls{29, "DescribeAcls", 1, 3, 2};
 inline constexpr Api kDescribeConfigs{32, "DescribeConfigs", 1, 4, 4};
 inline constexpr Api kSaslAuthenticate{36, "SaslAuthenticate", 0, 0, 2};
+inline constexpr Api kDescribeShareGroupOffsets{90, "DescribeShareGroupOffsets", 0, 1, 0};
 
 /// A source that lacks one of these is refused at once, since some are first needed long after a copy has begun.
 inline constexpr std::array kRequiredApis{kFetchByName,     kListOffsets, kMetadata,        kOffsetFetch,

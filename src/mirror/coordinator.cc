@@ -8,6 +8,7 @@
 
 #include "base/log.h"
 #include "metadata/await_proposal.h"
+#include "mirror/acl_sync.h"
 #include "mirror/group_sync.h"
 #include "mirror/promotion.h"
 #include "mirror/topic_sync.h"
@@ -46,6 +47,7 @@ class MirrorCoordinator {
     const metadata::MirrorPtr now = mirror();
     if (!now) co_return all;
     auto mirrored = metadata::topics_of(*context_.metadata.view(), *now);
+    std::erase_if(mirrored, [&](const auto& topic) { return now->partitions.get(topic->id)->set_aside_from() != 0; });
     const bool omits_topics = std::erase_if(mirrored, [this](const auto& topic) { return !is_confirmed(*topic); }) > 0;
     all.add_all((co_await sync_groups(context_, name_, source_, std::move(mirrored))).notices);
     if (all.has_failure() || omits_topics) keep_published(all, /*also_of_topics=*/of_topics_.has_failure());
@@ -80,6 +82,7 @@ class MirrorCoordinator {
         of_topics_.add_problem(growth, topic);
       }
       co_await check_hidden_groups(source_, of_topics_);
+      of_topics_.add_all(co_await sync_acls(context_, name_, source_));
       refresh_at_ = context_.loop.now() + refresh_;
     }
     const bool completes = !std::exchange(was_complete_, has_all(topics)) && was_complete_;

@@ -22,6 +22,8 @@ void Copier::follow(const metadata::View& view, const metadata::PartitionInfo& p
     return;
   }
   const metadata::MirrorProgressPtr stored = metadata::find_progress(view, partition);
+  if (stored->set_aside_from() != 0) return set_aside_.add(partition.id);
+  if (stored->reversing()) return;
   CopyPtr& copy = copies_[partition.id];
   if (!copy) copy = std::make_shared<PartitionCopy>(context_.loop, partition, *stored);
   copy->follow(partition, *stored);

@@ -10,6 +10,7 @@
 #include "io/rate_limit.h"
 #include "mirror/fetcher.h"
 #include "mirror/reporter.h"
+#include "mirror/set_aside.h"
 #include "mirror/source.h"
 
 namespace walrus::mirror {
@@ -32,6 +33,7 @@ class Copier {
   Source source_;
   Copies copies_;
   Reporter reporter_{context_, name_, copies_};
+  SetAsideCopier set_aside_{context_, name_};
   io::RateLimit rate_;
   std::map<std::string, std::unique_ptr<Fetcher>> fetchers_;  // by address
   io::RunningFlow running_;

@@ -6,14 +6,18 @@
 #include <set>
 #include <span>
 #include <utility>
+#include <vector>
 
 #include "admin/name_pattern.h"
 #include "kafka/messages/groups.h"
 #include "kafka/messages/offsets.h"
 #include "kafka/messages/security.h"
+#include "kafka/messages/share.h"
 #include "kafka/partitions.h"
 #include "metadata/await_proposal.h"
-#include "metadata/state/mirrors/mirror_table.h"
+#include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/mirrors/copied_offsets.h"
+#include "protocol/name_word.h"
 
 namespace walrus::mirror {
 namespace {
@@ -22,6 +26,8 @@ using kafka::KafkaError;
 using ListedGroup = kafka::ListGroupsResponse::Group;
 
 constexpr std::size_t kGroupsPerRequest = 20;
+
+bool is_share_group(const ListedGroup& group) { return group.protocol_type == "share"; }
 
 class GroupSync {
  public:
@@ -75,8 +81,10 @@ class GroupSync {
       return false;
     }
     unlisted_.erase(group.name);
-    if (group.protocol_type == "share") {
-      warn(group.name, "is not copied: it is a share group");
+    if (is_share_group(group) && !context_.has_promotion_level()) {
+      warn(group.name, fmt::format("is not copied: share groups need metadata level {}", metadata::kPromotionLevel));
+    } else if (is_share_group(group) && !protocol::can_be_named(group.name)) {
+      warn(group.name, "is not copied: no share group can have that name here");
     } else if (group.name.empty()) {
       warn("\"\"", "is not copied: its name is empty");
     } else if (group.name.size() > metadata::kMaxConsumerGroupBytes) {
@@ -95,6 +103,10 @@ class GroupSync {
     }
     std::ranges::sort(listed.groups, {}, &ListedGroup::name);
     std::erase_if(listed.groups, [&](const ListedGroup& group) { return !is_copied(group); });
+    for (const ListedGroup& group : listed.groups) {
+      if (is_share_group(group)) WALRUS_CO_TRY(co_await copy_share_group(broker, group));
+    }
+    std::erase_if(listed.groups, is_share_group);
     WALRUS_CO_ASSIGN(const std::int16_t version, co_await broker.agree_on(kOffsetFetch));
     const std::size_t at_once = version >= kafka::OffsetFetchRequest::kManySince ? kGroupsPerRequest : 1;
     for (std::span<const ListedGroup> rest(listed.groups); !rest.empty();) {
@@ -117,8 +129,63 @@ class GroupSync {
     if (found.only.error != KafkaError::kNone || broker == source_.brokers().end()) {
       co_return fail(ErrorCode::kUnavailable, fmt::format("group {} has no coordinator at the source", name));
     }
-    const ListedGroup group{.name = name};
-    co_return co_await copy_groups(source_.connection_to(broker->second), {&group, 1});
+    SourceConnection& coordinator = source_.connection_to(broker->second);
+    const metadata::ConsumerGroupPtr here = metadata::find_consumer_group(*context_.metadata.view(), name);
+    const ListedGroup group{.name = name,
+                            .protocol_type = here && here->type == metadata::GroupType::kShare ? "share" : ""};
+    if (is_share_group(group)) co_return co_await copy_share_group(coordinator, group);
+    co_return co_await copy_groups(coordinator, {&group, 1});
+  }
+
+  io::Flow<Status> copy_share_group(SourceConnection& broker, const ListedGroup& group) {
+    using Response = kafka::DescribeShareGroupOffsetsResponse;
+    const kafka::DescribeShareGroupOffsetsRequest request{.groups = {{.name = group.name}}};
+    const auto response = co_await broker.call<Response>(kDescribeShareGroupOffsets, request);
+    if (!response && response.error().code == ErrorCode::kUnsupported) {
+      warn(group.name, "is not copied: the source is too old to tell the offsets of share groups");
+      co_return Status();
+    }
+    WALRUS_CO_TRY(response);
+    if (response->groups.empty()) co_return fail(ErrorCode::kUnavailable, "the source's response leaves out a group");
+    const Response::Group& offsets = response->groups.front();
+    const metadata::ViewPtr view = context_.metadata.view();
+    Findings found{.error = offsets.error == KafkaError::kGroupIdNotFound ? KafkaError::kNone : offsets.error};
+    for (const auto& topic : offsets.topics) {
+      for (const auto& one : topic.partitions) {
+        const metadata::PartitionPtr partition = kafka::find_partition(*view, topic.name, one.index);
+        if (const auto progress = progress_of(*view, partition)) copy_share_offset(*view, group, *progress, one, found);
+        if (pending_bytes_ > limits::kMaxCommandBytes / 4) WALRUS_CO_TRY(co_await propose());
+      }
+    }
+    const auto is_deleted = [&](const metadata::PartitionPtr& partition) {
+      return progress_of(*view, partition) && !found.at_source.contains(partition->id) &&
+             metadata::find_queue(*view, *partition, group.name)->mirrored;
+    };
+    if (found.error == KafkaError::kNone &&
+        std::ranges::any_of(metadata::share_partitions(*view, group.name), is_deleted)) {
+      warn(group.name, "has offsets here that the source has deleted. They stay until you delete them");
+    }
+    report(group, found);
+    co_return Status();
+  }
+
+  void copy_share_offset(const metadata::View& view, const ListedGroup& group, const metadata::MirrorProgress& progress,
+                         const kafka::DescribeShareGroupOffsetsResponse::Partition& from, Findings& found) {
+    if (from.error != KafkaError::kNone) found.error = from.error;
+    if (from.error != KafkaError::kNone || from.offset < 0) return;
+    const metadata::PartitionPtr partition = view.find_partition(PartitionId(progress.partition()));
+    const auto offset = metadata::copied_share_offset(view, group.name, progress, offset_of(from.offset));
+    found.at_source.insert(partition->id);
+    found.reads = true;
+    found.has_own_offsets |= !offset;
+    if (!offset) return;
+    found.is_past_the_end |= *offset < offset_of(from.offset);
+    const metadata::GroupInfo* const known = metadata::find_queue(view, *partition, group.name);
+    if (!for_promotion_ && known != nullptr && known->offset == offset) return;
+    metadata::ChangeMirror::CopyOffsets::Position position;
+    position.set_partition(partition->id.value());
+    position.set_offset(offset_of(from.offset).value());
+    add_position(group, std::move(position));
   }
 
   io::Flow<Status> copy_groups(SourceConnection& broker, std::span<const ListedGroup> groups) {
@@ -142,7 +209,8 @@ class GroupSync {
   metadata::MirrorProgressPtr progress_of(const metadata::View& view, const metadata::PartitionPtr& partition) const {
     if (!partition || !topics_.contains(partition->topic->id)) return nullptr;
     metadata::MirrorProgressPtr progress = metadata::find_progress(view, *partition);
-    return progress && (progress->problem().empty() || metadata::is_halted(*progress)) ? progress : nullptr;
+    return progress && !progress->reversing() && (progress->problem().empty() || progress->halted()) ? progress
+                                                                                                     : nullptr;
   }
 
   io::Flow<Status> copy_group(const ListedGroup& group, const kafka::OffsetFetchResponse::Group& offsets) {
@@ -157,17 +225,21 @@ class GroupSync {
       }
     }
     if (here) WALRUS_CO_TRY(co_await follow_deletions(*view, group, *here, found));
+    report(group, found);
+    co_return Status();
+  }
+
+  void report(const ListedGroup& group, const Findings& found) {
     if (found.reads) ++result_.copied;
     if (found.error != KafkaError::kNone) {
       result_.notices.add_problem(fmt::format("group {}: {}", group.name, name_of(found.error)));
     }
     if (found.has_own_offsets) warn(group.name, "has committed offsets here, which stay in place of the source's");
-    if (!for_promotion_) co_return Status();
+    if (!for_promotion_) return;
     if (found.is_past_the_end) warn(group.name, "has an offset past the end of a partition, and goes on at that end");
     if (found.reads && !group.state.empty() && group.state != "Empty" && group.state != "Dead") {
       warn(group.name, "still has members at the source: what they read from now on is read again here");
     }
-    co_return Status();
   }
 
   void copy_offset(const ListedGroup& group, const metadata::ConsumerGroup* here,
@@ -223,6 +295,7 @@ class GroupSync {
       auto& added = *pending_.add_groups();
       added.set_name(group.name);
       added.set_has_consumers(!group.protocol_type.empty());
+      added.set_is_share_group(is_share_group(group));
       pending_bytes_ += added.ByteSizeLong();
     }
     pending_bytes_ += position.ByteSizeLong();

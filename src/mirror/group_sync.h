@@ -1,4 +1,5 @@
-// Copies the offsets that the source's consumer groups have committed in a mirror's topics.
+// Copies the offsets that the source's consumer groups have committed in a mirror's topics, and the start offsets
+// of its share groups.
 //
 // Offsets that the source no longer has are only named, until a promotion deletes them. They also vanish with a topic
 // that is deleted by mistake, and a promotion has verified that it is still there.

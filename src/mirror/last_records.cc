@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kComparedAtOnce = 256;
 /// Markers and aborted transactions leave batches without records. So many are passed, from the end backwards.
-constexpr int kMaxEmptyBatches = 16;
+constexpr int kMaxEmptyBatches = 1'000;
 /// Reads or fetches in a row that bring nothing.
 constexpr int kMaxIdleRounds = 3;
 constexpr int kMaxThrottledRounds = 20;
@@ -156,7 +156,7 @@ io::Flow<std::vector<Status>> compare_last_records(Context& context, SourceConne
     AskedRecords asked;
     for (LastRecord& last : some) {
       const metadata::PartitionInfo& partition = *last.copy.partition;
-      if (!last.outcome) asked[{partition.topic->name, static_cast<std::int32_t>(partition.index)}] = &last;
+      if (!last.outcome) asked[name_at_source(partition)] = &last;
     }
     fetched = co_await fetch_last_records(context.loop, leader, asked);
     for (const LastRecord& last : some) {

@@ -132,7 +132,8 @@ void PartitionCopy::on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Part
 void PartitionCopy::follow_connection(std::uint64_t connection) {
   if (std::exchange(connection_, connection) == connection) return;
   compared_ = false;
-  doubted_since_ = nothing_sent_since_ = std::nullopt;
+  // A fault that was not seen while the source was away has not lasted. A source may also reconnect all the time.
+  if (loop_.now() > fault_seen_at_ + kDoubtTime / 2) doubted_since_ = nothing_sent_since_ = std::nullopt;
 }
 
 void PartitionCopy::on_compared(const Status& outcome) {
@@ -143,6 +144,7 @@ void PartitionCopy::on_compared(const Status& outcome) {
 }
 
 bool PartitionCopy::on_nothing_sent() {
+  fault_seen_at_ = loop_.now();
   if (!nothing_sent_since_) nothing_sent_since_ = loop_.now();
   return loop_.now() >= *nothing_sent_since_ + kDoubtTime;
 }
@@ -258,6 +260,7 @@ void PartitionCopy::retry(std::string_view problem) {
 
 void PartitionCopy::doubt(std::string_view problem, bool diverged) {
   if (progress_.stopped()) return;
+  fault_seen_at_ = loop_.now();
   if (!doubted_since_) doubted_since_ = loop_.now();
   loop_.now() < *doubted_since_ + kDoubtTime ? retry(problem) : stop(problem, diverged);
 }

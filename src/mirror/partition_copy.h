@@ -129,6 +129,7 @@ class PartitionCopy {
   std::optional<io::TimePoint> failing_since_;
   std::optional<io::TimePoint> doubted_since_;
   std::optional<io::TimePoint> nothing_sent_since_;
+  io::TimePoint fault_seen_at_{};  // the last time for either of those two
   std::optional<io::TimePoint> throttled_at_;
   std::optional<io::TimePoint> reported_at_;
   bool tried_ = false;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <memory>
 #include <optional>
 #include <span>
 #include <utility>
@@ -14,6 +13,7 @@
 #include "base/log.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/uuid_bytes.h"
+#include "mirror/record_reads.h"
 #include "mirror/topic_sync.h"
 
 namespace walrus::mirror {
@@ -24,7 +24,6 @@ using metadata::PromotionRecord;
 constexpr int kHaltedPerCommand = 10'000;
 /// A command may exceed this by one topic and the warnings.
 constexpr std::size_t kPromotedBytesPerCommand = limits::kMaxCommandBytes / 4;
-constexpr std::size_t kCutsAtOnce = 1'024;
 /// A failover must not wait for long for a partition without a leader.
 constexpr auto kCutSearchTime = std::chrono::seconds(15);
 constexpr auto kCutRetryDelay = std::chrono::milliseconds(100);
@@ -47,22 +46,10 @@ struct Cut {
 };
 
 io::Flow<> ask_leaders(Context& context, std::span<Cut> cuts, metadata::Version halted) {
-  struct Responses {
-    std::vector<std::optional<Offset>> ends;
-    std::size_t missing = 0;
-  };
-  const auto responses = std::make_shared<Responses>(std::vector<std::optional<Offset>>(cuts.size()), cuts.size());
-  io::Timer timeout;
-  co_await io::completion<void>([&](auto done) {
-    timeout = context.loop.after(limits::kCallTimeout, done);
-    for (std::size_t i = 0; i < cuts.size(); ++i) {
-      context.reader.await_appended(*cuts[i].partition, halted, [responses, i, done](const Result<Offset>& end) {
-        if (end) responses->ends[i] = *end;
-        if (--responses->missing == 0) done();
-      });
-    }
-  });
-  for (std::size_t i = 0; i < cuts.size(); ++i) cuts[i].offset = responses->ends[i];
+  std::vector<metadata::PartitionPtr> partitions;
+  for (const Cut& cut : cuts) partitions.push_back(cut.partition);
+  const auto ends = co_await await_ends(context, partitions, halted);
+  for (std::size_t i = 0; i < cuts.size(); ++i) cuts[i].offset = ends[i];
 }
 
 io::Flow<> find_cuts(Context& context, PromotionRecord& record) {
@@ -77,8 +64,8 @@ io::Flow<> find_cuts(Context& context, PromotionRecord& record) {
   const io::TimePoint deadline = context.loop.now() + kCutSearchTime;
   for (bool is_retry = false; !unknown.empty() && context.loop.now() < deadline; is_retry = true) {
     if (is_retry) co_await io::delay(context.loop, kCutRetryDelay);
-    for (std::size_t first = 0; first < unknown.size() && context.loop.now() < deadline; first += kCutsAtOnce) {
-      const std::size_t count = std::min(unknown.size() - first, kCutsAtOnce);
+    for (std::size_t first = 0; first < unknown.size() && context.loop.now() < deadline; first += kEndsAtOnce) {
+      const std::size_t count = std::min(unknown.size() - first, kEndsAtOnce);
       co_await ask_leaders(context, std::span(unknown).subspan(first, count), halted->version());
     }
     for (const Cut& cut : unknown) {
@@ -94,11 +81,11 @@ io::Flow<> find_cuts(Context& context, PromotionRecord& record) {
   for (const Cut& cut : unknown) cut.topic->add_uncertain_cuts(cut.partition->index);
 }
 
-/// Each command stores a record of its own topics. The first has the warnings.
+/// Each command stores a record of its own topics, with the warnings.
 io::Flow<Status> propose_promotion(Context& context, const PromotionRecord& record, bool is_recorded) {
   PromotionRecord head = record;
   head.clear_topics();
-  for (auto next = record.topics().begin(); next != record.topics().end(); head.clear_warnings()) {
+  for (auto next = record.topics().begin(); next != record.topics().end();) {
     metadata::Command command = command_for(record.mirror());
     metadata::ChangeMirror::Promote& promote = *command.mutable_change_mirror()->mutable_promote();
     *promote.mutable_record() = head;

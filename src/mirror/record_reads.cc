@@ -6,6 +6,7 @@
 
 #include "mirror/batch_converter.h"
 #include "mirror/pacer.h"
+#include "storage/transaction_batch.h"
 
 namespace walrus::mirror {
 
@@ -32,9 +33,36 @@ io::Flow<Result<Digests>> digests_at_source(io::Loop& loop, const kafka::FetchRe
 io::Flow<std::vector<Result<broker::PartitionReader::Part>>> read_copies(Context& context,
                                                                          std::vector<CopyRead> reads) {
   const auto reading = std::make_shared<const int>();
-  const broker::PartitionReader::Bounds bounds{.max_bytes = 8 * limits::kMiB, .max_wait = std::chrono::seconds(1)};
-  co_return co_await io::completion<std::vector<Result<broker::PartitionReader::Part>>>(
+  const broker::PartitionReader::Bounds bounds{
+      .max_bytes = 8 * limits::kMiB, .max_wait = std::chrono::seconds(1), .isolation = Isolation::kReadCommitted};
+  auto parts = co_await io::completion<std::vector<Result<broker::PartitionReader::Part>>>(
       [&](auto done) { context.reader.read(std::move(reads), bounds, reading, std::move(done)); });
+  for (auto& part : parts) {
+    if (part) storage::empty_aborted(std::move(part->aborted), part->batches);
+  }
+  co_return parts;
+}
+
+io::Flow<std::vector<std::optional<Offset>>> await_ends(Context& context,
+                                                        std::span<const metadata::PartitionPtr> partitions,
+                                                        metadata::Version version) {
+  struct Responses {
+    std::vector<std::optional<Offset>> ends;
+    std::size_t missing = 0;
+  };
+  const auto responses =
+      std::make_shared<Responses>(std::vector<std::optional<Offset>>(partitions.size()), partitions.size());
+  io::Timer timeout;
+  co_await io::completion<void>([&](auto done) {
+    timeout = context.loop.after(partitions.empty() ? io::Duration() : limits::kCallTimeout, done);
+    for (std::size_t i = 0; i < partitions.size(); ++i) {
+      context.reader.await_appended(*partitions[i], version, [responses, i, done](const Result<Offset>& end) {
+        if (end) responses->ends[i] = *end;
+        if (--responses->missing == 0) done();
+      });
+    }
+  });
+  co_return responses->ends;
 }
 
 }  // namespace walrus::mirror

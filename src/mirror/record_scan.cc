@@ -32,7 +32,7 @@ class RecordScan {
       : context_(context),
         source_(source),
         partition_(std::move(partition)),
-        name_(partition_->topic->name, static_cast<std::int32_t>(partition_->index)),
+        name_(name_at_source(*partition_)),
         rate_(source.config().bytes_per_second()) {}
 
   io::Flow<Status> run() {

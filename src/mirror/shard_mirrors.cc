@@ -8,6 +8,8 @@
 #include "mirror/coordinator.h"
 #include "mirror/copier.h"
 #include "mirror/promotion.h"
+#include "mirror/reversal.h"
+#include "mirror/reversal_steps.h"
 #include "mirror/topic_sync.h"
 #include "mirror/verification.h"
 
@@ -20,13 +22,8 @@ constexpr auto kProbeTimeout = std::chrono::seconds(25);
 
 io::Flow<Result<admin::MirrorSources::Found>> probe_source(Context& context, metadata::MirrorConfig config) {
   Source source(context, std::move(config));
-  const auto topics = co_await source.describe();
-  if (!topics) co_return fail(ErrorCode::kRefused, topics.error().detail);
-  for (const Api& api : kRequiredApis) {
-    const auto version = co_await source.any_broker().agree_on(api);
-    if (!version) co_return fail(ErrorCode::kRefused, version.error().detail);
-  }
-  co_return admin::MirrorSources::Found{source.cluster_id(), selected_topics(source.config(), *topics).size()};
+  WALRUS_CO_ASSIGN(const SourceTopics topics, co_await source.probe());
+  co_return admin::MirrorSources::Found{source.cluster_id(), selected_topics(source.config(), topics).size()};
 }
 
 }  // namespace
@@ -38,10 +35,11 @@ struct ShardMirrors::Running {
   metadata::Version version;
   Copier copier;
   io::RunningFlow coordinating;
+  io::RunningFlow reversing;
 };
 
 struct ShardMirrors::OperatorCall {
-  bool changes = false;
+  std::string_view if_cut_short;
   std::string obstacle = "the source has not been checked in time";
   std::move_only_function<void(Error)> refuse;
   io::Timer timeout;
@@ -50,7 +48,7 @@ struct ShardMirrors::OperatorCall {
   void end(Error error) {
     if (!flow.in_flight()) return;
     flow.cancel();
-    if (changes) error = {ErrorCode::kOutcomeUnknown, "the topics may be halted or promoted: promote them again"};
+    if (!if_cut_short.empty()) error = {ErrorCode::kOutcomeUnknown, std::string(if_cut_short)};
     std::exchange(refuse, nullptr)(std::move(error));
   }
 };
@@ -89,8 +87,12 @@ void ShardMirrors::follow() {
     }
     if (!coordinates(*view, name)) {
       running->coordinating.cancel();
-    } else if (!running->coordinating.in_flight()) {
-      running->coordinating.start(coordinate(context_, name, mirror->config));
+      running->reversing.cancel();
+      continue;
+    }
+    if (!running->coordinating.in_flight()) running->coordinating.start(coordinate(context_, name, mirror->config));
+    if (!mirror->reversals.empty() && !running->reversing.in_flight()) {
+      running->reversing.start(finish_reversals(context_, name));
     }
   }
   if (running_.empty()) return followed_.reset();
@@ -107,15 +109,15 @@ bool ShardMirrors::coordinates(const metadata::View& view, const std::string& na
 }
 
 template <class T>
-void ShardMirrors::run_call(io::Duration timeout, bool changes, auto begin,
+void ShardMirrors::run_call(io::Duration timeout, std::string_view if_cut_short, auto begin,
                             std::move_only_function<void(Result<T>)> done) {
   std::erase_if(calls_, [](const auto& call) { return !call->flow.in_flight(); });
   if (!subscription_) return done(fail(ErrorCode::kShuttingDown));
-  if (calls_.size() >= (changes ? 2 : 1) * kMaxOperatorCalls) {
+  if (calls_.size() >= (if_cut_short.empty() ? 1 : 2) * kMaxOperatorCalls) {
     return done(fail(ErrorCode::kOverloaded, "too many calls wait for sources"));
   }
   OperatorCall& call = *calls_.emplace_back(std::make_unique<OperatorCall>());
-  call.changes = changes;
+  call.if_cut_short = if_cut_short;
   const auto shared = std::make_shared<decltype(done)>(std::move(done));
   const auto finish = [shared](Result<T> result) { std::exchange(*shared, nullptr)(std::move(result)); };
   call.refuse = [finish](Error error) { finish(fail(std::move(error))); };
@@ -126,18 +128,26 @@ void ShardMirrors::run_call(io::Duration timeout, bool changes, auto begin,
 
 void ShardMirrors::probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) {
   const auto begin = [&](std::string&) { return probe_source(context_, std::move(config)); };
-  run_call(kProbeTimeout, /*changes=*/false, begin, std::move(done));
+  run_call(kProbeTimeout, {}, begin, std::move(done));
 }
 
 void ShardMirrors::verify(admin::Verification request, std::move_only_function<void(Result<admin::Verified>)> done) {
   const auto begin = [&](std::string& obstacle) { return verify_copies(context_, request, obstacle); };
-  run_call(request.longest_time(), /*changes=*/false, begin, std::move(done));
+  run_call(request.longest_time(), {}, begin, std::move(done));
 }
 
 void ShardMirrors::promote(metadata::PromotionRecord record,
                            std::move_only_function<void(Result<metadata::PromotionRecord>)> done) {
   const auto begin = [&](std::string&) { return halt_and_promote(context_, std::move(record)); };
-  run_call(limits::kLongestPromotion, /*changes=*/true, begin, std::move(done));
+  run_call(limits::kLongestPromotion, "the topics may be halted or promoted: promote them again", begin,
+           std::move(done));
+}
+
+void ShardMirrors::reverse(admin::ReversalRequest request,
+                           std::move_only_function<void(Result<admin::BegunReversal>)> done) {
+  const auto begin = [&](std::string&) { return reverse_topics(context_, request); };
+  run_call(request.timeout + limits::kLongestReversal, "some topics may have been reversed; the same command goes on",
+           begin, std::move(done));
 }
 
 }  // namespace walrus::mirror

@@ -1,6 +1,6 @@
 // The mirrors of one shard (docs/internals/adr/0049). It follows the view: for each mirror that is not paused, a Copier
 // copies the partitions that this shard leads. One shard of the cluster also coordinates that mirror (coordinator.h).
-// And it probes, verifies and promotes on behalf of operators.
+// And it probes, verifies, promotes and reverses on behalf of operators.
 //
 // Without a mirror it does nothing. Loop thread only.
 #pragma once
@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "admin/mirrors.h"
 #include "io/flow.h"
@@ -28,6 +29,8 @@ class ShardMirrors final : public admin::MirrorSources {
   void verify(admin::Verification request, std::move_only_function<void(Result<admin::Verified>)> done) override;
   void promote(metadata::PromotionRecord record,
                std::move_only_function<void(Result<metadata::PromotionRecord>)> done) override;
+  void reverse(admin::ReversalRequest request,
+               std::move_only_function<void(Result<admin::BegunReversal>)> done) override;
 
  private:
   struct Running;
@@ -35,9 +38,11 @@ class ShardMirrors final : public admin::MirrorSources {
 
   void follow();
   bool coordinates(const metadata::View& view, const std::string& name) const;
-  /// Runs `begin(obstacle)` for `timeout` at most. A call that `changes` the cluster has an unknown outcome then.
+  /// Runs `begin(obstacle)` for `timeout` at most. A call that changes the cluster has an unknown outcome then,
+  /// which `if_cut_short` explains.
   template <class T>
-  void run_call(io::Duration timeout, bool changes, auto begin, std::move_only_function<void(Result<T>)> done);
+  void run_call(io::Duration timeout, std::string_view if_cut_short, auto begin,
+                std::move_only_function<void(Result<T>)> done);
 
   Context context_;
   metadata::ViewPtr followed_;  // null while no mirror runs

@@ -136,4 +136,21 @@ io::Flow<SourceOffsets> Source::offsets(const std::vector<const SourceTopic*>& t
   co_return all;
 }
 
+io::Flow<SourceRanges> Source::ranges(const std::vector<const SourceTopic*>& topics) {
+  SourceRanges found;
+  found.starts = co_await offsets(topics, kafka::ListOffsetsRequest::kEarliest);
+  found.ends = co_await offsets(topics, kafka::ListOffsetsRequest::kLatest);
+  co_return found;
+}
+
+io::Flow<Result<SourceTopics>> Source::probe() {
+  auto topics = co_await describe();
+  if (!topics) co_return fail(ErrorCode::kRefused, topics.error().detail);
+  for (const Api& api : kRequiredApis) {
+    const auto version = co_await any_broker().agree_on(api);
+    if (!version) co_return fail(ErrorCode::kRefused, version.error().detail);
+  }
+  co_return topics;
+}
+
 }  // namespace walrus::mirror

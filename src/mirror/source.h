@@ -25,6 +25,14 @@ using SourceTopics = std::map<std::string, SourceTopic, std::less<>>;
 using SourcePartition = std::pair<std::string, std::int32_t>;
 /// Those that the source did not tell are missing.
 using SourceOffsets = std::map<SourcePartition, Offset>;
+struct SourceRanges {
+  SourceOffsets starts = {};
+  SourceOffsets ends = {};
+};
+
+inline SourcePartition name_at_source(const metadata::PartitionInfo& partition) {
+  return {partition.topic->name, static_cast<std::int32_t>(partition.index)};
+}
 
 /// Appends a partition to a request. A topic may get several entries, as with Kafka's own consumer.
 template <class Topic>
@@ -75,6 +83,10 @@ class Source {
   SourceConnection* leader_of(const SourceTopic& topic, std::uint32_t partition);
   /// Of all partitions of these topics. `which`: kEarliest, kLatest for the high watermark, or a time.
   io::Flow<SourceOffsets> offsets(const std::vector<const SourceTopic*>& topics, std::int64_t which);
+  /// The starts are read before the ends.
+  io::Flow<SourceRanges> ranges(const std::vector<const SourceTopic*>& topics);
+  /// Describes the source, and refuses one that lacks an API which a mirror needs. Each failure is kRefused.
+  io::Flow<Result<SourceTopics>> probe();
 
  private:
   Result<SourceTopics> accept(kafka::MetadataResponse response);

@@ -78,11 +78,6 @@ class TopicSync {
   }
 
  private:
-  /// Of the partitions that are created.
-  struct Ranges {
-    SourceOffsets starts;
-    SourceOffsets ends;
-  };
   struct DifferingTopics {
     std::string first;
     std::size_t count = 0;
@@ -126,7 +121,7 @@ class TopicSync {
       for (auto& resource : request.resources) resource.keys = std::vector{admin::kOptionsConfig};
       WALRUS_CO_ASSIGN(options, co_await source_.any_broker().call<Response>(kDescribeConfigs, request));
     }
-    const Ranges ranges = co_await ranges_of(growing);
+    const SourceRanges ranges = co_await ranges_of(growing);
     for (const SourceTopic* topic : topics) {
       const auto part_of = [&](const Response& response) {
         const auto found = std::ranges::find(response.resources, *topic->name, &SourceConfigs::name);
@@ -151,9 +146,9 @@ class TopicSync {
   }
 
   /// The ends are read first, so that a partition without a record of the start time skips none that comes meanwhile.
-  io::Flow<Ranges> ranges_of(const std::vector<const SourceTopic*>& topics) {
+  io::Flow<SourceRanges> ranges_of(const std::vector<const SourceTopic*>& topics) {
     const std::int64_t start_ms = source_.config().start_ms();
-    Ranges ranges;
+    SourceRanges ranges;
     ranges.ends = co_await source_.offsets(topics, kafka::ListOffsetsRequest::kLatest);
     ranges.starts = co_await source_.offsets(topics, start_ms > 0 ? start_ms : kafka::ListOffsetsRequest::kEarliest);
     std::erase_if(ranges.starts, [&](const auto& start) { return !ranges.ends.contains(start.first); });
@@ -164,7 +159,7 @@ class TopicSync {
   }
 
   io::Flow<Status> sync_one(const SourceTopic& topic, SourceConfigs described, std::string options,
-                            const Ranges& ranges) {
+                            const SourceRanges& ranges) {
     WALRUS_CO_ASSIGN(const CopiedConfigs copied, copied_configs(described, defaults_));
     for (const CopiedConfigs::Omitted& omitted : copied.omitted) note_not_copied(omitted.name, omitted.reason);
     if (lacks_partitions(topic)) {
@@ -226,7 +221,7 @@ class TopicSync {
   }
 
   Result<metadata::Command> plan_partitions(const SourceTopic& topic, const metadata::TopicConfigs& configs,
-                                            std::string_view options, const Ranges& ranges) const {
+                                            std::string_view options, const SourceRanges& ranges) const {
     const auto count = static_cast<std::uint32_t>(topic.partitions.size());
     const metadata::TopicPtr here = view()->find_topic(*topic.name);
     metadata::Command command;

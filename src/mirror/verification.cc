@@ -14,6 +14,7 @@
 #include "admin/mirror_status.h"
 #include "base/retry_delay.h"
 #include "metadata/state/uuid_bytes.h"
+#include "mirror/acl_sync.h"
 #include "mirror/group_sync.h"
 #include "mirror/last_records.h"
 #include "mirror/promotion.h"
@@ -30,18 +31,7 @@ constexpr auto kCopyPollInterval = std::chrono::milliseconds(200);
 constexpr auto kLongestCopyWait = std::chrono::seconds(30);
 constexpr std::size_t kMaxNamedTopics = 10;
 
-struct SourceRanges {
-  SourceOffsets starts = {};
-  SourceOffsets ends = {};
-};
-
-SourcePartition name_at_source(const metadata::PartitionInfo& partition) {
-  return {partition.topic->name, static_cast<std::int32_t>(partition.index)};
-}
-
-bool needs_operator(const metadata::MirrorProgress& progress) {
-  return progress.stopped() && !metadata::is_halted(progress);
-}
+bool needs_operator(const metadata::MirrorProgress& progress) { return progress.stopped() && !progress.halted(); }
 
 class Verifier {
  public:
@@ -85,21 +75,22 @@ class Verifier {
     const std::vector<const SourceTopic*> at_source = find_at_source(described);
     if (request_.for_promotion && notices_.has_problem()) co_return Status();
 
-    SourceRanges first = co_await ranges_of(at_source);
+    SourceRanges first = co_await source_.ranges(at_source);
     if (request_.for_promotion) wanted_ = {};
     wanted_.starts.merge(first.starts);
     wanted_.ends.merge(first.ends);
     co_await await_copies();
     const metadata::ViewPtr view = context_.metadata.view();
-    compare_ranges(*view, co_await ranges_of(at_source));
+    compare_ranges(*view, co_await source_.ranges(at_source));
     co_await compare_last(*view, described);
     if (request_.for_promotion && notices_.has_problem()) co_return Status();
 
     WALRUS_CO_TRY(co_await compare_groups());
     if (is_whole_mirror) co_await list_other_topics(described);
+    notices_.add_all(co_await sync_acls(context_, request_.mirror, source_));
     list_what_no_mirror_copies();
     if (!request_.for_promotion) co_return Status();
-    const SourceRanges last = co_await ranges_of(at_source);
+    const SourceRanges last = co_await source_.ranges(at_source);
     compare_ranges(*context_.metadata.view(), last);
     co_return Status();
   }
@@ -117,6 +108,11 @@ class Verifier {
     for (const metadata::TopicPtr& topic : topics_) {
       result_.topics.push_back(topic->id);
       for (std::uint32_t i = 0; i < topic->partitions; ++i) partitions_.push_back(view->find_partition(*topic, i));
+      const metadata::MirrorProgressPtr first = mirror->partitions.get(topic->id);
+      if (!first->reversing() && first->set_aside_from() == 0) continue;
+      const std::string problem = admin::describe_mirrored(*view, *topic, 0).problem;
+      return fail(ErrorCode::kUnavailable,
+                  fmt::format("topic {} {}", topic->name, problem.empty() ? "is being filled" : problem));
     }
     return {};
   }
@@ -149,13 +145,6 @@ class Verifier {
       }
     }
     return found;
-  }
-
-  io::Flow<SourceRanges> ranges_of(const std::vector<const SourceTopic*>& topics) {
-    SourceRanges ranges;
-    ranges.starts = co_await source_.offsets(topics, kafka::ListOffsetsRequest::kEarliest);
-    ranges.ends = co_await source_.offsets(topics, kafka::ListOffsetsRequest::kLatest);
-    co_return ranges;
   }
 
   io::Flow<> await_copies() {
@@ -192,7 +181,7 @@ class Verifier {
     const metadata::MirrorProgressPtr progress = progress_in(view, partition);
     if (!progress) return "it is no longer mirrored";
     if (needs_operator(*progress)) return {};  // it is named already
-    if (!progress->problem().empty() && !metadata::is_halted(*progress)) return progress->problem();
+    if (!progress->problem().empty() && !progress->halted()) return progress->problem();
     const SourcePartition name = name_at_source(partition);
     const auto knows = [&](const SourceRanges& ranges) {
       return ranges.starts.contains(name) && ranges.ends.contains(name);
@@ -205,7 +194,7 @@ class Verifier {
     if (end < wanted_.ends.at(name) || end > source_end) {
       const std::string_view cause =
           end < source_end ? ", where a producer may be writing or have an open transaction" : "";
-      if (metadata::is_halted(*progress)) return progress->problem();
+      if (progress->halted()) return progress->problem();
       return fmt::format("it ends at {} here and at {} at the source{}", end, source_end, cause);
     }
     const Offset start = view.find_partition(partition.id)->start();
@@ -214,8 +203,7 @@ class Verifier {
       return fmt::format("it starts at {} here and at {} at the source: delete the topic here to copy it anew", start,
                          source_start);
     }
-    if (!source_.config().keeps_deleted() && !metadata::is_halted(*progress) &&
-        start < std::min(wanted_.starts.at(name), end)) {
+    if (!source_.config().keeps_deleted() && !progress->halted() && start < std::min(wanted_.starts.at(name), end)) {
       return fmt::format("it still starts at {} here, and at {} at the source", start, source_start);
     }
     return {};
@@ -301,7 +289,10 @@ class Verifier {
   }
 
   void list_what_no_mirror_copies() {
-    result_.not_copied.emplace_back("users, ACLs, quotas and transactional ids");
+    const bool copies_acls = !source_.config().acl_users().empty();
+    result_.not_copied.push_back(
+        fmt::format("users, {}, quotas, configs of groups and transactional ids",
+                    copies_acls ? "ACLs on the cluster or of users that --acls does not select" : "ACLs"));
     if (!source_.config().credentials().empty()) {
       result_.not_copied.emplace_back("topics that the mirror's user may not describe, which the source hides");
     }

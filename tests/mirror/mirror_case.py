@@ -96,8 +96,8 @@ class MirrorCase(NodeCase):
         self.assertEqual(self.read(self.target, topic, partition, "read_uncommitted"), records)
         return records
 
-    def restart(self, node, meanwhile=lambda: None):
+    def restart(self, node, meanwhile=lambda: None, flags=()):
         node.process.kill()
         node.process.wait()
         meanwhile()
-        self.await_log(self.launch(node), "Kafka clients can connect")
+        self.await_log(self.launch(node, *flags), "Kafka clients can connect")

@@ -38,7 +38,7 @@ class StandbyTest(MirrorCase):
 
         self.source, self.target = self.target, self.source
         self.write(self.source, "orders", 10, "at b")
-        self.follow("Turn the old site into the standby", sites)
+        self.assertIn("Topic orders is a copy now. It had no extra records.", self.follow("Turn the old site into the standby", sites))
         records = self.assert_same("orders")
         until(lambda: self.committed(self.target, "billing", "orders") == 150, "the offset comes back")
         for node in standby:

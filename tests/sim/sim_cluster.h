@@ -60,6 +60,7 @@ class SimCluster {
   bool was_put_back(NodeId node) const { return put_back_.contains(node); }
   /// Of each node from its next start on.
   void set_fsync(SyncPolicy policy) { options_.fsync = policy; }
+  void set_source(SimCluster& source) { options_.source = &source; }
   void set_restart_wait(io::Duration limit) { options_.restart_wait = limit; }
   /// From its next start on the node is of a later version.
   void upgrade(NodeId node) { newer_.insert(node); }

@@ -50,14 +50,14 @@ Status TopicScan::take(const SharedBytes& batch) {
   return {};
 }
 
-Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition) {
+Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition, io::Duration limit) {
   using Part = Result<broker::PartitionReader::Part>;
   io::SimWorld& world = cluster.world();
   const metadata::PartitionPtr known = cluster.newest_view()->find_partition(partition);
   if (!known) return fail(ErrorCode::kTopicNotFound, partition);
   TopicScan scan{.end = known->start()};
   std::string last_error = "an open transaction";
-  for (const io::TimePoint deadline = world.now() + 120s; world.now() < deadline;) {
+  for (const io::TimePoint deadline = world.now() + limit; world.now() < deadline;) {
     const std::vector<NodeId> up = cluster.up();
     const auto part = std::make_shared<std::optional<Part>>();
     cluster.node(up[world.random().below(up.size())])

@@ -27,8 +27,9 @@ struct TopicScan {
 };
 
 /// The committed records, through any node, as a client gets them. It waits for open transactions, and retries errors,
-/// for two minutes.
-Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition);
+/// up to `limit`.
+Result<TopicScan> scan_topic(SimCluster& cluster, const std::string& partition,
+                             io::Duration limit = std::chrono::minutes(2));
 /// Appends the values to `log`, which has those that were trimmed. They come from each replica, and these must be
 /// equal; those of evicted segments come from the bucket. REQUIRES: all nodes are up.
 Result<std::vector<std::string>> read_replicas(SimCluster& cluster, const std::string& name,

@@ -57,6 +57,7 @@ ci_show_outcome() {
 ci_full() {
   step "planted bugs that the simulator must find" "$ROOT/dev" sim --planted-bugs
   step "simulated disks that forget their last writes" "$ROOT/dev" sim --all-cores 30 --time 20 --workloads lost-writes
+  step "simulated sites that change roles" "$ROOT/dev" sim --all-cores 30 --time 1 --workloads mirror-failovers
   step "200 seeds of simulated clusters, which must reach every probe" "$ROOT/dev" sim --probes 200 --time 20
   step "real nodes under real faults" "$ROOT/dev" chaos
   step "missing includes" lint_includes sources

@@ -11,6 +11,7 @@
 
 #include "admin/group_configs.h"
 #include "admin/mirrored_options.h"
+#include "admin/reversals.h"
 #include "admin/topic_configs.h"
 #include "admin/topics.h"
 #include "kafka/broker_configs.h"
@@ -74,6 +75,7 @@ std::vector<admin::TopicConfig> configs_of_resource(const Context& context, cons
       auto configs =
           admin::all_configs(*view, admin::configs_of(*found.topic, defaults), found.topic->replicas_wanted, defaults);
       if (keys.contains(admin::kOptionsConfig)) configs.push_back(admin::options_config(*found.topic));
+      if (keys.contains(admin::kPromotionConfig)) configs.push_back(admin::promotion_config(*view, *found.topic));
       return configs;
     }
     const bool invalid = found.error == KafkaError::kUnknownTopicOrPartition && !valid_topic(resource_response.name);

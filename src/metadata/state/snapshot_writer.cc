@@ -16,6 +16,7 @@
 #include "metadata/state/consumer_groups/group_config_table.h"
 #include "metadata/state/cursors/cursor_table.h"
 #include "metadata/state/mirrors/mirror_table.h"
+#include "metadata/state/mirrors/promotion_table.h"
 #include "metadata/state/nodes/node_table.h"
 #include "metadata/state/partitions/leader_epochs.h"
 #include "metadata/state/partitions/segment_table.h"

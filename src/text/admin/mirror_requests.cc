@@ -14,6 +14,8 @@ namespace walrus::text {
 namespace {
 
 constexpr std::uint64_t kMinRefreshMs = 100;
+/// The value of start_at that stands for the time of the request.
+constexpr std::int64_t kStartAtLatest = INT64_MAX;
 constexpr std::uint64_t kDayMs = 86'400'000;
 
 std::vector<std::string> items_of(std::string_view list) {
@@ -43,6 +45,34 @@ Status parse_selection(std::string_view text, std::uint64_t min_wait_ms, std::st
   }
   if (selection.topics.empty() != selection.mirror.empty()) return {};
   return fail(ErrorCode::kInvalidArgument, "name either topics or a mirror");
+}
+
+Status read_mirror_setting(const protocol::Option& option, admin::MirrorChange& change) {
+  if (option.name == "source") {
+    change.servers = items_of(option.value);
+  } else if (option.name == "credentials") {
+    change.credentials = option.value;
+  } else if (option.name == "topics") {
+    change.topics = option.value;
+  } else if (option.name == "exclude") {
+    change.excluded = option.value;
+  } else if (option.name == "groups") {
+    change.groups = option.value;
+  } else if (option.name == "acls") {
+    change.acl_users = option.value;
+  } else if (option.name == "keep_deleted") {
+    WALRUS_ASSIGN(change.keeps_deleted, protocol::number_of(option, 0, 1));
+  } else if (option.name == "bytes_per_second") {
+    WALRUS_ASSIGN(change.bytes_per_second,
+                  protocol::number_of(option, option.value == "0" ? 0 : limits::kKiB, INT64_MAX));
+  } else if (option.name == "refresh_ms") {
+    WALRUS_ASSIGN(change.refresh_ms, protocol::number_of(option, kMinRefreshMs, kDayMs));
+  } else if (option.name == "start_at") {
+    WALRUS_ASSIGN(change.start_ms, protocol::number_of(option, 0, INT64_MAX));
+  } else {
+    return protocol::unknown_word(option.name);
+  }
+  return {};
 }
 
 struct MirrorsQuery {
@@ -83,27 +113,21 @@ Result<admin::MirrorChange> parse_mirror_change(std::string_view text) {
   for (;;) {
     WALRUS_ASSIGN(const auto option, protocol::take_option(text));
     if (!option) return change;
-    if (option->name == "source") {
-      change.servers = items_of(option->value);
-    } else if (option->name == "credentials") {
-      change.credentials = option->value;
-    } else if (option->name == "topics") {
-      change.topics = option->value;
-    } else if (option->name == "exclude") {
-      change.excluded = option->value;
-    } else if (option->name == "groups") {
-      change.groups = option->value;
-    } else if (option->name == "keep_deleted") {
-      WALRUS_ASSIGN(change.keeps_deleted, protocol::number_of(*option, 0, 1));
-    } else if (option->name == "bytes_per_second") {
-      WALRUS_ASSIGN(change.bytes_per_second,
-                    protocol::number_of(*option, option->value == "0" ? 0 : limits::kKiB, INT64_MAX));
-    } else if (option->name == "refresh_ms") {
-      WALRUS_ASSIGN(change.refresh_ms, protocol::number_of(*option, kMinRefreshMs, kDayMs));
-    } else if (option->name == "start_at") {
-      WALRUS_ASSIGN(change.start_ms, protocol::number_of(*option, 0, INT64_MAX));
+    WALRUS_TRY(read_mirror_setting(*option, change));
+  }
+}
+
+Result<ReverseOptions> parse_reverse_options(std::string_view text) {
+  ReverseOptions options;
+  for (;;) {
+    WALRUS_ASSIGN(const auto option, protocol::take_option(text));
+    if (!option) return options;
+    if (option->name == "start_at") return protocol::unknown_word(option->name);
+    if (option->name == "wait") {
+      WALRUS_ASSIGN(const std::uint64_t wait_ms, protocol::number_of(*option, 0, kDayMs));
+      options.timeout = std::chrono::milliseconds(wait_ms);
     } else {
-      return protocol::unknown_word(option->name);
+      WALRUS_TRY(read_mirror_setting(*option, options.change));
     }
   }
 }
@@ -145,18 +169,26 @@ void execute_mirror_request(const admin::Call& call, const protocol::Request& re
     auto change = parse_mirror_change(rest);
     if (!change) return done(fail(change.error()));
     change->is_new = action == "ADD";
-    if (change->start_ms == INT64_MAX) change->start_ms = loop.wall_ms();  // "latest"
+    if (change->start_ms == kStartAtLatest) change->start_ms = loop.wall_ms();
     if (change->start_ms > loop.wall_ms()) return done(fail(ErrorCode::kInvalidArgument, "start_at is in the future"));
     auto encode = [](std::size_t topics) { return std::to_string(topics); };
     return admin::configure_mirror(call, *sources, std::move(name), *std::move(change),
                                    encoded_by(encode, std::move(done)));
+  }
+  if (action == "REVERSE") {
+    auto options = parse_reverse_options(rest);
+    if (!options) return done(fail(options.error()));
+    auto encode = [](const admin::ReversalReport& report) { return api::json_text(api::reversal_report_json(report)); };
+    return admin::reverse_mirror(call, *sources, std::move(name), std::move(options->change), options->timeout,
+                                 encoded_by(encode, std::move(done)));
   }
   if (const std::string_view more = protocol::take_word(rest); !more.empty()) return done(protocol::unknown_word(more));
   if (action == "PAUSE") return admin::pause_mirror(call, std::move(name), plain_ok(std::move(done)));
   if (action == "RESUME") return admin::resume_mirror(call, std::move(name), plain_ok(std::move(done)));
   if (action == "REMOVE") return admin::remove_mirror(call, std::move(name), plain_ok(std::move(done)));
   if (action == "SKIP") return admin::skip_missing(call, std::move(name), plain_ok(std::move(done)));
-  done(fail(ErrorCode::kInvalidArgument, "MIRROR takes ADD, ALTER, PAUSE, RESUME, SKIP, VERIFY, PROMOTE or REMOVE"));
+  done(fail(ErrorCode::kInvalidArgument,
+            "MIRROR takes ADD, ALTER, PAUSE, RESUME, SKIP, VERIFY, PROMOTE, REVERSE or REMOVE"));
 }
 
 }  // namespace walrus::text

@@ -2,6 +2,7 @@
 // encoded as the text after "OK ". Loop thread only.
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -51,6 +52,12 @@ void execute_user_request(const admin::Call& call, const protocol::Request& requ
 
 /// What MIRROR ADD and MIRROR ALTER say after the name.
 Result<admin::MirrorChange> parse_mirror_change(std::string_view text);
+struct ReverseOptions {
+  admin::MirrorChange change = {};
+  std::chrono::milliseconds timeout = std::chrono::minutes(1);
+};
+/// What MIRROR REVERSE says after the name.
+Result<ReverseOptions> parse_reverse_options(std::string_view text);
 /// What follows MIRROR PROMOTE.
 Result<admin::Promotion> parse_promotion(std::string_view text);
 /// What follows MIRROR VERIFY.

@@ -108,7 +108,7 @@ class MirrorWorkload : public Workload {
     const metadata::MirrorPtr now = mirror();
     if (!now) return;
     for (const auto& [id, progress] : now->partitions) {
-      if (!progress->stopped() || metadata::is_halted(*progress)) continue;
+      if (!progress->stopped() || progress->halted()) continue;
       const metadata::PartitionPtr partition = view->find_partition(id);
       if (!progress->problem().contains("tombstones") && !progress->problem().contains("has deleted")) {
         violation_ = fmt::format("L1: the mirror has stopped in {}: {}", partition->name, progress->problem());

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "io/random.h"
+#include "metadata/state/mirrors/mirrors.h"
 
 namespace walrus::sim {
 namespace {
@@ -44,6 +45,9 @@ constexpr auto kKinds = std::to_array<WorkloadKind>({
     // Its nodes wait forever after a restart, so it cannot run beside workloads that leave a node down.
     {"lost-writes", "one disk forgets its last writes, while a second node lags and a third is late",
      bad_files_workload, "records", 2, add_lost_writes, true},
+    // It does not use the run's own cluster.
+    {"mirror-failovers", "two more clusters change roles, as planned and by force, while their topic and group change",
+     mirror_failovers_workload, "", metadata::kPromotionLevel, nullptr, true},
 });
 
 /// With few workloads a run goes deep into each; with all of them the features meet.

@@ -15,6 +15,7 @@ TEST(MetadataFields, KeepTheirBytes) {
   for (int i = 0; i < file.dependency_count(); ++i) {
     std::ranges::copy(test::field_lines(*file.dependency(i)), std::back_inserter(now));
   }
+  std::ranges::copy(test::field_lines(*metadata::Right::descriptor()->file()), std::back_inserter(now));
   EXPECT_THAT(test::lines_without(golden, now), ::testing::IsEmpty()) << "bytes that others rely on have changed";
   EXPECT_THAT(test::lines_without(now, golden), ::testing::IsEmpty()) << "new fields: add them to the golden file";
 }

@@ -60,7 +60,7 @@ TEST_F(Promotions, AHaltOvertakesAReportInFlightAndEndsWithAResume) {
     mirror.mutable_report()->set_node_id(1);
     *mirror.mutable_report()->add_partitions() = reported;
   });
-  EXPECT_TRUE(progress("t")->stopped() && is_halted(*progress("t")) && is_halted(*progress("t#1")));
+  EXPECT_TRUE(progress("t")->stopped() && progress("t")->halted() && progress("t#1")->halted());
   change([](ChangeMirror& mirror) { mirror.mutable_restart(); });
   EXPECT_FALSE(progress("t")->stopped());
 }

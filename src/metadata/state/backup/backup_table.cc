@@ -319,6 +319,10 @@ Status change_backup(Draft& draft, Version index, const ChangeBackup& command) {
   return fail(ErrorCode::kInvalidArgument, "an empty change");
 }
 
+void abandon_checkpoint(Draft& draft) {
+  if (draft.backup().state.in_flight() != 0) drop_checkpoint(draft.backup_for_writing());
+}
+
 std::string broken_backup(const Draft&, const PartitionInfo& partition) {
   for (const SegmentInfo& segment : partition.segments) {
     if (!segment.evicted || (segment.evictable() && segment.replicas.empty())) continue;

@@ -11,6 +11,9 @@ namespace walrus::metadata {
 /// All but ChangeBackup.restore (restored_topic.h).
 Status change_backup(Draft& draft, Version index, const ChangeBackup& command);
 
+/// A checkpoint that is in flight is given up, and the next one begins anew.
+void abandon_checkpoint(Draft& draft);
+
 /// The first broken invariant; empty when all hold.
 std::string broken_backup(const Draft& draft, const PartitionInfo& partition);
 

@@ -47,12 +47,6 @@ void account(Draft& draft, const PartitionInfo& partition, const std::string& na
   is_shared ? ++count : --count;
 }
 
-void put_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name, GroupInfo after) {
-  Groups& groups = groups_for_writing(draft, partition);
-  account(draft, partition, name, groups.find(name), &after);
-  groups[name] = std::move(after);
-}
-
 /// `change` does not make a group one of a share group, or the reverse.
 void change_cursors(Draft& draft, const PartitionInfo& partition, const auto& change) {
   if (draft.groups(partition)->empty()) return;
@@ -69,7 +63,8 @@ Result<GroupInfo> read_group(const Snapshot::Group& from) {
                   .revision = from.revision(),
                   .queue = nullptr,
                   .reads = from.reads(),
-                  .changed = from.changed()};
+                  .changed = from.changed(),
+                  .mirrored = from.mirrored()};
   if (from.has_queue()) {
     WALRUS_ASSIGN(QueueInfo queue, queue_from(from.queue(), group.offset));
     group.queue = std::make_shared<const QueueInfo>(std::move(queue));
@@ -102,7 +97,8 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
   // counts.
   const bool newer = position.revision() != 0 ? position.revision() > before.revision : offset > before.offset;
   if (!newer || position.generation() < before.generation) return {};
-  if (position.generation() == before.generation && offset < before.offset) return {};
+  // A mirror may have moved the cursor after its leader had read it.
+  if (position.generation() == before.generation && offset < before.offset && !before.mirrored) return {};
   // The partition's leader has checked the budget: it could not tell a refusal here from the loss of its leadership.
   const bool budgeted = draft.level() >= kBudgetLevel && position.queue().settings().of_share_group();
   if (!known && !budgeted && count_limited_groups(draft, *groups) > limits::kMaxGroups) {
@@ -124,6 +120,12 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
 }
 
 }  // namespace
+
+void put_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name, GroupInfo after) {
+  Groups& groups = groups_for_writing(draft, partition);
+  account(draft, partition, name, groups.find(name), &after);
+  groups[name] = std::move(after);
+}
 
 Status commit_cursors(Draft& draft, const CommitCursors& command) {
   // A stale position must not stop the others of the batch: each is checked separately, and the first refusal is
@@ -199,6 +201,7 @@ void write_cursor(const std::string& name, const GroupInfo& from, Snapshot::Grou
   to.set_revision(from.revision);
   to.set_reads(from.reads);
   to.set_changed(from.changed);
+  to.set_mirrored(from.mirrored);
   if (from.queue) *to.mutable_queue() = to_message(*from.queue);
 }
 

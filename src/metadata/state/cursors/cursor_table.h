@@ -14,6 +14,7 @@ Status commit_cursors(Draft& draft, const CommitCursors& command);
 std::size_t count_limited_groups(const View& view, const Groups& groups);
 /// Creates GET's cursor if it is missing. It does not move back.
 void advance_shared_cursor(Draft& draft, const PartitionInfo& partition, Offset offset);
+void put_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name, GroupInfo after);
 /// REQUIRES: it exists.
 void erase_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name);
 /// The partition is deleted.

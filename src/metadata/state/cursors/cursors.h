@@ -100,6 +100,7 @@ struct GroupInfo {
   std::shared_ptr<const QueueInfo> queue;  ///< null: a plain group
   bool reads = false;                      ///< clients READ or COMMIT with it, so a LEASE does not make it a work queue
   std::uint64_t changed = 0;               ///< Raft index; only of a share group's queue, from kBudgetLevel on
+  bool mirrored = false;                   ///< a mirror has copied it, and no client has used it here since
 
   /// A work queue that a share group has never used is not one of its own, whatever its name.
   bool of_share_group() const { return queue && queue->settings.of_share_group; }

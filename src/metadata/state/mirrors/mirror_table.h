@@ -1,11 +1,9 @@
-// Mirrors: their configs, the progress of their partitions, the offsets that they copy, and promotion.
+// Mirrors: their configs, the progress of their partitions, and the ACLs that they copy.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 
-#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/draft.h"
 #include "raft/state_machine.h"
 
@@ -20,13 +18,14 @@ void add_mirrored(Draft& draft, const PartitionInfo& partition, const MirroredPa
 /// The partition is about to be deleted.
 void forget_mirrored(Draft& draft, const PartitionInfo& partition);
 
-/// What a group gets here for its offset at the source. Nothing if the group is its own in this partition. `group` may
-/// be null.
-std::optional<Offset> copied_offset(const ConsumerGroup* group, const MirrorProgress& progress, Offset at_source);
+// For the other files of this folder.
+MirrorInfo& mirror_for_writing(Draft& draft, const std::string& name);
+void put_progress(MirrorInfo& mirror, MirrorProgress progress);
+/// The mirrored topic becomes an ordinary one.
+void release_topic(Draft& draft, Version index, MirrorInfo& mirror, const TopicInfo& before);
 
 /// `draft` outlives the steps.
 raft::SnapshotSteps write_mirrors(const Draft& draft);
-raft::SnapshotSteps write_promotions(const Draft& draft);
 /// REQUIRES: the topics are restored.
 Status restore_mirrors(Draft& draft, const Snapshot& from);
 /// Empty unless the partition names a mirror that does not have it.

@@ -26,6 +26,11 @@ std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror) {
   return topics;
 }
 
+TopicPtr find_set_aside(const View& view, const MirrorInfo& mirror, const Reversal& reversal) {
+  const PartitionId id(reversal.set_aside_id());
+  return mirror.partitions.contains(id) ? view.find_topic(id) : nullptr;
+}
+
 std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr>& topics) {
   std::set<std::string> copied;
   for (const TopicPtr& topic : topics) {
@@ -39,6 +44,11 @@ std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr
       }
       if (has_copy) copied.insert(std::move(name));
     }
+    for (std::uint32_t i = 0; i < topic->partitions; ++i) {
+      for (const auto& [name, cursor] : *view.groups(*view.find_partition(*topic, i))) {
+        if (cursor.mirrored) copied.insert(name);
+      }
+    }
   }
   return copied;
 }
@@ -50,6 +60,7 @@ Offset retention_limit(const View& view, const PartitionInfo& partition) {
 
 Version compaction_limit(const View& view, const PartitionInfo& partition) {
   const MirrorPtr mirror = find_mirror(view, partition.topic->mirror);
+  if (mirror && mirror->reversals.contains(partition.topic->id)) return 0;
   return mirror && view.level() >= kPromotionLevel ? mirror->configs_read_after : view.version();
 }
 
@@ -66,6 +77,7 @@ void pause_restored_mirrors(Snapshot& snapshot) {
   for (const Snapshot::Topic& partition : snapshot.topics()) ends[partition.id()] = partition.restored_end();
   for (StoredMirror& mirror : *snapshot.mutable_mirrors()) {
     if (mirror.has_config()) mirror.mutable_config()->set_paused(true);
+    for (Reversal& reversal : *mirror.mutable_reversals()) reversal.clear_has_ends();
     for (MirrorProgress& progress : *mirror.mutable_partitions()) {
       progress.set_end(std::min(progress.end(), ends[progress.partition()]));
       auto& epochs = *progress.mutable_epochs();

@@ -14,6 +14,7 @@
 
 #include "base/result.h"
 #include "metadata.pb.h"
+#include "metadata/state/access/access.h"
 #include "metadata/state/view.h"
 
 namespace walrus::metadata {
@@ -22,11 +23,13 @@ inline constexpr std::uint32_t kMirrorLevel = 9;
 /// From this level on promotions are recorded, and a mirror records how recently it has seen the source's topics.
 inline constexpr std::uint32_t kPromotionLevel = 10;
 
-/// The problem of a partition that ChangeMirror.Halt has stopped.
+/// The problem of a partition that is halted.
 inline constexpr std::string_view kHaltedProblem =
     "its promotion has not finished: promote it again, or resume the mirror";
-inline bool is_halted(const MirrorProgress& progress) { return progress.problem() == kHaltedProblem; }
+/// The problem of a partition that is reversing, unless a step of that has failed.
+inline constexpr std::string_view kReversingProblem = "its reversal has not finished";
 
+using ReversalPtr = std::shared_ptr<const Reversal>;
 using MirrorProgressPtr = std::shared_ptr<const MirrorProgress>;
 
 struct MirrorInfo {
@@ -38,6 +41,8 @@ struct MirrorInfo {
   std::vector<MirrorNotice> notices;
   SharedSet<std::string> promoted;                       ///< names of topics
   SharedMap<PartitionId, MirrorProgressPtr> partitions;  ///< all of the topics that name this mirror
+  SharedMap<PartitionId, ReversalPtr> reversals;         ///< by topic: those that have not finished
+  std::shared_ptr<const std::set<Acl>> acls = std::make_shared<const std::set<Acl>>();  ///< that it has added
 
   /// How often a partition that moves reports its progress. All together make at most a thousand reports a second.
   std::chrono::milliseconds report_interval() const {
@@ -56,6 +61,7 @@ struct Mirrors {
   std::map<std::string, MirrorPtr, std::less<>> by_name;
   SharedMap<Version, PromotionPtr> promotions;  ///< the latest ones, also of mirrors that were removed
   std::size_t promotion_bytes = 0;
+  SharedMap<PartitionId, Version> last_promotions;  ///< by topic, among those
 };
 
 /// Null when there is none.
@@ -63,6 +69,10 @@ MirrorPtr find_mirror(const View& view, std::string_view name);
 /// Null unless the partition is mirrored.
 MirrorProgressPtr find_progress(const View& view, const PartitionInfo& partition);
 std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror);
+/// Whether the partition of a reversal has records that its source has not.
+inline bool has_extra_records(const Reversal::Partition& partition) { return partition.former_end() > partition.cut(); }
+/// The topic that is being filled with the reversal's extra records. Null if there is none, or it is gone.
+TopicPtr find_set_aside(const View& view, const MirrorInfo& mirror, const Reversal& reversal);
 /// The groups that have an offset which the mirror has copied, in one of these topics.
 std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr>& topics);
 

@@ -54,10 +54,7 @@ Result<SegmentInfo> new_segment(const Draft& draft, Version index, SegmentId id,
 /// As seal_last(), with holders that were checked. They are empty when all records of the segment are lost.
 Result<std::shared_ptr<PartitionInfo>> open_next(const Draft& draft, Version index, const PartitionInfo& before,
                                                  Seal seal) {
-  const SegmentInfo& last = before.last();
-  WALRUS_ASSIGN(SegmentInfo next,
-                new_segment(draft, index, SegmentId(last.id.value() + 1), seal.end,
-                            next_candidates(draft, before, seal.avoid), before.topic->replicas_wanted));
+  WALRUS_ASSIGN(SegmentInfo next, next_segment(draft, index, before, seal.end, seal.avoid));
   auto partition = std::make_shared<PartitionInfo>(before);
   partition->first_kept = std::min(partition->first_kept, seal.end);  // records before it may be lost, as any others
   partition->restored_end = std::min(partition->restored_end, seal.end);  // see end_all_epochs()
@@ -275,6 +272,12 @@ Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32
   if (!order.empty()) std::ranges::rotate(order, order.end() - 1);  // the least loaded one itself leads
   spread_over_racks(draft.nodes(), order);
   return new_segment(draft, index, SegmentId(0), Offset(0), std::move(order), wanted);
+}
+
+Result<SegmentInfo> next_segment(const Draft& draft, Version index, const PartitionInfo& partition, Offset base,
+                                 const std::vector<NodeId>& avoid) {
+  return new_segment(draft, index, SegmentId(partition.last().id.value() + 1), base,
+                     next_candidates(draft, partition, avoid), partition.topic->replicas_wanted);
 }
 
 void write_segment(const SegmentInfo& segment, Snapshot::Segment& written) {

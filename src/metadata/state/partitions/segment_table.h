@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "metadata/state/draft.h"
 
@@ -15,6 +16,9 @@ Status fence_topic(Draft& draft, const FenceTopic& command);
 /// The first segment of a new partition, led by the least loaded node.
 Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted);
 
+/// The open segment that follows the partition's last one.
+Result<SegmentInfo> next_segment(const Draft& draft, Version index, const PartitionInfo& partition, Offset base,
+                                 const std::vector<NodeId>& avoid = {});
 void write_segment(const SegmentInfo& segment, Snapshot::Segment& written);
 Result<SegmentInfo> read_segment(const Snapshot::Segment& from);
 Result<SegmentList> restore_segments(Draft& draft, const Snapshot::Topic& from);

@@ -1,0 +1,124 @@
+#include "admin/reversals.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "admin/mirror_status.h"
+#include "admin/promotions.h"
+#include "base/limits.h"
+#include "security/base64.h"
+
+namespace walrus::admin {
+namespace {
+
+/// The values of kPromotionConfig that are no record in base64.
+constexpr std::string_view kStillMirrored = "(mirrored)";
+constexpr std::string_view kNoPromotion = "(none)";
+constexpr std::size_t kMaxTopicsOnlyHere = 10;
+
+void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport& report) {
+  for (const std::string& mirror : begun.mirrors_at_source) {
+    report.warnings.push_back(
+        fmt::format("the source still has mirror {}, which would copy topics back: remove it there", mirror));
+  }
+  for (const metadata::PromotionPtr& record : report.reversals)
+    begun.only_here.erase(record->reversal().set_aside_name());
+  std::erase_if(begun.only_here, [&](const std::string& topic) { return !may_see_topic(call, topic); });
+  if (begun.only_here.empty()) return;
+  std::vector<std::string_view> named(begun.only_here.begin(), begun.only_here.end());
+  if (named.size() > kMaxTopicsOnlyHere) {
+    named.resize(kMaxTopicsOnlyHere);
+    named.emplace_back("and others");
+  }
+  report.warnings.push_back(fmt::format("{} topics are not at the source, and stay as they are here: {}",
+                                        begun.only_here.size(), fmt::join(named, ", ")));
+}
+
+Result<ReversalReport> report_reversal(const Call& call, const std::string& name, BegunReversal begun) {
+  const metadata::ViewPtr view = call.metadata.view();
+  WALRUS_ASSIGN(const metadata::MirrorPtr mirror, mirror_named(*view, name));
+  ReversalReport report;
+  for (const auto& [id, reversal] : mirror->reversals) {
+    if (report.unfinished.size() == limits::kMaxMirrorNotices) break;
+    const metadata::TopicPtr set_aside = metadata::find_set_aside(*view, *mirror, *reversal);
+    std::string problem = set_aside ? describe_mirrored(*view, *set_aside, 0).problem : "";
+    if (problem.empty()) problem = mirror->partitions.get(id)->problem();
+    report.unfinished.push_back(may_see_topic(call, reversal->name())
+                                    ? fmt::format("topic {}: {}", reversal->name(), problem)
+                                    : "a topic that you may not describe");
+  }
+  std::map<std::string_view, metadata::PromotionPtr> latest;
+  for (const auto& [version, record] : view->mirrors().promotions) {
+    const PartitionId id(record->reversal().topic_id());
+    if (record->mirror() != name || !mirror->partitions.contains(id) || mirror->reversals.contains(id)) continue;
+    if (may_see_topic(call, record->reversal().name())) latest[record->reversal().name()] = record;
+  }
+  std::size_t cuts = 0;
+  for (const auto& [topic, record] : latest) {
+    if (cuts >= kMaxListedCuts) break;
+    cuts += static_cast<std::size_t>(record->reversal().partitions_size());
+    report.reversals.push_back(record);
+  }
+  report.omitted_topics = latest.size() - report.reversals.size();
+  add_reversal_warnings(call, std::move(begun), report);
+  return report;
+}
+
+}  // namespace
+
+void reverse_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
+                    std::chrono::milliseconds timeout, std::move_only_function<void(Result<ReversalReport>)> done) {
+  auto begin = [call, &sources, name = std::move(name), change = std::move(change), timeout,
+                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
+    if (!view) return done(fail(view.error()));
+    change.is_new = metadata::find_mirror(**view, name) == nullptr;
+    if (change.is_new && !change.topics) change.topics = ".*";
+    const auto planned = plan_mirror(**view, name, change);
+    auto respond = [call, name, done = std::move(done)](Result<BegunReversal> begun) mutable {
+      finish_call<ReversalReport>(call, begun ? report_reversal(call, name, *std::move(begun)) : fail(begun.error()),
+                                  std::move(done));
+    };
+    if (!planned) return respond(fail(planned.error()));
+    sources.reverse({name, planned->change_mirror().configure(), timeout}, std::move(respond));
+  };
+  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
+}
+
+TopicConfig promotion_config(const metadata::View& view, const metadata::TopicInfo& topic) {
+  TopicConfig config{.name = std::string(kPromotionConfig),
+                     .value = std::string(topic.mirror.empty() ? kNoPromotion : kStillMirrored),
+                     .type = ConfigType::kString};
+  const metadata::PromotionPtr stored = view.mirrors().promotions.get(view.mirrors().last_promotions.get(topic.id));
+  if (!stored || !topic.mirror.empty()) return config;
+  metadata::PromotionRecord told;
+  told.set_version(stored->version());
+  told.set_time_ms(stored->time_ms());
+  told.set_source_cluster(stored->source_cluster());
+  const metadata::MirrorPtr mirror = metadata::find_mirror(view, stored->mirror());
+  if (mirror && mirror->partitions.empty()) told.set_mirror(stored->mirror());
+  metadata::PromotionRecord::Topic& entry = *told.add_topics() =
+      *std::ranges::find(stored->topics(), topic.id.value(), &metadata::PromotionRecord::Topic::id);
+  entry.clear_warnings();
+  entry.clear_source_ends();
+  config.value = security::to_base64(told.SerializeAsString());
+  return config;
+}
+
+Result<metadata::PromotionRecord> read_promotion(std::string_view value) {
+  if (value == kStillMirrored)
+    return fail(ErrorCode::kRefused, "it is still a copy at the source. Promote it there first");
+  if (value == kNoPromotion) {
+    return fail(ErrorCode::kRefused, "the source has no record of its promotion. Delete it here to copy it anew");
+  }
+  metadata::PromotionRecord record;
+  const std::optional<std::string> bytes = security::from_base64(value);
+  if (bytes && record.ParseFromString(*bytes) && record.topics_size() == 1) return record;
+  return fail(ErrorCode::kRefused, "the source's record of its promotion is malformed");
+}
+
+}  // namespace walrus::admin

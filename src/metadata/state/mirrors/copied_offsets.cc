@@ -1,0 +1,150 @@
+#include "metadata/state/mirrors/copied_offsets.h"
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "metadata/state/budget.h"
+#include "metadata/state/consumer_groups/consumer_group_store.h"
+#include "metadata/state/consumer_groups/consumer_group_table.h"
+#include "metadata/state/consumer_groups/group_configs.h"
+#include "metadata/state/cursors/cursor_table.h"
+
+namespace walrus::metadata {
+namespace {
+
+Status copy_group(Draft& draft, Version index, const MirrorInfo& mirror, const ChangeMirror::CopyOffsets::Group& from,
+                  std::int64_t time_ms) {
+  if (from.name().empty() || from.name().size() > kMaxConsumerGroupBytes) return fail(ErrorCode::kInvalidArgument);
+  const ConsumerGroupPtr before = find_consumer_group(draft, from.name());
+  std::map<PartitionId, ConsumerPositions::Change> positions;
+  for (const ChangeMirror::CopyOffsets::Position& one : from.positions()) {
+    const PartitionId id(one.partition());
+    const MirrorProgressPtr progress = mirror.partitions.get(id);
+    const auto offset = progress ? copied_offset(before.get(), *progress, Offset(one.offset())) : std::nullopt;
+    if (one.metadata().size() > kMaxPositionMetadataBytes) return fail(ErrorCode::kTooLarge);
+    if (!offset || (one.deleted() && (!before || before->positions.find(id) == nullptr))) continue;
+    positions[id] = {.position = {.partition = id,
+                                  .offset = *offset,
+                                  .mirrored = true,
+                                  .metadata = one.metadata(),
+                                  .committed_ms = time_ms},
+                     .forget = one.deleted()};
+  }
+  if (positions.empty()) return {};
+  std::vector<ConsumerPositions::Change> changes;
+  changes.reserve(positions.size());
+  for (auto& [id, change] : positions) changes.push_back(std::move(change));
+  ConsumerGroup group = before ? *before : ConsumerGroup{.epoch = Epoch(index)};
+  if (group.protocol_type.empty() && from.has_consumers()) group.protocol_type = "consumer";
+  if (!before) WALRUS_TRY(check_growth(draft, cost_of(from.name(), group).bytes));
+  WALRUS_TRY(admit_positions(draft, from.name(), changes, group));
+  group.positions.apply(changes);
+  if (std::ranges::any_of(changes, &ConsumerPositions::Change::forget)) find_topics(draft, group);
+  if (group.positions.size() == 0 && group.coordinator == NodeId()) {
+    delete_consumer_group(draft, from.name());
+    return {};
+  }
+  group.changed = index;
+  put_consumer_group(draft, from.name(), std::make_shared<const ConsumerGroup>(std::move(group)));
+  return {};
+}
+
+Status copy_share_group(Draft& draft, Version index, const MirrorInfo& mirror,
+                        const ChangeMirror::CopyOffsets::Group& from) {
+  const std::string& name = from.name();
+  if (name.empty() || name.size() > kMaxConsumerGroupBytes) return fail(ErrorCode::kInvalidArgument);
+  for (const ChangeMirror::CopyOffsets::Position& one : from.positions()) {
+    const MirrorProgressPtr progress = mirror.partitions.get(PartitionId(one.partition()));
+    const auto offset = progress ? copied_share_offset(draft, name, *progress, Offset(one.offset())) : std::nullopt;
+    if (!offset) continue;
+    if (!find_consumer_group(draft, name)) {
+      auto group = std::make_shared<const ConsumerGroup>(
+          ConsumerGroup{.epoch = Epoch(index), .protocol_type = "share", .changed = index, .type = GroupType::kShare});
+      WALRUS_TRY(check_growth(draft, cost_of(name, *group).bytes));
+      put_consumer_group(draft, name, std::move(group));
+    }
+    const PartitionPtr partition = draft.find_partition(PartitionId(one.partition()));
+    GroupInfo cursor = draft.groups(*partition)->get(name);
+    if (!cursor.queue) WALRUS_TRY(check_budget(draft, cost_of(name, cursor).bytes));
+    cursor.queue = std::make_shared<const QueueInfo>(
+        QueueInfo{.settings = cursor.queue ? cursor.queue->settings : share_queue_settings()});
+    cursor.offset = *offset;
+    cursor.changed = index;
+    cursor.mirrored = true;
+    put_cursor(draft, *partition, name, std::move(cursor));
+  }
+  return {};
+}
+
+}  // namespace
+
+Status copy_offsets(Draft& draft, Version index, MirrorInfo& mirror, const ChangeMirror::CopyOffsets& command) {
+  if (!command.for_promotion() && (command.read_after() < mirror.offsets_read_after || mirror.config.paused())) {
+    return {};
+  }
+  if (command.for_promotion()) mirror.offsets_read_after = std::max(mirror.offsets_read_after, command.read_after());
+  Status result;
+  for (const ChangeMirror::CopyOffsets::Group& group : command.groups()) {
+    Status one = group.is_share_group() ? copy_share_group(draft, index, mirror, group)
+                                        : copy_group(draft, index, mirror, group, command.time_ms());
+    if (!one && result) result = std::move(one);
+  }
+  return result;
+}
+
+std::optional<Offset> copied_offset(const ConsumerGroup* group, const MirrorProgress& progress, Offset at_source) {
+  const PartitionId id(progress.partition());
+  if (group != nullptr) {
+    const ConsumerPosition* const known = group->positions.find(id);
+    if (group->type == GroupType::kShare || group->is_pending(id) || (known != nullptr && !known->mirrored)) return {};
+  }
+  return std::min(at_source, Offset(progress.end()));
+}
+
+std::optional<Offset> copied_share_offset(const View& view, std::string_view group, const MirrorProgress& progress,
+                                          Offset at_source) {
+  const PartitionPtr partition = view.find_partition(PartitionId(progress.partition()));
+  const ConsumerGroupPtr known = find_consumer_group(view, group);
+  const GroupInfo* const cursor = view.groups(*partition)->find(group);
+  if (group == kSharedGroup || (known && known->type != GroupType::kShare) ||
+      (cursor != nullptr && !cursor->mirrored)) {
+    return {};
+  }
+  return std::max(std::min(at_source, Offset(progress.end())), partition->start());
+}
+
+void mark_offsets_as_copied(Draft& draft, Version index, const TopicInfo& topic) {
+  std::map<PartitionId, Offset> ends;
+  for (std::uint32_t i = 0; i < topic.partitions; ++i) {
+    const PartitionPtr partition = draft.find_partition(topic, i);
+    ends[partition->id] = Offset(find_progress(draft, *partition)->end());
+    const Groups cursors = *draft.groups(*partition);
+    for (const auto& [name, before] : cursors) {
+      if (!before.of_share_group()) continue;
+      GroupInfo cursor = before;
+      cursor.mirrored = true;
+      put_cursor(draft, *partition, name, std::move(cursor));
+    }
+  }
+  for (const std::string& name : groups_in_topic(draft, topic.id)) {
+    auto group = std::make_shared<ConsumerGroup>(*find_consumer_group(draft, name));
+    std::vector<ConsumerPositions::Change> changes;
+    for (const auto& [id, end] : ends) {
+      const ConsumerPosition* const known = group->positions.find(id);
+      if (known == nullptr) continue;
+      ConsumerPosition& position = changes.emplace_back(ConsumerPositions::Change{.position = *known}).position;
+      if (position.has_offset()) position.offset = std::min(position.offset, end);
+      position.leader_epoch = -1;
+      position.mirrored = true;
+    }
+    group->positions.apply(changes);
+    group->changed = index;
+    put_consumer_group(draft, name, std::move(group));
+  }
+}
+
+}  // namespace walrus::metadata

@@ -1,0 +1,18 @@
+// Gives this cluster the ACLs that the users which a mirror selects have at its source, and removes those that it has
+// copied and the source no longer has. ACLs on the cluster are left out, so no source can make an administrator here.
+//
+// Failure: what it cannot do is in the notices, and the ACLs stay as they are. Loop thread only.
+#pragma once
+
+#include <string>
+
+#include "io/flow.h"
+#include "mirror/notices.h"
+#include "mirror/source.h"
+
+namespace walrus::mirror {
+
+/// Does nothing once all the mirror's topics are promoted. REQUIRES: the last describe() of `source` has succeeded.
+io::Flow<Notices> sync_acls(Context& context, std::string name, Source& source);
+
+}  // namespace walrus::mirror

@@ -1,0 +1,232 @@
+#include "mirror/reversal.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <chrono>
+#include <set>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "admin/reversals.h"
+#include "kafka/partitions.h"
+#include "metadata/await_proposal.h"
+#include "metadata/state/uuid_bytes.h"
+#include "mirror/copied_configs.h"
+#include "mirror/topic_sync.h"
+
+namespace walrus::mirror {
+namespace {
+
+constexpr std::size_t kPromotionsPerRequest = 50;
+constexpr auto kReversalPollInterval = std::chrono::milliseconds(100);
+
+std::unexpected<Error> refuse_topic(std::string_view topic, std::string_view why) {
+  return fail(ErrorCode::kRefused,
+              fmt::format("topic {}: {}. Nothing was changed; --exclude leaves a topic out", topic, why));
+}
+
+class Reverser {
+ public:
+  Reverser(Context& context, admin::ReversalRequest request)
+      : context_(context),
+        request_(std::move(request)),
+        source_(context, request_.configure.config()),
+        deadline_(context.loop.now() + request_.timeout) {}
+
+  io::Flow<Result<admin::BegunReversal>> run() {
+    WALRUS_CO_ASSIGN(const SourceTopics topics, co_await source_.probe());
+    if (!admin::is_walrus_cluster(source_.cluster_id())) {
+      co_return fail(ErrorCode::kRefused, "the source is no Walrus, so it has promoted nothing: use mirror add");
+    }
+    WALRUS_CO_TRY(co_await plan(topics));
+    if (steps_.empty() && request_.configure.expected_version() == 0) {
+      co_return fail(ErrorCode::kRefused,
+                     "this cluster has none of the source's topics that are selected: use mirror add");
+    }
+    WALRUS_CO_TRY(co_await await_transactions());
+    // A running mirror would report the topics as foreign ones until they have begun.
+    WALRUS_CO_TRY(co_await configure(/*paused=*/true));
+    Status begun;
+    for (std::size_t i = 0; i < steps_.size() && begun; ++i) begun = co_await begin(steps_[i]);
+    WALRUS_CO_TRY(co_await configure(/*paused=*/false));
+    WALRUS_CO_TRY(begun);
+    while (is_unfinished() && context_.loop.now() < deadline_) co_await io::delay(context_.loop, kReversalPollInterval);
+    co_return std::move(result_);
+  }
+
+ private:
+  using Step = metadata::ChangeMirror::Reverse;
+
+  metadata::ViewPtr view() const { return context_.metadata.view(); }
+  bool is_unfinished() const {
+    const metadata::MirrorPtr mirror = metadata::find_mirror(*view(), request_.mirror);
+    return mirror && !mirror->reversals.empty();
+  }
+
+  io::Flow<Status> plan(const SourceTopics& topics) {
+    std::vector<const SourceTopic*> shared = selected_topics(source_.config(), topics);
+    std::erase_if(shared, [this](const SourceTopic* topic) {
+      const metadata::TopicPtr here = view()->find_topic(*topic->name);
+      return !here || here->mirror == request_.mirror;
+    });
+    const metadata::ViewPtr before = view();
+    for (const auto& [version, record] : before->mirrors().promotions) {
+      if (record->source_cluster() != source_.cluster_id()) continue;
+      if (record->has_reversal())
+        followed_.insert({record->reversal().topic_id(), record->reversal().source_promotion()});
+    }
+    for (std::span rest(shared); !rest.empty();) {
+      const auto some = rest.first(std::min(rest.size(), kPromotionsPerRequest));
+      rest = rest.subspan(some.size());
+      WALRUS_CO_TRY(co_await plan_some({some.begin(), some.end()}));
+    }
+    kafka::each_topic(*view(), [&](const metadata::TopicPtr& topic) {
+      if (topic->mirror.empty() && !topics.contains(topic->name)) result_.only_here.insert(topic->name);
+    });
+    co_return Status();
+  }
+
+  io::Flow<Status> plan_some(std::vector<const SourceTopic*> topics) {
+    kafka::DescribeConfigsRequest request;
+    for (const SourceTopic* topic : topics) {
+      request.resources.push_back({.name = *topic->name, .keys = std::vector{admin::kPromotionConfig}});
+    }
+    const auto response = co_await source_.any_broker().call<kafka::DescribeConfigsResponse>(kDescribeConfigs, request);
+    if (!response) co_return fail(ErrorCode::kRefused, response.error().detail);
+    const SourceRanges ranges = co_await source_.ranges(topics);
+    for (const SourceTopic* topic : topics) {
+      const auto told = std::ranges::find(response->resources, *topic->name, &SourceConfigs::name);
+      Result<Step> step = told == response->resources.end()
+                              ? fail(ErrorCode::kRefused, "the source's response leaves it out")
+                              : plan_topic(*topic, *told, ranges);
+      if (!step) co_return refuse_topic(*topic->name, step.error().detail);
+      steps_.push_back(*std::move(step));
+    }
+    co_return Status();
+  }
+
+  Result<metadata::PromotionRecord> promotion_of(const metadata::TopicInfo& here, const SourceConfigs& told) const {
+    const auto refuse = [](std::string why) { return fail(ErrorCode::kRefused, std::move(why)); };
+    if (!here.mirror.empty()) return refuse(fmt::format("mirror {} copies it here", here.mirror));
+    if (told.error != kafka::KafkaError::kNone) return refuse("the source answers " + name_of(told.error));
+    if (told.configs.empty()) return refuse("the source is too old to tell where it was promoted");
+    WALRUS_ASSIGN(metadata::PromotionRecord record, admin::read_promotion(told.configs.front().value.value_or("")));
+    if (record.source_cluster() != view()->cluster_id().hex() ||
+        metadata::uuid_from_bytes(record.topics(0).source_topic_id()) != kafka::topic_uuid(*view(), here)) {
+      return refuse("the source's topic was not promoted from this one");
+    }
+    if (followed_.contains({here.id.value(), record.version()})) {
+      return refuse("it was promoted here after the source had promoted it, so run mirror reverse at the other site");
+    }
+    return record;
+  }
+
+  Result<Step> plan_topic(const SourceTopic& topic, const SourceConfigs& told, const SourceRanges& ranges) {
+    const auto refuse = [](std::string why) { return fail(ErrorCode::kRefused, std::move(why)); };
+    const metadata::TopicPtr here = view()->find_topic(*topic.name);
+    if (!here) return refuse("it was deleted meanwhile");
+    WALRUS_ASSIGN(const metadata::PromotionRecord record, promotion_of(*here, told));
+    const metadata::PromotionRecord::Topic& promoted = record.topics(0);
+    if (topic.partitions.size() < here->partitions) {
+      return refuse(fmt::format("it has {} partitions here, and {} at the source. Add the others there first",
+                                here->partitions, topic.partitions.size()));
+    }
+    if (!record.mirror().empty()) result_.mirrors_at_source.insert(shown(record.mirror()));
+    Step step;
+    step.set_topic_id(here->id.value());
+    step.mutable_begin()->set_source_topic_id(metadata::uuid_bytes(topic.id));
+    metadata::Reversal& reversal = *step.mutable_begin()->mutable_reversal();
+    reversal.set_name(here->name);
+    reversal.set_source_promotion(record.version());
+    reversal.set_promoted_ms(record.time_ms());
+    for (int i = 0; std::cmp_less(i, here->partitions); ++i) {
+      const SourcePartition name(here->name, i);
+      if (!ranges.starts.contains(name) || !ranges.ends.contains(name)) {
+        return refuse(fmt::format("the source does not tell where partition {} starts and ends", i));
+      }
+      const Offset start = view()->find_partition(*here, static_cast<std::uint32_t>(i))->start();
+      if (promoted.lacks_oldest() && start < ranges.starts.at(name) && !source_.config().keeps_deleted()) {
+        return refuse("the source has never had its oldest records, and only --keep-deleted keeps them here");
+      }
+      metadata::Reversal::Partition& partition = *reversal.add_partitions();
+      partition.set_cut(std::min(i < promoted.cuts_size() ? promoted.cuts(i) : 0, ranges.ends.at(name).value()));
+      partition.set_source_epoch(i < promoted.source_epochs_size() ? promoted.source_epochs(i) : -1);
+      partition.set_source_start(ranges.starts.at(name).value());
+      partition.set_source_end(ranges.ends.at(name).value());
+    }
+    return step;
+  }
+
+  /// The cluster aborts those of lost producers when their timeout has passed.
+  io::Flow<Status> await_transactions() {
+    for (const Step& step : steps_) {
+      while (has_open_transaction(PartitionId(step.topic_id()))) {
+        if (context_.loop.now() >= deadline_) {
+          co_return refuse_topic(step.begin().reversal().name(),
+                                 "it has an open transaction. Stop its producer, or abort the transaction");
+        }
+        co_await io::delay(context_.loop, kReversalPollInterval);
+      }
+    }
+    co_return Status();
+  }
+
+  bool has_open_transaction(PartitionId id) const {
+    const metadata::ViewPtr now = view();
+    const metadata::TopicPtr topic = now->find_topic(id);
+    for (std::uint32_t i = 0; topic && i < topic->partitions; ++i) {
+      if (now->transaction_floor(*now->find_partition(*topic, i))) return true;
+    }
+    return false;
+  }
+
+  io::Flow<Status> configure(bool paused) {
+    request_.configure.mutable_config()->set_source_cluster(source_.cluster_id());
+    request_.configure.mutable_config()->set_paused(paused);
+    metadata::Command command = command_for(request_.mirror);
+    *command.mutable_change_mirror()->mutable_configure() = request_.configure;
+    WALRUS_CO_ASSIGN(const metadata::Version version,
+                     co_await metadata::await_proposal(context_.metadata, std::move(command)));
+    request_.configure.set_expected_version(version);
+    co_return Status();
+  }
+
+  /// It waits for a transaction that has begun meanwhile, or for a failover.
+  io::Flow<Status> begin(const Step& step) {
+    for (const io::TimePoint until = std::max(deadline_, context_.loop.now() + limits::kCallTimeout);;) {
+      metadata::Command command = command_for(request_.mirror);
+      *command.mutable_change_mirror()->mutable_reverse() = step;
+      const auto begun = co_await metadata::await_proposal(context_.metadata, std::move(command));
+      if (begun) co_return Status();
+      if (begun.error().code != ErrorCode::kConflict || context_.loop.now() >= until) {
+        co_return fail(ErrorCode::kOutcomeUnknown,
+                       fmt::format("topic {}: {}. Other topics may have been reversed; the same command goes on",
+                                   step.begin().reversal().name(), begun.error().message()));
+      }
+      co_await io::delay(context_.loop, kReversalPollInterval);
+    }
+  }
+
+  Context& context_;
+  admin::ReversalRequest request_;
+  Source source_;
+  const io::TimePoint deadline_;
+  std::set<std::pair<std::uint64_t, metadata::Version>> followed_;  // by topic: promotions that it was reversed to
+  std::vector<Step> steps_;
+  admin::BegunReversal result_;
+};
+
+}  // namespace
+
+io::Flow<Result<admin::BegunReversal>> reverse_topics(Context& context, admin::ReversalRequest request) {
+  if (!context.has_promotion_level()) {
+    co_return fail(ErrorCode::kRefused,
+                   fmt::format("a reversal needs metadata level {}: upgrade all nodes", metadata::kPromotionLevel));
+  }
+  Reverser reverser(context, std::move(request));
+  co_return co_await reverser.run();
+}
+
+}  // namespace walrus::mirror

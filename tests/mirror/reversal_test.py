@@ -1,0 +1,157 @@
+"""`mirror reverse`: the old site keeps what both sites have, and its extra records are set aside."""
+
+import json
+
+from confluent_kafka import KafkaError, TopicPartition
+from mirror_case import MirrorCase
+from nodes import until
+from transactional import Transactional
+
+
+class ReversalTest(MirrorCase):
+    def fail_over(self, before_promotion=lambda: None):
+        """What `before_promotion` writes stays at the old site, which is the target from now on."""
+        self.verify()
+        self.mirror("pause", "m")
+        before_promotion()
+        self.mirror("promote", "--all", "m", "--force")
+        self.mirror("remove", "m")
+        self.source, self.target = self.target, self.source
+
+    def reversal_words(self, *flags):
+        return ["reverse", "m", "--source", f"127.0.0.1:{self.source.kafka_port}", "--refresh-ms", "200", *flags]
+
+    def reverse(self, *flags):
+        reversal, = json.loads(self.mirror(*self.reversal_words("--json", *flags)))["reversals"]
+        return reversal
+
+    def assert_caught_up(self, partition=0):
+        self.assertNotIn("Warning", self.verify("--records"))
+        self.assertEqual(self.read(self.target, "t", partition), self.read(self.source, "t", partition))
+
+    def test_extra_records_are_set_aside_and_a_consumer_is_told_of_the_cut(self):
+        self.start_both()
+        self.create("t", 2)
+        self.write(self.source, "t", 100, "both")
+        self.write(self.source, "t", 20, "both", partition=1)
+        self.add()
+        self.fail_over(lambda: (self.write(self.source, "t", 30, "extra"), self.commit(self.source, "g", "t", 125)))
+        extra = self.read(self.target, "t")[100:]
+        reader = self.consumer(self.target)
+        reader.assign([TopicPartition("t", 0, 0)])
+        self.assertEqual([reader.poll(60).offset() for _ in range(130)][-1], 129)
+        self.cli(self.target, "group", "seek", "t", "text", "latest")
+        self.write(self.source, "t", 50, "new")
+        self.commit(self.source, "g", "t", 140)
+
+        reversal = self.reverse()
+        self.assertEqual([(each["cut"], each["former_end"], each["copied_anew"]) for each in reversal["partitions"]],
+                         [(100, 130, False), (20, 20, False)])
+        self.assertEqual(self.read(self.target, reversal["set_aside_topic"]), extra)
+        error = reader.poll(60).error()
+        self.assertEqual(error.code(), KafkaError._AUTO_OFFSET_RESET, error)
+        self.assertEqual(self.write(self.target, "t", 1)[0].code(), KafkaError.POLICY_VIOLATION)
+        self.assert_caught_up()
+        self.assertEqual(self.committed(self.target, "g", "t"), 140)
+        self.assertRegex(self.cli(self.target, "group", "describe", "t", "text"), r"\b100 +150\b")
+
+        self.restart(self.target)
+        self.assertRegex(self.mirror("history", "t"), rf"in topic {reversal['set_aside_topic']}.\n.*\n0 +100 +130 +100 to 129 +the cut\n")
+        self.assertEqual(self.reverse(), reversal)
+        self.assertEqual(self.read(self.target, reversal["set_aside_topic"]), extra)
+        self.assert_caught_up()
+        self.mirror("promote", "t")
+        self.assertIn("run mirror reverse at the other site", self.refusal("mirror", *self.reversal_words()))
+
+    def test_aborted_records_stay_hidden_although_the_marker_with_their_index_goes(self):
+        self.start_both()
+        self.create("t")
+        writer = Transactional(self.source, "w")
+
+        def write(transactions, word):
+            for number in range(transactions):
+                writer.begin(f"aborted {word}{number}").abort_transaction(60)
+                writer.begin(f"{word}{number}").commit_transaction(60)
+
+        write(30, "both")
+        self.add()
+        self.fail_over(lambda: (write(10, "extra"), writer.begin("open")))
+        self.write(self.source, "t", 5, "new")
+        self.assertIn("open transaction", self.refusal("mirror", *self.reversal_words("--wait", "0")))
+        self.assertEqual(self.mirror("status"), "There is no mirror.\n")
+        writer.producer.abort_transaction(60)
+        aside = self.reverse()["set_aside_topic"]
+        self.assertEqual([record[3] for record in self.read(self.target, aside, level="read_uncommitted")],
+                         [f"extra{number}".encode() for number in range(10)])
+        self.assert_caught_up()
+        self.mirror("promote", "t")
+        writer.begin("again").commit_transaction(60)
+        values = [record[3] for record in self.read(self.target, "t")]
+        self.assertEqual((len(values), values[-1]), (36, b"again"))
+
+    def test_a_node_that_is_away_drops_the_extra_records_when_it_returns(self):
+        old = self.start_cluster(3)
+        self.source, self.target = old[0], self.start(number=11)
+        self.cli(self.source, "topic", "create", "t", "segment_entries=40")
+        self.cli(self.source, "produce", "t", stdin="both\n" * 30)
+        self.add()
+        self.fail_over(lambda: [self.cli(self.source, "produce", "t", stdin="extra\n" * 30) for _ in range(5)])
+        self.cli(self.source, "produce", "t", stdin="new\n" * 200)
+        self.restart(old[2], lambda: (self.reverse(), self.verify()))
+        self.assert_caught_up()
+        self.cli(old[0], "scrub", "--wait")
+        until(lambda: self.try_cli(old[0], "status").returncode == 0, "all is well")
+        self.assertFalse([file for node in old for file in self.folder.glob(f"node_{node.number}/topics/*/*.log")
+                          if b"both" in file.read_bytes() and b"extra" in file.read_bytes()])
+
+    def test_a_partition_that_was_compacted_past_its_cut_is_copied_anew(self):
+        self.start_both()
+        self.create("t", cleanup_policy="compact", segment_ms=100, min_cleanable_dirty_ratio=0)
+        self.write(self.source, "t", 6, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", 6, "extra"))
+        until(lambda: len(self.read(self.target, "t")) == 6, "the extra records replace the others")
+        extra = self.read(self.target, "t")
+        reversal = self.reverse()
+        self.assertTrue(reversal["partitions"][0]["copied_anew"])
+        self.assertEqual(self.read(self.target, reversal["set_aside_topic"]), extra)
+        self.assert_caught_up()
+        self.assertEqual([record[3][:4] for record in self.read(self.target, "t")], [b"both"] * 6)
+
+    def test_a_backup_of_the_old_site_has_the_reversed_topic(self):
+        bucket = self.folder / "bucket"
+        bucket.mkdir()
+        self.source, self.target = self.start("--bucket", bucket, number=11), self.start()
+        self.cli(self.source, "topic", "create", "t", "segment_entries=2", "local.retention.ms=0")
+        self.cli(self.source, "produce", "t", stdin="both\n")
+        self.add()
+        self.fail_over(lambda: [self.cli(self.source, "put", "t", "extra") for _ in range(150)])
+        self.cli(self.target, "bucket", "checkpoint")
+        until(lambda: not list(self.folder.glob("node_11/topics/*/0.log")), "the segment with the cut is evicted")
+        self.cli(self.source, "produce", "t", stdin="new\n" * 200)
+        self.assertEqual(len(self.read(self.target, self.reverse()["set_aside_topic"])), 150)
+        self.assert_caught_up()
+        self.cli(self.target, "bucket", "checkpoint")
+        self.target.process.kill()
+        self.target = self.start("--bucket", bucket, "--restore-from", bucket, number=12)
+        self.assertEqual(self.read(self.target, "t"), self.read(self.source, "t"))
+
+    def test_what_cannot_be_reversed_is_named_and_nothing_changes(self):
+        self.start_both()
+        self.create("t")
+        self.write(self.source, "t", 10)
+        self.add("--start-at", "latest")
+        self.verify()
+        words = ["mirror", "reverse", "m", "--source", f"127.0.0.1:{self.target.kafka_port}"]
+        self.assertIn("Promote it there first", self.try_cli(self.source, *words).stderr)
+        self.fail_over(lambda: self.cli(self.source, "topic", "alter", "t", "partitions=2"))
+        self.assertIn("it has 2 partitions here, and 1 at the source", self.refusal(*words))
+        self.cli(self.source, "topic", "alter", "t", "partitions=2")
+        self.assertIn("only --keep-deleted keeps them", self.refusal(*words))
+        for site in (self.source, self.target):
+            self.cli(site, "register", "twice")
+        self.assertIn("topic twice: the source has no record of its promotion", self.refusal(*words, "--keep-deleted"))
+        self.assertEqual(self.mirror("status"), "There is no mirror.\n")
+        self.cli(self.target, "register", "local")
+        self.assertIn("stay as they are here: local", self.cli(self.target, *words, "--keep-deleted", "--exclude", "twice"))
+        self.assertEqual(len(self.read(self.target, "t")), 10)
