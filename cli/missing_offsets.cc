@@ -65,7 +65,7 @@ std::vector<MissingOffsets::Gap> MissingOffsets::gaps_of(const metadata::Partiti
     for (auto at = read_.lower_bound({partition.id, segment.id}); at != read_.lower_bound(last); ++at) {
       const std::vector<Range>& ranges = at->second.ranges;
       const bool whole = ranges.size() == 1 && ranges[0].from == segment.base && ranges[0].end == segment.end;
-      if (segment.sealed() && whole && at->second.hash != segment.hash && !segment.remote()) {
+      if (segment.sealed() && whole && segment.hash != 0 && at->second.hash != segment.hash && !segment.remote()) {
         add_gap(segment.base, segment.end, "what was exported for them is from a stale replica; " + place);
       }
       for (const Range& range : ranges) {

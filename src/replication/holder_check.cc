@@ -62,7 +62,8 @@ io::Flow<Offset> mend_from_holders(HolderCheck check, storage::ShardStore& store
   // The hash is that of the batches as they were appended. With another one, more than their bytes would change.
   const auto replica = [&]() -> storage::Segment* {
     storage::Segment* const own = store.find(segment.key);
-    return own != nullptr && own->status() && own->end() == segment.end && own->hash() == segment.hash ? own : nullptr;
+    const bool is_whole = own != nullptr && own->status() && own->end() == segment.end;
+    return is_whole && (segment.hash == 0 || own->hash() == segment.hash) ? own : nullptr;
   };
   io::RateLimit limit(limits::kRepairBytesPerSecond);
   SegmentVerifier verifier(check.loop, store, limit, segment);
