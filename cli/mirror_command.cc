@@ -85,7 +85,7 @@ ExitStatus print_mirrors(client::Connection& connection, const MirrorOptions& op
   std::vector<std::string> texts;
   for (const Json& mirror : all["mirrors"]) texts.push_back(mirror_text(mirror));
   if (texts.empty() && !options.name.empty()) {
-    return report(ExitStatus::kRefused, "no mirror copies a topic of that name");
+    return report(ExitStatus::kRefused, "no mirror copies a topic of that name that you may describe");
   }
   return print_text(texts.empty() ? "There is no mirror.\n" : fmt::to_string(fmt::join(texts, "\n")));
 }

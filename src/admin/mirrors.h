@@ -58,6 +58,8 @@ struct ReversalRequest {
 struct BegunReversal {
   std::set<std::string> only_here = {};          ///< topics that the source does not have
   std::set<std::string> mirrors_at_source = {};  ///< that have promoted the topics, and still exist
+  std::set<std::string> active_groups = {};      ///< that have members here
+  std::set<std::string> parted_earlier = {};     ///< topics with a partition that is cut before the promotion's cut
 };
 
 /// What these calls need of a source. Results come on the caller's loop.

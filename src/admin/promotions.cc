@@ -21,7 +21,9 @@ constexpr std::size_t kMaxListedPromotions = 500;
 Result<std::vector<metadata::TopicPtr>> topics_in(const metadata::View& view, TopicSelection& selection) {
   if (selection.topics.empty()) {
     WALRUS_ASSIGN(const metadata::MirrorPtr mirror, mirror_named(view, selection.mirror));
-    return metadata::topics_of(view, *mirror);
+    std::vector<metadata::TopicPtr> all = metadata::topics_of(view, *mirror);
+    std::erase_if(all, [&](const auto& topic) { return mirror->partitions.get(topic->id)->set_aside_from() != 0; });
+    return all;
   }
   std::vector<metadata::TopicPtr> topics;
   for (const std::string& name : selection.topics) {
@@ -75,10 +77,17 @@ PromotionRecord::Topic entry_of(const metadata::View& view, const metadata::Topi
     entry.add_source_ends(verified == verified_ends.end() ? progress->source_end() : verified->second.value());
     if (verified != verified_ends.end()) continue;
     entry.set_complete_ms(std::min(entry.complete_ms(), progress->complete_ms()));
-    if (progress->revision() == 0) entry.set_never_copied(true);
+    if (progress->revision() == 0 && !progress->reversing()) entry.set_never_copied(true);
   }
   const std::string problem = describe_mirrored(view, topic, now_ms).problem;
-  if (!problem.empty() && !problem.ends_with(metadata::kHaltedProblem)) entry.add_warnings(problem);
+  if (const metadata::ReversalPtr reversal = metadata::find_mirror(view, topic.mirror)->reversals.get(topic.id)) {
+    const std::string& set_aside = reversal->set_aside_name();
+    entry.add_warnings(
+        "its reversal had not finished, so it has all its own records, and none of the source's since they parted" +
+        (set_aside.empty() ? "" : fmt::format(". Topic {} only repeats some, and can be deleted", set_aside)));
+  } else if (!problem.empty() && !problem.ends_with(metadata::kHaltedProblem)) {
+    entry.add_warnings(problem);
+  }
   for (std::string& omission : known_omissions(view, topic)) entry.add_warnings(std::move(omission));
   return entry;
 }
@@ -168,6 +177,9 @@ void promote_verified(const Call& call, MirrorSources& sources, const Promotion&
     if (!record) return finish_call<Promoted>(call, fail(record.error()), std::move(done));
     Promoted promoted = shown_part_of(*record, std::bind_front(may_see_topic, std::cref(call)));
     promoted.not_copied = std::move(not_copied);
+    if (const int hidden = record->topics_size() - promoted.record.topics_size(); hidden > 0) {
+      promoted.warnings.push_back(fmt::format("{} topics that you may not describe were promoted, too", hidden));
+    }
     finish_call<Promoted>(call, std::move(promoted), std::move(done));
   };
   if (!planned) return respond(planned);

@@ -11,15 +11,20 @@
 #include "admin/mirror_status.h"
 #include "admin/promotions.h"
 #include "base/limits.h"
+#include "base/text_encoding.h"
 #include "security/base64.h"
 
 namespace walrus::admin {
 namespace {
 
-/// The values of kPromotionConfig that are no record in base64.
-constexpr std::string_view kStillMirrored = "(mirrored)";
-constexpr std::string_view kNoPromotion = "(none)";
-constexpr std::size_t kMaxTopicsOnlyHere = 10;
+/// At most ten of them.
+std::string some_names(const std::set<std::string>& names) {
+  constexpr std::size_t kMaxNames = 10;
+  std::vector<std::string> named;
+  for (auto name = names.begin(); name != names.end() && named.size() < kMaxNames; ++name)
+    named.push_back(printable(*name));
+  return fmt::format("{}{}", fmt::join(named, ", "), names.size() > kMaxNames ? ", and others" : "");
+}
 
 void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport& report) {
   for (const std::string& mirror : begun.mirrors_at_source) {
@@ -29,14 +34,26 @@ void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport
   for (const metadata::PromotionPtr& record : report.reversals)
     begun.only_here.erase(record->reversal().set_aside_name());
   std::erase_if(begun.only_here, [&](const std::string& topic) { return !may_see_topic(call, topic); });
-  if (begun.only_here.empty()) return;
-  std::vector<std::string_view> named(begun.only_here.begin(), begun.only_here.end());
-  if (named.size() > kMaxTopicsOnlyHere) {
-    named.resize(kMaxTopicsOnlyHere);
-    named.emplace_back("and others");
+  if (!begun.only_here.empty()) {
+    report.warnings.push_back(
+        fmt::format("the source lacks {} topics, or hides them from the mirror's user. They stay as they are here: {}",
+                    begun.only_here.size(), some_names(begun.only_here)));
   }
-  report.warnings.push_back(fmt::format("{} topics are not at the source, and stay as they are here: {}",
-                                        begun.only_here.size(), fmt::join(named, ", ")));
+  std::erase_if(begun.parted_earlier, [&](const std::string& topic) { return !may_see_topic(call, topic); });
+  if (!begun.parted_earlier.empty()) {
+    report.warnings.push_back(fmt::format(
+        "these topics are cut earlier than at their promotion, since this cluster has lost records or the source has "
+        "deleted them. So the source may have had some of what is set aside: {}",
+        some_names(begun.parted_earlier)));
+  }
+  std::erase_if(begun.active_groups,
+                [&](const std::string& group) { return !call.may_describe(metadata::Resource::kGroup, group); });
+  if (!begun.active_groups.empty()) {
+    report.warnings.push_back(
+        fmt::format("what these groups' members commit here stays in place of the source's offsets. Stop them, "
+                    "and delete the groups here so that they are copied again: {}",
+                    some_names(begun.active_groups)));
+  }
 }
 
 Result<ReversalReport> report_reversal(const Call& call, const std::string& name, BegunReversal begun) {
@@ -113,7 +130,8 @@ Result<metadata::PromotionRecord> read_promotion(std::string_view value) {
   if (value == kStillMirrored)
     return fail(ErrorCode::kRefused, "it is still a copy at the source. Promote it there first");
   if (value == kNoPromotion) {
-    return fail(ErrorCode::kRefused, "the source has no record of its promotion. Delete it here to copy it anew");
+    return fail(ErrorCode::kRefused,
+                "the source has no record of its promotion, so the two may have nothing in common");
   }
   metadata::PromotionRecord record;
   const std::optional<std::string> bytes = security::from_base64(value);

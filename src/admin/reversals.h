@@ -28,6 +28,9 @@ void reverse_mirror(const Call& call, MirrorSources& sources, std::string name, 
 
 /// A source gives this config of a topic to a DescribeConfigs that asks for it by name.
 inline constexpr std::string_view kPromotionConfig = "walrus.promotion";
+/// Its values that are no record in base64.
+inline constexpr std::string_view kStillMirrored = "(mirrored)";
+inline constexpr std::string_view kNoPromotion = "(none)";
 TopicConfig promotion_config(const metadata::View& view, const metadata::TopicInfo& topic);
 /// The record has one topic, and names its mirror only if that still exists. kRefused says why the value has none. Safe
 /// with any bytes.

@@ -1,5 +1,6 @@
-// Gives this cluster the ACLs that the users which a mirror selects have at its source, and removes those that it has
-// copied and the source no longer has. ACLs on the cluster are left out, so no source can make an administrator here.
+// Gives this cluster each DENY of a mirror's source, and each ALLOW for the users that it selects, and removes those
+// that it has copied and the source no longer has. ACLs on the cluster are left out, so no source can make an
+// administrator here.
 //
 // Failure: what it cannot do is in the notices, and the ACLs stay as they are. Loop thread only.
 #pragma once

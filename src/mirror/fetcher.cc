@@ -133,9 +133,9 @@ io::Flow<> Fetcher::check_last_records(Round& round) {
     ends.push_back({std::move(partition), copy.source_id, copy.leader_epoch(), *copy.next()});
   }
   if (ends.empty()) co_return;
-  const std::vector<Status> outcomes = co_await compare_last_records(context_, connection_, ends);
+  const std::vector<LastRecordMatch> outcomes = co_await compare_last_records(context_, connection_, ends);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
-    if (compared[i]->is_current()) compared[i]->copy->on_compared(outcomes[i]);
+    if (compared[i]->is_current()) compared[i]->copy->on_compared(outcomes[i] ? Status() : fail(outcomes[i].error()));
   }
 }
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "admin/name_pattern.h"
+#include "kafka/messages/configs.h"
 #include "kafka/messages/groups.h"
 #include "kafka/messages/offsets.h"
 #include "kafka/messages/security.h"
@@ -28,6 +29,22 @@ using ListedGroup = kafka::ListGroupsResponse::Group;
 constexpr std::size_t kGroupsPerRequest = 20;
 
 bool is_share_group(const ListedGroup& group) { return group.protocol_type == "share"; }
+
+using SharePartition = kafka::DescribeShareGroupOffsetsResponse::Partition;
+
+/// Where the source has no start offset, workers here would begin at the end. The source's read a partition from its
+/// start if it was added to their topic, or if their group has that config.
+std::vector<SharePartition> with_all_partitions(const std::vector<SharePartition>& told, std::uint32_t count,
+                                                bool starts_at_end) {
+  std::vector<SharePartition> all;
+  all.reserve(count);
+  for (std::int32_t index = 0; std::cmp_less(index, count); ++index) all.push_back({.index = index, .offset = 0});
+  for (const SharePartition& one : told) {
+    const bool is_known = one.offset >= 0 || one.error != KafkaError::kNone || starts_at_end;
+    if (is_known && one.index >= 0 && std::cmp_less(one.index, count)) all[static_cast<std::size_t>(one.index)] = one;
+  }
+  return all;
+}
 
 class GroupSync {
  public:
@@ -66,6 +83,12 @@ class GroupSync {
     bool reads = false;
     bool has_own_offsets = false;
     bool is_past_the_end = false;
+    bool is_before_the_start = false;
+
+    void note_range(const metadata::MirrorProgress& progress, Offset offset) {
+      is_past_the_end |= offset.value() > progress.end();
+      is_before_the_start |= std::max(offset.value(), progress.source_start()) < progress.chosen_start();
+    }
   };
 
   void note(const Status& status) {
@@ -150,23 +173,51 @@ class GroupSync {
     const Response::Group& offsets = response->groups.front();
     const metadata::ViewPtr view = context_.metadata.view();
     Findings found{.error = offsets.error == KafkaError::kGroupIdNotFound ? KafkaError::kNone : offsets.error};
+    const auto is_mirrored = [&](const auto& topic) {
+      const metadata::TopicPtr here = view->find_topic(topic.name);
+      return here && topics_.contains(here->id);
+    };
+    WALRUS_CO_ASSIGN(const bool starts_at_end, co_await check_share_configs(broker, group.name));
     for (const auto& topic : offsets.topics) {
-      for (const auto& one : topic.partitions) {
+      if (!is_mirrored(topic)) continue;
+      for (const Response::Partition& one :
+           with_all_partitions(topic.partitions, view->find_topic(topic.name)->partitions, starts_at_end)) {
         const metadata::PartitionPtr partition = kafka::find_partition(*view, topic.name, one.index);
         if (const auto progress = progress_of(*view, partition)) copy_share_offset(*view, group, *progress, one, found);
         if (pending_bytes_ > limits::kMaxCommandBytes / 4) WALRUS_CO_TRY(co_await propose());
       }
     }
-    const auto is_deleted = [&](const metadata::PartitionPtr& partition) {
-      return progress_of(*view, partition) && !found.at_source.contains(partition->id) &&
-             metadata::find_queue(*view, *partition, group.name)->mirrored;
-    };
-    if (found.error == KafkaError::kNone &&
-        std::ranges::any_of(metadata::share_partitions(*view, group.name), is_deleted)) {
-      warn(group.name, "has offsets here that the source has deleted. They stay until you delete them");
+    for (const metadata::PartitionPtr& partition : metadata::share_partitions(*view, group.name)) {
+      if (!progress_of(*view, partition) || found.at_source.contains(partition->id)) continue;
+      if (!metadata::find_queue(*view, *partition, group.name)->mirrored) {
+        found.has_own_offsets = true;
+      } else if (found.error == KafkaError::kNone) {
+        warn(group.name, "has offsets here that the source has deleted. They stay until you delete them");
+      }
     }
     report(group, found);
     co_return Status();
+  }
+
+  /// Warns of configs that the group has only at the source. True if its workers begin at the end of a new topic.
+  io::Flow<Result<bool>> check_share_configs(SourceConnection& broker, const std::string& group) {
+    const kafka::DescribeConfigsRequest request{.resources = {{.type = kafka::ResourceType::kGroup, .name = group}}};
+    WALRUS_CO_ASSIGN(const auto response,
+                     co_await broker.call<kafka::DescribeConfigsResponse>(kDescribeConfigs, request));
+    if (response.resources.empty() || response.resources.front().error != KafkaError::kNone) {
+      warn(group, "may have configs that are not copied: the mirror's user needs DescribeConfigs on it to see them");
+      co_return false;
+    }
+    const metadata::ViewPtr view = context_.metadata.view();
+    bool starts_at_end = true;
+    for (const auto& config : response.resources.front().configs) {
+      if (config.name == metadata::kShareStartConfig) starts_at_end = config.value == "latest";
+      if (config.source != kafka::ConfigSource::kGroup || metadata::group_configs(*view, group).contains(config.name))
+        continue;
+      warn(group, fmt::format("has {}={} at the source, which is not copied: set it here", config.name,
+                              config.value.value_or("")));
+    }
+    co_return starts_at_end;
   }
 
   void copy_share_offset(const metadata::View& view, const ListedGroup& group, const metadata::MirrorProgress& progress,
@@ -179,7 +230,7 @@ class GroupSync {
     found.reads = true;
     found.has_own_offsets |= !offset;
     if (!offset) return;
-    found.is_past_the_end |= *offset < offset_of(from.offset);
+    found.note_range(progress, offset_of(from.offset));
     const metadata::GroupInfo* const known = metadata::find_queue(view, *partition, group.name);
     if (!for_promotion_ && known != nullptr && known->offset == offset) return;
     metadata::ChangeMirror::CopyOffsets::Position position;
@@ -234,7 +285,13 @@ class GroupSync {
     if (found.error != KafkaError::kNone) {
       result_.notices.add_problem(fmt::format("group {}: {}", group.name, name_of(found.error)));
     }
-    if (found.has_own_offsets) warn(group.name, "has committed offsets here, which stay in place of the source's");
+    if (found.has_own_offsets) {
+      warn(group.name, is_share_group(group) ? "was used here, so it keeps its own start offsets and may skip records. "
+                                               "Delete it here to have it copied"
+                                             : "has committed offsets here, which stay in place of the source's");
+    }
+    if (found.is_before_the_start)
+      warn(group.name, "has not yet read records at the source that are older than the copy's start");
     if (!for_promotion_) return;
     if (found.is_past_the_end) warn(group.name, "has an offset past the end of a partition, and goes on at that end");
     if (found.reads && !group.state.empty() && group.state != "Empty" && group.state != "Dead") {
@@ -257,7 +314,7 @@ class GroupSync {
     found.reads = true;
     found.has_own_offsets |= !offset;
     if (!offset) return;
-    found.is_past_the_end |= *offset < offset_of(from.offset);
+    found.note_range(progress, offset_of(from.offset));
     const metadata::ConsumerPosition* const known = here != nullptr ? here->positions.find(partition) : nullptr;
     if (!for_promotion_ && known != nullptr && known->offset == offset && known->metadata == from.metadata) return;
     metadata::ChangeMirror::CopyOffsets::Position position;

@@ -30,6 +30,7 @@ struct LastRecord {
   int empty_batches = 0;
   std::optional<RecordDigest> digest = {};
   std::optional<Status> outcome = {};
+  bool is_at_source = false;
 
   bool is_compacted() const { return copy.partition->topic->options.compacted; }
 };
@@ -95,6 +96,7 @@ io::Flow<> judge_last_record(io::Loop& loop, LastRecord& last, const kafka::Fetc
     const bool is_absent = there->records.empty() || there->records.front().offset != offset;
     const bool agrees = is_absent ? there->is_compacted || last.is_compacted() : there->records.front() == *last.digest;
     last.outcome = Status();
+    last.is_at_source = agrees && !is_absent;
     if (agrees) co_return;
     last.outcome = fail(ErrorCode::kConflict,
                         fmt::format("the source was truncated: its record at offset {} is not the copy's", offset));
@@ -143,9 +145,9 @@ io::Flow<Status> fetch_last_records(io::Loop& loop, SourceConnection& leader, As
 
 }  // namespace
 
-io::Flow<std::vector<Status>> compare_last_records(Context& context, SourceConnection& leader,
-                                                   std::span<const CopyEnd> copies) {
-  std::vector<Status> outcomes;
+io::Flow<std::vector<LastRecordMatch>> compare_last_records(Context& context, SourceConnection& leader,
+                                                            std::span<const CopyEnd> copies) {
+  std::vector<LastRecordMatch> outcomes;
   Status fetched;
   for (std::size_t first = 0; first < copies.size() && fetched; first += kComparedAtOnce) {
     std::vector<LastRecord> some;
@@ -162,10 +164,35 @@ io::Flow<std::vector<Status>> compare_last_records(Context& context, SourceConne
     for (const LastRecord& last : some) {
       // A source sends nothing if compaction has removed all from that offset on.
       const bool is_explained = !fetched || last.is_compacted();
-      outcomes.push_back(last.outcome.value_or(is_explained ? fetched : not_compared("the source does not send it")));
+      const Status outcome =
+          last.outcome.value_or(is_explained ? fetched : not_compared("the source does not send it"));
+      outcomes.emplace_back(last.is_at_source ? std::optional(last.digest->offset) : std::nullopt);
+      if (!outcome) outcomes.back() = fail(outcome.error());
     }
   }
-  outcomes.resize(copies.size(), fetched);
+  if (!fetched) outcomes.resize(copies.size(), fail(fetched.error()));
+  co_return outcomes;
+}
+
+io::Flow<std::vector<LastRecordMatch>> compare_last_records(Context& context, Source& source,
+                                                            const SourceTopics& described,
+                                                            std::vector<CopyEnd> copies) {
+  std::map<std::int32_t, std::vector<std::size_t>> by_leader;
+  for (std::size_t i = 0; i < copies.size(); ++i) {
+    const metadata::PartitionInfo& partition = *copies[i].partition;
+    const auto topic = described.find(partition.topic->name);
+    if (topic == described.end() || source.leader_of(topic->second, partition.index) == nullptr) continue;
+    copies[i].source_epoch = topic->second.partitions[partition.index].leader_epoch;
+    by_leader[topic->second.partitions[partition.index].leader].push_back(i);
+  }
+  std::vector<LastRecordMatch> outcomes(copies.size(), fail(not_compared("it has no leader there").error()));
+  for (const auto& [leader, positions] : by_leader) {
+    std::vector<CopyEnd> some;
+    some.reserve(positions.size());
+    for (const std::size_t i : positions) some.push_back(copies[i]);
+    const auto found = co_await compare_last_records(context, source.connection_to(source.brokers().at(leader)), some);
+    for (std::size_t i = 0; i < positions.size(); ++i) outcomes[positions[i]] = found[i];
+  }
   co_return outcomes;
 }
 

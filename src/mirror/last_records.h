@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -21,10 +22,17 @@ struct CopyEnd {
   Offset end;                      ///< committed
 };
 
-/// One result for each copy, all of which `leader` leads at the source. kConflict: the source has another record at
-/// that offset, or none. Other errors: it is not known. Success also if there is nothing to compare, because the copy
-/// has no record near its end, or retention or compaction has removed it at the source.
-io::Flow<std::vector<Status>> compare_last_records(Context& context, SourceConnection& leader,
-                                                   std::span<const CopyEnd> copies);
+/// The offset of the record that both sides have. Nothing if there is none to compare, because the copy has no record
+/// near its end, or retention or compaction has removed it at the source. kConflict: the source has another record at
+/// that offset, or none. Other errors: it is not known.
+using LastRecordMatch = Result<std::optional<Offset>>;
+
+/// One result for each copy, all of which `leader` leads at the source.
+io::Flow<std::vector<LastRecordMatch>> compare_last_records(Context& context, SourceConnection& leader,
+                                                            std::span<const CopyEnd> copies);
+
+/// The same for copies with any leaders. `described`: from the last describe() of `source`; it sets their epochs.
+io::Flow<std::vector<LastRecordMatch>> compare_last_records(Context& context, Source& source,
+                                                            const SourceTopics& described, std::vector<CopyEnd> copies);
 
 }  // namespace walrus::mirror

@@ -72,7 +72,8 @@ io::Flow<> find_cuts(Context& context, PromotionRecord& record) {
       if (!cut.offset) continue;
       const auto index = static_cast<int>(cut.partition->index);
       cut.topic->set_cuts(index, cut.offset->value());
-      if (record.forced()) {
+      const metadata::MirrorProgressPtr progress = metadata::find_progress(*halted, *cut.partition);
+      if (record.forced() && progress && !progress->reversing()) {
         cut.topic->set_source_ends(index, std::max(cut.topic->source_ends(index), cut.offset->value()));
       }
     }

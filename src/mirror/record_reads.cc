@@ -30,11 +30,11 @@ io::Flow<Result<Digests>> digests_at_source(io::Loop& loop, const kafka::FetchRe
   co_return digests;
 }
 
-io::Flow<std::vector<Result<broker::PartitionReader::Part>>> read_copies(Context& context,
-                                                                         std::vector<CopyRead> reads) {
+io::Flow<std::vector<Result<broker::PartitionReader::Part>>> read_copies(Context& context, std::vector<CopyRead> reads,
+                                                                         Isolation isolation) {
   const auto reading = std::make_shared<const int>();
   const broker::PartitionReader::Bounds bounds{
-      .max_bytes = 8 * limits::kMiB, .max_wait = std::chrono::seconds(1), .isolation = Isolation::kReadCommitted};
+      .max_bytes = 8 * limits::kMiB, .max_wait = std::chrono::seconds(1), .isolation = isolation};
   auto parts = co_await io::completion<std::vector<Result<broker::PartitionReader::Part>>>(
       [&](auto done) { context.reader.read(std::move(reads), bounds, reading, std::move(done)); });
   for (auto& part : parts) {

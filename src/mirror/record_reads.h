@@ -22,8 +22,9 @@ inline constexpr std::size_t kEndsAtOnce = 1'024;
 
 using CopyRead = broker::PartitionReader::PartitionRead;
 /// Reads partitions of this cluster, whichever nodes lead them. Some may get no batch, although they have one.
-/// Aborted batches come without their records.
-io::Flow<std::vector<Result<broker::PartitionReader::Part>>> read_copies(Context& context, std::vector<CopyRead> reads);
+/// In a committed read, aborted batches come without their records.
+io::Flow<std::vector<Result<broker::PartitionReader::Part>>> read_copies(
+    Context& context, std::vector<CopyRead> reads, Isolation isolation = Isolation::kReadCommitted);
 
 /// The end of each partition, once all is committed that its leader has accepted before it had a view of `version`.
 /// Nothing where the leader has not told it.

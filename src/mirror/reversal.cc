@@ -1,6 +1,7 @@
 #include "mirror/reversal.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>
@@ -12,8 +13,11 @@
 #include "admin/reversals.h"
 #include "kafka/partitions.h"
 #include "metadata/await_proposal.h"
+#include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/uuid_bytes.h"
 #include "mirror/copied_configs.h"
+#include "mirror/parting.h"
+#include "mirror/record_reads.h"
 #include "mirror/topic_sync.h"
 
 namespace walrus::mirror {
@@ -22,9 +26,13 @@ namespace {
 constexpr std::size_t kPromotionsPerRequest = 50;
 constexpr auto kReversalPollInterval = std::chrono::milliseconds(100);
 
-std::unexpected<Error> refuse_topic(std::string_view topic, std::string_view why) {
-  return fail(ErrorCode::kRefused,
-              fmt::format("topic {}: {}. Nothing was changed; --exclude leaves a topic out", topic, why));
+constexpr auto kFailoverWait = std::chrono::seconds(15);
+constexpr auto kFailoverPollInterval = std::chrono::milliseconds(500);
+constexpr std::size_t kMaxRefusedTopics = 5;
+constexpr std::string_view kNotFromThisTopic = "the source's topic was not promoted from this one";
+
+std::unexpected<Error> refuse_reversal(std::string_view why) {
+  return fail(ErrorCode::kRefused, fmt::format("{}. Nothing was changed; --exclude leaves a topic out", why));
 }
 
 class Reverser {
@@ -46,6 +54,7 @@ class Reverser {
                      "this cluster has none of the source's topics that are selected: use mirror add");
     }
     WALRUS_CO_TRY(co_await await_transactions());
+    WALRUS_CO_TRY(co_await lower_cuts(topics));
     // A running mirror would report the topics as foreign ones until they have begun.
     WALRUS_CO_TRY(co_await configure(/*paused=*/true));
     Status begun;
@@ -53,6 +62,7 @@ class Reverser {
     WALRUS_CO_TRY(co_await configure(/*paused=*/false));
     WALRUS_CO_TRY(begun);
     while (is_unfinished() && context_.loop.now() < deadline_) co_await io::delay(context_.loop, kReversalPollInterval);
+    name_active_groups();
     co_return std::move(result_);
   }
 
@@ -74,6 +84,9 @@ class Reverser {
     const metadata::ViewPtr before = view();
     for (const auto& [version, record] : before->mirrors().promotions) {
       if (record->source_cluster() != source_.cluster_id()) continue;
+      for (const metadata::PromotionRecord::Topic& topic : record->topics()) {
+        followed_.insert({topic.id(), topic.unfinished_reversal()});
+      }
       if (record->has_reversal())
         followed_.insert({record->reversal().topic_id(), record->reversal().source_promotion()});
     }
@@ -82,6 +95,12 @@ class Reverser {
       rest = rest.subspan(some.size());
       WALRUS_CO_TRY(co_await plan_some({some.begin(), some.end()}));
     }
+    if (refusals_.size() > kMaxRefusedTopics) {
+      const std::size_t others = refusals_.size() - kMaxRefusedTopics;
+      refusals_.resize(kMaxRefusedTopics);
+      refusals_.push_back(fmt::format("and {} more topics", others));
+    }
+    if (!refusals_.empty()) co_return refuse_reversal(fmt::to_string(fmt::join(refusals_, "; ")));
     kafka::each_topic(*view(), [&](const metadata::TopicPtr& topic) {
       if (topic->mirror.empty() && !topics.contains(topic->name)) result_.only_here.insert(topic->name);
     });
@@ -101,8 +120,11 @@ class Reverser {
       Result<Step> step = told == response->resources.end()
                               ? fail(ErrorCode::kRefused, "the source's response leaves it out")
                               : plan_topic(*topic, *told, ranges);
-      if (!step) co_return refuse_topic(*topic->name, step.error().detail);
-      steps_.push_back(*std::move(step));
+      if (step) {
+        steps_.push_back(*std::move(step));
+      } else {
+        refusals_.push_back(fmt::format("topic {}: {}", *topic->name, step.error().detail));
+      }
     }
     co_return Status();
   }
@@ -112,13 +134,14 @@ class Reverser {
     if (!here.mirror.empty()) return refuse(fmt::format("mirror {} copies it here", here.mirror));
     if (told.error != kafka::KafkaError::kNone) return refuse("the source answers " + name_of(told.error));
     if (told.configs.empty()) return refuse("the source is too old to tell where it was promoted");
-    WALRUS_ASSIGN(metadata::PromotionRecord record, admin::read_promotion(told.configs.front().value.value_or("")));
-    if (record.source_cluster() != view()->cluster_id().hex() ||
-        metadata::uuid_from_bytes(record.topics(0).source_topic_id()) != kafka::topic_uuid(*view(), here)) {
-      return refuse("the source's topic was not promoted from this one");
+    const std::string value = told.configs.front().value.value_or("");
+    auto record = admin::read_promotion(value);
+    // Version 0 is among those of each topic that was promoted from the source.
+    if (value != admin::kStillMirrored && followed_.contains({here.id.value(), record ? record->version() : 0})) {
+      return refuse("this is the site where it was promoted last, so run mirror reverse at the other one");
     }
-    if (followed_.contains({here.id.value(), record.version()})) {
-      return refuse("it was promoted here after the source had promoted it, so run mirror reverse at the other site");
+    if (record && kafka::topic_id_in(metadata::uuid_from_bytes(record->topics(0).source_topic_id())) != here.id) {
+      return refuse(std::string(kNotFromThisTopic));
     }
     return record;
   }
@@ -134,6 +157,7 @@ class Reverser {
                                 here->partitions, topic.partitions.size()));
     }
     if (!record.mirror().empty()) result_.mirrors_at_source.insert(shown(record.mirror()));
+    if (record.source_cluster() != view()->cluster_id().hex()) of_other_cluster_.insert(here->id);
     Step step;
     step.set_topic_id(here->id.value());
     step.mutable_begin()->set_source_topic_id(metadata::uuid_bytes(topic.id));
@@ -164,8 +188,9 @@ class Reverser {
     for (const Step& step : steps_) {
       while (has_open_transaction(PartitionId(step.topic_id()))) {
         if (context_.loop.now() >= deadline_) {
-          co_return refuse_topic(step.begin().reversal().name(),
-                                 "it has an open transaction. Stop its producer, or abort the transaction");
+          co_return refuse_reversal(
+              fmt::format("topic {} has an open transaction. Stop its producer, or abort the transaction",
+                          step.begin().reversal().name()));
         }
         co_await io::delay(context_.loop, kReversalPollInterval);
       }
@@ -180,6 +205,63 @@ class Reverser {
       if (now->transaction_floor(*now->find_partition(*topic, i))) return true;
     }
     return false;
+  }
+
+  /// It waits for failovers at either site, and then has the source's new leaders in `topics`.
+  io::Flow<Status> find_some_partings(SourceTopics& topics, std::span<Parting> partings) {
+    for (const io::TimePoint until = context_.loop.now() + kFailoverWait;;) {
+      const Status found = co_await find_partings(context_, source_, topics, partings);
+      if (found) co_return Status();
+      if (context_.loop.now() >= until) co_return refuse_reversal(found.error().detail);
+      co_await io::delay(context_.loop, kFailoverPollInterval);
+      WALRUS_CO_ASSIGN(topics, co_await source_.probe());
+    }
+  }
+
+  io::Flow<Status> lower_cuts(SourceTopics topics) {
+    const metadata::ViewPtr now = view();
+    std::vector<Parting> partings;
+    for (const Step& step : steps_) {
+      const metadata::TopicPtr topic = now->find_topic(PartitionId(step.topic_id()));
+      if (!topic) co_return refuse_reversal("a topic was deleted meanwhile");
+      std::uint32_t index = 0;
+      for (const metadata::Reversal::Partition& plan : step.begin().reversal().partitions()) {
+        partings.push_back({.partition = now->find_partition(*topic, index++),
+                            .source_topic_id = metadata::uuid_from_bytes(step.begin().source_topic_id()),
+                            .offset = Offset(plan.cut())});
+      }
+    }
+    for (std::span rest(partings); !rest.empty(); rest = rest.subspan(std::min(rest.size(), kEndsAtOnce))) {
+      WALRUS_CO_TRY(co_await find_some_partings(topics, rest.first(std::min(rest.size(), kEndsAtOnce))));
+    }
+    auto next = partings.begin();
+    bool is_restored = false;
+    for (Step& step : steps_) {
+      const bool has_other_id = of_other_cluster_.contains(PartitionId(step.topic_id()));
+      for (metadata::Reversal::Partition& plan : *step.mutable_begin()->mutable_reversal()->mutable_partitions()) {
+        const Parting& parting = *next++;
+        is_restored |= has_other_id && parting.is_proved;
+        if (parting.offset.value() < plan.cut()) result_.parted_earlier.insert(step.begin().reversal().name());
+        plan.set_cut(parting.offset.value());
+      }
+    }
+    // A restore gives a cluster another id, and keeps those of its topics. Unrelated topics may have the same, too.
+    if (of_other_cluster_.empty() || is_restored) co_return Status();
+    co_return refuse_reversal(
+        fmt::format("topic {}: the source has promoted it from another cluster, and no equal record shows that this is "
+                    "a restore of that",
+                    now->find_topic(*of_other_cluster_.begin())->name));
+  }
+
+  void name_active_groups() {
+    const metadata::ViewPtr now = view();
+    const metadata::MirrorPtr mirror = metadata::find_mirror(*now, request_.mirror);
+    if (!mirror) return;
+    for (const metadata::TopicPtr& topic : metadata::topics_of(*now, *mirror)) {
+      for (std::string& name : metadata::groups_in_topic(*now, topic->id)) {
+        if (metadata::find_consumer_group(*now, name)->members > 0) result_.active_groups.insert(std::move(name));
+      }
+    }
   }
 
   io::Flow<Status> configure(bool paused) {
@@ -214,6 +296,8 @@ class Reverser {
   Source source_;
   const io::TimePoint deadline_;
   std::set<std::pair<std::uint64_t, metadata::Version>> followed_;  // by topic: promotions that it was reversed to
+  std::set<PartitionId> of_other_cluster_;  // topics that the source has promoted from a cluster with another id
+  std::vector<std::string> refusals_;
   std::vector<Step> steps_;
   admin::BegunReversal result_;
 };

@@ -1,7 +1,7 @@
 // Begins the reversal of the topics that a source has promoted from this cluster (docs/internals/adr/0061):
 //
-//   ask the source for its cuts → wait for open transactions → store the mirror, paused → begin each topic's reversal
-//   → resume the mirror → wait until reversal_steps.h has finished them
+//   ask the source for its cuts → wait for open transactions → find where the sites have parted → store the mirror,
+//   paused → begin each topic's reversal → resume the mirror → wait until reversal_steps.h has finished them
 //
 // Failure: kRefused has changed nothing. After any other error the same call goes on. Loop thread only.
 #pragma once

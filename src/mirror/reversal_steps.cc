@@ -79,13 +79,37 @@ class ReversalStep {
     return true;
   }
 
-  io::Flow<Result<SharedBytes>> read_batch(const metadata::PartitionInfo& partition, Offset offset) {
-    std::vector<CopyRead> reads{{.partition = partition.name, .from = offset, .max_bytes = 1, .id = partition.id}};
-    const auto parts = co_await read_copies(context_, std::move(reads));
-    if (parts.front() && !parts.front()->batches.empty()) co_return parts.front()->batches.front();
+  /// As they are stored; at least one.
+  io::Flow<Result<storage::Batches>> read_batches(const metadata::PartitionInfo& partition, Offset from,
+                                                  std::size_t max_bytes = 1) {
+    std::vector<CopyRead> reads{
+        {.partition = partition.name, .from = from, .max_bytes = max_bytes, .id = partition.id}};
+    auto parts = co_await read_copies(context_, std::move(reads), Isolation::kReadUncommitted);
+    if (parts.front() && !parts.front()->batches.empty()) co_return std::move(parts.front()->batches);
     co_return fail(ErrorCode::kUnavailable,
-                   fmt::format("offset {} of partition {} cannot be read{}", offset, partition.index,
+                   fmt::format("offset {} of partition {} cannot be read{}", from, partition.index,
                                parts.front() ? "" : ": " + parts.front().error().message()));
+  }
+
+  struct SegmentRest {
+    Offset first;
+    std::uint64_t bytes = 0;
+  };
+  /// The batches of the segment with this cut, from the one that has the cut on. Retention needs the size of the
+  /// others.
+  io::Flow<Result<SegmentRest>> measure_rest(const metadata::PartitionInfo& partition, Offset cut) {
+    const Offset end = partition.holding(cut)->end;
+    SegmentRest rest{.first = cut};
+    for (Offset next = cut; next < end;) {
+      WALRUS_CO_ASSIGN(const storage::Batches batches, co_await read_batches(partition, next, limits::kMiB));
+      for (std::size_t i = 0; i < batches.size() && next < end; ++i) {
+        WALRUS_CO_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batches[i].view()));
+        rest.first = std::min(rest.first, header.base_offset);
+        rest.bytes += header.size;
+        next = header.end_offset();
+      }
+    }
+    co_return rest;
   }
 
   io::Flow<Result<std::vector<Offset>>> find_ends() {
@@ -124,13 +148,13 @@ class ReversalStep {
     if (!are_sealed) co_return Status();
     ReverseStep step;
     for (const metadata::PartitionPtr& partition : partitions_) {
-      Offset cut(plan_of(*partition).cut());
-      if (cut > partition->start() && cut < ends[partition->index] && !plan_of(*partition).copied_anew()) {
-        WALRUS_CO_ASSIGN(const SharedBytes batch, co_await read_batch(*partition, cut));
-        WALRUS_CO_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));
-        cut = header.base_offset;
+      SegmentRest rest{.first = Offset(plan_of(*partition).cut())};
+      if (rest.first > partition->start() && rest.first < ends[partition->index] &&
+          !plan_of(*partition).copied_anew()) {
+        WALRUS_CO_ASSIGN(rest, co_await measure_rest(*partition, rest.first));
       }
-      step.mutable_set_aside()->add_cuts(cut.value());
+      step.mutable_set_aside()->add_cuts(rest.first.value());
+      step.mutable_set_aside()->add_bytes_past_cuts(rest.bytes);
       step.mutable_set_aside()->add_ends(ends[partition->index].value());
     }
     co_return co_await propose(std::move(step));
@@ -153,8 +177,8 @@ class ReversalStep {
     while (!pointers.empty()) {
       const Offset offset = pointers.back().marker;
       pointers.pop_back();
-      WALRUS_CO_ASSIGN(const SharedBytes batch, co_await read_batch(partition, offset));
-      WALRUS_CO_ASSIGN(const storage::Marker marker, storage::parse_marker(batch.view()));
+      WALRUS_CO_ASSIGN(const storage::Batches batches, co_await read_batches(partition, offset));
+      WALRUS_CO_ASSIGN(const storage::Marker marker, storage::parse_marker(batches.front().view()));
       WALRUS_CO_ASSIGN(const metadata::AbortEntries stored, sealed::decode_abort_entries(marker.appendix));
       for (const metadata::AbortEntry& entry : stored) {
         if (entry.marker >= offset) co_return fail(ErrorCode::kCorrupt, "a marker lists a later transaction");

@@ -2,7 +2,6 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <vector>
@@ -23,7 +22,6 @@ constexpr auto kSetAsideQuietTime = std::chrono::seconds(5);
 /// The batches of `from` from `next` on, as a mirror would store them.
 io::Flow<Result<std::vector<ConvertedBatch>>> read_extra_records(Context& context, const metadata::PartitionInfo& from,
                                                                  Offset next, Offset end) {
-  if (from.start() > next) co_return gap_batches(next, std::min(from.start(), end), -1);  // an operator has trimmed it
   std::vector<CopyRead> reads{{.partition = from.name, .from = next, .max_bytes = kSetAsideReadBytes, .id = from.id}};
   auto parts = co_await read_copies(context, std::move(reads));
   WALRUS_CO_ASSIGN(const auto part, std::move(parts.front()));

@@ -28,7 +28,8 @@ std::string shown(std::string_view text);
 std::string name_of(kafka::KafkaError error);
 /// For people: without the words of the code, where the detail says it all.
 inline std::string reason_of(const Error& error) {
-  return error.code == ErrorCode::kUnavailable && !error.detail.empty() ? error.detail : error.message();
+  const bool is_general = error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kRefused;
+  return is_general && !error.detail.empty() ? error.detail : error.message();
 }
 
 class SourceConnection {

@@ -95,7 +95,11 @@ class TopicSync {
       const metadata::MirrorProgressPtr copy = here ? mirror->partitions.get(here->id) : nullptr;
       const Uuid id = copy ? metadata::uuid_from_bytes(copy->source_topic_id()) : Uuid();
       if (here && !copy) {
-        notices_.add_problem("this cluster has another topic of that name: delete that, or exclude it", name);
+        const bool may_reverse = admin::is_walrus_cluster(source_.cluster_id());
+        notices_.add_problem(
+            fmt::format("this cluster has another topic of that name: delete that, or exclude it{}",
+                        may_reverse ? ". If the source has promoted it, run mirror reverse instead" : ""),
+            name);
       } else if (topic->error != kafka::KafkaError::kNone) {
         notices_.add_problem("the source answers " + name_of(topic->error), name);
       } else if (!id.is_nil() && id != topic->id) {

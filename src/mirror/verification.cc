@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <map>
 #include <optional>
 #include <set>
 #include <utility>
@@ -210,28 +209,24 @@ class Verifier {
   }
 
   io::Flow<> compare_last(const metadata::View& view, const SourceTopics& described) {
-    std::map<std::int32_t, std::vector<CopyEnd>> by_leader;
+    std::vector<CopyEnd> copies;
     for (const metadata::PartitionPtr& partition : partitions_) {
       const metadata::MirrorProgressPtr progress = progress_in(view, *partition);
       if (!progress || needs_operator(*progress)) continue;
       const auto topic = described.find(partition->topic->name);
       // compare_ranges() has named the others.
       if (topic == described.end() || source_.leader_of(topic->second, partition->index) == nullptr) continue;
-      const auto& there = topic->second.partitions[partition->index];
-      by_leader[there.leader].push_back({view.find_partition(partition->id),
-                                         metadata::uuid_from_bytes(progress->source_topic_id()), there.leader_epoch,
-                                         Offset(progress->end())});
+      copies.push_back({.partition = view.find_partition(partition->id),
+                        .source_topic_id = metadata::uuid_from_bytes(progress->source_topic_id()),
+                        .end = Offset(progress->end())});
     }
-    for (const auto& [leader, copies] : by_leader) {
-      const auto outcomes =
-          co_await compare_last_records(context_, source_.connection_to(source_.brokers().at(leader)), copies);
-      for (std::size_t i = 0; i < copies.size(); ++i) {
-        if (outcomes[i]) continue;
-        const Error& error = outcomes[i].error();
-        notices_.add_problem(fmt::format("partition {}: {}", copies[i].partition->index,
-                                         error.code == ErrorCode::kConflict ? error.detail : reason_of(error)),
-                             copies[i].partition->topic->name);
-      }
+    const auto outcomes = co_await compare_last_records(context_, source_, described, copies);
+    for (std::size_t i = 0; i < copies.size(); ++i) {
+      if (outcomes[i]) continue;
+      const Error& error = outcomes[i].error();
+      notices_.add_problem(fmt::format("partition {}: {}", copies[i].partition->index,
+                                       error.code == ErrorCode::kConflict ? error.detail : reason_of(error)),
+                           copies[i].partition->topic->name);
     }
   }
 

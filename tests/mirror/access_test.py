@@ -21,7 +21,7 @@ class AccessTest(MirrorCase, VersionsCase):
         for topic in ("shop-a", "shop-secret", "own"):
             self.cli(self.source, "produce", topic, stdin="one\n")
         for acl in ("shop read topics shop-", "shop read topic own", "shop all cluster", "other read topic own",
-                    "* read topic shop-secret --deny"):
+                    "* read topic shop-secret --deny", "third read topic own --deny"):
             self.cli(self.source, "acl", "add", *acl.split())
         self.add("--credentials", "old", "--acls", "shop", "--exclude", "shop-secret")
         self.cli(self.target, "register", "shop-secret")
@@ -31,11 +31,12 @@ class AccessTest(MirrorCase, VersionsCase):
             return self.try_cli(self.target, *words, login=["--user", "shop", "--password-file", self.folder / "secret"]).returncode == 0
 
         self.assertEqual([may("get", "shop-a"), may("get", "shop-secret"), may("user", "list")], [True, False, False])
-        self.assertNotIn("other", self.cli(self.target, "acl", "list"))
+        self.assertEqual([user in self.cli(self.target, "acl", "list") for user in ("other", "third")], [False, True])
         self.restart(self.target, flags=["--mirror-credentials-dir", self.folder])
         self.cli(self.source, "acl", "remove", "shop")
         until(lambda: not may("state", "shop-a"), "the ACL is revoked here, too")
         self.assertTrue(may("get", "own"))
+        self.assertRegex(self.verify(), "1 ACLs here allow more on mirrored topics than the source's, such as: grant shop read topic own")
 
     def test_a_share_group_goes_on_at_its_start_offset(self):
         self.start_both()
@@ -47,11 +48,15 @@ class AccessTest(MirrorCase, VersionsCase):
         taken = worker.take()
         worker.acknowledge(taken[:4], ACCEPT)
         self.add()
-        self.assertIn("groups: 1", self.verify())
+        self.assertRegex(self.verify(), r"(?s)groups: 1.*group mail has share.auto.offset.reset=earliest at the source")
         self.restart(self.target)
         worker.acknowledge(taken[4:7], ACCEPT)
+        self.cli(self.source, "topic", "alter", "jobs", "partitions=2")
+        self.write(self.source, "jobs", 2, partition=1)
         self.mirror("promote", "jobs")
-        self.assertEqual(Member(self.client(self.target.kafka_port)).take(), [(0, offset, 1) for offset in range(7, 10)])
+        worker = Member(self.client(self.target.kafka_port))
+        self.assertEqual(worker.take(), [(0, offset, 1) for offset in range(7, 10)])
+        self.assertEqual(worker.take(1), [(1, 0, 1), (1, 1, 1)])
 
     def test_it_logs_in_with_tokens_and_renews_them(self):
         issuer = self.enterContext(Issuer())

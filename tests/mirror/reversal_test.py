@@ -1,8 +1,10 @@
 """`mirror reverse`: the old site keeps what both sites have, and its extra records are set aside."""
 
 import json
+import shutil
 
 from confluent_kafka import KafkaError, TopicPartition
+from kafka_port import DeleteRecords
 from mirror_case import MirrorCase
 from nodes import until
 from transactional import Transactional
@@ -24,6 +26,11 @@ class ReversalTest(MirrorCase):
     def reverse(self, *flags):
         reversal, = json.loads(self.mirror(*self.reversal_words("--json", *flags)))["reversals"]
         return reversal
+
+    def stopped_copy(self, node):
+        copy = self.folder / f"copy{len(list(self.folder.iterdir()))}"
+        self.restart(node, lambda: shutil.copytree(self.folder / f"node_{node.number}", copy / f"node_{node.number}"))
+        return copy
 
     def assert_caught_up(self, partition=0):
         self.assertNotIn("Warning", self.verify("--records"))
@@ -58,10 +65,68 @@ class ReversalTest(MirrorCase):
         self.restart(self.target)
         self.assertRegex(self.mirror("history", "t"), rf"in topic {reversal['set_aside_topic']}.\n.*\n0 +100 +130 +100 to 129 +the cut\n")
         self.assertEqual(self.reverse(), reversal)
+        exported = self.try_cli(self.target, "export", self.stopped_copy(self.target))
+        self.assertEqual(exported.returncode, 0, exported.stderr)
         self.assertEqual(self.read(self.target, reversal["set_aside_topic"]), extra)
         self.assert_caught_up()
         self.mirror("promote", "t")
-        self.assertIn("run mirror reverse at the other site", self.refusal("mirror", *self.reversal_words()))
+        self.assertIn("run mirror reverse at the other one", self.refusal("mirror", *self.reversal_words()))
+
+    def test_a_site_that_has_gone_back_in_time_parts_after_its_last_equal_record(self):
+        self.start_both()
+        self.create("t", 4)
+        for partition in range(4):
+            self.write(self.source, "t", 25, "both", partition)
+        earlier = self.stopped_copy(self.source)
+        for partition in range(4):
+            self.write(self.source, "t", 200, "lost", partition)
+        self.add()
+        self.fail_over()
+        self.restart(self.target, lambda: (shutil.rmtree(self.folder / "node_11"), (earlier / "node_11").rename(self.folder / "node_11")))
+        Transactional(self.target, "w").begin("aborted", "aborted").abort_transaction(60)
+        self.write(self.target, "t", 300, "extra", partition=1)
+        self.write(self.target, "t", 30, "extra", partition=3)
+        self.assertEqual(self.kafka(self.source).call(DeleteRecords([("t", [(3, 200)])], 60000)).topics[0][1][0][2], 0)
+        before = [self.read(self.target, "t", partition) for partition in range(4)]
+        reversal = self.reverse()
+        self.assertEqual([(each["cut"], each["former_end"]) for each in reversal["partitions"]], [(25, 28), (25, 325), (25, 25), (0, 55)])
+        self.assertEqual([self.read(self.target, reversal["set_aside_topic"], partition) for partition in range(4)],
+                         [[], before[1][25:], [], before[3]])
+        for partition in range(4):
+            self.assert_caught_up(partition)
+
+    def test_a_site_that_is_restored_from_its_backup_is_reversed(self):
+        bucket = self.folder / "bucket"
+        bucket.mkdir()
+        self.source, self.target = self.start("--bucket", bucket, number=11), self.start()
+        self.create("t")
+        self.write(self.source, "t", 20, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", 7, "extra"))
+        self.cli(self.target, "bucket", "checkpoint")
+        self.target.process.kill()
+        self.write(self.source, "t", 10, "new")
+        self.target = self.start("--bucket", bucket, "--restore-from", bucket, number=12)
+        self.assertEqual([record[0] for record in self.read(self.target, self.reverse()["set_aside_topic"])], list(range(20, 27)))
+        self.assert_caught_up()
+
+    def test_after_a_promotion_within_a_reversal_the_other_site_is_reversed(self):
+        self.start_both()
+        self.create("t")
+        self.write(self.source, "t", 20, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", 70, "extra"))
+        self.write(self.source, "t", 10, "new")
+        new = self.read(self.source, "t")[20:]
+        # Its coordinator cannot take a step while the mirror is paused.
+        self.try_cli(self.target, "mirror", *self.reversal_words("--wait", "0"))
+        self.mirror("pause", "m")
+        if "its reversal had not finished" not in self.mirror("promote", "--all", "m", "--force"):
+            self.skipTest("the reversal was faster than the pause")
+        self.assertIn("run mirror reverse at the other one", self.refusal("mirror", *self.reversal_words()))
+        self.source, self.target = self.target, self.source
+        self.assertEqual(self.read(self.target, self.reverse()["set_aside_topic"]), new)
+        self.assert_caught_up()
 
     def test_aborted_records_stay_hidden_although_the_marker_with_their_index_goes(self):
         self.start_both()
@@ -142,9 +207,12 @@ class ReversalTest(MirrorCase):
         self.write(self.source, "t", 10)
         self.add("--start-at", "latest")
         self.verify()
+        self.write(self.source, "t", 1)
         words = ["mirror", "reverse", "m", "--source", f"127.0.0.1:{self.target.kafka_port}"]
         self.assertIn("Promote it there first", self.try_cli(self.source, *words).stderr)
         self.fail_over(lambda: self.cli(self.source, "topic", "alter", "t", "partitions=2"))
+        wrong_way = self.try_cli(self.source, "mirror", "reverse", "m", "--source", f"127.0.0.1:{self.target.kafka_port}")
+        self.assertIn("run mirror reverse at the other one", wrong_way.stderr)
         self.assertIn("it has 2 partitions here, and 1 at the source", self.refusal(*words))
         self.cli(self.source, "topic", "alter", "t", "partitions=2")
         self.assertIn("only --keep-deleted keeps them", self.refusal(*words))
@@ -154,4 +222,4 @@ class ReversalTest(MirrorCase):
         self.assertEqual(self.mirror("status"), "There is no mirror.\n")
         self.cli(self.target, "register", "local")
         self.assertIn("stay as they are here: local", self.cli(self.target, *words, "--keep-deleted", "--exclude", "twice"))
-        self.assertEqual(len(self.read(self.target, "t")), 10)
+        self.assertEqual(len(self.read(self.target, "t")), 11)

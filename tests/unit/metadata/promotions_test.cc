@@ -1,8 +1,10 @@
 #include <gtest/gtest.h>
 
 #include <string>
+#include <utility>
 
 #include "base/limits.h"
+#include "metadata/state/access/access_changes.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "tests/fakes/fake_metadata.h"
 
@@ -79,6 +81,45 @@ TEST_F(Promotions, TheRecordIsKeptOnceWithEveryPartitionAndOutlivesItsMirrorInAS
   EXPECT_EQ(entry.cuts(0), 9U);
   EXPECT_EQ(entry.cuts(1), 5U);
   EXPECT_EQ(entry.uncertain_cuts(0), 1U);
+}
+
+TEST_F(Promotions, ACopiedAclStaysWhileAnyMirrorHasItAndADenyOutlivesItsMirror) {
+  const Acl allow{.name = "t", .user = "shop"};
+  const Acl deny{.name = "t", .user = "guest", .deny = true};
+  const auto apply = [&](const std::string& mirror, auto fill) {
+    Command command;
+    command.mutable_change_mirror()->set_name(mirror);
+    fill(*command.mutable_change_mirror());
+    ASSERT_TRUE(cluster_.apply(command).status);
+  };
+  const auto copy_both = [&](const std::string& mirror, bool adds) {
+    apply(mirror, [&](ChangeMirror& to) {
+      for (const Acl& acl : {allow, deny})
+        write_acl(acl, adds ? *to.mutable_copy_acls()->add_add() : *to.mutable_copy_acls()->add_remove());
+    });
+  };
+  const auto present = [&] {
+    return std::pair(cluster_.view()->access()->acls.contains(allow), cluster_.view()->access()->acls.contains(deny));
+  };
+  apply("west", [](ChangeMirror& mirror) { mirror.mutable_configure(); });
+  copy_both("east", true);
+  copy_both("west", true);
+  copy_both("east", false);
+  EXPECT_EQ(present(), std::pair(true, true));
+  copy_both("east", true);
+  apply("west", [](ChangeMirror& mirror) { mirror.mutable_remove(); });
+  copy_both("east", false);
+  EXPECT_EQ(present(), std::pair(false, true));
+}
+
+TEST_F(Promotions, CompactionOfACopyStopsAtTheLastReadingOfTheSourcesConfigs) {
+  const PartitionId topic = copy("t", 1);
+  const auto limit = [&] { return compaction_limit(*cluster_.view(), *cluster_.view()->find_partition(topic)); };
+  EXPECT_EQ(limit(), 0U);
+  change([](ChangeMirror& mirror) { mirror.mutable_note_refresh()->set_configs_read_after(3); });
+  EXPECT_EQ(limit(), 3U);
+  promote(topic);
+  EXPECT_EQ(limit(), cluster_.view()->version());
 }
 
 TEST_F(Promotions, TheOldestRecordsMakeRoom) {

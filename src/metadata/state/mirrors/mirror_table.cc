@@ -42,7 +42,16 @@ Status remove_mirror(Draft& draft, const std::string& name, const MirrorInfo& mi
     return fail(ErrorCode::kRefused,
                 fmt::format("mirror {} still has topics: promote them, or pause it and delete them", name));
   }
+  // Its topics may need its DENYs, so no other mirror may remove them from now on.
+  const std::shared_ptr<const std::set<Acl>> left = mirror.acls;
+  const auto is_left_deny = [&](const Acl& acl) { return acl.deny && left->contains(acl); };
   draft.mirrors_for_writing().by_name.erase(name);
+  for (auto& [other_name, other] : draft.mirrors_for_writing().by_name) {
+    if (std::ranges::none_of(*other->acls, is_left_deny)) continue;
+    std::set<Acl> rest = *other->acls;
+    std::erase_if(rest, is_left_deny);
+    draft.for_writing(other).acls = std::make_shared<const std::set<Acl>>(std::move(rest));
+  }
   return {};
 }
 
@@ -107,21 +116,30 @@ void note_refresh(MirrorInfo& mirror, const ChangeMirror::NoteRefresh& command) 
 }
 
 Status copy_acls(Draft& draft, MirrorInfo& mirror, const ChangeMirror::CopyAcls& command) {
-  std::set<Acl> copied = *mirror.acls;
+  const std::shared_ptr<const std::set<Acl>> before = mirror.acls;
+  const auto copied = std::make_shared<std::set<Acl>>(*before);
+  std::vector<Acl> dropped;
   ChangeRights change;
   for (const Right& removed : command.remove()) {
-    WALRUS_ASSIGN(const Acl acl, read_acl(removed));
-    if (copied.erase(acl) > 0) *change.add_remove() = removed;
+    WALRUS_ASSIGN(Acl acl, read_acl(removed));
+    if (copied->erase(acl) > 0) dropped.push_back(std::move(acl));
   }
   for (const Right& added : command.add()) {
     WALRUS_ASSIGN(Acl acl, read_acl(added));
-    if (draft.access() ? draft.access()->acls.contains(acl) : all_acls(kAnonymous).contains(acl)) continue;
-    *change.add_add() = added;
-    copied.insert(std::move(acl));
+    const bool exists = draft.access() ? draft.access()->acls.contains(acl) : all_acls(kAnonymous).contains(acl);
+    if (!exists) *change.add_add() = added;
+    if (!exists || is_copied_acl(draft, acl)) copied->insert(std::move(acl));
   }
-  WALRUS_ASSIGN(AccessPtr access, change_acls(draft.access(), change, draft.level()));
-  draft.set_access(std::move(access));
-  mirror.acls = std::make_shared<const std::set<Acl>>(std::move(copied));
+  mirror.acls = copied;
+  for (const Acl& acl : dropped) {
+    if (!is_copied_acl(draft, acl)) write_acl(acl, *change.add_remove());
+  }
+  auto access = change_acls(draft.access(), change, draft.level());
+  if (!access) {
+    mirror.acls = before;
+    return fail(access.error());
+  }
+  draft.set_access(*std::move(access));
   return {};
 }
 

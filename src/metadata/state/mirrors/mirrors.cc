@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <utility>
 
 #include "metadata/state/consumer_groups/consumer_groups.h"
@@ -29,6 +30,11 @@ std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror) {
 TopicPtr find_set_aside(const View& view, const MirrorInfo& mirror, const Reversal& reversal) {
   const PartitionId id(reversal.set_aside_id());
   return mirror.partitions.contains(id) ? view.find_topic(id) : nullptr;
+}
+
+bool is_copied_acl(const View& view, const Acl& acl) {
+  return std::ranges::any_of(view.mirrors().by_name,
+                             [&](const auto& mirror) { return mirror.second->acls->contains(acl); });
 }
 
 std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr>& topics) {

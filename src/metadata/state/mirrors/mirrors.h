@@ -42,7 +42,7 @@ struct MirrorInfo {
   SharedSet<std::string> promoted;                       ///< names of topics
   SharedMap<PartitionId, MirrorProgressPtr> partitions;  ///< all of the topics that name this mirror
   SharedMap<PartitionId, ReversalPtr> reversals;         ///< by topic: those that have not finished
-  std::shared_ptr<const std::set<Acl>> acls = std::make_shared<const std::set<Acl>>();  ///< that it has added
+  std::shared_ptr<const std::set<Acl>> acls = std::make_shared<const std::set<Acl>>();  ///< that it has copied
 
   /// How often a partition that moves reports its progress. All together make at most a thousand reports a second.
   std::chrono::milliseconds report_interval() const {
@@ -73,6 +73,8 @@ std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror);
 inline bool has_extra_records(const Reversal::Partition& partition) { return partition.former_end() > partition.cut(); }
 /// The topic that is being filled with the reversal's extra records. Null if there is none, or it is gone.
 TopicPtr find_set_aside(const View& view, const MirrorInfo& mirror, const Reversal& reversal);
+/// Some mirror has copied the ACL, so it is not the cluster's own.
+bool is_copied_acl(const View& view, const Acl& acl);
 /// The groups that have an offset which the mirror has copied, in one of these topics.
 std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr>& topics);
 

@@ -12,11 +12,11 @@
 namespace walrus::metadata {
 namespace {
 
-/// Adds what the source needs to become a copy of the topic. A topic whose own reversal has not finished may have other
-/// records than the source before its cuts, so its record names no topic there.
+/// Adds what the source needs to become a copy of the topic.
 void prepare_reversal(const Draft& draft, const MirrorInfo& mirror, const TopicInfo& topic,
                       PromotionRecord::Topic& entry) {
-  if (mirror.reversals.contains(topic.id)) entry.clear_source_topic_id();
+  if (const ReversalPtr reversal = mirror.reversals.get(topic.id))
+    entry.set_unfinished_reversal(reversal->source_promotion());
   for (std::uint32_t i = 0; i < topic.partitions; ++i) {
     const MirrorProgressPtr progress = mirror.partitions.get(draft.find_partition(topic, i)->id);
     std::int32_t last_epoch = -1;

@@ -46,7 +46,7 @@ Status find_parting(const Draft& draft, const PartitionInfo& partition, Reversal
     if (!end && end.error().code == ErrorCode::kUnavailable) {
       return fail(ErrorCode::kConflict, fmt::format("partition {} has no leader", partition.index));
     }
-    plan.set_cut(std::min(plan.cut(), end.value_or(Offset(0)).value()));
+    if (end) plan.set_cut(std::min(plan.cut(), end->value()));
   }
   plan.set_copied_anew(may_be_cleaned_past(partition, Offset(plan.cut())));
   return {};
@@ -131,7 +131,8 @@ Status set_aside(Draft& draft, Version index, const TopicInfo& topic, const Reve
   MirrorInfo& mirror = mirror_for_writing(draft, topic.mirror);
   const TopicPtr outdated = find_set_aside(draft, mirror, before);
   const bool is_planned = before.has_ends() && (outdated || before.set_aside_id() == 0);
-  if (is_planned || command.cuts_size() != before.partitions_size() || command.ends_size() != command.cuts_size()) {
+  if (is_planned || command.cuts_size() != before.partitions_size() || command.ends_size() != command.cuts_size() ||
+      command.bytes_past_cuts_size() != command.cuts_size()) {
     return fail(ErrorCode::kConflict, "the reversal has moved on");
   }
   Reversal reversal = before;
@@ -144,6 +145,7 @@ Status set_aside(Draft& draft, Version index, const TopicInfo& topic, const Reve
     Reversal::Partition& plan = *reversal.mutable_partitions(i);
     plan.set_cut(std::min({plan.cut(), command.cuts(i), command.ends(i)}));
     plan.set_former_end(command.ends(i));
+    plan.set_bytes_past_cut(command.bytes_past_cuts(i));
     if (has_extra_records(plan)) WALRUS_TRY(check_sealed_end(*partition, reversal, plan));
     plan.set_copied_anew(has_extra_records(plan) && (plan.copied_anew() || Offset(plan.cut()) <= partition->start()));
     plan.set_set_aside_start(plan.copied_anew() ? std::min(partition->start().value(), plan.former_end()) : plan.cut());
@@ -165,22 +167,22 @@ Status check_all_set_aside(const Draft& draft, const MirrorInfo& mirror, const R
   return topic ? Status() : fail(ErrorCode::kConflict, "the topic with the extra records is gone");
 }
 
-/// The open segment of each partition that is to be truncated. An operator may have trimmed one past its cut meanwhile.
+/// The open segment of each partition that is to be truncated.
 Result<std::map<int, SegmentInfo>> plan_truncations(const Draft& draft, Version index, const TopicInfo& topic,
-                                                    Reversal& reversal) {
+                                                    const Reversal& reversal) {
   std::map<int, SegmentInfo> next_segments;
   for (int i = 0; i < reversal.partitions_size(); ++i) {
     const PartitionPtr partition = partition_at(draft, topic, i);
     // A promotion has asked for the ends of halted partitions.
     if (find_progress(draft, *partition)->halted()) return fail(ErrorCode::kConflict, std::string(kHaltedProblem));
-    Reversal::Partition& plan = *reversal.mutable_partitions(i);
+    const Reversal::Partition& plan = reversal.partitions(i);
     if (!has_extra_records(plan)) continue;
     WALRUS_TRY(check_sealed_end(*partition, reversal, plan));
-    if (Offset(plan.cut()) <= partition->start()) plan.set_copied_anew(true);
-    if (!plan.copied_anew() && partition->holding(Offset(plan.cut()))->cleaned()) {
-      return fail(ErrorCode::kRefused, fmt::format("partition {} was compacted past its cut", i));
+    const Offset cut(plan.cut());
+    if (!plan.copied_anew() && (cut <= partition->start() || partition->holding(cut)->cleaned())) {
+      return fail(ErrorCode::kRefused, fmt::format("partition {} was trimmed or compacted past its cut", i));
     }
-    const Offset end(plan.copied_anew() ? std::min(plan.cut(), plan.source_start()) : plan.cut());
+    const Offset end(plan.copied_anew() ? plan.source_start() : plan.cut());
     WALRUS_ASSIGN(next_segments[i], next_segment(draft, index, *partition, end));
   }
   return next_segments;
@@ -217,7 +219,7 @@ Status finish_reversal(Draft& draft, Version index, const TopicPtr& topic, Rever
     if (reversal.partitions(i).copied_anew()) {
       empty_partition(draft, *partition, std::move(next));
     } else {
-      truncate_partition(draft, index, *partition, std::move(next), aborts[i]);
+      truncate_partition(draft, index, *partition, std::move(next), reversal.partitions(i).bytes_past_cut(), aborts[i]);
     }
   }
   for (int i = 0; i < reversal.partitions_size(); ++i) {

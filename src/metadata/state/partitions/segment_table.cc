@@ -235,6 +235,9 @@ Status complete_seal_and_open(Draft& draft, Version index, const CompleteSealAnd
 Status trim_topic(Draft& draft, const TrimTopic& command) {
   const PartitionPtr before = draft.find_partition(PartitionId(command.topic_id()));
   if (before == nullptr) return fail(ErrorCode::kTopicNotFound);
+  if (const MirrorProgressPtr copy = find_progress(draft, *before); copy && copy->reversing()) {
+    return fail(ErrorCode::kRefused, "the topic's extra records are being set aside: wait for its reversal");
+  }
   const Offset limit(command.before());
   const std::optional<SegmentId> floor = draft.transaction_floor(*before);
   const auto kept = std::ranges::find_if(before->segments, [&](const SegmentInfo& segment) {

@@ -15,7 +15,7 @@ namespace walrus::metadata {
 namespace {
 
 /// As after a restore, the hash of the shorter content is not known. The bucket's objects stay as they are.
-void shorten(SegmentInfo& segment, Offset end) {
+void shorten(SegmentInfo& segment, Offset end, std::uint64_t cut_bytes) {
   if (segment.fully_uploaded()) {
     auto upload = std::make_shared<Upload>(*segment.upload);
     upload->set_end(end.value());
@@ -24,6 +24,7 @@ void shorten(SegmentInfo& segment, Offset end) {
   }
   segment.end = end;
   segment.hash = 0;
+  segment.bytes -= std::min(segment.bytes, cut_bytes);
 }
 
 /// The ids of segments have no gaps, so one that loses all its records stays listed. As an evicted one it has no files.
@@ -59,7 +60,7 @@ void put_truncated(Draft& draft, const PartitionInfo& before, std::shared_ptr<Pa
 }  // namespace
 
 void truncate_partition(Draft& draft, Version index, const PartitionInfo& before, SegmentInfo next,
-                        const AbortEntries& aborts) {
+                        std::uint64_t cut_bytes, const AbortEntries& aborts) {
   const Offset end = next.base;
   auto after = std::make_shared<PartitionInfo>(before);
   cancel_cleaning(*after);
@@ -68,7 +69,7 @@ void truncate_partition(Draft& draft, Version index, const PartitionInfo& before
     if (segment.base >= end) {
       segment = emptied(segment, end, index);
     } else if (segment.end > end) {
-      shorten(segment, end);
+      shorten(segment, end, cut_bytes);
     }
   }
   segments.push_back(std::move(next));

@@ -6,14 +6,17 @@
 // and the partition has no unfinished transaction.
 #pragma once
 
+#include <cstdint>
+
 #include "metadata/state/draft.h"
 
 namespace walrus::metadata {
 
-/// `aborts`: the entries of the abort index that are stored in the markers which go. REQUIRES: a batch of a segment
-/// that was not cleaned begins at the new end, which is after the partition's start.
+/// `cut_bytes`: what the segment with the new end loses. `aborts`: the entries of the abort index that are stored in
+/// the markers which go. REQUIRES: a batch of a segment that was not cleaned begins at the new end, which is after the
+/// partition's start.
 void truncate_partition(Draft& draft, Version index, const PartitionInfo& before, SegmentInfo next,
-                        const AbortEntries& aborts);
+                        std::uint64_t cut_bytes, const AbortEntries& aborts);
 
 /// Removes all records. The new end may be before the former start.
 void empty_partition(Draft& draft, const PartitionInfo& before, SegmentInfo next);
