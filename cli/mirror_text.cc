@@ -134,8 +134,9 @@ std::string reversal_text(const nlohmann::json& report) {
     text += fmt::format("{} more topics are copies now; mirror history TOPIC shows one.\n", omitted);
   }
   text += labelled_lines(report, "warnings", "Warning") + labelled_lines(report, "unfinished", "Not finished");
-  if (!report.value("finished", false))
+  if (!report.value("finished", false)) {
     return text + "The cluster goes on by itself. Repeat the command to wait again.\n";
+  }
   return text + "This cluster is the standby now. mirror verify waits until it has caught up.\n";
 }
 

@@ -47,8 +47,9 @@ std::string sentence_of(const metadata::MirrorNotice& notice) {
 void MirrorLag::add(const metadata::MirrorProgress& progress, std::int64_t now_ms) {
   ++partitions;
   if (progress.revision() == 0 || progress.reversing()) ++starting;
-  if (!progress.problem().empty() && progress.problem() != metadata::kReversingProblem)
+  if (!progress.problem().empty() && progress.problem() != metadata::kReversingProblem) {
     ++(progress.stopped() ? stopped : failing);
+  }
   if (progress.diverged()) ++diverged;
   const std::uint64_t behind = progress.source_end() - std::min(progress.source_end(), progress.end());
   records = std::min<std::uint64_t>(records + behind, INT64_MAX);

@@ -21,8 +21,9 @@ namespace {
 std::string some_names(const std::set<std::string>& names) {
   constexpr std::size_t kMaxNames = 10;
   std::vector<std::string> named;
-  for (auto name = names.begin(); name != names.end() && named.size() < kMaxNames; ++name)
+  for (auto name = names.begin(); name != names.end() && named.size() < kMaxNames; ++name) {
     named.push_back(printable(*name));
+  }
   return fmt::format("{}{}", fmt::join(named, ", "), names.size() > kMaxNames ? ", and others" : "");
 }
 
@@ -31,8 +32,9 @@ void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport
     report.warnings.push_back(
         fmt::format("the source still has mirror {}, which would copy topics back: remove it there", mirror));
   }
-  for (const metadata::PromotionPtr& record : report.reversals)
+  for (const metadata::PromotionPtr& record : report.reversals) {
     begun.only_here.erase(record->reversal().set_aside_name());
+  }
   std::erase_if(begun.only_here, [&](const std::string& topic) { return !may_see_topic(call, topic); });
   if (!begun.only_here.empty()) {
     report.warnings.push_back(
@@ -127,8 +129,9 @@ TopicConfig promotion_config(const metadata::View& view, const metadata::TopicIn
 }
 
 Result<metadata::PromotionRecord> read_promotion(std::string_view value) {
-  if (value == kStillMirrored)
+  if (value == kStillMirrored) {
     return fail(ErrorCode::kRefused, "it is still a copy at the source. Promote it there first");
+  }
   if (value == kNoPromotion) {
     return fail(ErrorCode::kRefused,
                 "the source has no record of its promotion, so the two may have nothing in common");

@@ -51,8 +51,9 @@ io::Flow<Result<std::set<Acl>>> read_source_acls(Source& source, Notices& notice
   const kafka::DescribeAclsRequest request{.filter = {.pattern = kafka::PatternType::kAny}};
   WALRUS_CO_ASSIGN(const auto response,
                    co_await source.any_broker().call<kafka::DescribeAclsResponse>(kDescribeAcls, request));
-  if (response.error == kSecurityDisabled)
+  if (response.error == kSecurityDisabled) {
     co_return fail(ErrorCode::kUnavailable, "the source has no authorizer, so leave out --acls");
+  }
   if (response.error != kafka::KafkaError::kNone) {
     co_return fail(ErrorCode::kUnavailable, "the source answers " + name_of(response.error));
   }
@@ -80,8 +81,9 @@ std::vector<AclDifference> differences_to(const metadata::View& view, const meta
   std::vector<AclDifference> differences;
   for (const Acl& acl : wanted) {
     const bool is_of_other_mirror = !mirror.acls->contains(acl) && metadata::is_copied_acl(view, acl);
-    if (!std::ranges::binary_search(here, acl) || is_of_other_mirror)
+    if (!std::ranges::binary_search(here, acl) || is_of_other_mirror) {
       differences.push_back({acl, admin::AclChange::kGrant});
+    }
   }
   for (const Acl& acl : *mirror.acls) {
     if (!wanted.contains(acl)) differences.push_back({acl, admin::AclChange::kRevoke});
@@ -116,12 +118,15 @@ void name_further_allows(const metadata::View& view, const metadata::MirrorInfo&
   for (const metadata::TopicPtr& topic : metadata::topics_of(view, mirror)) topics.insert(topic->name);
   std::vector<const Acl*> further;
   for (const Acl& acl : view.access()->acls) {
-    if (acl.deny || acl.resource != metadata::Resource::kTopic || wanted.contains(acl) || !users->matches(acl.user))
+    if (acl.deny || acl.resource != metadata::Resource::kTopic || wanted.contains(acl) || !users->matches(acl.user)) {
       continue;
+    }
     const bool is_for_all = acl.name == metadata::kAny && !acl.prefixed;
     const auto first = is_for_all ? topics.begin() : topics.lower_bound(acl.name);
-    if (first == topics.end() || !(is_for_all || *first == acl.name || (acl.prefixed && first->starts_with(acl.name))))
+    if (first == topics.end() ||
+        !(is_for_all || *first == acl.name || (acl.prefixed && first->starts_with(acl.name)))) {
       continue;
+    }
     const Acl of_administrator{
         .resource = metadata::Resource::kCluster, .name = std::string(metadata::kClusterName), .user = acl.user};
     if (!view.access()->acls.contains(of_administrator)) further.push_back(&acl);

@@ -78,8 +78,9 @@ Status read_extensions(Properties& properties, Properties& jaas, Credentials& to
   constexpr std::string_view kJaasPrefix = "extension_";
   const std::string listed = take_property(properties, "sasl.oauthbearer.extensions");
   for (const std::string_view item : admin::list_items(listed)) {
-    if (!item.contains('='))
+    if (!item.contains('=')) {
       return wrong_property("sasl.oauthbearer.extensions must be NAME=VALUE, with commas between");
+    }
     to.extensions[std::string(trimmed(item.substr(0, item.find('='))))] = trimmed(item.substr(item.find('=') + 1));
   }
   for (const auto& [name, value] : jaas) {
@@ -119,8 +120,9 @@ Status read_oauth(Properties& properties, Credentials& to) {
     to.scope = take("scope", "scope", "scope");
     to.token_ca = take_property(properties, "https.ca.location");
   }
-  if (!jaas.empty())
+  if (!jaas.empty()) {
     return wrong_property("sasl.jaas.config may have clientId, clientSecret, scope and extension_NAME");
+  }
   if (!to.token_file.empty() || (!to.token_url.empty() && !to.user.empty() && !to.password.empty())) return {};
   return wrong_property(
       "give sasl.oauthbearer.token.endpoint.url, and unless that is file:PATH, sasl.oauthbearer.client.id and "

@@ -9,15 +9,14 @@
 #include <vector>
 
 #include "admin/name_pattern.h"
-#include "kafka/messages/configs.h"
 #include "kafka/messages/groups.h"
 #include "kafka/messages/offsets.h"
 #include "kafka/messages/security.h"
-#include "kafka/messages/share.h"
 #include "kafka/partitions.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/mirrors/copied_offsets.h"
+#include "mirror/share_groups.h"
 #include "protocol/name_word.h"
 
 namespace walrus::mirror {
@@ -29,22 +28,6 @@ using ListedGroup = kafka::ListGroupsResponse::Group;
 constexpr std::size_t kGroupsPerRequest = 20;
 
 bool is_share_group(const ListedGroup& group) { return group.protocol_type == "share"; }
-
-using SharePartition = kafka::DescribeShareGroupOffsetsResponse::Partition;
-
-/// Where the source has no start offset, workers here would begin at the end. The source's read a partition from its
-/// start if it was added to their topic, or if their group has that config.
-std::vector<SharePartition> with_all_partitions(const std::vector<SharePartition>& told, std::uint32_t count,
-                                                bool starts_at_end) {
-  std::vector<SharePartition> all;
-  all.reserve(count);
-  for (std::int32_t index = 0; std::cmp_less(index, count); ++index) all.push_back({.index = index, .offset = 0});
-  for (const SharePartition& one : told) {
-    const bool is_known = one.offset >= 0 || one.error != KafkaError::kNone || starts_at_end;
-    if (is_known && one.index >= 0 && std::cmp_less(one.index, count)) all[static_cast<std::size_t>(one.index)] = one;
-  }
-  return all;
-}
 
 class GroupSync {
  public:
@@ -161,31 +144,20 @@ class GroupSync {
   }
 
   io::Flow<Status> copy_share_group(SourceConnection& broker, const ListedGroup& group) {
-    using Response = kafka::DescribeShareGroupOffsetsResponse;
-    const kafka::DescribeShareGroupOffsetsRequest request{.groups = {{.name = group.name}}};
-    const auto response = co_await broker.call<Response>(kDescribeShareGroupOffsets, request);
-    if (!response && response.error().code == ErrorCode::kUnsupported) {
+    const metadata::ViewPtr view = context_.metadata.view();
+    const auto told = co_await read_share_group(broker, *view, group.name);
+    if (!told && told.error().code == ErrorCode::kUnsupported) {
       warn(group.name, "is not copied: the source is too old to tell the offsets of share groups");
       co_return Status();
     }
-    WALRUS_CO_TRY(response);
-    if (response->groups.empty()) co_return fail(ErrorCode::kUnavailable, "the source's response leaves out a group");
-    const Response::Group& offsets = response->groups.front();
-    const metadata::ViewPtr view = context_.metadata.view();
-    Findings found{.error = offsets.error == KafkaError::kGroupIdNotFound ? KafkaError::kNone : offsets.error};
-    const auto is_mirrored = [&](const auto& topic) {
-      const metadata::TopicPtr here = view->find_topic(topic.name);
-      return here && topics_.contains(here->id);
-    };
-    WALRUS_CO_ASSIGN(const bool starts_at_end, co_await check_share_configs(broker, group.name));
-    for (const auto& topic : offsets.topics) {
-      if (!is_mirrored(topic)) continue;
-      for (const Response::Partition& one :
-           with_all_partitions(topic.partitions, view->find_topic(topic.name)->partitions, starts_at_end)) {
-        const metadata::PartitionPtr partition = kafka::find_partition(*view, topic.name, one.index);
-        if (const auto progress = progress_of(*view, partition)) copy_share_offset(*view, group, *progress, one, found);
-        if (pending_bytes_ > limits::kMaxCommandBytes / 4) WALRUS_CO_TRY(co_await propose());
+    WALRUS_CO_TRY(told);
+    for (const std::string& warning : told->warnings) warn(group.name, warning);
+    Findings found{.error = told->error};
+    for (const auto& [partition, offset] : told->offsets) {
+      if (const auto progress = progress_of(*view, partition)) {
+        copy_share_offset(*view, group, *progress, offset, found);
       }
+      if (pending_bytes_ > limits::kMaxCommandBytes / 4) WALRUS_CO_TRY(co_await propose());
     }
     for (const metadata::PartitionPtr& partition : metadata::share_partitions(*view, group.name)) {
       if (!progress_of(*view, partition) || found.at_source.contains(partition->id)) continue;
@@ -199,29 +171,8 @@ class GroupSync {
     co_return Status();
   }
 
-  /// Warns of configs that the group has only at the source. True if its workers begin at the end of a new topic.
-  io::Flow<Result<bool>> check_share_configs(SourceConnection& broker, const std::string& group) {
-    const kafka::DescribeConfigsRequest request{.resources = {{.type = kafka::ResourceType::kGroup, .name = group}}};
-    WALRUS_CO_ASSIGN(const auto response,
-                     co_await broker.call<kafka::DescribeConfigsResponse>(kDescribeConfigs, request));
-    if (response.resources.empty() || response.resources.front().error != KafkaError::kNone) {
-      warn(group, "may have configs that are not copied: the mirror's user needs DescribeConfigs on it to see them");
-      co_return false;
-    }
-    const metadata::ViewPtr view = context_.metadata.view();
-    bool starts_at_end = true;
-    for (const auto& config : response.resources.front().configs) {
-      if (config.name == metadata::kShareStartConfig) starts_at_end = config.value == "latest";
-      if (config.source != kafka::ConfigSource::kGroup || metadata::group_configs(*view, group).contains(config.name))
-        continue;
-      warn(group, fmt::format("has {}={} at the source, which is not copied: set it here", config.name,
-                              config.value.value_or("")));
-    }
-    co_return starts_at_end;
-  }
-
   void copy_share_offset(const metadata::View& view, const ListedGroup& group, const metadata::MirrorProgress& progress,
-                         const kafka::DescribeShareGroupOffsetsResponse::Partition& from, Findings& found) {
+                         const SharePartition& from, Findings& found) {
     if (from.error != KafkaError::kNone) found.error = from.error;
     if (from.error != KafkaError::kNone || from.offset < 0) return;
     const metadata::PartitionPtr partition = view.find_partition(PartitionId(progress.partition()));
@@ -290,8 +241,9 @@ class GroupSync {
                                                "Delete it here to have it copied"
                                              : "has committed offsets here, which stay in place of the source's");
     }
-    if (found.is_before_the_start)
+    if (found.is_before_the_start) {
       warn(group.name, "has not yet read records at the source that are older than the copy's start");
+    }
     if (!for_promotion_) return;
     if (found.is_past_the_end) warn(group.name, "has an offset past the end of a partition, and goes on at that end");
     if (found.reads && !group.state.empty() && group.state != "Empty" && group.state != "Dead") {

@@ -17,6 +17,7 @@ constexpr std::int32_t kGapFetchBytes = 4 * limits::kKiB;
 /// A binary search, unless the last record before the cut is equal. It goes on past records that the source lacks.
 struct PartingSearch {
   Parting* parting;
+  bool ends_at_cut;
   Offset low;
   Offset high = parting->offset;
   Offset asked = high;      // the record before it is compared next
@@ -27,6 +28,10 @@ struct PartingSearch {
     const bool is_equal = match && match->has_value();
     if (is_equal) common_end = std::max(common_end, **match + 1);
     parting->is_proved |= is_equal;
+    if (match && !is_equal && ends_at_cut && asked == parting->cut) {
+      common_end = asked;
+      return true;
+    }
     if (is_equal || (match && asked < high)) {
       low = asked;
     } else {
@@ -43,16 +48,19 @@ std::unexpected<Error> no_parting(const metadata::PartitionInfo& partition, std:
               fmt::format("topic {} partition {}: {}", partition.topic->name, partition.index, why));
 }
 
-io::Flow<Status> lower_to_ends(Context& context, std::span<Parting> all) {
+io::Flow<Result<std::vector<PartingSearch>>> begin_searches(Context& context, std::span<Parting> all) {
   std::vector<metadata::PartitionPtr> partitions;
   partitions.reserve(all.size());
   for (const Parting& one : all) partitions.push_back(one.partition);
   const auto ends = co_await await_ends(context, partitions, context.metadata.view()->version());
+  std::vector<PartingSearch> searches;
+  searches.reserve(all.size());
   for (std::size_t i = 0; i < all.size(); ++i) {
     if (!ends[i]) co_return no_parting(*partitions[i], "it has no leader here");
-    all[i].offset = std::min(all[i].offset, *ends[i]);
+    all[i].offset = std::min(all[i].cut, *ends[i]);
+    searches.push_back({.parting = &all[i], .ends_at_cut = *ends[i] == all[i].cut, .low = partitions[i]->start()});
   }
-  co_return Status();
+  co_return searches;
 }
 
 /// Whether the source has no record from `first` up to the parting's offset, and shows that.
@@ -95,10 +103,7 @@ io::Flow<Status> conclude(Context& context, Source& source, const SourceTopics& 
 
 io::Flow<Status> find_partings(Context& context, Source& source, const SourceTopics& described,
                                std::span<Parting> all) {
-  WALRUS_CO_TRY(co_await lower_to_ends(context, all));
-  std::vector<PartingSearch> searches;
-  searches.reserve(all.size());
-  for (Parting& one : all) searches.push_back({.parting = &one, .low = one.partition->start()});
+  WALRUS_CO_ASSIGN(std::vector<PartingSearch> searches, co_await begin_searches(context, all));
   for (bool is_first = true; !searches.empty(); is_first = false) {
     std::vector<CopyEnd> ends;
     ends.reserve(searches.size());
@@ -111,8 +116,9 @@ io::Flow<Status> find_partings(Context& context, Source& source, const SourceTop
     std::vector<PartingSearch> unfinished;
     for (std::size_t i = 0; i < searches.size(); ++i) {
       const LastRecordMatch& match = matches[i];
-      if (!match && match.error().code != ErrorCode::kConflict)
+      if (!match && match.error().code != ErrorCode::kConflict) {
         co_return no_parting(*ends[i].partition, reason_of(match.error()));
+      }
       if (searches[i].take(match)) {
         WALRUS_CO_TRY(
             co_await conclude(context, source, described, searches[i], is_first && match && match->has_value()));

@@ -3,7 +3,8 @@
 // The promotion's cut is only an upper bound: this cluster may have lost records that the other site had copied, and
 // have given their offsets again, for instance after a restore. Two logs that have the same record at one offset are
 // the same before it. So what is common ends with the last equal record, and the offsets after it that have no record
-// at either site. A record that the source has deleted or compacted proves nothing.
+// at either site. A record that the source has deleted or compacted proves nothing, unless the partition still ends
+// exactly at the cut, as after a planned switch-over.
 //
 // Failure: kUnavailable names the partition. Loop thread only.
 #pragma once
@@ -19,7 +20,8 @@ namespace walrus::mirror {
 struct Parting {
   metadata::PartitionPtr partition;
   Uuid source_topic_id;
-  Offset offset;           ///< is lowered to where the sites have parted
+  Offset cut;              ///< of the promotion
+  Offset offset = {};      ///< is set to where the sites have parted
   bool is_proved = false;  ///< is set if an equal record was found
 };
 

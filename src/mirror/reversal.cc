@@ -87,8 +87,9 @@ class Reverser {
       for (const metadata::PromotionRecord::Topic& topic : record->topics()) {
         followed_.insert({topic.id(), topic.unfinished_reversal()});
       }
-      if (record->has_reversal())
+      if (record->has_reversal()) {
         followed_.insert({record->reversal().topic_id(), record->reversal().source_promotion()});
+      }
     }
     for (std::span rest(shared); !rest.empty();) {
       const auto some = rest.first(std::min(rest.size(), kPromotionsPerRequest));
@@ -228,7 +229,7 @@ class Reverser {
       for (const metadata::Reversal::Partition& plan : step.begin().reversal().partitions()) {
         partings.push_back({.partition = now->find_partition(*topic, index++),
                             .source_topic_id = metadata::uuid_from_bytes(step.begin().source_topic_id()),
-                            .offset = Offset(plan.cut())});
+                            .cut = Offset(plan.cut())});
       }
     }
     for (std::span rest(partings); !rest.empty(); rest = rest.subspan(std::min(rest.size(), kEndsAtOnce))) {

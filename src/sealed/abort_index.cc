@@ -116,8 +116,9 @@ void AbortIndex::descend(const SearchPtr& search) {
     const auto other_is_done = std::make_shared<bool>(false);
     read_(*search->partition, pointer.marker,
           [this, search, pointer, other_is_done](const Result<storage::Batches>& read) {
-            if (Status stored = remember(*search->partition, pointer, read); !stored)
+            if (Status stored = remember(*search->partition, pointer, read); !stored) {
               return search->done(fail(stored.error()));
+            }
             if (std::exchange(*other_is_done, true)) descend(search);
           });
     if (!std::exchange(*other_is_done, true)) return;

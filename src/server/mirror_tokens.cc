@@ -42,8 +42,9 @@ void MirrorTokens::get(const mirror::Credentials& credentials, Done done) {
   const oidc::ClientLogin client = client_of(credentials);
   Entry& entry = entries_[client];
   if (loop_.now() < entry.used_until) return done(entry.token);
-  if (entry.waiting.size() == kMaxWaitingLogins)
+  if (entry.waiting.size() == kMaxWaitingLogins) {
     return done(fail(ErrorCode::kOverloaded, "too many logins wait for one"));
+  }
   entry.waiting.push_back(std::move(done));
   if (entry.waiting.size() > 1) return;
   auto respond =

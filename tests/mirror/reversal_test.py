@@ -95,6 +95,16 @@ class ReversalTest(MirrorCase):
         for partition in range(4):
             self.assert_caught_up(partition)
 
+    def test_a_partition_that_ends_at_its_cut_stays_although_no_record_can_be_compared(self):
+        self.start_both()
+        self.create("t", 2)
+        Transactional(self.source, "w").begin("aborted").abort_transaction(60)
+        self.write(self.source, "t", 20, partition=1)
+        self.add()
+        self.fail_over()
+        self.assertEqual(self.kafka(self.source).call(DeleteRecords([("t", [(1, 20)])], 60000)).topics[0][1][0][2], 0)
+        self.assertRegex(self.mirror(*self.reversal_words()), r"^Topic t is a copy now. It had no extra records.\nThis cluster is")
+
     def test_a_site_that_is_restored_from_its_backup_is_reversed(self):
         bucket = self.folder / "bucket"
         bucket.mkdir()

@@ -181,8 +181,9 @@ io::Flow<bool> Scrubber::check(storage::SegmentKey key) {
   ++counters_.scrubbed_segments;
   const Target target = target_of(key);
   if (target.segment == nullptr) co_return true;  // trimmed or deleted meanwhile
-  if (target.segment->sealed() != before.segment->sealed() || target.segment->end != before.segment->end)
+  if (target.segment->sealed() != before.segment->sealed() || target.segment->end != before.segment->end) {
     co_return co_await check(key);
+  }
   if (status) {
     forget_damage(key);
     if (target.segment->sealed()) finish_file(target);

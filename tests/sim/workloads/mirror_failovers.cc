@@ -102,8 +102,9 @@ class FailoversWorkload : public Workload {
     }
     if (std::string wrong = insist(*active_, "REGISTER t partitions=2"); !wrong.empty()) return wrong;
     if (std::string wrong = insist(*standby_, "MIRROR ADD " + mirror_settings()); !wrong.empty()) return wrong;
-    if (std::string wrong = insist(*standby_, "MIRROR VERIFY mirror=m", R"("complete":true)"); !wrong.empty())
+    if (std::string wrong = insist(*standby_, "MIRROR VERIFY mirror=m", R"("complete":true)"); !wrong.empty()) {
       return wrong;
+    }
     for (Site& site : sites_) {
       site.nemesis.emplace(site.cluster,
                            draw_faults(random().below(UINT32_MAX), site.cluster.ids().size(), kSiteFaultsLast),
@@ -181,17 +182,21 @@ class FailoversWorkload : public Workload {
       step();
       const auto index = static_cast<std::uint32_t>(random().below(site.topic()->partitions));
       const metadata::PartitionPtr partition = site.partition(index);
-      if (random().chance(0.01))
+      if (random().chance(0.01)) {
         send(site, fmt::format("ALTER t retention_records={}", random().chance(0.6) ? 0 : 200));
-      if (random().chance(0.01))
+      }
+      if (random().chance(0.01)) {
         send(site, fmt::format("ALTER t retention.ms={}", 3'600'000 * (24 + random().below(24))));
-      if (random().chance(0.003))
+      }
+      if (random().chance(0.003)) {
         send(site, fmt::format("TRIM {} {}", partition->name, partition->last().base.value() / 2));
+      }
       if (random().chance(0.005) && site.topic()->partitions < kMostMirroredPartitions) {
         send(site, fmt::format("ALTER t partitions={}", site.topic()->partitions + 1));
       }
-      if (random().chance(0.1) && !site.committing.in_flight())
+      if (random().chance(0.1) && !site.committing.in_flight()) {
         site.committing.start(commit(site, index, partition->last().base));
+      }
     }
   }
 
@@ -203,8 +208,9 @@ class FailoversWorkload : public Workload {
         8, 2, message,
         [](const kafka::OffsetCommitResponse& response) { return response.topics[0].partitions[0].error; });
     call.group = "g";
-    if (co_await site.kafka.call(std::move(call)) == KafkaError::kNone && &site == active_)
+    if (co_await site.kafka.call(std::move(call)) == KafkaError::kNone && &site == active_) {
       committed_[partition] = offset;
+    }
   }
 
   std::shared_ptr<Sink> send(Site& site, const std::string& text) {
@@ -239,8 +245,9 @@ class FailoversWorkload : public Workload {
     if (!mirror) return;
     for (const auto& [id, progress] : mirror->partitions) {
       if (!progress->stopped() || progress->halted()) continue;
-      if (!progress->problem().contains("has deleted"))
+      if (!progress->problem().contains("has deleted")) {
         violation_ = "L1: the mirror has stopped: " + progress->problem();
+      }
       send(*standby_, "MIRROR SKIP t");
     }
   }
@@ -280,8 +287,9 @@ class FailoversWorkload : public Workload {
                            active_->partition(i)->start());
       }
       for (const SiteWrite& write : std::span(writes_).subspan(first_write)) {
-        if (write.partition != i || !write.acknowledged_at() || write.acknowledged_at() < start || write.is_in(*copy))
+        if (write.partition != i || !write.acknowledged_at() || write.acknowledged_at() < start || write.is_in(*copy)) {
           continue;
+        }
         return fmt::format("M6: offset {} of partition {} is missing", *write.acknowledged_at(), i);
       }
       const metadata::ConsumerPosition* const position =
@@ -308,8 +316,9 @@ class FailoversWorkload : public Workload {
       }
       for (const auto& [offset, record] : scans[0]->records) {
         const auto there = scans[1]->records.find(offset);
-        if (there == scans[1]->records.end() ? offset < active_->partition(i)->start() : there->second == record)
+        if (there == scans[1]->records.end() ? offset < active_->partition(i)->start() : there->second == record) {
           continue;
+        }
         return fmt::format("M7: offset {} of {} is not the source's", offset, name);
       }
       step();  // notes what retention has deleted during the scans

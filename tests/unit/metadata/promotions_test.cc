@@ -94,8 +94,9 @@ TEST_F(Promotions, ACopiedAclStaysWhileAnyMirrorHasItAndADenyOutlivesItsMirror) 
   };
   const auto copy_both = [&](const std::string& mirror, bool adds) {
     apply(mirror, [&](ChangeMirror& to) {
-      for (const Acl& acl : {allow, deny})
+      for (const Acl& acl : {allow, deny}) {
         write_acl(acl, adds ? *to.mutable_copy_acls()->add_add() : *to.mutable_copy_acls()->add_remove());
+      }
     });
   };
   const auto present = [&] {

@@ -15,8 +15,9 @@ namespace {
 /// Adds what the source needs to become a copy of the topic.
 void prepare_reversal(const Draft& draft, const MirrorInfo& mirror, const TopicInfo& topic,
                       PromotionRecord::Topic& entry) {
-  if (const ReversalPtr reversal = mirror.reversals.get(topic.id))
+  if (const ReversalPtr reversal = mirror.reversals.get(topic.id)) {
     entry.set_unfinished_reversal(reversal->source_promotion());
+  }
   for (std::uint32_t i = 0; i < topic.partitions; ++i) {
     const MirrorProgressPtr progress = mirror.partitions.get(draft.find_partition(topic, i)->id);
     std::int32_t last_epoch = -1;
@@ -66,8 +67,9 @@ void keep_promotion(Draft& draft, PromotionRecord record) {
   Mirrors& mirrors = draft.mirrors_for_writing();
   mirrors.promotion_bytes += record.ByteSizeLong();
   const Version version = record.version();
-  for (const PromotionRecord::Topic& topic : record.topics())
+  for (const PromotionRecord::Topic& topic : record.topics()) {
     mirrors.last_promotions[PartitionId(topic.id())] = version;
+  }
   mirrors.promotions[version] = std::make_shared<const PromotionRecord>(std::move(record));
   while (mirrors.promotion_bytes > limits::kMaxPromotionBytes && !mirrors.promotions.empty()) {
     const auto [oldest, dropped] = *mirrors.promotions.begin();
