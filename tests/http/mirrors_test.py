@@ -1,6 +1,7 @@
 """What operators see of mirrors over HTTP."""
 
 from api_case import ApiCase
+from nodes import until
 
 
 class Mirrors(ApiCase):
@@ -11,5 +12,9 @@ class Mirrors(ApiCase):
         mirror, = api("GET /mirrors")["mirrors"]
         self.assertEqual(mirror["settings"]["source"], [f"127.0.0.1:{source.kafka_port}"])
         self.assertEqual([(topic["name"], topic["state"]) for topic in mirror["topics"]], [("copied", "copying")])
-        offsets, = api("GET /mirrors?topic=copied")["mirrors"][0]["topics"][0]["offsets"]
+
+        def after_the_first_record():
+            offsets, = api("GET /mirrors?topic=copied")["mirrors"][0]["topics"][0]["offsets"]
+            return offsets["end_offset"] > 0 and offsets
+        offsets = until(after_the_first_record, "the record is copied")
         self.assertEqual((offsets["end_offset"], offsets["source_end_offset"]), (1, 1))
