@@ -5,12 +5,15 @@ import shutil
 
 from confluent_kafka import KafkaError, TopicPartition
 from kafka_port import DeleteRecords
+from kafka_versions import VersionsCase
 from mirror_case import MirrorCase
 from nodes import until
 from transactional import Transactional
 
+FENCED_LEADER_EPOCH = 74
 
-class ReversalTest(MirrorCase):
+
+class ReversalTest(MirrorCase, VersionsCase):
     def fail_over(self, before_promotion=lambda: None):
         """What `before_promotion` writes stays at the old site, which is the target from now on."""
         self.verify()
@@ -48,8 +51,11 @@ class ReversalTest(MirrorCase):
         reader.assign([TopicPartition("t", 0, 0)])
         self.assertEqual([reader.poll(60).offset() for _ in range(130)][-1], 129)
         self.cli(self.target, "group", "seek", "t", "text", "latest")
-        self.write(self.source, "t", 50, "new")
-        self.commit(self.source, "g", "t", 140)
+        client = self.client(self.target.kafka_port)
+        topic = client.metadata("t")["Topics"][0]
+        read_in = client.partitions("t")[0]["LeaderEpoch"]
+        # Debian's librdkafka has no leader epochs, so it notices the cut only while the log ends below its position.
+        self.write(self.source, "t", 20, "new")
 
         reversal = self.reverse()
         self.assertEqual([(each["cut"], each["former_end"], each["copied_anew"]) for each in reversal["partitions"]],
@@ -58,7 +64,14 @@ class ReversalTest(MirrorCase):
         error = reader.poll(60).error()
         self.assertEqual(error.code(), KafkaError._AUTO_OFFSET_RESET, error)
         self.assertEqual(self.write(self.target, "t", 1)[0].code(), KafkaError.POLICY_VIOLATION)
+        self.write(self.source, "t", 30, "newer")
+        self.commit(self.source, "g", "t", 140)
         self.assert_caught_up()
+        # A consumer with leader epochs is told even after the log has grown past its position.
+        self.assertEqual(client.fetch(topic, 130, epoch=read_in)[0]["ErrorCode"], FENCED_LEADER_EPOCH)
+        asked = {"Topic": "t", "Partitions": [{"Partition": 0, "CurrentLeaderEpoch": -1, "LeaderEpoch": read_in}]}
+        told = client.ask("OffsetForLeaderEpoch", 4, {"ReplicaId": -1, "Topics": [asked]})["Topics"][0]["Partitions"][0]
+        self.assertEqual((told["ErrorCode"], told["EndOffset"]), (0, 100))
         self.assertEqual(self.committed(self.target, "g", "t"), 140)
         self.assertRegex(self.cli(self.target, "group", "describe", "t", "text"), r"\b100 +150\b")
 
