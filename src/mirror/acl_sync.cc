@@ -74,7 +74,7 @@ io::Flow<Result<std::set<Acl>>> read_source_acls(Source& source, Notices& notice
   co_return fail(ErrorCode::kUnavailable, fmt::format("there are more than {}", limits::kMaxAcls));
 }
 
-/// Those that allow less come first, so that nobody is let in between two commands.
+/// Changes that restrict access come first, so that nobody is let in between two commands.
 std::vector<AclDifference> differences_to(const metadata::View& view, const metadata::MirrorInfo& mirror,
                                           const std::set<Acl>& wanted) {
   const std::vector<Acl> here = admin::acls_of(view);
@@ -109,7 +109,8 @@ io::Flow<Status> copy_differences(Context& context, const std::string& name,
   co_return Status();
 }
 
-/// They are the cluster's own, as after a reversal, or another mirror's. Administrators are left out.
+/// Warns of ALLOWs on mirrored topics that the source does not have. They are this cluster's own, as after a reversal,
+/// or another mirror's. The ACLs of administrators are left out.
 void name_further_allows(const metadata::View& view, const metadata::MirrorInfo& mirror, const std::set<Acl>& wanted,
                          Notices& notices) {
   const auto users = admin::NamePattern::compile(mirror.config.acl_users());

@@ -1,5 +1,5 @@
-// Gives this cluster each DENY of a mirror's source, and each ALLOW for the users that it selects, and removes those
-// that it has copied and the source no longer has. ACLs on the cluster are left out, so no source can make an
+// Copies each DENY ACL of a mirror's source, and each ALLOW for the users that the mirror selects. Removes the copied
+// ACLs that the source no longer has. ACLs on the cluster resource are left out, so no source can make a user an
 // administrator here.
 //
 // Failure: what it cannot do is in the notices, and the ACLs stay as they are. Loop thread only.

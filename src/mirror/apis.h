@@ -33,7 +33,7 @@ inline constexpr Api kDescribeShareGroupOffsets{90, "DescribeShareGroupOffsets",
 /// A source that lacks one of these is refused at once, since some are first needed long after a copy has begun.
 inline constexpr std::array kRequiredApis{kFetchByName,     kListOffsets, kMetadata,        kOffsetFetch,
                                           kFindCoordinator, kListGroups,  kDescribeConfigs, kOffsetForLeaderEpoch};
-/// The first version that has them all.
+/// The first version of Kafka that has all of kRequiredApis.
 inline constexpr std::string_view kOldestKafka = "2.3";
 
 }  // namespace walrus::mirror

@@ -20,8 +20,8 @@ constexpr std::size_t kLengthEnd = 12;
 constexpr std::size_t kMagicPosition = 16;
 constexpr std::uint64_t kMaxGapBatchOffsets = limits::kMaxSegmentEntriesSetting;
 
-/// librdkafka reports an error after some responses with nothing but empty batches. It expects those with nothing but
-/// markers, so such a gap ends with the commit marker of no transaction.
+/// librdkafka reports an error after several responses that have only empty batches, but accepts responses that have
+/// only markers. So a gap that replaces part of a transaction ends with a commit marker that belongs to no transaction.
 std::string gap_with_marker(const ConvertedBatch& gap, std::int64_t time_ms) {
   using namespace std::string_view_literals;
   storage::BatchBuilder builder;
@@ -65,7 +65,7 @@ BatchConverter::BatchConverter(const kafka::FetchResponse::Partition& fetched, O
 std::uint64_t BatchConverter::step() {
   if (error_ || rest_.size() <= kMagicPosition || next_ - first_ > kMaxGapBatchOffsets) return 0;
   const std::size_t size = kLengthEnd + load_big<std::uint32_t>(rest_.data() + kLengthPosition);
-  if (size > rest_.size()) return 0;  // the byte limit has cut it
+  if (size > rest_.size()) return 0;  // the Fetch's byte limit has cut the batch off
   std::uint64_t budget = UINT64_MAX;
   Status converted;
   if (rest_[kMagicPosition] == 0 || rest_[kMagicPosition] == 1) {
@@ -86,7 +86,7 @@ Status BatchConverter::convert(std::string_view bytes, std::uint64_t& budget) {
   WALRUS_ASSIGN(storage::BatchHeader header, storage::parse_batch_header(bytes));
   std::string batch;
   Status storable;
-  if (header.records == 0) {  // it may name a codec, and has nothing to decompress
+  if (header.records == 0) {  // an empty batch may name a codec, but has nothing to decompress
     WALRUS_TRY(storage::check_batch(bytes));
     budget -= bytes.size();
   } else if (auto checked = storage::CheckedBatch::check(bytes, {.from_log = true}, budget)) {
@@ -98,7 +98,7 @@ Status BatchConverter::convert(std::string_view bytes, std::uint64_t& budget) {
     return fail(checked.error());
   }
   if (next_ != first_ && header.base_offset < next_) {
-    batches_.clear();  // no checksum covers a base offset, so the wrong one may be among them
+    batches_.clear();  // no checksum covers a base offset, so an earlier batch may be the damaged one
     next_ = covered_ = first_;
     return fail(ErrorCode::kCorrupt, "the offsets after it go back");
   }

@@ -1,8 +1,9 @@
 // Turns what a source has sent for one partition into the batches to append here
 // (docs/internals/format/record_batch.md).
 //
-// They cover every offset from `next` on. A committed record keeps its offset, time, key, headers and codec. Nothing of
-// producers and transactions remains: aborted batches and markers become gaps. Messages of old formats become batches.
+// The batches cover every offset from `next` on. A committed record keeps its offset, time, key, headers and codec.
+// Nothing of producers and transactions remains: aborted batches and markers become gaps. Messages of old formats
+// become batches.
 //
 // Safe with any bytes. Failure: it stops before a batch that it cannot store, and error() says why. Pure; one thread.
 #pragma once
@@ -27,15 +28,15 @@ struct ConvertedBatch {
   bool is_skipped = false;  ///< a gap in place of records that were given up
 };
 
-/// Empty batches for these offsets. REQUIRES: they are at most limits::kMaxSourceGap.
+/// Empty batches that cover the offsets from `first` up to `end`. REQUIRES: at most limits::kMaxSourceGap offsets.
 std::vector<ConvertedBatch> gap_batches(Offset first, Offset end, std::int32_t source_epoch, bool is_skipped = false);
 
 class BatchConverter {
  public:
-  /// So many leader epochs are converted at most; the rest is fetched again.
+  /// The most leader epochs that one converter handles; the rest of the response is fetched again.
   static constexpr std::size_t kMaxEpochs = 8;
 
-  /// `fetched` is of a read_committed Fetch from `next`, and outlives the converter.
+  /// `fetched` is the response to a read_committed Fetch from `next`, and outlives the converter.
   /// `may_skip`: an intact batch that this cluster cannot store, as one that is too large, becomes a gap.
   BatchConverter(const kafka::FetchResponse::Partition& fetched, Offset next, bool may_skip = false);
 
@@ -44,7 +45,7 @@ class BatchConverter {
 
   /// The offsets before this one are converted.
   Offset end() const { return next_; }
-  /// Compaction has removed all that the source had up to its last stable offset.
+  /// Extends the gap up to the last stable offset. Call it if compaction at the source has removed all those records.
   void cover_cleaned_tail();
 
   // After the last step.
@@ -52,7 +53,7 @@ class BatchConverter {
   const std::optional<std::string>& error() const { return error_; }
   /// The source no longer has some of the offsets.
   bool found_removed() const { return found_removed_; }
-  /// Of the last batch with records; -1 without one.
+  /// The highest timestamp of the last batch with records; -1 if there is no such batch.
   std::int64_t latest_ms() const { return latest_ms_; }
 
  private:
@@ -66,12 +67,12 @@ class BatchConverter {
   std::string_view rest_;
   const std::int64_t last_stable_;
   const bool may_skip_;
-  std::vector<kafka::FetchResponse::Aborted> aborted_;  // those that have not begun, the latest first
-  std::set<std::int64_t> aborting_;                     // producers
+  std::vector<kafka::FetchResponse::Aborted> aborted_;  // aborted transactions not yet reached, the latest first
+  std::set<std::int64_t> aborting_;                     // producers whose current transaction is aborted
   const Offset first_;
   Offset covered_;                         // the end of batches_
-  Offset next_;                            // a gap lies between the two
-  std::optional<std::int64_t> marker_ms_;  // the gap has a part of a transaction, with this time
+  Offset next_;                            // the offsets from covered_ up to here are a gap without a batch yet
+  std::optional<std::int64_t> marker_ms_;  // set if that gap has a marker or an aborted batch: its time
   std::int32_t epoch_ = -1;
   std::size_t epochs_ = 0;
   std::vector<ConvertedBatch> batches_;

@@ -24,7 +24,7 @@ struct Context {
   NodeId self;
   std::function<bool(std::string_view name)> owns;  ///< the partition, or the mirror, belongs to this shard
   admin::TopicDefaults topic_defaults;
-  /// Appended but not committed. Appends may complete after the mirrors are gone.
+  /// Bytes that are appended but not committed. Shared, because appends may complete after the mirrors are gone.
   std::shared_ptr<std::size_t> bytes_in_flight = std::make_shared<std::size_t>(0);
   std::size_t fetchers = 0;
 

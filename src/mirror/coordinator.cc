@@ -55,8 +55,9 @@ class MirrorCoordinator {
     co_return all;
   }
 
-  /// After a pause or a restart the source may have another log under this name, and its groups' offsets are then those
-  /// of other records. Each partition's leader checks that before its next report.
+  /// Whether each partition of the topic has a report from after this coordinator began, or a problem. After a pause or
+  /// a restart the source may have another log under this name, and its groups' offsets then refer to other records.
+  /// Each partition's leader checks for that before its next report.
   bool is_confirmed(const metadata::TopicInfo& topic) const {
     const metadata::ViewPtr view = context_.metadata.view();
     for (std::uint32_t i = 0; i < topic.partitions; ++i) {
@@ -94,10 +95,10 @@ class MirrorCoordinator {
     metadata::ChangeMirror::NoteRefresh& refresh = *command.mutable_change_mirror()->mutable_note_refresh();
     if (was_complete_) refresh.set_topics_ms(asked_ms);
     refresh.set_configs_read_after(configs_read_after_);
-    (void)co_await metadata::await_proposal(context_.metadata, std::move(command));  // else the lag grows
+    (void)co_await metadata::await_proposal(context_.metadata, std::move(command));  // on failure the lag grows
   }
 
-  /// A failover needs them most, and that is when the source is lost.
+  /// Carries published notices over into `notices`. A failover needs them most, just when the source is unreachable.
   void keep_published(Notices& notices, bool also_of_topics) const {
     const metadata::MirrorPtr now = mirror();
     if (!now) return;

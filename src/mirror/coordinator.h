@@ -1,7 +1,7 @@
 // What one shard of the cluster does for a whole mirror, in rounds: it copies the source's topics, configs, ACLs and
 // offsets of groups, and publishes the notices.
 //
-// Failure: it becomes a notice, and the notices that could not be renewed stay. Loop thread only.
+// Failure: an error becomes a notice, and the notices that could not be renewed stay. Loop thread only.
 #pragma once
 
 #include <string>

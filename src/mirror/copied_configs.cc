@@ -14,8 +14,8 @@ namespace {
 
 bool differs_from_ours(const SourceConfigs& described, const admin::KnownConfig& known, const std::string& value,
                        const metadata::TopicConfigs& our_defaults) {
-  // Before Kafka 3.6 this one stood for both directions. Its default accepts any time, and ours for the future does
-  // not.
+  // Before Kafka 3.6 this config limited both past and future timestamps. Its default accepts any time, whereas our
+  // default for future timestamps does not.
   if (known.name == "message.timestamp.difference.max.ms" &&
       std::ranges::count(described.configs, "message.timestamp.after.max.ms",
                          &kafka::DescribeConfigsResponse::Config::name) == 0) {

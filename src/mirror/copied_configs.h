@@ -23,11 +23,11 @@ struct CopiedConfigs {
   std::vector<Omitted> omitted = {};
 };
 
-/// Those that are set on the topic, and the source's defaults where they differ from `our_defaults` and have an effect.
+/// The configs that are set on the topic, and the source's defaults that differ from `our_defaults` and have an effect.
 Result<CopiedConfigs> copied_configs(const SourceConfigs& described, const metadata::TopicConfigs& our_defaults);
 
 /// For a mirror that keeps deleted records. Changes cleanup.policy and retention.* of `copy` where `source` keeps
-/// something that the copy would delete. Gives the names of those by which the copy then keeps more.
+/// something that the copy would delete. Returns the names of the configs by which the copy then keeps more.
 std::vector<std::string_view> keep_at_least(const metadata::TopicConfigs& source, metadata::TopicConfigs& copy,
                                             const admin::TopicDefaults& defaults);
 

@@ -92,7 +92,7 @@ io::Flow<> Copier::find_leaders() {
   }
 }
 
-/// A shard gets the share of the mirror's rate that it has of its partitions.
+/// A shard's share of the mirror's rate limit equals its share of the mirror's partitions.
 io::Duration Copier::throttle(std::size_t bytes) {
   const metadata::MirrorPtr mirror = metadata::find_mirror(*context_.metadata.view(), name_);
   if (!mirror || copies_.empty()) return {};

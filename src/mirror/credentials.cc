@@ -35,7 +35,7 @@ Result<Properties> read_properties(std::string_view text) {
     const std::string_view line = take_line(text);
     if (line.empty() || line.starts_with('#') || line.starts_with('!')) continue;
     const std::string name(trimmed(line.substr(0, line.find('='))));
-    // Errors show names, so a line with a bare password must not pass for one.
+    // Errors show the names of properties, so a line with a bare password must not pass for a name.
     const bool is_name =
         name.contains('.') && name.find_first_not_of("abcdefghijklmnopqrstuvwxyz.") == std::string::npos;
     if (!line.contains('=') || !is_name) {
@@ -50,7 +50,7 @@ Result<Properties> read_properties(std::string_view text) {
   return properties;
 }
 
-/// Of `Module required name="value" name='value';`.
+/// Parses the options in `Module required name="value" name='value';`.
 Result<Properties> jaas_options(std::string_view text) {
   if (text.contains('\\')) return wrong_property("sasl.jaas.config has an escape: use sasl.username and sasl.password");
   Properties options;

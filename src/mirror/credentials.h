@@ -19,11 +19,11 @@ struct Credentials {
   std::string key = {};
   std::string mechanism = {};  ///< empty: no login
   std::string user = {};       ///< with OAUTHBEARER: the client's id
-  std::string password = {};   ///< likewise its secret
-  // Of OAUTHBEARER.
+  std::string password = {};   ///< with OAUTHBEARER: the client's secret
+  // Only for OAUTHBEARER.
   std::string token_url = {};   ///< where the client gets a token
-  std::string token_file = {};  ///< in its place: the path of a file that has one
-  std::string token_ca = {};    ///< the path of a PEM file, for the URL
+  std::string token_file = {};  ///< in place of token_url: the path of a file with a token
+  std::string token_ca = {};    ///< the path of a PEM file with the CA for token_url
   std::string scope = {};
   std::map<std::string, std::string> extensions = {};
   std::vector<std::string> servers = {};  ///< if there are any, no mirror of another source may use the file

@@ -18,7 +18,7 @@ constexpr std::size_t kMaxFetchBytes = 2 * limits::kMiB;
 constexpr std::size_t kMaxFetchPartitions = 2'000;
 constexpr auto kLongWait = 500ms;
 constexpr auto kShortWait = 5ms;
-/// A request costs by its partitions, so small responses are not followed by the next one at once.
+/// The cost of a Fetch grows with its partitions, so after a small response the next one waits this long for each.
 constexpr auto kRestPerPartition = 50us;
 constexpr int kMaxBusyStorePauses = 1'000;
 
@@ -281,13 +281,13 @@ io::Flow<> Fetcher::append(Part& part) {
   }
 }
 
-/// Returns an error that the leader gives at once. A later one goes to the copy.
+/// Returns an error that the leader gives at once. A later error goes to the PartitionCopy.
 Status Fetcher::append_one(const CopyPtr& copy, const ConvertedBatch& batch,
                            const std::shared_ptr<std::string>& bytes) {
   const metadata::ViewPtr view = context_.metadata.view();
   const metadata::PartitionPtr partition = view->find_partition(copy->id);
   if (!partition || !context_.leaders.local(*partition)) return fail(ErrorCode::kNotLeader);
-  // A promotion takes the end that the leader has in a view with the halt for the cut.
+  // A promotion's cut is the leader's end once its view shows the halt, so nothing may be appended after that.
   const metadata::MirrorProgressPtr stored = metadata::find_progress(*view, *partition);
   if (stored && stored->stopped()) return fail(ErrorCode::kNotLeader);
   const auto at_once = std::make_shared<Status>();

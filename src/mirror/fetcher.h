@@ -3,8 +3,8 @@
 //   find the end here → check epochs and last records → Fetch → convert → record new leader epochs → append
 //
 // The next Fetch is in flight while the appends are committed. Each append names the end that it expects, so no offset
-// is written twice or left out, whatever else has happened. Failure: it goes to the partition's PartitionCopy, and
-// holds up no other. Loop thread only.
+// is written twice or left out, whatever else has happened. Failure: an error goes to the partition's PartitionCopy,
+// and delays no other partition. Loop thread only.
 #pragma once
 
 #include <chrono>
@@ -22,7 +22,7 @@ namespace walrus::mirror {
 
 class Fetcher {
  public:
-  /// Gives the pause that the mirror's rate limit asks for after so many bytes.
+  /// Returns the pause that the mirror's rate limit requires after `bytes` were fetched.
   using Throttle = std::function<io::Duration(std::size_t bytes)>;
 
   /// All references outlive the fetcher.
@@ -41,7 +41,7 @@ class Fetcher {
     std::uint64_t generation;
     const kafka::FetchResponse::Partition* fetched = nullptr;
     bool out_of_range = false;
-    bool waits = false;  // for the next round
+    bool waits = false;  // the partition is left out until the next round
     std::vector<ConvertedBatch> batches = {};
 
     bool is_current() const { return !waits && copy->generation() == generation; }
@@ -54,7 +54,7 @@ class Fetcher {
     std::size_t bytes = 0;  // of the response, so far
     bool is_throttled = false;
 
-    /// Null unless it is a current part.
+    /// Null unless the partition is in this round and is_current().
     Part* find(std::string_view topic, std::int32_t index);
   };
 

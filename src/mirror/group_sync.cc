@@ -59,7 +59,7 @@ class GroupSync {
   }
 
  private:
-  /// Of one group.
+  /// What was found while the offsets of one group were copied.
   struct Findings {
     KafkaError error = KafkaError::kNone;
     std::set<PartitionId> at_source = {};  // partitions with an offset there, or an error
@@ -207,7 +207,8 @@ class GroupSync {
     co_return Status();
   }
 
-  /// Null unless the partition's offsets are copied now. With a problem, the source's may be those of other records.
+  /// Null unless the partition's offsets are to be copied. If the partition has a problem, the source's offsets may
+  /// refer to other records.
   metadata::MirrorProgressPtr progress_of(const metadata::View& view, const metadata::PartitionPtr& partition) const {
     if (!partition || !topics_.contains(partition->topic->id)) return nullptr;
     metadata::MirrorProgressPtr progress = metadata::find_progress(view, *partition);

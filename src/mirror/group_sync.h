@@ -1,8 +1,8 @@
 // Copies the offsets that the source's consumer groups have committed in a mirror's topics, and the start offsets
 // of its share groups.
 //
-// Offsets that the source no longer has are only named, until a promotion deletes them. They also vanish with a topic
-// that is deleted by mistake, and a promotion has verified that it is still there.
+// Offsets that the source no longer has are only reported, until a promotion deletes them. The reason: offsets also
+// vanish when a topic is deleted by mistake, and a promotion has verified that the topic is still there.
 //
 // Failure: what it cannot do is in the notices. Loop thread only.
 #pragma once
@@ -20,7 +20,7 @@ namespace walrus::mirror {
 struct SyncedGroups {
   Notices notices = {};
   std::uint64_t copied = 0;      ///< groups with offsets in the topics
-  std::uint64_t unselected = 0;  ///< that do not match the mirror's pattern
+  std::uint64_t unselected = 0;  ///< groups that do not match the mirror's pattern
 };
 
 /// REQUIRES: the last describe() of `source` has succeeded. `for_promotion`: all offsets are copied anew, and none may
@@ -28,7 +28,7 @@ struct SyncedGroups {
 io::Flow<SyncedGroups> sync_groups(Context& context, std::string mirror, Source& source,
                                    std::vector<metadata::TopicPtr> topics, bool for_promotion = false);
 
-/// Adds a warning if the source may hide groups from the mirror's user. It does so without an error.
+/// Adds a warning if the source may hide groups from the mirror's user. A source hides them without an error.
 io::Flow<> check_hidden_groups(Source& source, Notices& notices);
 
 }  // namespace walrus::mirror

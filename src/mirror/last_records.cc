@@ -15,12 +15,14 @@ namespace walrus::mirror {
 namespace {
 
 constexpr std::size_t kComparedAtOnce = 256;
-/// Markers and aborted transactions leave batches without records. So many are passed, from the end backwards.
+/// Markers and aborted transactions leave batches without records. The backward search for the last record gives up
+/// after this many.
 constexpr int kMaxEmptyBatches = 1'000;
-/// Reads or fetches in a row that bring nothing.
+/// The limit on consecutive reads or fetches that bring nothing.
 constexpr int kMaxIdleRounds = 3;
 constexpr int kMaxThrottledRounds = 20;
-/// A Fetch has at least one batch. Others come only if they fit, so this limit of each partition grows.
+/// The first byte limit for each partition. A Fetch returns at least one batch, but further batches only if they fit,
+/// so the limit grows with each Fetch.
 constexpr std::size_t kFirstBatchLimit = 32 * limits::kKiB;
 constexpr std::size_t kLastRecordsBytes = 2 * limits::kMiB;
 
@@ -39,7 +41,7 @@ Status not_compared(std::string_view why) {
   return fail(ErrorCode::kUnavailable, fmt::format("its last record cannot be compared with the source's: {}", why));
 }
 
-/// `batch` has the offset before `last.before`. Returns the bytes that it has read.
+/// `batch` contains the offset just before `last.before`. Returns the number of bytes read.
 Result<std::size_t> take_last_batch(LastRecord& last, const SharedBytes& batch) {
   Digests digests{.end = last.copy.partition->start()};
   WALRUS_ASSIGN(const std::size_t bytes, digests.add(batch));
@@ -118,7 +120,7 @@ kafka::FetchRequest request_for(const AskedRecords& asked, std::size_t batch_lim
   return request;
 }
 
-/// Removes those from `asked` that get an outcome.
+/// Removes each record from `asked` once it has an outcome.
 io::Flow<Status> fetch_last_records(io::Loop& loop, SourceConnection& leader, AskedRecords& asked) {
   int idle_rounds = 0;
   int throttled_rounds = 0;
@@ -162,7 +164,7 @@ io::Flow<std::vector<LastRecordMatch>> compare_last_records(Context& context, So
     }
     fetched = co_await fetch_last_records(context.loop, leader, asked);
     for (const LastRecord& last : some) {
-      // A source sends nothing if compaction has removed all from that offset on.
+      // A source sends nothing if compaction has removed all records from that offset on.
       const bool is_explained = !fetched || last.is_compacted();
       const Status outcome =
           last.outcome.value_or(is_explained ? fetched : not_compared("the source does not send it"));

@@ -18,20 +18,21 @@ namespace walrus::mirror {
 struct CopyEnd {
   metadata::PartitionPtr partition;
   Uuid source_topic_id;
-  std::int32_t source_epoch = -1;  ///< of its leader there
-  Offset end;                      ///< committed
+  std::int32_t source_epoch = -1;  ///< the epoch of the partition's leader at the source
+  Offset end;                      ///< the committed end of the copy
 };
 
 /// The offset of the record that both sides have. Nothing if there is none to compare, because the copy has no record
 /// near its end, or retention or compaction has removed it at the source. kConflict: the source has another record at
-/// that offset, or none. Other errors: it is not known.
+/// that offset, or none. Any other error: the comparison could not be made.
 using LastRecordMatch = Result<std::optional<Offset>>;
 
 /// One result for each copy, all of which `leader` leads at the source.
 io::Flow<std::vector<LastRecordMatch>> compare_last_records(Context& context, SourceConnection& leader,
                                                             std::span<const CopyEnd> copies);
 
-/// The same for copies with any leaders. `described`: from the last describe() of `source`; it sets their epochs.
+/// Compares copies that may have different leaders at the source, and sets their source_epoch from `described`, which
+/// is the result of the last describe() of `source`.
 io::Flow<std::vector<LastRecordMatch>> compare_last_records(Context& context, Source& source,
                                                             const SourceTopics& described, std::vector<CopyEnd> copies);
 

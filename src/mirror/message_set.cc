@@ -108,7 +108,8 @@ Result<std::string> batch_of(const std::vector<OldMessage>& messages, std::uint6
 }
 
 Result<std::string> inner_messages_of(const OldMessage& wrapper) {
-  // In format 0 Kafka computed the checksum of an lz4 frame's header over too many bytes. Its frames have these flags.
+  // In format 0, Kafka computed the checksum of an lz4 frame's header over too many bytes. This is the header of those
+  // frames, with the correct checksum.
   constexpr std::string_view kLz4Header = "\x04\x22\x4d\x18\x60\x40\x82";
   std::string compressed(wrapper.value.value_or(""));
   if (wrapper.magic == 0 && compressed.size() >= kLz4Header.size() && compressed.starts_with(kLz4Header.substr(0, 6))) {
@@ -126,7 +127,7 @@ Result<std::string> inner_messages_of(const OldMessage& wrapper) {
   return inner;
 }
 
-/// In format 1 the inner offsets are relative, and the wrapper has that of the last message.
+/// In format 1 the inner offsets are relative, and the wrapper has the absolute offset of the last message.
 Result<std::string> unwrap(const OldMessage& wrapper) {
   WALRUS_ASSIGN(const std::string inner, inner_messages_of(wrapper));
   std::vector<OldMessage> messages;

@@ -1,4 +1,5 @@
-// What a mirror does not copy, for its operator. It keeps a bounded number, the problems before the rest. Pure.
+// Notices that tell the operator what a mirror does not copy. Their number is bounded, and problems take precedence
+// over warnings. Pure.
 #pragma once
 
 #include <algorithm>
@@ -14,7 +15,7 @@ namespace walrus::mirror {
 
 class Notices {
  public:
-  /// Records or offsets are missing for it.
+  /// A problem means that records or offsets are missing from the copy.
   void add_problem(std::string_view text, const std::string& topic = {}) { add(text, topic, true); }
   void add_warning(std::string_view text, const std::string& topic = {}) { add(text, topic, false); }
   /// A problem that has kept the mirror from looking at everything.
@@ -27,7 +28,7 @@ class Notices {
     omitted_ += other.omitted_;
     has_failure_ |= other.has_failure_;
   }
-  /// One that list() has given earlier.
+  /// Adds a notice that list() has returned earlier, unless it is the count of omitted notices.
   void add_again(const metadata::MirrorNotice& notice) {
     if (!notice.text().ends_with(kOmitted)) add(notice.text(), notice.topic(), notice.is_problem());
   }

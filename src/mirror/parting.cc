@@ -20,7 +20,7 @@ struct PartingSearch {
   bool ends_at_cut;
   Offset low;
   Offset high = parting->offset;
-  Offset asked = high;      // the record before it is compared next
+  Offset asked = high;      // the last record before this offset is compared next
   Offset common_end = low;  // past the last equal record
 
   /// True if the search has ended.
@@ -63,7 +63,7 @@ io::Flow<Result<std::vector<PartingSearch>>> begin_searches(Context& context, st
   co_return searches;
 }
 
-/// Whether the source has no record from `first` up to the parting's offset, and shows that.
+/// Whether the source has no record from `first` up to the parting's offset. Fails if its responses do not show that.
 io::Flow<Result<bool>> has_no_record(Context& context, Source& source, const SourceTopic& topic, const Parting& parting,
                                      Offset first) {
   const auto [name, index] = name_at_source(*parting.partition);

@@ -1,4 +1,4 @@
-// Finds the offsets at which partitions of this cluster and of the site that was promoted from it have parted.
+// Finds the offsets at which partitions of this cluster diverge from those of the site that was promoted from it.
 //
 // The promotion's cut is only an upper bound: this cluster may have lost records that the other site had copied, and
 // have given their offsets again, for instance after a restore. Two logs that have the same record at one offset are
@@ -20,9 +20,9 @@ namespace walrus::mirror {
 struct Parting {
   metadata::PartitionPtr partition;
   Uuid source_topic_id;
-  Offset cut;              ///< of the promotion
-  Offset offset = {};      ///< is set to where the sites have parted
-  bool is_proved = false;  ///< is set if an equal record was found
+  Offset cut;              ///< the promotion's cut
+  Offset offset = {};      ///< output: the offset at which the sites diverge
+  bool is_proved = false;  ///< output: an equal record was found
 };
 
 /// `described`: from the last describe() of `source`.

@@ -12,11 +12,11 @@
 namespace walrus::mirror {
 namespace {
 
-/// Leaders change at the source all the time. That is no problem for an operator, unless it lasts.
+/// A failure is reported only once it has lasted this long, because leaders change at the source all the time.
 constexpr auto kQuietFailureTime = std::chrono::seconds(3);
-/// Before the committed end, since a weak fsync policy can lose records.
+/// How many of the source's epochs are kept before the committed end, since a weak fsync policy can lose records.
 constexpr int kKeptEpochs = 3;
-/// A source throttles only some of its responses. A partition counts as throttled for so long after one.
+/// A source throttles only some responses. A partition counts as throttled for this long after each of them.
 constexpr auto kThrottledTime = std::chrono::seconds(30);
 
 }  // namespace
@@ -132,7 +132,8 @@ void PartitionCopy::on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Part
 void PartitionCopy::follow_connection(std::uint64_t connection) {
   if (std::exchange(connection_, connection) == connection) return;
   compared_ = false;
-  // A fault that was not seen while the source was away has not lasted. A source may also reconnect all the time.
+  // A fault that was not seen lately, because the source was away, does not count as lasting. A new connection alone
+  // resets nothing, since a source may reconnect all the time.
   if (loop_.now() > fault_seen_at_ + kDoubtTime / 2) doubted_since_ = nothing_sent_since_ = std::nullopt;
 }
 
@@ -191,7 +192,7 @@ bool PartitionCopy::admit(const BatchConverter& converter, const std::vector<Con
     progress_.set_complete_ms(std::min(converter.latest_ms(), progress_.tombstones_ms()));
   }
   note_epochs(batches);
-  checked_ = true;  // the first batches have had nothing to check
+  checked_ = true;  // before the first batches there was no epoch to check
   return true;
 }
 

@@ -19,7 +19,8 @@ namespace walrus::mirror {
 
 class PartitionCopy {
  public:
-  /// One broker with old metadata, or a bit that the network has flipped, stops nothing: a fault must last so long.
+  /// How long a fault must last to stop the partition. So one broker with old metadata, or a bit that the network has
+  /// flipped, stops nothing.
   static constexpr auto kDoubtTime = std::chrono::seconds(10);
 
   PartitionCopy(io::Loop& loop, const metadata::PartitionInfo& partition, const metadata::MirrorProgress& stored);
@@ -35,11 +36,12 @@ class PartitionCopy {
 
   /// Takes note of a new segment, and of what an operator or another leader has stored.
   void follow(const metadata::PartitionInfo& partition, const metadata::MirrorProgress& stored);
-  /// This node no longer copies it.
+  /// Call it when this node no longer copies the partition.
   void retire();
   /// The end of the log, with the appends in flight. Nothing while it is not known.
   std::optional<Offset> next() const { return next_; }
-  /// True once: the caller finds the end, and calls on_end() if the generation is still the same.
+  /// True once for each generation in which the end is unknown. The caller then finds the end, and calls on_end() if
+  /// the generation is still the same.
   bool begin_finding_end();
   void on_end(const Result<Offset>& end);
   void on_appended(Offset end) { next_ = end; }
@@ -51,7 +53,7 @@ class PartitionCopy {
 
   /// `topic` is null if the source does not list it.
   void on_described(const SourceTopic* topic);
-  /// The broker that leads it; -1 until the next on_described().
+  /// The broker that leads the partition at the source; -1 if unknown, until the next on_described().
   std::int32_t leader() const { return leader_; }
   std::int32_t leader_epoch() const { return leader_epoch_; }
   bool needs_leader() const { return leader_ < 0 && !progress_.stopped(); }
@@ -62,16 +64,17 @@ class PartitionCopy {
     std::int32_t epoch;
     Offset end;
   };
-  /// Nothing once that was checked with the present leader. REQUIRES: next().
+  /// The epoch to check at the source. Nothing once it was checked with the present leader. REQUIRES: next().
   std::optional<EpochEnd> unchecked_epoch() const;
   /// REQUIRES: unchecked_epoch().
   void on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Partition& response);
-  /// The source's leader is asked over this connection now. After each new one the last records are compared.
+  /// Notes the id of the connection to the source's leader. On each new connection the last records are compared.
   void follow_connection(std::uint64_t connection);
   bool is_compared() const { return compared_; }
-  /// `outcome`: of compare_last_records().
+  /// `outcome` is the result of compare_last_records().
   void on_compared(const Status& outcome);
-  /// The source has sent nothing, although it ends later and its response had room. True once that has lasted.
+  /// The source has sent nothing, although it ends later and its response had room. True once that has lasted for
+  /// kDoubtTime.
   bool on_nothing_sent();
   void note_throttle(bool throttled);
   /// Whether the batches may be appended. If so, their epochs have to be in the metadata first (is_recorded()).
@@ -84,16 +87,16 @@ class PartitionCopy {
   std::vector<ConvertedBatch> on_out_of_range(Offset source_start, Offset source_end, bool keeps_deleted);
   void count_skipped(Offset first, Offset end);
 
-  /// It is tried again after a pause, with fresh metadata.
+  /// The partition is tried again after a pause, with fresh metadata.
   void retry(std::string_view problem);
-  /// The same, and it stops if no Fetch succeeds within kDoubtTime.
+  /// Like retry(), but the partition stops if no Fetch succeeds within kDoubtTime.
   void doubt(std::string_view problem, bool diverged = false);
 
   // Reports.
 
   bool is_recorded(const metadata::MirrorProgress& stored) const;
   bool needs_report(const metadata::MirrorInfo& mirror, const metadata::MirrorProgress& stored) const;
-  /// `level`: of the metadata.
+  /// `level` is the cluster's metadata level.
   metadata::MirrorProgress report(const metadata::MirrorProgress& stored, std::uint32_t level);
 
  private:
@@ -104,7 +107,7 @@ class PartitionCopy {
   };
 
   void forget_end();
-  /// The tombstones that the copy still needs were at the source at that time.
+  /// Notes that the tombstones which the copy still needs were at the source at `time_ms`.
   void note_tombstones(std::int64_t time_ms);
   bool may_have_missed_tombstones() const;
   void stop(std::string_view reason, bool diverged);
@@ -116,20 +119,20 @@ class PartitionCopy {
   Epoch segment_epoch_;
   std::uint64_t generation_ = 0;
   std::optional<Offset> next_;
-  std::optional<std::uint64_t> finding_end_;  // in this generation
+  std::optional<std::uint64_t> finding_end_;  // the generation in which the search for the end began
   std::int32_t leader_ = -1;
   std::int32_t leader_epoch_ = -1;
   bool checked_ = false;
   std::uint64_t connection_ = 0;
-  bool compared_ = false;            // over that connection
+  bool compared_ = false;            // the last records were compared over connection_
   std::uint64_t tombstone_life_ms_;  // the topic's delete.retention.ms
-  std::vector<Sample> samples_;      // that the log has not reached: the oldest and the newest
+  std::vector<Sample> samples_;      // high watermarks that the copy has not reached: the oldest and the newest
   RetryDelay retry_delay_{std::chrono::milliseconds(50), std::chrono::seconds(2)};
   io::TimePoint retry_at_{};
   std::optional<io::TimePoint> failing_since_;
   std::optional<io::TimePoint> doubted_since_;
   std::optional<io::TimePoint> nothing_sent_since_;
-  io::TimePoint fault_seen_at_{};  // the last time for either of those two
+  io::TimePoint fault_seen_at_{};  // when the fault behind doubted_since_ or nothing_sent_since_ was last seen
   std::optional<io::TimePoint> throttled_at_;
   std::optional<io::TimePoint> reported_at_;
   bool tried_ = false;

@@ -18,7 +18,8 @@ namespace walrus::mirror {
 /// Gives the record with its cuts.
 io::Flow<Result<metadata::PromotionRecord>> halt_and_promote(Context& context, metadata::PromotionRecord record);
 
-/// By topic, for those that the mirror has promoted and still selects: where the source has records past a cut.
+/// Finds where the source has records past a cut, in the topics that the mirror has promoted and still selects. Returns
+/// the text of a notice for each such topic.
 /// `topics`: from the last describe() of `source`.
 io::Flow<std::map<std::string, std::string>> find_growth_after_promotion(Context& context, std::string name,
                                                                          Source& source, const SourceTopics& topics);

@@ -29,7 +29,7 @@ struct RecordDigest {
 struct Digests {
   std::vector<RecordDigest> records = {};
   Offset end = {};
-  bool is_compacted = false;  ///< compaction may have removed others
+  bool is_compacted = false;  ///< compaction may have removed records in this range
 
   /// Adds the batch's records from `end` on. Returns the bytes that it has read.
   Result<std::size_t> add(const SharedBytes& batch);
@@ -46,9 +46,9 @@ class RecordComparison {
   /// Compares the offsets from `first` up to `end`, which both sides must cover.
   void add(const Digests& source, const Digests& copy, Offset first, Offset end);
 
-  /// What differs whatever later records there are.
+  /// A difference that no later record can undo.
   const std::optional<std::string>& difference() const { return difference_; }
-  /// What differs unless later records replace it.
+  /// A difference that stands unless later records replace the values of its keys.
   std::optional<std::string> unreplaced() const;
   /// Too many keys had records on one side only. Some of them were not followed.
   bool has_overflowed() const { return has_overflowed_; }

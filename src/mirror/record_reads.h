@@ -12,12 +12,12 @@
 
 namespace walrus::mirror {
 
-/// Of what a source has sent from `first` on. It may stop anywhere, and does soon after `enough`. Batches that no copy
-/// could store count as gaps.
+/// Digests of the records that a source has sent, from `first` on. They may end anywhere, at the latest soon after
+/// `enough`. Batches that no copy could store count as gaps.
 io::Flow<Result<Digests>> digests_at_source(io::Loop& loop, const kafka::FetchResponse::Partition& fetched,
                                             Offset first, Offset enough);
 
-/// await_ends() is asked for so many partitions at a time.
+/// The most partitions that callers pass to await_ends() at a time.
 inline constexpr std::size_t kEndsAtOnce = 1'024;
 
 using CopyRead = broker::PartitionReader::PartitionRead;

@@ -20,10 +20,11 @@ namespace {
 
 constexpr std::size_t kScanBytes = 2 * limits::kMiB;
 constexpr std::size_t kMaxScanDigests = 100'000;
-/// In a row. Leaders change on both sides, and retention moves the starts.
+/// The limit on consecutive failures. Some are normal: leaders change on both sides, and retention moves the starts.
 constexpr int kMaxScanFailures = 8;
 constexpr auto kScanRetryDelay = std::chrono::seconds(1);
-/// Compaction may have removed a record for one that the copy got only after the scan had begun.
+/// How often a scan is extended to the copy's new end. Compaction may have removed a record in favour of a newer one
+/// that the copy got only after the scan had begun.
 constexpr int kMaxScanExtensions = 3;
 
 class RecordScan {
@@ -70,7 +71,7 @@ class RecordScan {
     }
   }
 
-  /// Also moves on to the starts of both sides.
+  /// Also advances next_ to the later of the two sides' start offsets.
   io::Flow<Status> find_leader() {
     WALRUS_CO_TRY(follow_view());
     WALRUS_CO_ASSIGN(const SourceTopics topics, co_await source_.describe(std::vector{name_.first}));
@@ -97,7 +98,7 @@ class RecordScan {
     co_return Status();
   }
 
-  /// Under a quota it may end at next_.
+  /// If the source throttles the request, the result may be empty and end at next_.
   io::Flow<Result<Digests>> read_source(Offset enough) {
     kafka::FetchRequest request{.max_wait_ms = 500, .min_bytes = 1, .max_bytes = kScanBytes, .isolation = 1};
     add_partition(request.topics, name_.first,

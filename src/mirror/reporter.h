@@ -17,7 +17,7 @@ using Copies = std::map<PartitionId, CopyPtr>;
 
 class Reporter {
  public:
-  /// `copies` outlives the reporter, which removes those that were deleted or promoted.
+  /// `copies` outlives the reporter, which removes the partitions that were deleted or promoted from it.
   Reporter(Context& context, std::string mirror, Copies& copies);
 
   /// Begins a round of reports at once, and waits until it has succeeded or failed.
@@ -25,13 +25,14 @@ class Reporter {
 
  private:
   io::Flow<> run();
-  /// From `from` on, until the command is full. Returns where to go on; nothing after the last.
+  /// Adds reports from partition `from` on, until the command is full. Returns the partition to continue with; nothing
+  /// after the last one.
   std::optional<PartitionId> add_reports(PartitionId from, metadata::ChangeMirror::Report& to);
 
   Context& context_;
   const std::string mirror_;
   Copies& copies_;
-  std::uint64_t begun_ = 0;  // rounds
+  std::uint64_t begun_ = 0;  // the number of rounds begun
   std::uint64_t ended_ = 0;
   bool wanted_ = false;
   io::Signal wake_;

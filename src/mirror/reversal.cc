@@ -55,7 +55,7 @@ class Reverser {
     }
     WALRUS_CO_TRY(co_await await_transactions());
     WALRUS_CO_TRY(co_await lower_cuts(topics));
-    // A running mirror would report the topics as foreign ones until they have begun.
+    // A running mirror would report the topics as foreign until their reversals have begun.
     WALRUS_CO_TRY(co_await configure(/*paused=*/true));
     Status begun;
     for (std::size_t i = 0; i < steps_.size() && begun; ++i) begun = co_await begin(steps_[i]);
@@ -137,7 +137,7 @@ class Reverser {
     if (told.configs.empty()) return refuse("the source is too old to tell where it was promoted");
     const std::string value = told.configs.front().value.value_or("");
     auto record = admin::read_promotion(value);
-    // Version 0 is among those of each topic that was promoted from the source.
+    // followed_ has version 0 for each topic that was promoted from the source.
     if (value != admin::kStillMirrored && followed_.contains({here.id.value(), record ? record->version() : 0})) {
       return refuse("this is the site where it was promoted last, so run mirror reverse at the other one");
     }
@@ -184,7 +184,7 @@ class Reverser {
     return step;
   }
 
-  /// The cluster aborts those of lost producers when their timeout has passed.
+  /// Waits until the topics have no open transaction. The cluster aborts those of lost producers after their timeout.
   io::Flow<Status> await_transactions() {
     for (const Step& step : steps_) {
       while (has_open_transaction(PartitionId(step.topic_id()))) {
@@ -208,7 +208,7 @@ class Reverser {
     return false;
   }
 
-  /// It waits for failovers at either site, and then has the source's new leaders in `topics`.
+  /// Retries while either site fails over, and updates `topics` with the source's new leaders.
   io::Flow<Status> find_some_partings(SourceTopics& topics, std::span<Parting> partings) {
     for (const io::TimePoint until = context_.loop.now() + kFailoverWait;;) {
       const Status found = co_await find_partings(context_, source_, topics, partings);
@@ -246,7 +246,7 @@ class Reverser {
         plan.set_cut(parting.offset.value());
       }
     }
-    // A restore gives a cluster another id, and keeps those of its topics. Unrelated topics may have the same, too.
+    // A restore gives a cluster a new id, but keeps the ids of its topics. Unrelated topics may have equal ids, too.
     if (of_other_cluster_.empty() || is_restored) co_return Status();
     co_return refuse_reversal(
         fmt::format("topic {}: the source has promoted it from another cluster, and no equal record shows that this is "
@@ -276,7 +276,7 @@ class Reverser {
     co_return Status();
   }
 
-  /// It waits for a transaction that has begun meanwhile, or for a failover.
+  /// Retries after a conflict, to wait for a failover or for a transaction that has begun meanwhile.
   io::Flow<Status> begin(const Step& step) {
     for (const io::TimePoint until = std::max(deadline_, context_.loop.now() + limits::kCallTimeout);;) {
       metadata::Command command = command_for(request_.mirror);
@@ -296,7 +296,8 @@ class Reverser {
   admin::ReversalRequest request_;
   Source source_;
   const io::TimePoint deadline_;
-  std::set<std::pair<std::uint64_t, metadata::Version>> followed_;  // by topic: promotions that it was reversed to
+  // Pairs of a topic's id and the version of a promotion at the source that the topic was reversed to.
+  std::set<std::pair<std::uint64_t, metadata::Version>> followed_;
   std::set<PartitionId> of_other_cluster_;  // topics that the source has promoted from a cluster with another id
   std::vector<std::string> refusals_;
   std::vector<Step> steps_;

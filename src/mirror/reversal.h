@@ -3,7 +3,8 @@
 //   ask the source for its cuts → wait for open transactions → find where the sites have parted → store the mirror,
 //   paused → begin each topic's reversal → resume the mirror → wait until reversal_steps.h has finished them
 //
-// Failure: kRefused has changed nothing. After any other error the same call goes on. Loop thread only.
+// Failure: after kRefused nothing has changed. After any other error, repeating the call continues the reversal. Loop
+// thread only.
 #pragma once
 
 #include <string>

@@ -79,7 +79,7 @@ class ReversalStep {
     return true;
   }
 
-  /// As they are stored; at least one.
+  /// Reads at least one batch. The batches are as stored, so aborted ones keep their records.
   io::Flow<Result<storage::Batches>> read_batches(const metadata::PartitionInfo& partition, Offset from,
                                                   std::size_t max_bytes = 1) {
     std::vector<CopyRead> reads{
@@ -95,8 +95,8 @@ class ReversalStep {
     Offset first;
     std::uint64_t bytes = 0;
   };
-  /// The batches of the segment with this cut, from the one that has the cut on. Retention needs the size of the
-  /// others.
+  /// Measures the segment that contains `cut`, from the batch with the cut to its end. Retention needs the size of the
+  /// batches that remain.
   io::Flow<Result<SegmentRest>> measure_rest(const metadata::PartitionInfo& partition, Offset cut) {
     const Offset end = partition.holding(cut)->end;
     SegmentRest rest{.first = cut};
@@ -210,7 +210,7 @@ class ReversalStep {
   Context& context_;
   const metadata::ViewPtr view_;
   const metadata::MirrorPtr mirror_;
-  const metadata::Reversal& reversal_;  // of mirror_
+  const metadata::Reversal& reversal_;  // points into mirror_
   const metadata::TopicPtr topic_;
   std::vector<metadata::PartitionPtr> partitions_;
 };

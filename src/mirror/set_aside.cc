@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t kSetAsideReadBytes = limits::kMiB;
 constexpr auto kSetAsideRetryDelay = std::chrono::milliseconds(50);
-/// Rolls and failovers are no problem for an operator.
+/// A failure is reported only once it has lasted this long, because rolls and failovers are normal.
 constexpr auto kSetAsideQuietTime = std::chrono::seconds(5);
 
 /// The batches of `from` from `next` on, as a mirror would store them.
@@ -96,7 +96,7 @@ io::Flow<Result<Offset>> SetAsideCopier::copy_some(metadata::MirrorProgressPtr p
   const metadata::MirrorProgressPtr now = unfinished(id);
   const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(id);
   if (!now || now->stopped() || !context_.leaders.local(*partition)) co_return fail(ErrorCode::kNotLeader);
-  // Later batches fail with an earlier one, since they expect its end. The next call finds how many were appended.
+  // If a batch fails, the later ones fail too, since they expect its end. The next call finds how many were appended.
   const auto failure = std::make_shared<std::optional<Error>>();
   for (ConvertedBatch& batch : batches) {
     context_.leaders.append(

@@ -1,8 +1,8 @@
 // Copies the extra records of a reversal into the topic that keeps them (docs/internals/adr/0061). It runs on the
 // leaders of that topic, one partition at a time, and reads the records from this cluster.
 //
-// Each append names the end that it expects, so another leader simply goes on. Failure: it is tried again, and reported
-// if it lasts. Loop thread only.
+// Each append names the end that it expects, so another leader can simply continue. Failure: the copy is tried again,
+// and an error is reported if it lasts. Loop thread only.
 #pragma once
 
 #include <map>
@@ -24,7 +24,7 @@ class SetAsideCopier {
 
  private:
   io::Flow<> run();
-  /// Null unless this node leads it, and it still lacks records.
+  /// The partition's progress. Null unless this node leads the partition and it still lacks records.
   metadata::MirrorProgressPtr unfinished(PartitionId id) const;
   /// Appends the next records. Gives the end that the partition had before.
   io::Flow<Result<Offset>> copy_some(metadata::MirrorProgressPtr progress);
@@ -32,7 +32,7 @@ class SetAsideCopier {
 
   Context& context_;
   const std::string mirror_;
-  std::map<PartitionId, std::optional<io::TimePoint>> failing_since_;  // of each partition that is left
+  std::map<PartitionId, std::optional<io::TimePoint>> failing_since_;  // an entry for each unfinished partition
   io::RunningFlow running_;
 };
 

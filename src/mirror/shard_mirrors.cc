@@ -16,7 +16,8 @@
 namespace walrus::mirror {
 namespace {
 
-/// That wait for sources. As many more may promote, so that those cannot hold up a failover.
+/// The limit on operators' calls that wait for sources. Promotions and reversals have twice this limit, so that probes
+/// and verifications cannot delay a failover.
 constexpr std::size_t kMaxOperatorCalls = 16;
 constexpr auto kProbeTimeout = std::chrono::seconds(25);
 
@@ -54,7 +55,7 @@ struct ShardMirrors::OperatorCall {
 };
 
 ShardMirrors::ShardMirrors(Context context) : context_(std::move(context)) {
-  // Not within the subscription: a new view can come while one of the flows that follow() ends is running.
+  // follow() is deferred, because a new view can arrive while one of the flows that follow() ends is running.
   const auto follow_soon = [this](const metadata::ViewPtr&, const metadata::ViewPtr& now) {
     if (following_.armed() || (running_.empty() && now->mirrors().by_name.empty())) return;
     following_ = context_.loop.after({}, [this] { follow(); });

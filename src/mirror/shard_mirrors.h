@@ -38,8 +38,8 @@ class ShardMirrors final : public admin::MirrorSources {
 
   void follow();
   bool coordinates(const metadata::View& view, const std::string& name) const;
-  /// Runs `begin(obstacle)` for `timeout` at most. A call that changes the cluster has an unknown outcome then,
-  /// which `if_cut_short` explains.
+  /// Runs `begin(obstacle)` for at most `timeout`. If a call that changes the cluster is cut short, its outcome is
+  /// unknown, and `if_cut_short` is the error's text.
   template <class T>
   void run_call(io::Duration timeout, std::string_view if_cut_short, auto begin,
                 std::move_only_function<void(Result<T>)> done);
@@ -49,7 +49,7 @@ class ShardMirrors final : public admin::MirrorSources {
   std::map<std::string, std::unique_ptr<Running>> running_;
   std::list<std::unique_ptr<OperatorCall>> calls_;
   io::Timer following_;
-  metadata::MetadataClient::Subscription subscription_;  // null once it has stopped
+  metadata::MetadataClient::Subscription subscription_;  // null after stop()
 };
 
 }  // namespace walrus::mirror

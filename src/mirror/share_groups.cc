@@ -10,8 +10,9 @@
 namespace walrus::mirror {
 namespace {
 
-/// Where the source has no start offset, workers here would begin at the end. The source's read a partition from its
-/// start if it was added to their topic, or if their group has that config.
+/// Fills in offset 0 for partitions without a start offset at the source, where workers here would begin at the end.
+/// The source's workers read a partition from its start if it was added to their topic, or if their group is so
+/// configured.
 std::vector<SharePartition> with_all_partitions(const std::vector<SharePartition>& told, std::uint32_t count,
                                                 bool starts_at_end) {
   std::vector<SharePartition> all;

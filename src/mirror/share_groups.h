@@ -1,4 +1,4 @@
-// Reads where the workers of a source's share group go on.
+// Reads the start offsets of a source's share group.
 //
 // Failure: as in source_connection.h; kUnsupported for a source without share groups' offsets. Loop thread only.
 #pragma once
@@ -18,9 +18,9 @@ using SharePartition = kafka::DescribeShareGroupOffsetsResponse::Partition;
 
 struct SourceShareGroup {
   kafka::KafkaError error = kafka::KafkaError::kNone;
-  /// Of the group's topics that this cluster has. Offset 0 also stands for the start of a partition.
+  /// The offsets in the group's topics that this cluster has. Offset 0 also stands for the start of a partition.
   std::vector<std::pair<metadata::PartitionPtr, SharePartition>> offsets = {};
-  std::vector<std::string> warnings = {};  ///< each follows the group's name
+  std::vector<std::string> warnings = {};  ///< each is shown after the group's name
 };
 
 io::Flow<Result<SourceShareGroup>> read_share_group(SourceConnection& coordinator, const metadata::View& view,

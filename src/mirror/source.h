@@ -19,11 +19,11 @@
 namespace walrus::mirror {
 
 using SourceTopic = kafka::MetadataResponse::Topic;
-/// By name. The partitions of one without an error are complete and in order.
+/// Topics by name. The partitions of a topic without an error are complete and in order.
 using SourceTopics = std::map<std::string, SourceTopic, std::less<>>;
-/// A topic's name and an index.
+/// A topic's name and a partition's index.
 using SourcePartition = std::pair<std::string, std::int32_t>;
-/// Those that the source did not tell are missing.
+/// Partitions whose offset the source did not tell are missing.
 using SourceOffsets = std::map<SourcePartition, Offset>;
 struct SourceRanges {
   SourceOffsets starts = {};
@@ -42,7 +42,7 @@ void add_partition(std::vector<Topic>& topics, std::string_view name,
   topics.back().partitions.push_back(partition);
 }
 
-/// Of a response, where -1 stands for none.
+/// Converts an offset in a response. -1, which stands for none, becomes 0.
 inline Offset offset_of(std::int64_t number) {
   return Offset(static_cast<std::uint64_t>(std::max<std::int64_t>(number, 0)));
 }
@@ -51,7 +51,7 @@ inline io::Duration throttle_of(const kafka::FetchResponse& response) {
   return std::chrono::milliseconds(std::clamp(response.throttle_ms, 0, 30'000));
 }
 
-/// The result of a search by time in a partition that has no record so late.
+/// The result of a search by time in a partition that has no record at or after that time.
 inline constexpr Offset kNoLaterRecord{UINT64_MAX};
 io::Flow<Result<SourceOffsets>> list_offsets(SourceConnection& leader, const kafka::ListOffsetsRequest& request);
 
@@ -66,7 +66,8 @@ class Source {
   Source& operator=(const Source&) = delete;
 
   const metadata::MirrorConfig& config() const { return config_; }
-  /// No names: all topics. It tries several brokers. kIdentityRefused when they are of another cluster than before.
+  /// Without `names` it describes all topics. It tries several brokers, and gives kIdentityRefused if they belong to
+  /// another cluster than before.
   io::Flow<Result<SourceTopics>> describe(std::optional<std::vector<std::string>> names = {});
   /// The next describe() asks another broker, which may know more.
   void change_broker() { ++next_server_; }
@@ -81,7 +82,7 @@ class Source {
   SourceConnection& any_broker() { return *described_by_; }
   /// Null if that partition has no leader. Valid until the next describe().
   SourceConnection* leader_of(const SourceTopic& topic, std::uint32_t partition);
-  /// Of all partitions of these topics. `which`: kEarliest, kLatest for the high watermark, or a time.
+  /// An offset for each partition of these topics. `which`: kEarliest, kLatest for the high watermark, or a time.
   io::Flow<SourceOffsets> offsets(const std::vector<const SourceTopic*>& topics, std::int64_t which);
   /// The starts are read before the ends.
   io::Flow<SourceRanges> ranges(const std::vector<const SourceTopic*>& topics);

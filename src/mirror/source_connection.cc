@@ -106,7 +106,7 @@ io::Flow<Status> SourceConnection::log_in(const Credentials& credentials) {
   co_return Status();
 }
 
-/// RFC 7628. A broker refuses a token with a message, and an error only follows the client's next one.
+/// RFC 7628. A broker refuses a token with a message, and sends an error code only after the client's next message.
 io::Flow<Status> SourceConnection::log_in_with_token(const Credentials& credentials) {
   const auto token =
       co_await io::completion<Result<std::string>>([&](auto done) { network_.token(credentials, std::move(done)); });

@@ -24,9 +24,9 @@ namespace walrus::mirror {
 
 /// Text that may come from a source, made fit for a log and for the metadata.
 std::string shown(std::string_view text);
-/// "TOPIC_AUTHORIZATION_FAILED"
+/// The error's name in Kafka, such as "TOPIC_AUTHORIZATION_FAILED".
 std::string name_of(kafka::KafkaError error);
-/// For people: without the words of the code, where the detail says it all.
+/// The error's text for people. It leaves out the error code's wording where the detail says it all.
 inline std::string reason_of(const Error& error) {
   const bool is_general = error.code == ErrorCode::kUnavailable || error.code == ErrorCode::kRefused;
   return is_general && !error.detail.empty() ? error.detail : error.message();
@@ -34,7 +34,7 @@ inline std::string reason_of(const Error& error) {
 
 class SourceConnection {
  public:
-  /// All three outlive the connection.
+  /// `loop`, `network` and `config` outlive the connection.
   SourceConnection(io::Loop& loop, Network& network, const metadata::MirrorConfig& config, std::string address)
       : loop_(loop), network_(network), config_(config), address_(std::move(address)) {}
 

@@ -149,7 +149,8 @@ class TopicSync {
     return !here || here->partitions < topic.partitions.size();
   }
 
-  /// The ends are read first, so that a partition without a record of the start time skips none that comes meanwhile.
+  /// The ends are read first. A partition with no record since the start time starts at its end, and must not skip a
+  /// record that arrives between the two reads.
   io::Flow<SourceRanges> ranges_of(const std::vector<const SourceTopic*>& topics) {
     const std::int64_t start_ms = source_.config().start_ms();
     SourceRanges ranges;
@@ -265,7 +266,7 @@ class TopicSync {
   Source& source_;
   metadata::TopicConfigs defaults_;
   Notices notices_;
-  std::map<std::pair<std::string, std::string_view>, std::size_t> not_copied_;  // topics by config and reason
+  std::map<std::pair<std::string, std::string_view>, std::size_t> not_copied_;  // counts of topics by config and reason
   std::map<std::string_view, DifferingTopics> keeping_more_;                    // by config
 };
 

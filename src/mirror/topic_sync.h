@@ -15,7 +15,7 @@ namespace walrus::mirror {
 
 /// No mirror copies such a topic.
 bool is_internal_to_source(const SourceTopic& topic);
-/// Those that the mirror's patterns select.
+/// The topics that the mirror's patterns select.
 std::vector<const SourceTopic*> selected_topics(const metadata::MirrorConfig& config, const SourceTopics& topics);
 
 /// This cluster has a copy of each partition that the mirror should copy.

@@ -23,10 +23,10 @@
 namespace walrus::mirror {
 namespace {
 
-/// Before a promotion the source's ends must stay where they are for so long.
+/// Before a promotion, the source's ends must stay unchanged for this long.
 constexpr auto kQuietTime = std::chrono::seconds(2);
 constexpr auto kCopyPollInterval = std::chrono::milliseconds(200);
-/// While a copy catches up, the source is asked only so often.
+/// While a copy catches up, the source is asked again only after this time.
 constexpr auto kLongestCopyWait = std::chrono::seconds(30);
 constexpr std::size_t kMaxNamedTopics = 10;
 
@@ -116,7 +116,7 @@ class Verifier {
     return {};
   }
 
-  /// Null if it is no longer mirrored.
+  /// Null if the partition is no longer mirrored.
   static metadata::MirrorProgressPtr progress_in(const metadata::View& view, const metadata::PartitionInfo& partition) {
     const metadata::PartitionPtr now = view.find_partition(partition.id);
     return now ? metadata::find_progress(view, *now) : nullptr;
@@ -179,7 +179,7 @@ class Verifier {
                             const SourceRanges& latest) {
     const metadata::MirrorProgressPtr progress = progress_in(view, partition);
     if (!progress) return "it is no longer mirrored";
-    if (needs_operator(*progress)) return {};  // it is named already
+    if (needs_operator(*progress)) return {};  // name_stopped_partitions() has reported it
     if (!progress->problem().empty() && !progress->halted()) return progress->problem();
     const SourcePartition name = name_at_source(partition);
     const auto knows = [&](const SourceRanges& ranges) {
@@ -214,7 +214,7 @@ class Verifier {
       const metadata::MirrorProgressPtr progress = progress_in(view, *partition);
       if (!progress || needs_operator(*progress)) continue;
       const auto topic = described.find(partition->topic->name);
-      // compare_ranges() has named the others.
+      // compare_ranges() has already reported the partitions that are skipped here.
       if (topic == described.end() || source_.leader_of(topic->second, partition->index) == nullptr) continue;
       copies.push_back({.partition = view.find_partition(partition->id),
                         .source_topic_id = metadata::uuid_from_bytes(progress->source_topic_id()),
@@ -230,7 +230,7 @@ class Verifier {
     }
   }
 
-  /// In the others the source's offsets may be those of other records.
+  /// In a topic that differs, the offsets of the source's groups may refer to other records.
   std::vector<metadata::TopicPtr> topics_without_difference() const {
     std::set<std::string> differing;
     std::size_t problems = 0;
@@ -246,7 +246,7 @@ class Verifier {
   }
 
   io::Flow<Status> compare_groups() {
-    // The barrier gives this reading of offsets a higher version than all that have begun.
+    // The barrier gives this read of the offsets a higher version than every read that began earlier.
     WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context_.metadata.barrier(done); }));
     const SyncedGroups groups =
         co_await sync_groups(context_, request_.mirror, source_, topics_without_difference(), request_.for_promotion);
@@ -304,7 +304,7 @@ class Verifier {
   SourceRanges wanted_;       // what the copies must reach
   bool is_hopeless_ = false;  // only an operator can help
 
-  // Of the current attempt.
+  // The state of the current attempt.
   std::vector<metadata::TopicPtr> topics_;
   std::vector<metadata::PartitionPtr> partitions_;
   Notices notices_;

@@ -15,8 +15,8 @@
 
 namespace walrus::mirror {
 
-/// For a promotion it tries until it is cancelled, and gives kRefused if only an operator can help. `obstacle` has the
-/// first difference of the last attempt.
+/// For a promotion it retries until it is cancelled, and gives kRefused if only an operator can help. `obstacle` is set
+/// to the first difference of the last attempt.
 io::Flow<Result<admin::Verified>> verify_copies(Context& context, admin::Verification request, std::string& obstacle);
 
 }  // namespace walrus::mirror
