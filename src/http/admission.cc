@@ -96,7 +96,7 @@ Response response_to(const Refusal& refusal, const Exchange& exchange) {
                           : Response{.status = status, .body = (is_bare ? error.detail : error.message()) + '\n'};
   if (!refusal.allowed.empty()) response.headers.emplace_back("Allow", refusal.allowed);
   if (status == 401) {
-    // At Basic a browser would ask for the password itself, in front of the console.
+    // A Basic challenge would make a browser show its own password dialog in front of the console.
     const bool of_script =
         !exchange.request.header("x-requested-with").empty() || !bearer_token(exchange.request).empty();
     response.headers.emplace_back("WWW-Authenticate", of_script ? "Bearer realm=\"walrus\"" : "Basic realm=\"walrus\"");

@@ -15,18 +15,18 @@ namespace walrus::http {
 /// Why a request gets no further.
 struct Refusal {
   Error error;
-  int status = 0;            ///< 0: by the error
+  int status = 0;            ///< 0: derived from the error
   std::string allowed = {};  ///< for 405
 };
 
-/// `only_monitoring`: the connection is one of the last, which are kept for that.
+/// `only_monitoring`: the connection is among the last that the port accepts, which are kept for probes and /metrics.
 io::Flow<std::optional<Refusal>> admit(const Match& match, Exchange& exchange, Identity& identity,
                                        bool only_monitoring);
 
-/// The ACLs of the route. A denied change is audited.
+/// Checks the ACLs that the route needs. A denied change is audited.
 Status authorize(const Route& route, Exchange& exchange);
 
-/// Below /v1 a problem in JSON, elsewhere a line of text.
+/// The body is a JSON problem for paths below /v1, and a line of text for all others.
 Response response_to(const Refusal& refusal, const Exchange& exchange);
 
 }  // namespace walrus::http

@@ -19,7 +19,7 @@ class SessionRequester final : public cursors::Requester {
   SessionRequester(io::Loop& home, std::shared_ptr<net::ClientSession> session)
       : home_(home), session_(std::move(session)) {}
   ~SessionRequester() override {
-    home_.post([session = std::move(session_)] {});  // it must be destroyed on its own thread
+    home_.post([session = std::move(session_)] {});  // the session must be destroyed on its own thread
   }
   bool ending() const override { return session_->ending(); }
   bool gone() const override { return session_->closed(); }
@@ -153,7 +153,8 @@ io::Flow<Status> Connection::receive_body() {
 
 // The request.
 
-/// The session enforces the rate by reading nothing more, which slows down neither a new connection nor a stream.
+/// Waits until the user is within its rate limit. The session enforces that limit only by pausing its reads, which
+/// slows down neither a new connection nor a stream.
 io::Flow<> Connection::keep_user_rate() {
   const access::Caller& caller = *identity_.caller();
   const std::uint64_t limit = context_.access.authorizer.bytes_per_second(caller);

@@ -45,7 +45,8 @@ struct Context {
   std::function<void(Probe, std::function<void(std::string)> done)> probe;
   storage::DecompressionBudget decompressed{};
   std::size_t scan_bytes = 0;  ///< in the buffers of all RecordScans
-  /// Of users with a rate limit. They outlive connections here, since many clients open one for each request.
+  /// The rates of users that have a rate limit. A rate outlives the user's connections, since many clients open a
+  /// connection for each request.
   std::map<std::string, std::shared_ptr<net::UserRate>> user_rates = {};
   bool stopping = false;
 };
@@ -54,22 +55,22 @@ struct Context {
 class Channel {
  public:
   virtual ~Channel() = default;
-  /// The request waits for records, and needs hardly any memory meanwhile.
+  /// Declares that the request waits for records, and needs hardly any memory meanwhile.
   virtual void park() = 0;
   /// The client has gone, or the node stops: the handler must not wait any longer.
   virtual bool ending() const = 0;
   /// kOverloaded while the responses of all clients take too much memory.
   virtual Status check_memory() const = 0;
-  /// For the shard that executes a call to a group.
+  /// The connection as seen by the shard that executes a call to a group.
   virtual std::shared_ptr<const cursors::Requester> requester() = 0;
   /// Sends server-sent events; the first call begins the response. Returns when the socket has taken them, with an
   /// error if the client may no longer make this request.
   virtual io::Flow<Status> stream(std::string events) = 0;
   /// kLoginFailed where a password would cross the network in the clear.
   virtual Status check_private() const = 0;
-  /// The caller is this user afterwards.
+  /// Logs in with a password. On success, the caller is this user.
   virtual io::Flow<Status> log_in(std::string user, std::string password) = 0;
-  /// Likewise, by single sign-on.
+  /// Logs in by single sign-on. On success, the caller is the user that has signed in.
   virtual io::Flow<Status> sign_in(access::IdentityProvider::SignIn sign_in) = 0;
 };
 

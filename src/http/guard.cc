@@ -22,7 +22,8 @@ Status check_host(const Request& request, const PortOptions& options) {
 }
 
 Status check_origin(const Request& request) {
-  // A page cannot set either header. Behind a proxy only the first one can tell, since Host may have been rewritten.
+  // A page can set neither Sec-Fetch-Site nor Origin. Behind a proxy only Sec-Fetch-Site is reliable, since the proxy
+  // may have rewritten Host.
   const std::string_view site = request.header("sec-fetch-site");
   if (site == "same-origin" || site == "none") return {};
   const std::string origin = lower_case(request.header("origin"));

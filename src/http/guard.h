@@ -17,16 +17,16 @@ namespace walrus::http {
 struct PortOptions {
   ApiMode mode = ApiMode::kAuto;
   bool upgraded = false;                ///< from a version whose admin port served only monitoring
-  bool loopback = true;                 ///< the port listens there only
-  std::vector<std::string> names = {};  ///< by which clients may call the node without TLS, in lower case
+  bool loopback = true;                 ///< the port listens only on a loopback address
+  std::vector<std::string> names = {};  ///< lower-case host names that clients may use for the node without TLS
   bool needs_tls = false;
   bool needs_certificate = false;
   std::size_t max_connections = 0;
 };
 
-/// Against DNS rebinding: a foreign name may have been pointed at this node. With TLS the certificate prevents that.
+/// Guards against DNS rebinding, in which a foreign name is pointed at this node. With TLS the certificate does that.
 Status check_host(const Request& request, const PortOptions& options);
-/// Against requests that a browser makes for a page of another origin.
+/// Refuses requests that a browser makes for a page of another origin.
 Status check_origin(const Request& request);
 /// A proxy has forwarded the request: its client is not on this machine, even if the connection is.
 bool is_forwarded(const Request& request);

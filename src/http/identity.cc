@@ -98,7 +98,7 @@ io::Flow<Status> Identity::log_in(const Request& request, std::string user, std:
   if (user.contains('\0')) co_return fail(ErrorCode::kLoginFailed, "wrong user or password");
   verified_.clear();
   if (caller()->token) *caller() = of_connection_;
-  caller()->encrypted = true;  // or as good as that
+  caller()->encrypted = true;  // check_private() has passed: TLS, or a local connection
   WALRUS_CO_TRY(user_.login()->choose(access::kPlain));
   WALRUS_CO_TRY(co_await io::completion<Result<access::Login::Response>>(
       [&](auto done) { user_.login()->on_message('\0' + user + '\0' + password, done); }));

@@ -17,13 +17,13 @@ class Identity {
   Identity(Context& context, net::ClientSession& session) : context_(context), user_(&context.access, session) {}
 
   void introduce(const net::Introduction& introduction);
-  /// Of the last request.
+  /// The caller of the last request.
   const std::shared_ptr<access::Caller>& caller() const { return user_.caller(); }
   bool uses_tls() const { return of_connection_.encrypted; }
   bool has_certificate() const { return of_connection_.logged_in(); }
   std::size_t max_head_bytes() const;
 
-  /// kLoginFailed for wrong credentials; the caller is then that of the connection.
+  /// kLoginFailed for wrong credentials; caller() then falls back to the connection's own identity.
   io::Flow<Status> identify(const Request& request);
   io::Flow<Status> log_in(const Request& request, std::string user, std::string password);
   io::Flow<Status> sign_in(const Request& request, access::IdentityProvider::SignIn sign_in);

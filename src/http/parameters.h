@@ -35,18 +35,18 @@ class Parameters {
   bool has(std::string_view name) const { return values_.contains(name); }
   std::optional<std::string> text(std::string_view name) const;
   Result<std::string> required(std::string_view name) const;
-  /// Of a parameter that may be repeated.
+  /// All values of a parameter that may be repeated.
   std::vector<std::string> all(std::string_view name) const;
   Result<std::uint64_t> number(std::string_view name, std::uint64_t min, std::uint64_t max,
                                std::uint64_t otherwise) const;
   Result<bool> flag(std::string_view name) const;
-  /// The first of `choices` when it is not given.
+  /// Returns the first of `choices` if the parameter is not given.
   Result<std::string> choice(std::string_view name, std::initializer_list<std::string_view> choices) const;
-  /// " name=value" for those of `names` that are given, for the parsers of the text protocol.
+  /// Formats each given parameter in `names` as " name=value", for the parsers of the text protocol.
   Result<std::string> as_options(std::string_view names) const;
   const Configs& configs() const { return configs_; }
 
-  /// All of them but passwords, for the audit log.
+  /// All parameters except passwords, for the audit log.
   std::string describe() const;
 
  private:

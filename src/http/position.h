@@ -14,7 +14,7 @@ namespace walrus::http {
 /// One of the three is set.
 struct TopicPosition {
   std::optional<protocol::Position> in_each = {};  ///< an offset, earliest, latest or a time, as in walrus-cli
-  std::optional<std::uint64_t> before_end = {};    ///< "-50": so many records before the end of each partition
+  std::optional<std::uint64_t> before_end = {};    ///< "-50": 50 records before the end of each partition
   std::map<std::uint32_t, Offset> cursor = {};     ///< "0:12,1:40": an offset for each partition
 };
 

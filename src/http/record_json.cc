@@ -23,7 +23,8 @@ std::unexpected<Error> invalid_record(std::string detail) {
   return fail(ErrorCode::kInvalidArgument, std::move(detail));
 }
 
-/// Removes the member or its base64 twin from `object`. Nothing for null, and when neither is there.
+/// Removes the member `name` or `name`_base64 from `object`, and returns its bytes. Returns nothing if the member is
+/// null or missing.
 Result<std::optional<std::string>> take_bytes(Json& object, const std::string& name) {
   const std::string twin = name + "_base64";
   if (object.contains(name) && object.contains(twin)) {
@@ -92,7 +93,8 @@ Result<NewRecord> parse_record(std::string_view line) {
     if (!partition.is_number_unsigned()) return invalid_record("partition is a number from 0");
     record.partition = partition.get<std::uint64_t>();
   }
-  // The last ones say where a record was read, so that it can be written as it is.
+  // The members from "topic" on are those that a read adds. They are ignored, so that a record that was read can be
+  // written back unchanged.
   for (const char* name :
        {"headers", "partition", "topic", "topic_id", "offset", "timestamp_ms", "value_bytes", "attempt"}) {
     json.erase(name);
@@ -120,7 +122,7 @@ Status add_record(storage::BatchBuilder& batch, const NewRecord& record, std::in
   std::size_t bytes = (record.key ? record.key->size() : 0) + (record.value ? record.value->size() : 0);
   std::vector<storage::RecordHeader> headers;
   for (const auto& [name, value] : record.headers) {
-    // Kafka's clients fail at any other.
+    // Kafka's clients fail on a header name that is longer or is not UTF-8.
     if (name.size() > protocol::kMaxHeaderNameBytes || !is_utf8(name)) {
       return invalid_record(
           fmt::format("the name of a header is at most {} bytes of UTF-8", protocol::kMaxHeaderNameBytes));

@@ -39,7 +39,7 @@ class RecordScan {
   const std::vector<Range>& ranges() const { return ranges_; }
   /// The next offset of each partition: "0:12,1:40".
   std::string cursor() const;
-  /// There are records that it has not visited yet.
+  /// True if there are records that the scan has not visited yet.
   bool more() const;
   /// No record will ever follow.
   bool finished() const;
@@ -47,10 +47,10 @@ class RecordScan {
  private:
   /// What a run has read of a partition and not yet visited.
   struct Buffer {
-    std::deque<SharedBytes> batches;  // the first is plain once `reader` is set
+    std::deque<SharedBytes> batches;  // the first is decompressed once `reader` is set
     std::optional<storage::BatchReader> reader;
     std::optional<storage::RecordView> head;
-    bool asked = false;  // and has got nothing
+    bool asked = false;  // the last refill got no batches for the partition
   };
   /// Counts the buffers of a run in Context::scan_bytes.
   struct Run {

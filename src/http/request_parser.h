@@ -32,7 +32,7 @@ class RequestParser {
   struct Beast;
   std::unique_ptr<Beast> beast_;
   std::size_t max_head_bytes_;
-  std::size_t parsed_ = 0;  // of the input
+  std::size_t parsed_ = 0;  // bytes of the input that are already parsed
 };
 
 std::string_view reason_phrase(int status);

@@ -12,13 +12,13 @@
 
 namespace walrus::http {
 
-/// Who gets a route, before any ACL.
+/// Who may use a route, before ACLs are checked.
 enum class Exposure : std::uint8_t {
   kProbe,    ///< everybody, even without TLS
   kPage,     ///< everybody; it has no data of the cluster
-  kMetrics,  ///< like kStatus, under any host name where other machines scrape it
+  kMetrics,  ///< like kStatus, but under any host name if other machines can reach the port
   kStatus,   ///< only pages of the node's own origin, and programs
-  kFull,     ///< likewise, and only where the port serves records and changes
+  kFull,     ///< like kStatus, but only if the port serves records and changes
 };
 
 struct Route {
@@ -35,7 +35,7 @@ struct Route {
 };
 
 struct Match {
-  const Route* route = nullptr;  ///< null: none has this path and method
+  const Route* route = nullptr;  ///< null: no route has this path and method
   std::string allowed = {};      ///< the methods of the path; empty when there is no such path
 };
 /// Also sets the names of the path in `exchange`.

@@ -30,14 +30,14 @@ class Tokens {
 
   Tokens(io::Loop& loop, NodeId self, stats::CallNode call) : loop_(loop), self_(self), call_(std::move(call)) {}
 
-  /// Nothing for a token of another kind.
+  /// The node that has issued `token`; nothing for a token of another kind.
   static std::optional<NodeId> issuer_of(std::string_view token);
 
   std::string issue(Owner owner);
   io::Flow<Result<Owner>> find(std::string token) { return ask(std::move(token), false); }
   io::Flow<Result<Owner>> end(std::string token) { return ask(std::move(token), true); }
 
-  /// A TOKEN message.
+  /// Answers a TOKEN message, with which a node looks up or ends a token that this node has issued.
   Result<io::Message> handle(const io::Message& message);
 
  private:

@@ -8,7 +8,8 @@
 namespace walrus::stats {
 namespace {
 
-/// The next checkpoint begins an interval later, and may take another one. The rest is for a failover.
+/// The next checkpoint begins one interval after the last, and may take another interval. This margin on top of the two
+/// intervals allows for a failover.
 constexpr auto kLateMargin = std::chrono::minutes(2);
 
 std::vector<std::string> problems_of(const BackupFigures& figures, const metadata::BackupState& state,

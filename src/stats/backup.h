@@ -13,7 +13,7 @@
 namespace walrus::stats {
 
 struct BackupFigures {
-  // Of the cluster.
+  // Figures of the cluster.
   std::string location;
   std::uint64_t timeline = 0;
   bool drill = false;
@@ -21,13 +21,13 @@ struct BackupFigures {
   std::uint64_t backlog_bytes = 0;
   std::uint64_t remote_bytes = 0;
   std::string error;
-  std::int64_t fork_ms = 0;  ///< when it left a timeline that is still in the bucket; 0: it has not
+  std::int64_t fork_ms = 0;  ///< when the cluster left a timeline that is still in the bucket; 0: it has not
   bool held = false;
   bool late = false;  ///< the recovery point is missing, or older than a checkpoint can take
   std::uint64_t successors = 0;
   std::vector<std::string> notices;
-  std::vector<std::string> problems;  ///< besides `error`; with any, not all is well
-  // Of this node.
+  std::vector<std::string> problems;  ///< problems besides `error`; empty if all is well
+  // Figures of this node.
   std::uint64_t uploaded_bytes = 0;
   std::uint64_t downloaded_bytes = 0;
   std::uint64_t deleted_objects = 0;
@@ -35,7 +35,8 @@ struct BackupFigures {
   std::uint64_t cache_bytes = 0;
 };
 
-/// Those of the cluster; nothing if it neither has a bucket nor needs one. `interval`: of checkpoints.
+/// Fills in the cluster's figures only. Returns nothing if the cluster neither has a bucket nor needs one. `interval`
+/// is the time between checkpoints.
 std::optional<BackupFigures> backup_figures(const metadata::View& view, const metadata::PartitionHealth& health,
                                             std::int64_t now_ms, std::chrono::milliseconds interval);
 

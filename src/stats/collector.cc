@@ -15,11 +15,12 @@ constexpr std::size_t kMaxGroupHistories = 400;
 constexpr std::size_t kRecentPoints = 24;
 constexpr auto kSampleTime = std::chrono::milliseconds(300);
 constexpr std::int64_t kSettleMs = 1'000;
-/// Idle partitions whose end a shard finds out in one sample. Each may cost it a read.
+/// The most idle partitions whose end a shard looks up in one sample. Each may cost the shard a read.
 constexpr std::size_t kIdlePerSample = 256;
-/// For so long after somebody has looked, that includes partitions without groups.
+/// For this long after a refresh(), the ends of idle partitions without groups are looked up too.
 constexpr auto kLookedTime = std::chrono::minutes(2);
-/// With more partitions and positions, sizes and lags are measured less often, in about 2 % of the loop's time.
+/// Above this many partitions and positions, sizes and lags are measured less often, so that measuring takes about 2 %
+/// of the loop's time.
 constexpr std::size_t kFewEntries = 50'000;
 constexpr auto kRestPerEntry = std::chrono::microseconds(25);
 
@@ -51,7 +52,7 @@ void Collector::sample_then(std::move_only_function<void()> done) {
 
 io::Flow<> Collector::sample_all() {
   const bool measures = sources_.loop.now() >= next_measure_;
-  for (int pass = 0; pass < 2; ++pass) {  // the first may find idle partitions to ask about
+  for (int pass = 0; pass < 2; ++pass) {  // the first pass may find idle partitions to ask about
     io::Timer limit;
     co_await io::completion<void>([&](auto done) {
       limit = sources_.loop.after(kSampleTime, done);

@@ -27,7 +27,7 @@ namespace walrus::stats {
 
 class Collector {
  public:
-  /// All outlive the collector.
+  /// Everything referenced here outlives the collector.
   struct Sources {
     io::Loop& loop;
     NodeId self;

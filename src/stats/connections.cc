@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t kMaxListedConnections = 1'000;
 
-/// Names that are no topics are left out: a client may have sent anything.
+/// Leaves out names that are not topics, since a client may have sent anything.
 Connection connection_of(const net::ConnectionInfo& info, const metadata::View& view) {
   Connection connection;
   connection.set_id(info.id);

@@ -18,7 +18,7 @@ struct Finding {
   std::string subject = "nodes";  ///< or "topics", "transactions" or "mirrors": where the details are
 };
 
-/// The critical ones first; none when all is well. `own`: of the node that has asked the others.
+/// Returns the critical findings first, and none when all is well. `own` is the node that has collected `figures`.
 std::vector<Finding> find_problems(const metadata::View& view, const NodeMetrics& own, const ClusterFigures& figures,
                                    const std::function<bool(std::string_view topic)>& may_see);
 

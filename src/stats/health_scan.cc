@@ -9,7 +9,7 @@
 namespace walrus::stats {
 namespace {
 
-/// On a busy loop a scan lasts far longer than it computes.
+/// Caps the time that a result is cached, since on a busy loop a scan takes far more wall time than CPU time.
 constexpr auto kMaxHealthAge = std::chrono::seconds(4);
 
 }  // namespace

@@ -26,7 +26,7 @@ class HealthScan {
 
   io::Loop& loop_;
   metadata::Version version_ = 0;  // of the last scan
-  std::set<NodeId> unreachable_;   // likewise
+  std::set<NodeId> unreachable_;   // as of the last scan
   metadata::PartitionHealth health_;
   io::TimePoint next_scan_{};
   std::vector<Done> waiting_;  // for the scan in progress

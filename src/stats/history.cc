@@ -24,7 +24,7 @@ std::size_t History::cell_of(bool day, std::int64_t point) {
   return day ? kQuarterHour.points + number % kDay.points : number % kQuarterHour.points;
 }
 
-/// The cell of the tick. It is emptied if it held an older point.
+/// Counts the tick in its cell, and returns the cell's index. The cell is emptied first if it stored an older point.
 std::size_t History::enter(bool day, std::int64_t tick) {
   const std::int64_t point = day ? tick / kDay.ticks_per_point : tick;
   const std::size_t cell = cell_of(day, point);

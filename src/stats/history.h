@@ -24,7 +24,7 @@ inline constexpr std::chrono::milliseconds kTickInterval{5'000};
 
 /// The columns of a topic, per second.
 enum TrafficColumn : std::uint8_t { kRecordsIn, kRecordsOut, kBytesIn, kBytesOut, kTrafficColumns };
-/// A node has these after them. The last ones are the buckets of the durations of writes.
+/// A node's columns follow the traffic columns. The last are the histogram buckets of write durations.
 enum NodeColumn : std::uint8_t {
   kServerErrors = kTrafficColumns,
   kClientErrors,
@@ -34,7 +34,7 @@ enum NodeColumn : std::uint8_t {
 };
 enum GroupColumn : std::uint8_t { kLagRecords, kLagSeconds, kGroupColumns };
 
-/// The duration below which `share` of the counts lie, interpolated within its bucket. NaN without any count.
+/// The duration below which `share` of the counts lie, interpolated within its histogram bucket. NaN without any count.
 double quantile_seconds(std::span<const float> buckets, double share);
 
 class History {
@@ -53,7 +53,8 @@ class History {
 
   History(std::size_t columns, std::size_t max_series) : columns_(columns), max_series_(max_series) {}
 
-  /// `rows`: the most important first. Those that find no room replace the series that were recorded longest ago.
+  /// `rows` has the most important first. When there is no room for a new row, it replaces the series that was recorded
+  /// longest ago.
   void record(std::int64_t tick, std::span<const Row> rows);
   /// The last `points` rows up to the one with `tick`, oldest first. NaN in a gap.
   std::vector<float> read(std::string_view name, bool day, std::int64_t tick, std::size_t points) const;
@@ -66,7 +67,7 @@ class History {
     std::int64_t last_tick = 0;
   };
   struct Cell {
-    std::int64_t point = -1;  // which one it holds now
+    std::int64_t point = -1;  // the point that the cell currently stores
     std::uint32_t ticks = 0;
   };
 

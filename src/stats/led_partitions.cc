@@ -9,7 +9,7 @@
 namespace walrus::stats {
 namespace {
 
-/// Positions whose lag in seconds is found out. Kafka's groups without members get half of them at most.
+/// The most positions whose lag in seconds is looked up. Kafka's groups without members get at most half of them.
 constexpr std::size_t kMaxAgedPositions = 100'000;
 
 GroupFigures new_row(const std::string& topic, const std::string& name, GroupFigures::Kind kind) {
@@ -27,7 +27,7 @@ GroupFigures& row_of(std::map<std::string, GroupFigures>& rows, const std::strin
   return row->second;
 }
 
-/// Most partitions have no other group, and this tells without a lookup of the partition.
+/// Most partitions have only the unused shared cursor. This test recognizes it without looking up the partition.
 bool is_untouched_cursor(const metadata::Groups::Entry& group) {
   return group.first == metadata::kSharedGroup && group.second.offset == Offset(0) && !group.second.queue;
 }
@@ -138,7 +138,7 @@ const LedPartitions::LedOfTopic& LedPartitions::led_of(Sums& sums, const metadat
   return led;
 }
 
-/// By subtraction, since many groups may each lack most offsets of a large topic.
+/// Computes the lag by subtraction, since many groups may each lack most offsets of a large topic.
 void LedPartitions::add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group,
                                                   GroupInTopic& to) {
   to.row.set_partitions_without_offset(led.partitions - to.row.partitions());

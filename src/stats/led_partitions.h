@@ -27,7 +27,7 @@ namespace walrus::stats {
 std::string_view kind_name(GroupFigures::Kind kind);
 /// Null for a cursor, and for a work queue that is no share group.
 metadata::ConsumerGroupPtr kafka_group_of(const metadata::View& view, const GroupFigures& group);
-/// Tells the groups of all topics apart.
+/// A key that is unique among the groups of all topics.
 std::string group_key(std::string_view topic, std::string_view name, GroupFigures::Kind kind);
 /// Adds the figures that a group has in other partitions.
 void add_share(GroupFigures& sum, const GroupFigures& share);
@@ -38,13 +38,14 @@ class LedPartitions {
  public:
   struct Figures {
     std::uint64_t partitions = 0;
-    std::vector<TopicFigures> topics = {};  ///< those with records, the largest first
-    /// See WorstGroups. Work queues are there even if this node leads none of their partitions. A group whose members
-    /// read no topic is there with an empty one, on its coordinator.
+    std::vector<TopicFigures> topics = {};  ///< topics with records, the largest first
+    /// The groups that WorstGroups keeps. Work queues count even if this node leads none of their partitions. A group
+    /// whose members read no topic is listed by its coordinator, with an empty topic name.
     std::vector<GroupFigures> groups = {};
-    std::size_t groups_with_partitions = 0;  ///< also those that `groups` leaves out
-    std::size_t queues = 0;                  ///< likewise
-    /// Whose end is not known yet: nobody has used them since the start. Those with groups come first.
+    std::size_t groups_with_partitions = 0;  ///< includes groups that `groups` leaves out
+    std::size_t queues = 0;                  ///< includes work queues that `groups` leaves out
+    /// Partitions whose end is not known yet, because nobody has used them since the node started. Partitions with
+    /// groups come first.
     std::vector<metadata::PartitionPtr> unknown = {};
     std::size_t unknown_with_groups = 0;
     std::size_t entries = 0;  ///< partitions, groups and positions that were read
@@ -58,7 +59,7 @@ class LedPartitions {
     sum.all += count.all;
     sum.dropped += count.dropped;
   }
-  /// In steps; one at a time.
+  /// Measures in steps. Only one call may run at a time.
   io::Flow<Figures> measure(io::Loop& loop, metadata::ViewPtr view);
   /// Gives the figures of the last measure() the ages that have been read since.
   void update_ages(Figures& figures);
@@ -74,42 +75,43 @@ class LedPartitions {
   /// A consumer group in one topic.
   struct GroupInTopic {
     GroupFigures row = {};
-    std::uint32_t offsets = 0;  // in all partitions
-    std::uint64_t records = 0;  // of the partitions of `row`
+    std::uint32_t offsets = 0;  // the group's offsets in all partitions of the topic
+    std::uint64_t records = 0;  // the records in the partitions that `row` counts
   };
   struct Sums {
     Figures figures;
-    GroupRows text_groups;  // each is complete only at the end
+    GroupRows text_groups;  // each row is complete only at the end of the scan
     WorstGroups groups;
     std::unordered_set<PartitionId> with_groups;
     std::unordered_map<PartitionId, TopicFigures> topics;
     std::unordered_map<PartitionId, LedOfTopic> led;  // of topics in which a group lacks offsets
   };
 
-  /// Returns how many entries it has read.
+  /// Adds one hash bucket of the view to `sums`. Returns how many entries it has read.
   std::size_t add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket);
   void add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                        const metadata::ConsumerGroup& group);
   void add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group, GroupInTopic& to);
   const LedOfTopic& led_of(Sums& sums, const metadata::View& view, const metadata::TopicInfo& topic) const;
   Figures finish(Sums sums);
-  /// Null when it is not known.
+  /// Null when the partition's open segment has not been sampled yet.
   const broker::OpenSegment* open_segment(const metadata::PartitionInfo& partition) const;
   Offset end_of(const metadata::PartitionInfo& partition) const;
   void add_lag(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, std::uint64_t lag,
                bool has_readers);
-  /// False when no more positions get an age.
+  /// Returns false once the limit on positions that get an age is reached.
   bool add_age(GroupFigures& row, const metadata::PartitionInfo& partition, Offset position, bool has_readers);
-  /// False when the partition has none.
+  /// Returns false unless this node leads the partition and a cursor or work queue is in use there.
   bool add_text_groups(GroupRows& rows, const metadata::View& view, const metadata::Groups& groups,
                        const metadata::PartitionInfo& partition);
 
   const NodeId self_;
   RecordAges& ages_;
   std::unordered_map<PartitionId, broker::OpenSegment> open_;
-  std::map<std::string, DeadLetterCount> dead_letters_;      // by group_key()
-  std::map<std::string, std::vector<PartitionId>> lagging_;  // likewise: where the last measure() found a lag
-  std::size_t aged_ = 0;                                     // partitions in lagging_
+  std::map<std::string, DeadLetterCount> dead_letters_;  // by group_key()
+  // By group_key(): the partitions in which the last measure() found a lag.
+  std::map<std::string, std::vector<PartitionId>> lagging_;
+  std::size_t aged_ = 0;  // partitions in lagging_
 };
 
 }  // namespace walrus::stats

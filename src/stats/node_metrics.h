@@ -32,7 +32,7 @@ struct NodeMetrics {
   std::uint64_t voters = 0;                      ///< members of the Raft group that vote
   std::vector<metadata::NodeInfo> members = {};  ///< of the Raft group
   metadata::PartitionHealth health = {};
-  Problems problems = {};  ///< those that only this node knows; `health` has the others
+  Problems problems = {};  ///< problems that only this node knows; `health` has the others
   struct Scrub {
     bool running = false;
     std::int64_t finished_ms = 0;  ///< since 1970; 0: never
@@ -46,7 +46,7 @@ struct NodeMetrics {
   std::uint32_t shards = 0;
   bool open_to_all = true;               ///< nobody has to log in
   std::uint64_t logins = 0;              ///< since the start
-  std::uint64_t failed_logins = 0;       ///< likewise
+  std::uint64_t failed_logins = 0;       ///< since the start
   std::int64_t certificate_expires = 0;  ///< seconds since 1970; 0: the node has none
   std::string oidc_error = {};           ///< why the identity provider's keys cannot be read
   bool io_uring = false;
@@ -81,9 +81,9 @@ struct NodeMetrics {
   };
   std::map<NodeId, Peer> peers = {};
   std::optional<BackupFigures> backup = {};        ///< also in METRICS
-  std::vector<admin::MirrorSummary> mirrors = {};  ///< likewise
+  std::vector<admin::MirrorSummary> mirrors = {};  ///< also in METRICS
 
-  /// By the metadata, and as this node sees those that it leads.
+  /// Partitions that the metadata shows as unavailable, plus those that this node leads and finds unwritable.
   std::uint64_t partitions_unavailable() const { return health.unavailable + problems.count(ProblemKind::kUnwritable); }
 };
 

@@ -37,7 +37,7 @@ Json report_json(const Report& report) {
           {"rates", rates_json(rates)}};
 }
 
-/// As far as the metadata shows.
+/// Whether the partition accepts writes, as far as the metadata shows.
 bool takes_writes(const metadata::View& view, const metadata::PartitionInfo& partition) {
   const metadata::NodeInfo* leader = view.find_node(partition.last().leader);
   const bool disk_refuses = leader != nullptr && (leader->degradation == metadata::Degradation::kDiskFull ||
@@ -45,7 +45,7 @@ bool takes_writes(const metadata::View& view, const metadata::PartitionInfo& par
   return !disk_refuses && metadata::is_available(view, partition) && metadata::check_follower_space(view, partition);
 }
 
-/// Of the problems that the nodes report; empty if they name none of its partitions.
+/// The topic's health according to the problems that the nodes report; empty if no problem names one of its partitions.
 std::string_view reported_health(const metadata::TopicInfo& topic, const ClusterFigures& figures) {
   std::string_view health;
   for (const auto& [id, report] : figures.reports) {

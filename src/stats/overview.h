@@ -1,5 +1,5 @@
-// The cluster's figures as JSON, for the HTTP API and STATS (the schemas are in docs/reference/openapi.json). Pure, but
-// for the authorizer.
+// The cluster's figures as JSON, for the HTTP API and STATS (the schemas are in docs/reference/openapi.json). Pure,
+// except that it asks the authorizer.
 #pragma once
 
 #include <nlohmann/json.hpp>
@@ -16,10 +16,10 @@ namespace walrus::stats {
 
 using api::Json;
 
-/// With three decimals at most; null for NaN.
+/// Rounds to three decimals at most; null for NaN.
 Json rounded(double value);
 
-/// Of a row with TrafficColumn or NodeColumn.
+/// `rates` is a row indexed by TrafficColumn or NodeColumn.
 Json rates_json(std::span<const float> rates);
 /// "healthy", "under_replicated", "unavailable" or "lost": the worst of its partitions.
 std::string_view health_of(const metadata::View& view, const metadata::TopicInfo& topic, const ClusterFigures& figures);

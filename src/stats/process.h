@@ -14,7 +14,7 @@ struct ProcessFigures {
 
 /// Figures that cannot be read are 0.
 ProcessFigures process_figures();
-/// Takes time for each of them.
+/// Takes time in proportion to the number of open files.
 std::uint64_t count_open_files();
 
 }  // namespace walrus::stats

@@ -39,7 +39,7 @@ std::string label(std::string_view name, std::string_view value) {
 
 class Exposition {
  public:
-  /// The samples that follow belong to it.
+  /// Begins a metric family. The samples that follow belong to it.
   void family(std::string_view name, std::string_view type, std::string_view help) {
     name_ = fmt::format("{}{}", name.starts_with("process_") ? "" : "walrus_", name);
     text_ += fmt::format("# HELP {0} {1}\n# TYPE {0} {2}\n", name_, help, type);
@@ -298,7 +298,7 @@ void add_topic_series(Exposition& out, const Collector& collector, const Viewer&
   out.gauge("partitions_led", "partitions that this node leads", collector.led().partitions);
 }
 
-/// Each group gets one row for all the topics that `viewer` may not see. It is kept in `sums`.
+/// Each group gets one row for all the topics that `viewer` may not see. That row is stored in `sums`.
 void hide_topics(const Viewer& viewer, std::vector<const GroupFigures*>& groups,
                  std::map<std::string, GroupFigures>& sums) {
   std::vector<const GroupFigures*> shown;

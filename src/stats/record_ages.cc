@@ -25,7 +25,8 @@ std::int64_t timestamp_at(const SharedBytes& batch, Offset offset) {
   for (auto record = records.next(); record && *record; record = records.next()) {
     if ((*record)->offset >= offset) return (*record)->timestamp_ms;
   }
-  return std::min(header->first_timestamp_ms, header->max_timestamp_ms);  // Kafka's cleaner puts a later time first
+  // Kafka's cleaner may store a later time in the field for the first timestamp.
+  return std::min(header->first_timestamp_ms, header->max_timestamp_ms);
 }
 
 }  // namespace
@@ -50,7 +51,7 @@ double RecordAges::age_of(std::int64_t timestamp_ms) const {
 }
 
 bool RecordAges::learn(Known& known, broker::PartitionReader::Part part) const {
-  // Beyond the bytes of this round: it is the first in the next.
+  // The round's byte limit left no room for this group. It comes first in the next round.
   if (part.batches.empty() && known.searched < part.last_stable) return false;
   known.read_in = round_;
   storage::empty_aborted(std::move(part.aborted), part.batches);

@@ -22,9 +22,9 @@ class RecordAges {
  public:
   RecordAges(io::Loop& loop, broker::PartitionReader& reader) : loop_(loop), reader_(reader) {}
 
-  /// 0 while it is not known. `group` is any name that is unique in the partition.
+  /// The age of the record at `first_unread`; 0 while unknown. `group` is any name that is unique in the partition.
   double seconds(const metadata::PartitionInfo& partition, const std::string& group, Offset first_unread);
-  /// The same for the record that was last asked about.
+  /// The age of the record that the overload above last asked about for this group.
   double seconds(PartitionId partition, const std::string& group);
   /// Reads the records that seconds() has missed since the last call, and forgets the groups that it was not asked
   /// about. True when something was learned. It waits for a short time only.
@@ -35,17 +35,17 @@ class RecordAges {
     std::string partition;
     Offset wanted;
     Offset searched = {};             // from `wanted` up to here there are only markers and aborted records
-    bool has_gaps = false;            // so one batch may not be enough
+    bool has_gaps = false;            // markers or aborted records were seen, so one batch may not be enough
     std::optional<Offset> read = {};  // the record whose timestamp is known
     std::int64_t timestamp_ms = 0;
     double seconds = 0;
-    std::uint64_t asked_in = 0;  // the round
+    std::uint64_t asked_in = 0;  // the last round in which seconds() asked
     std::uint64_t read_in = 0;
   };
 
   using Parts = std::vector<Result<broker::PartitionReader::Part>>;
 
-  /// None if they take too long.
+  /// Reads the next batches of each group. Returns no parts if the reads take too long.
   io::Flow<Parts> read_next(const std::vector<Known*>& groups, Isolation isolation);
   /// True if the group waits for an open transaction.
   bool learn(Known& known, broker::PartitionReader::Part part) const;

@@ -33,7 +33,7 @@ struct ClusterFigures {
     std::vector<float> recent = {};
     std::uint64_t groups = 0;
     std::uint64_t lag_records = 0;              ///< of the worst group
-    double lag_seconds = 0;                     ///< likewise
+    double lag_seconds = 0;                     ///< of the worst group
     std::vector<std::size_t> group_ranks = {};  ///< indexes into ClusterFigures::groups
 
     void add_group(const GroupFigures& group) {
@@ -60,14 +60,14 @@ class Service {
 
   Collector& collector() { return collector_; }
 
-  /// A STATS message.
+  /// Answers a STATS message.
   void handle(const io::Message& message, io::Reply reply);
 
-  /// At most a second old.
+  /// Calls `done` with figures that are at most a second old.
   void figures(std::move_only_function<void(ClusterFiguresPtr)> done);
   io::Flow<Result<Answer>> ask(NodeId node, Query query);
   io::Flow<std::map<NodeId, Answer>> ask_all(Query query);
-  /// The sum of the nodes' histories, row after row; of lags in seconds the maximum. NaN where no node has figures.
+  /// The sum of the nodes' histories, row after row; for lags in seconds, the maximum. NaN where no node has figures.
   io::Flow<std::vector<float>> history(HistoryQuery query);
 
  private:

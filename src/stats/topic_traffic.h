@@ -22,7 +22,7 @@ class TopicTraffic {
  public:
   using Rates = std::array<float, kTrafficColumns>;
   struct Topic {
-    std::optional<Traffic> total = {};  ///< since it was listed
+    std::optional<Traffic> total = {};  ///< since the topic got totals of its own
     Traffic since_tick = {};
     Rates rates = {};  ///< between the last two ticks
     io::TimePoint active = {};

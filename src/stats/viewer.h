@@ -20,7 +20,7 @@ struct Viewer {
            (group.name() == metadata::kSharedGroup || authorizer.may_see_group(caller, group.name()));
   }
 
-  /// Without the groups that the client may not see.
+  /// The topic's figures, without the groups that the client may not see.
   ClusterFigures::Topic figures_of(const std::string& topic, const ClusterFigures& figures) const {
     const auto found = figures.topics.find(topic);
     if (found == figures.topics.end()) return {};

@@ -19,10 +19,10 @@ bool fails_more(const GroupFigures& one, const GroupFigures& other);
 class WorstGroups {
  public:
   void add(GroupFigures group);
-  /// The worst lag first.
+  /// Returns the kept groups, the worst lag first.
   std::vector<GroupFigures> take();
 
-  /// Of all that were added.
+  /// These two count all groups that were added, including those that were dropped.
   std::size_t with_partitions() const { return with_partitions_; }
   std::size_t queues() const { return queues_; }
 

@@ -38,7 +38,7 @@ Result<NodeId> node_in_path(const Exchange& exchange) {
   return NodeId(id);
 }
 
-/// A group of unknown kind is taken to be the first of that name.
+/// The name of the group's series in the history. Without `kind=`, the first group of that name is chosen.
 io::Flow<Result<std::string>> series_of_group(Exchange& exchange, std::string topic, std::string name) {
   const auto kind = exchange.parameters.text("kind");
   WALRUS_CO_TRY(exchange.parameters.choice("kind", {"cursor", "queue", "kafka"}));

@@ -23,7 +23,7 @@ using GroupVerb = cursors::GroupCall::Verb;
 constexpr std::size_t kShownFailures = 100;
 constexpr std::size_t kListingsAtOnce = 64;
 
-/// Where the path's group stands in a partition, as its leader knows it: the metadata may lag behind.
+/// The position of the path's group in one partition, as the partition's leader knows it. The metadata may lag behind.
 struct Standing {
   metadata::PartitionPtr partition;
   bool is_kafka = false;
@@ -35,11 +35,12 @@ struct Standing {
 
 struct Standings {
   std::vector<Standing> known = {};
-  std::vector<std::uint32_t> unanswered = {};  // partitions
-  std::optional<Error> error = {};             // of the first of those
+  std::vector<std::uint32_t> unanswered = {};  // partitions whose groups could not be listed
+  std::optional<Error> error = {};             // the error of the first unanswered partition
 };
 
-/// `kafka`: only groups of that sort. Otherwise a cursor or queue hides a Kafka group of its name.
+/// `kafka` selects only Kafka groups (true) or only cursors and queues (false). If it is unset, a cursor or queue hides
+/// a Kafka group of the same name.
 io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partitions, std::optional<bool> kafka = {}) {
   Standings found;
   for (std::size_t first = 0; first < partitions.size(); first += kListingsAtOnce) {
@@ -74,7 +75,7 @@ io::Flow<Standings> find_standings(Exchange& exchange, const Partitions& partiti
 
 std::unexpected<Error> no_such_group() { return fail(ErrorCode::kNotFound, "the topic has no group of this name"); }
 
-/// With the state of a group of Kafka clients, which its stored members tell.
+/// The group's row. For a group of Kafka clients it includes the state, which is derived from the stored members.
 Json group_json(const metadata::View& view, const stats::GroupFigures& group) {
   Json row = stats::group_row(view, group);
   const metadata::ConsumerGroupPtr kafka = stats::kafka_group_of(view, group);
@@ -84,7 +85,7 @@ Json group_json(const metadata::View& view, const stats::GroupFigures& group) {
   return row;
 }
 
-/// Its queues are made by the first fetches of its members.
+/// A share group has no work queues until its members first fetch.
 bool is_new_share_group(const Exchange& exchange, const metadata::TopicInfo& topic) {
   const auto group = metadata::find_consumer_group(*exchange.context.metadata.view(), exchange.name);
   return group && group->type == metadata::GroupType::kShare && group->members > 0 && group->subscribes_to(topic.id);
@@ -240,7 +241,7 @@ Handled seek_group(Exchange& exchange) {
   const Standings standings = co_await find_standings(exchange, partitions);
   if (standings.error) co_return fail(*standings.error);
   if (!standings.known.empty() && standings.known.front().is_kafka) {
-    // In a partition that it does not read, a seek would create a cursor of its name.
+    // In a partition that the Kafka group does not read, a seek would create a cursor with the group's name.
     partitions = partitions_of(standings.known);
     if (const std::uint32_t members = standings.known.front().members; dry_run && members > 0) {
       co_return fail(ErrorCode::kRefused,

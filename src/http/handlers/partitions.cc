@@ -16,10 +16,10 @@ namespace walrus::http {
 namespace {
 
 constexpr std::size_t kTimelineBuckets = 40;
-/// Each costs a search for each bucket.
+/// The most partitions that a timeline counts. Each costs one search by time for each histogram bucket.
 constexpr std::size_t kTimelinePartitions = 12;
 
-/// Null for a partition whose leader cannot tell.
+/// The end offset of each partition; null where the leader cannot tell it.
 io::Flow<std::vector<Json>> known_ends(Exchange& exchange, const metadata::View& view, const Partitions& partitions) {
   co_return co_await io::gather<Json>(partitions.size(), [&](std::size_t i, auto done) {
     if (!metadata::is_available(view, *partitions[i])) return done(Json());
@@ -44,7 +44,7 @@ Json positions_json(const Exchange& exchange, const metadata::View& view, const 
   return rows;
 }
 
-/// The times of the first and of the latest record; the first is the greater when there are none.
+/// The timestamps of the first record and of the latest. Without records, the first value is greater than the second.
 io::Flow<Result<std::pair<std::int64_t, std::int64_t>>> time_span(Exchange& exchange, const Partitions& partitions) {
   using Found = broker::PartitionReader::Found;
   WALRUS_CO_ASSIGN(const std::vector<Found> found, all_or_first_error(co_await io::gather<Result<Found>>(
@@ -141,7 +141,7 @@ Handled trim_partition(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await chosen_partition(exchange));
   WALRUS_CO_ASSIGN(const std::vector<Offset> before, co_await resolve_parameter(exchange, {partition}, "before"));
   WALRUS_CO_ASSIGN(const Offset start, co_await io::completion<Result<Offset>>([&](auto done) {
-                     // resolve_parameter() has checked that the partition reaches so far.
+                     // resolve_parameter() has checked that `before` is not past the end of the partition.
                      admin::delete_records(exchange.call(),
                                            {.partition = partition->name,
                                             .before = before.front(),

@@ -61,7 +61,7 @@ struct ReadOptions {
   std::chrono::milliseconds wait = {};
   std::optional<std::string> key = {};
   std::vector<std::string> headers = {};  // "name" or "name=value"
-  std::vector<std::string> texts = {};    // one of them must occur
+  std::vector<std::string> texts = {};    // spellings of `contains=`; one of them must occur
 
   static Result<ReadOptions> of(const Parameters& parameters) {
     ReadOptions options{.key = parameters.text("key"),
@@ -116,7 +116,8 @@ io::Flow<Result<std::uint64_t>> reach_back(Exchange& exchange, RecordScan::Range
   co_return count;
 }
 
-/// "-N" has found the last N records of each partition, `count` in all. Skips those that are not among the last N.
+/// For the position "-N", `scan` covers the last N records of each partition, `count` in all. Skips the oldest records,
+/// so that N (`wanted`) remain.
 io::Flow<Status> keep_last(RecordScan& scan, std::uint64_t count, std::uint64_t wanted) {
   if (count <= wanted) co_return Status();
   co_return co_await scan.run([&](std::uint32_t, const storage::RecordView&) {
@@ -190,7 +191,7 @@ Handled tail(Exchange& exchange, RecordScan& scan, const ReadOptions& options) {
   do {
     const io::Duration wait = opening.empty() ? limits::kTailHeartbeat : io::Duration(0);
     const Result<Json> page = co_await read_page(exchange, scan, options, wait);
-    // Only after this error the scan is known to have passed no record that the client wants.
+    // Only after kNotLeader is it certain that the scan has skipped no record that the client wants.
     if (!page && page.error().code != ErrorCode::kNotLeader) co_return fail(page.error());
     if (!page) co_await io::delay(exchange.context.loop, kTailRetryPause);
     const bool has_records = page && !(*page)["records"].empty();

@@ -23,22 +23,22 @@ using Partitions = std::vector<metadata::PartitionPtr>;
 io::Flow<Result<metadata::TopicPtr>> find_topic(Exchange& exchange, std::string name);
 /// The partition of the path's topic that `partition=` names; without that parameter, all.
 io::Flow<Result<Partitions>> chosen_partitions(Exchange& exchange);
-/// The same, but a topic with several partitions needs the parameter.
+/// Like chosen_partitions(), but a topic with several partitions needs `partition=`.
 io::Flow<Result<metadata::PartitionPtr>> chosen_partition(Exchange& exchange);
 io::Flow<stats::ClusterFiguresPtr> cluster_figures(Exchange& exchange);
 io::Flow<Result<metadata::ViewPtr>> described_cluster(Exchange& exchange);
 
-/// The high watermark of each partition.
+/// The high watermark of each partition, or its last stable offset for kReadCommitted.
 io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partitions& partitions, Isolation isolation);
-/// What the position stands for in each partition, which ends at `ends`. A cursor without the partition gives its
-/// start.
+/// The offset that `position` stands for in each partition, given the partitions' `ends`. A partition that a cursor
+/// leaves out gets its start offset.
 io::Flow<Result<std::vector<Offset>>> resolve(Exchange& exchange, const Partitions& partitions,
                                               const TopicPosition& position, const std::vector<Offset>& ends);
-/// The same for a parameter, with the present ends. kOffsetOutOfRange past an end.
+/// Like resolve(), for the position in the parameter `name` and the current ends. kOffsetOutOfRange past an end.
 io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, const Partitions& partitions,
                                                         std::string name);
 
-/// The same call, or one with each of `offsets`, to the path's group in each partition.
+/// Sends `call` to the path's group in each partition. `offsets`, if given, has the call's offset for each partition.
 io::Flow<std::vector<Result<cursors::GroupResponse>>> call_groups(Exchange& exchange, const Partitions& partitions,
                                                                   cursors::GroupCall call,
                                                                   std::vector<Offset> offsets = {});
@@ -65,7 +65,8 @@ class PartitionOutcomes {
     row["problem"] = problem_json(outcome.error(), status_of(outcome.error().code));
     errors_.push_back(outcome.error());
   }
-  /// `body` gets the list. 207 if the outcomes differ; the error if all have the same.
+  /// Adds the list of outcomes to `body`. The status is 207 if they differ. If all partitions have failed with the same
+  /// error code, returns that error.
   Result<Response> response(Json body) const;
   /// For the audit log.
   Status status() const { return errors_.empty() ? Status() : fail(errors_.front()); }

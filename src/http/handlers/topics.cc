@@ -22,7 +22,7 @@ namespace {
 constexpr std::string_view kOptionNames =
     "partitions replicas segment_entries fsync retention_ms retention_bytes retention_records max_bytes_per_second";
 
-/// The greater comes first; equal ones are ordered by name.
+/// The topic's sort key. Greater ranks come first; topics of equal rank are ordered by name.
 double rank_of(std::string_view sort, const metadata::View& view, const metadata::TopicInfo& topic,
                const stats::ClusterFigures& figures, const stats::Viewer& viewer) {
   if (sort == "partitions") return topic.partitions;
@@ -35,7 +35,7 @@ double rank_of(std::string_view sort, const metadata::View& view, const metadata
   return static_cast<double>(sort == "bytes" ? sums.bytes : sums.records);
 }
 
-/// All that have an effect, and those that are set.
+/// The topic's configs: all that have an effect, and any others that are set.
 Json configs_json(const Exchange& exchange, const metadata::TopicInfo& topic) {
   const admin::TopicDefaults& defaults = exchange.context.topic_defaults;
   const metadata::ViewPtr view = exchange.context.metadata.view();

@@ -22,7 +22,7 @@ namespace {
 using metadata::Operation;
 using metadata::Resource;
 
-/// All of it but the operation.
+/// The ACL that the parameters describe, without its operation.
 Result<metadata::Acl> acl_in(const Parameters& parameters) {
   metadata::Acl acl;
   WALRUS_ASSIGN(const std::string user, parameters.required("user"));
@@ -72,7 +72,7 @@ Handled set_user(Exchange& exchange) {
   const auto password = parameters.text("password");
   const bool is_own = user.name() == exchange.caller->user && exchange.caller->by_password();
   if (!password || is_own) user.set_must(metadata::SetUser::BE_KNOWN);
-  // Before the password is hashed, which is slow.
+  // Authorize before hashing the password, which is slow.
   const bool only_password = is_own && !administrator && !user.has_bytes_per_second();
   WALRUS_CO_TRY(
       exchange.call().authorize(only_password ? access::Action::kChangeOwnPassword : access::Action::kAlterCluster));

@@ -1,4 +1,4 @@
-// Writes records. Those of one request for one partition are one batch, which is written whole or not at all.
+// Writes records. A request's records for one partition form one batch, which is written whole or not at all.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -30,7 +30,7 @@ namespace {
 constexpr std::size_t kMaxLines = 100'000;
 constexpr std::size_t kLinesPerTurn = 1'000;
 
-/// Sorts records into a batch for each partition, and writes those.
+/// Sorts records into one batch for each partition, and writes the batches.
 class TopicWrite {
  public:
   TopicWrite(Exchange& exchange, Partitions partitions)
@@ -122,7 +122,7 @@ Status add_body(Exchange& exchange, TopicWrite& write) {
   return write.add(record);
 }
 
-/// The format has no registered media type, and several in use.
+/// JSON Lines has no registered media type, and several are in use.
 bool is_json_lines(std::string_view content_type) {
   const std::string type = lower_case(content_type);
   const auto is = [&](std::string_view name) {
@@ -161,7 +161,8 @@ Result<std::string> dead_topic_of(const Exchange& exchange, const Partitions& pa
   return fail(ErrorCode::kNotFound, "the topic has no work queue of this name with a dead-letter topic");
 }
 
-/// Without the headers about its origin. Several queues can share a dead-letter topic.
+/// Adds a dead letter without the headers about its origin. Refuses a letter from another topic, since several queues
+/// can share a dead-letter topic.
 Status add_dead_letter(const Exchange& exchange, const storage::RecordView& letter, TopicWrite& write) {
   NewRecord record = copy_of(letter);
   for (const auto& header : record.headers) {
@@ -203,7 +204,8 @@ io::Flow<Status> add_dead_letters(Exchange& exchange, metadata::PartitionPtr dea
 }  // namespace
 
 Handled write_records(Exchange& exchange) {
-  WALRUS_CO_TRY(exchange.parameters.number("expect", 0, limits::kMaxOffset, 0));  // for an error that names it
+  // Checked here first, so that an error names the parameter.
+  WALRUS_CO_TRY(exchange.parameters.number("expect", 0, limits::kMaxOffset, 0));
   WALRUS_CO_ASSIGN(const std::string conditions, exchange.parameters.as_options("expect token producer"));
   WALRUS_CO_ASSIGN(const protocol::WriteOptions options, protocol::parse_write_options(conditions));
   if (!conditions.empty()) WALRUS_CO_TRY(co_await chosen_partition(exchange));
