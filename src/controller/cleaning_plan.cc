@@ -15,9 +15,10 @@
 namespace walrus::controller {
 namespace {
 
-/// Retention trims what is older than a few shares, so more are needed only for a moment after it was lowered.
+/// Retention leaves only a few shares (see add_boundaries()), so a plan needs more boundaries than this only for a
+/// moment after the retention was lowered.
 constexpr int kMaxBoundaries = 64;
-/// The pause after a failed pass doubles so often, from a second to about 17 minutes.
+/// The pause after a failed pass doubles at most this many times, from a second to about 17 minutes.
 constexpr std::uint32_t kMaxPauseDoublings = 10;
 
 bool pauses_after_failure(const metadata::Cleaning& cleaning, const PassedTime& time) {
@@ -68,8 +69,8 @@ bool may_clean(const metadata::NodeInfo& node) {
          (node.state == metadata::NodeState::kUp && node.degradation == metadata::Degradation::kDiskFull);
 }
 
-/// The node that holds the most of the input; among equals one with few passes, and not the partition's leader, whose
-/// writers would wait. After each failure the next best one tries.
+/// Chooses the node that stores most of the input. Among equals it prefers a node with few passes, and avoids the
+/// partition's leader, whose writers would wait. After each failure the next best node tries.
 std::optional<NodeId> choose_cleaner(const metadata::View& view, const DuePass& due,
                                      std::map<NodeId, std::size_t>& assigned) {
   std::vector<std::tuple<bool, std::uint64_t, std::size_t, bool, NodeId>> ranked;
@@ -90,7 +91,8 @@ std::optional<NodeId> choose_cleaner(const metadata::View& view, const DuePass& 
   return chosen;
 }
 
-/// Retention deletes whole segments, and a merged one is as young as its last input. So none gets more than its share.
+/// Retention deletes whole segments, and a merged segment is as young as its last input. So the boundaries keep a
+/// merged segment within its share of the retention: 1/limits::kRetentionShares of the time or the records.
 void add_boundaries(const DuePass& due, const PassedTime& time, metadata::CleaningPlan& plan) {
   const metadata::PartitionInfo& partition = *due.partition;
   const metadata::TopicOptions& options = partition.topic->options;

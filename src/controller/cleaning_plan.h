@@ -1,7 +1,7 @@
 // Decides which partitions of compacted topics are cleaned, how far, and by which node (docs/internals/adr/0030). Pure.
 //
-// A pass is due when the dirty part has its share of the bytes, when it is older than the maximum lag, when tombstones
-// have expired, or when the last pass ended early. The dirtiest partitions come first. Ages are counted by
+// A pass is due when the dirty part exceeds the minimum dirty ratio, when it is older than the maximum lag, when
+// tombstones have expired, or when the last pass ended early. The dirtiest partitions come first. Ages are counted by
 // passed_time.h, so neither a wrong clock nor a wrong timestamp removes anything too early.
 #pragma once
 
@@ -27,15 +27,15 @@ class CleaningPlanner {
   /// The references outlive the planner.
   CleaningPlanner(const metadata::View& view, const PassedTime& time) : view_(view), time_(time) {}
 
-  /// Each partition of the view, once.
+  /// Call once for each partition of the view.
   void add(const metadata::PartitionInfo& partition);
-  /// Ends the passes of nodes that cannot go on, and begins those that are due, the most urgent first.
+  /// Ends the passes of nodes that cannot go on, and begins the passes that are due, the most urgent first.
   std::vector<metadata::Command> take_commands();
 
  private:
   const metadata::View& view_;
   const PassedTime& time_;
-  std::map<NodeId, std::size_t> assigned_;  // passes
+  std::map<NodeId, std::size_t> assigned_;  // the number of passes on each node
   std::vector<DuePass> due_;
   std::vector<metadata::Command> commands_;
 };

@@ -27,7 +27,7 @@
 namespace walrus::controller {
 
 namespace {
-/// More would keep the recoverers from their clients for so long that those partitions fail over, too.
+/// More failovers at once would keep the recoverers from their clients until their own partitions fail over, too.
 constexpr std::size_t kFailoversInFlight = 2'000;
 constexpr std::size_t kDropsPerTick = 100;
 constexpr std::size_t kTrimsAtATime = 500;
@@ -146,7 +146,7 @@ void Controller::send_heartbeats(const metadata::View& view, std::optional<NodeI
   }
 }
 
-/// Logs what the cluster has decided about this node. A node that is slow or full would hold up Raft, too.
+/// Logs what the cluster has decided about this node. A node that is slow or full would delay Raft, too.
 void Controller::follow_own_degradation(const metadata::View& view) {
   const metadata::NodeInfo* self = view.find_node(self_);
   if (self == nullptr || !view.is_up(self_) || self->degradation == metadata::Degradation::kStopping) return;
@@ -162,7 +162,7 @@ void Controller::follow_own_degradation(const metadata::View& view) {
 }
 
 void Controller::plan() {
-  if (proposals_in_flight_ > 0) return;  // plans again when the view shows their outcome
+  if (proposals_in_flight_ > 0) return;  // plans again when the view shows the outcome of the proposals
   const metadata::ViewPtr view = metadata_.view();
   for (metadata::Command& command : plan_node_states(*view, liveness_, self_, loop_.now())) {
     log::info("{}", describe(*view, command.set_node_state()));
@@ -254,8 +254,8 @@ io::Flow<> Controller::evict(metadata::ViewPtr view) {
 }
 
 void Controller::propose_evictions(const metadata::View& view, std::vector<metadata::Command> commands) {
-  // Disks that were rolled back list uploads which may be gone, so only a claim from now on counts. The view may still
-  // be replaying the log, so "now" is the index of a proposal.
+  // Disks that were rolled back list uploads which may be gone, so only a claim of the timeline made from now on
+  // counts. The view may still be replaying the log, so "now" is the index of a proposal.
   const metadata::BackupState& backup = view.backup().state;
   const bool claimed = eviction_due_since_ && std::max(backup.confirmed(), backup.unrivalled()) >= *eviction_due_since_;
   if (commands.empty() || view.level() < metadata::kClaimLevel || claimed) {

@@ -1,5 +1,5 @@
-// Makes the cluster follow its metadata, and the metadata follow the cluster. Every node runs one; the Raft leader's
-// acts.
+// Makes the cluster follow its metadata, and the metadata follow the cluster. Every node runs a controller; the one on
+// the Raft leader acts.
 //
 // Each limits::kHeartbeatInterval a node sends a heartbeat to all others, saying whether it is degraded
 // (health_check.h) and which nodes it does not hear. At the Raft leader, the planner compares the heartbeats with the
@@ -58,7 +58,7 @@ class Controller {
   /// Before start().
   void set_retention_times(metadata::RetentionTimes times) { retention_times_ = times; }
   void start();
-  /// While paused it begins no pass of compaction (cleaning_plan.h).
+  /// While paused, the controller begins no pass of compaction (cleaning_plan.h).
   void pause_cleaning(bool paused) { cleaning_paused_ = paused; }
   /// This node is about to stop: other nodes are to lead its partitions.
   void announce_stop();
@@ -95,7 +95,7 @@ class Controller {
   SegmentWalk walk_;
   struct Held {
     metadata::ViewPtr view;
-    HeldBytes bytes;  // less what was dropped since
+    HeldBytes bytes;  // without the replicas that were dropped since `view`
     io::TimePoint until;
   };
   std::optional<Held> held_;
@@ -115,7 +115,7 @@ class Controller {
   metadata::RetentionTimes retention_times_;
   std::function<std::uint64_t()> excess_bytes_;
   io::TimePoint next_eviction_{};
-  std::optional<metadata::Version> eviction_due_since_;  // while it waits for a claim
+  std::optional<metadata::Version> eviction_due_since_;  // set while an eviction waits for a claim of the timeline
   io::TimePoint next_future_log_{};
   metadata::ViewPtr needs_no_seal_ = metadata::View::empty();  // the last view in which no segment was stuck
   std::map<PartitionId, io::TimePoint> failovers_;             // in flight, and when each stops counting as such

@@ -70,7 +70,7 @@ io::Flow<> DiskWatch::watch() {
 io::Flow<Status> DiskWatch::probe(std::string path) {
   auto opened = shard_.disk.open(path, {.mode = io::OpenOptions::Mode::kCreate}, &shard_.loop);
   if (!opened) co_return fail(opened.error());
-  // The callbacks hold the file, which has to outlive its operations.
+  // The callbacks share ownership of the file, which has to outlive its operations.
   const std::shared_ptr<io::File> file = std::move(*opened);
   Status status = co_await io::completion<Status>([&](auto done) {
     file->async_write(0, std::string_view(probe_bytes, kProbeBytes),

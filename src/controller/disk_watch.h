@@ -40,7 +40,7 @@ class DiskWatch {
 
   /// For storage::EngineOptions::on_write_error.
   void on_error(const Error& error);
-  /// An error other than a lack of space until the disk works again, and a write that hangs.
+  /// Reports a write that hangs, and any error other than a lack of space until the disk works again.
   void report(Problems& problems) const;
 
  private:

@@ -23,7 +23,7 @@ bool is_recoverer(const metadata::PartitionInfo& partition, NodeId self) {
   return partition.last().state == metadata::SegmentState::kSealing && partition.last().recoverer == self;
 }
 
-/// One attempt to find the end of a segment, which ends with this object.
+/// One attempt to find the end of a segment. Destroying this object stops the attempt.
 struct RecoveryAttempt {
   std::shared_ptr<SegmentRecovery> recovery;
   ~RecoveryAttempt() {

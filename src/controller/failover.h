@@ -43,11 +43,13 @@ class Failover {
   RestartWait& restart_wait() { return restart_wait_; }
   void start();
   void stop();
-  /// The segments whose end has not been found for long. Of each, only the first replica that is up reports it.
+  /// Reports the segments whose end is still not found after kProblemAfter. Only a segment's first replica that is up
+  /// reports it.
   void report(Problems& problems) const;
 
  private:
-  /// Stays until the view names another recoverer or shows the segment sealed, even when its flow has ended before.
+  /// This node's turn as the recoverer of a segment. It stays until the view names another recoverer or shows the
+  /// segment sealed, even when its flow has ended before.
   struct Turn {
     Epoch seal_epoch;
     io::RunningFlow flow;
@@ -73,7 +75,7 @@ class Failover {
   const bool weaker_fsync_;
   RestartWait restart_wait_;
   std::map<PartitionId, Turn> turns_;           // partitions whose last segment this node must seal
-  std::map<PartitionId, unsigned> hand_overs_;  // by this node, of the partition's last segment
+  std::map<PartitionId, unsigned> hand_overs_;  // how often this node has handed over the last segment
   std::map<PartitionId, io::TimePoint> sealing_since_;
   metadata::MetadataClient::Subscription subscription_;
   std::function<void(storage::SegmentKey)> on_incomplete_;

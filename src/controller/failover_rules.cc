@@ -9,7 +9,8 @@ constexpr auto kRetryStep = std::chrono::milliseconds(50);
 constexpr auto kMaxRecoveryRetryDelay = std::chrono::milliseconds(1000);
 constexpr auto kHandOverDelay = std::chrono::milliseconds(100);
 constexpr std::uint64_t kAttemptsPerTurn = 2;  // each lasts SegmentRecovery::kTimeout at most
-constexpr unsigned kMaxDoublings = 2;          // of the two above, while a segment is passed around without success
+// Limits how often kHandOverDelay and kAttemptsPerTurn double while a segment is passed around without success.
+constexpr unsigned kMaxDoublings = 2;
 
 unsigned backoff_factor(unsigned hand_overs) { return 1u << std::min(hand_overs, kMaxDoublings); }
 
@@ -32,7 +33,7 @@ bool needs_cut(const metadata::SegmentInfo& segment, const metadata::SegmentInfo
                bool cut_begun) {
   if (earlier != nullptr) return !earlier->sealed() || earlier->end > segment.end;
   // The segment was sealed while this node was away. Only the newest cut can have been interrupted by a crash; the
-  // scrubber finds an older one that was.
+  // scrubber finds any older cut that was interrupted.
   const bool newest_sealed = segment.id.value() + 2 >= newest.value();
   return newest_sealed || !cut_begun;
 }

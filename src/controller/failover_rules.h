@@ -10,11 +10,12 @@
 
 namespace walrus::controller {
 
-/// Whether another node should find the end of the segment. `attempts`: those of this node since it was named,
-/// `hand_overs`: how often this node has handed the segment over before.
+/// Whether another node should find the end of the segment. `attempts`: this node's attempts since it was named the
+/// recoverer. `hand_overs`: how often this node has handed the segment over before.
 bool should_hand_over(ErrorCode failure, std::uint64_t attempts, unsigned hand_overs);
 
-/// Not at once: when no replica is usable, the nodes would pass the segment around as fast as Raft allows.
+/// The pause before a hand-over. Without it, when no replica is usable, the nodes would pass the segment around as fast
+/// as Raft allows.
 io::Duration hand_over_delay(unsigned hand_overs);
 
 /// The pause before the next attempt.

@@ -7,15 +7,16 @@ namespace {
 
 using metadata::Degradation;
 
-/// Longer than the share of its period that a throttled process gets.
+/// This is longer than the CPU time that a throttled process gets in one scheduling period.
 constexpr auto kProbeDelay = std::chrono::milliseconds(10);
 constexpr auto kLateProbe = std::chrono::milliseconds(40);
 /// One long pause is no sign of slowness.
 constexpr unsigned kMinLateProbes = 4;
-/// A loop that applies more commands between two checks is late because of its own work, as all others are.
+/// A loop that applies more commands than this between two checks is late because of its own work, as the loops of all
+/// other nodes are.
 constexpr std::uint64_t kBusyCommands = 50;
 
-/// A disk with so much space is not about to be full again, and the pause after a full disk is short.
+/// A disk with this much free space will not be full again soon, so the pause after it was full is short.
 constexpr storage::Space kPlenty{.bytes = 4 * limits::kFullBelowBytes, .inodes = 4 * limits::kFullBelowInodes};
 constexpr auto kPauseWithPlenty = std::chrono::seconds(1);
 

@@ -20,7 +20,7 @@
 
 namespace walrus::controller {
 
-/// Each may be empty.
+/// What the health check knows of the disk. Each field may be empty.
 struct DiskSigns {
   std::function<storage::Space()> space;    ///< for records
   std::shared_ptr<std::atomic<bool>> lags;  ///< set by leaders whose followers are much faster
@@ -33,7 +33,7 @@ class HealthCheck {
 
   void watch(DiskSigns disk) { disk_ = std::move(disk); }
   void announce_stop() { stopping_ = true; }
-  /// Once in each limits::kHeartbeatInterval. `version`: of the metadata.
+  /// Call once in each limits::kHeartbeatInterval. `version` is the version of the metadata.
   metadata::Degradation evaluate(std::uint64_t version);
 
  private:

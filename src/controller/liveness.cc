@@ -19,7 +19,7 @@ void Liveness::heard(NodeId node, io::TimePoint now, metadata::Degradation degra
   heard_[node] = {.at = now, .steady_since = steady_since, .degradation = degradation, .unheard = std::move(unheard)};
 }
 
-/// A node that has just died or come back is unheard at some nodes, and no link is broken.
+/// Some nodes do not hear a node that has just died or come back, although no link is broken.
 bool Liveness::is_steady(const Heard& heard, io::TimePoint now) const {
   return 2 * (now - heard.at) <= suspect_after_ && now - heard.steady_since >= suspect_after_;
 }
@@ -44,8 +44,8 @@ std::optional<metadata::Degradation> Liveness::degradation(NodeId node, io::Time
   if (reported != metadata::Degradation::kNone && (!is_slowness(reported) || 2 * slow < std::ssize(heard_))) {
     return reported;
   }
-  // Of the two ends of a broken link the one with more broken links is at fault. With as many, both are: the clients
-  // of each must reach all leaders.
+  // Of the two ends of a broken link the one with more broken links is at fault. In a tie both are at fault: the
+  // clients of each must reach all leaders.
   const std::vector<NodeId> others = cut_from(node, now);
   const bool at_fault =
       std::ranges::any_of(others, [&](NodeId other) { return cut_from(other, now).size() <= others.size(); });

@@ -46,7 +46,7 @@ class Liveness {
     std::vector<NodeId> unheard;
   };
 
-  /// The nodes with which this one has a broken link, while both are heard here.
+  /// The nodes that have a broken link with `node`, while the heartbeats of both ends arrive here.
   std::vector<NodeId> cut_from(NodeId node, io::TimePoint now) const;
   bool is_steady(const Heard& heard, io::TimePoint now) const;
 

@@ -22,8 +22,8 @@ replication::ReplicaTable::RestartRules RestartWait::rules() const {
           .may_have_cut_records = std::bind_front(&RestartWait::may_have_cut_records, this)};
 }
 
-/// A leader that has led for limits::kRestartWait since has either brought the other replicas to its end, or rolled
-/// away from them.
+/// A leader that has led for limits::kRestartWait since this node's restart has either brought the other replicas to
+/// its end, or rolled away from them.
 bool RestartWait::follows_restart(storage::SegmentKey key) const {
   const metadata::ViewPtr view = metadata_.view();
   const metadata::PartitionPtr partition = view->find_partition(key.partition);

@@ -27,7 +27,7 @@ class RestartWait {
   /// To be called with each view.
   void observe(const metadata::View& view);
   void note(NodeId leader, UnderReplicated reply) { replies_[leader] = std::move(reply); }
-  /// They refer to this object.
+  /// The returned callbacks refer to this object.
   replication::ReplicaTable::RestartRules rules() const;
 
  private:

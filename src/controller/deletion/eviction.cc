@@ -22,7 +22,7 @@ std::vector<Evictable> evictable_of(const metadata::View& view, const metadata::
   std::uint64_t later_bytes = 0;
   const std::size_t evicted = segments.evicted().size();
   for (std::size_t i = segments.size() - 1; i-- > 0; later_bytes += segments[i].bytes) {
-    if (evicted > 0 && i + 1 == segments.cleaned().size() + evicted) {  // the last of the run stands for all of it
+    if (evicted > 0 && i + 1 == segments.cleaned().size() + evicted) {  // skips all evicted segments in one step
       i = segments.cleaned().size();
       later_bytes += segments.evicted_bytes() - segments[i].bytes;
     }

@@ -1,7 +1,7 @@
 // Decides which segments leave the nodes because the bucket has them. Pure.
 //
-// What a new leader reads before it accepts writes stays, so that no write waits for the bucket: the segments of
-// unfinished transactions, and the producer window for as long as producers retry.
+// No write should wait for the bucket, so what a new leader reads before it accepts writes stays on the nodes: the
+// segments of unfinished transactions, and the producer window for as long as producers retry.
 #pragma once
 
 #include <map>
@@ -23,15 +23,15 @@ struct Evictable {
 class EvictionPlanner {
  public:
   struct Goals {
-    bool local_retention = false;  ///< of the topics, on all nodes
+    bool local_retention = false;  ///< whether to enforce the topics' local retention, on all nodes
     NodeId node = {};
-    std::uint64_t excess_bytes = 0;  ///< that should leave its disk, the oldest segments first
+    std::uint64_t excess_bytes = 0;  ///< bytes that should leave the disk of `node`, the oldest segments first
   };
   /// The references outlive the planner.
   EvictionPlanner(const metadata::View& view, const PassedTime& time, Goals goals)
       : view_(view), time_(time), goals_(goals) {}
 
-  /// Each partition of the view, once.
+  /// Call once for each partition of the view.
   void add(const metadata::PartitionInfo& partition);
   std::vector<metadata::Command> commands() const;
 
@@ -40,7 +40,7 @@ class EvictionPlanner {
   const PassedTime& time_;
   const Goals goals_;
   std::vector<Evictable> due_;
-  std::multimap<Epoch, Evictable> oldest_;  // on the node
+  std::multimap<Epoch, Evictable> oldest_;  // the oldest evictable segments on goals_.node
 };
 
 }  // namespace walrus::controller

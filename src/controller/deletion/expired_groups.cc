@@ -54,7 +54,7 @@ std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, s
   }
   if (view.level() < metadata::kBudgetLevel || retention.share_groups == milliseconds(0)) return commands;
   const auto consider = [&](const std::string& name, metadata::Version changed) {
-    if (!is_older(changed, retention.share_groups)) return;  // spares most names the look at their work queues
+    if (!is_older(changed, retention.share_groups)) return;  // for most groups, this avoids reading their work queues
     const auto last_use = metadata::last_use_of_group(view, name);
     if (last_use && is_older(*last_use, retention.share_groups)) add_name(name, *last_use, commands);
   };

@@ -12,7 +12,7 @@
 
 namespace walrus::controller {
 
-/// For the names in one bucket of the view. Many groups share a command.
+/// Plans for the groups in one hash bucket of the view. Many groups share a command.
 std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, std::size_t bucket,
                                                    const PassedTime& time, const metadata::RetentionTimes& retention);
 

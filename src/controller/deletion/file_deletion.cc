@@ -9,7 +9,8 @@
 namespace walrus::controller {
 
 namespace {
-constexpr std::size_t kMaxConfirmed = 1000;  // at a time: their numbers fit into a command (limits::kMaxCommandBytes)
+// Deletions in one confirmation; their ids must fit into a command (limits::kMaxCommandBytes).
+constexpr std::size_t kMaxConfirmed = 1000;
 
 /// `earlier` is null for a partition that this node sees for the first time.
 bool may_have_dropped_segments(const metadata::PartitionInfo* earlier, const metadata::PartitionInfo& now) {

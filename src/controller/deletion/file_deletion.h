@@ -40,7 +40,8 @@ class FileDeletion {
   void run();
   /// True when the partition has no more files here that must be deleted.
   bool delete_unneeded(const metadata::View& view, PartitionId partition);
-  /// True when no segment is left that the partition has dropped. `listed` is null if it was deleted with all of them.
+  /// True when all segments that the partition has dropped are deleted here. `listed` is null if the whole partition
+  /// was deleted.
   bool delete_dropped(PartitionId partition, const metadata::PartitionInfo* listed);
   void confirm_deletions();
 
@@ -48,8 +49,8 @@ class FileDeletion {
   const NodeId self_;
   SurplusReplicas surplus_;
   RoundRobinPartitions partitions_;   // with files to delete
-  std::vector<PartitionId> deleted_;  // nothing is left of them here; not proposed yet
-  std::set<PartitionId> confirming_;  // nothing is left of them here; until the proposal completes
+  std::vector<PartitionId> deleted_;  // partitions with no files left here; the confirmation is not proposed yet
+  std::set<PartitionId> confirming_;  // partitions with no files left here, until their confirmation completes
   std::size_t steps_left_ = 0;        // in this round
   io::Timer timer_;
   metadata::MetadataClient::Subscription subscription_;

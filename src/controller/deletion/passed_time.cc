@@ -41,7 +41,7 @@ bool consume_word(std::string_view& text, std::string_view word) {
 void PassedTime::observe(metadata::Version version, io::TimePoint now, std::int64_t wall_ms) {
   if (version == 0) return;  // nothing is known yet
   if (!seen_) {
-    // The metadata may have been restored from a backup: versions that come again are new.
+    // The metadata may have been restored from a backup: a version number that repeats then stands for a new command.
     while (!marks_.empty() && marks_.back().version > version) marks_.pop_back();
     if (marks_.empty()) {
       passed_ms_ = 0;
@@ -78,7 +78,7 @@ void PassedTime::adopt_earlier(const PassedTime& other) {
     return mark.version >= first.version || age_of(mark) <= passed_ms_ - first.ms;
   });
   if (end == other.marks_.begin()) return;
-  // This count now begins at the oldest of the other's marks.
+  // Extends this count back to the oldest mark of `other`.
   const std::uint64_t earlier_ms = age_of(other.marks_.front()) - (passed_ms_ - first.ms);
   passed_ms_ += earlier_ms;
   began_ms_ -= static_cast<std::int64_t>(earlier_ms);

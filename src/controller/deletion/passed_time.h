@@ -22,7 +22,7 @@ namespace walrus::controller {
 
 class PassedTime {
  public:
-  /// Marks are thinned out beyond it; a century needs fewer than half as many.
+  /// Marks are thinned out when there are more than this; a century needs fewer than half as many.
   static constexpr std::size_t kMaxMarks = 1024;
   /// The longest time that is counted between two calls of observe(): the process may have been suspended.
   static constexpr auto kLongestStep = std::chrono::seconds(10);
@@ -47,16 +47,16 @@ class PassedTime {
  private:
   struct Mark {
     metadata::Version version;
-    std::uint64_t ms;  ///< on the count of passed_ms_, when the view had this version at the latest
+    std::uint64_t ms;  ///< the value of passed_ms_ by which the view had this version
     friend bool operator==(const Mark&, const Mark&) = default;
   };
   void thin_out();
 
   std::int64_t began_ms_ = 0;
   std::uint64_t passed_ms_ = 0;
-  io::Duration rest_{0};  // of a millisecond
+  io::Duration rest_{0};  // the fraction of a millisecond that passed_ms_ lacks
   std::optional<io::TimePoint> seen_;
-  std::vector<Mark> marks_;  // both rise
+  std::vector<Mark> marks_;  // ascending in both version and time
 };
 
 }  // namespace walrus::controller

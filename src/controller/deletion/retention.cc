@@ -11,7 +11,7 @@ struct LaterContent {
   std::uint64_t records = 0;
 };
 
-/// One trim removes no more, so that planning it costs little however many segments a partition has.
+/// One trim removes at most this many segments, so that planning it costs little however many segments a partition has.
 constexpr std::size_t kMaxTrimmedSegments = 2'000;
 
 bool is_due(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, const PassedTime& time,

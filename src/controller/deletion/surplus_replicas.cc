@@ -56,7 +56,7 @@ bool SurplusReplicas::may_have_surplus(const metadata::PartitionInfo* before,
     if (!segment.sealed() || segment.has_replica(self_)) return;
     const bool was_spare =
         earlier != nullptr && !earlier->sealed() && shard_.store.promised({now.id, segment.id}) != Epoch();
-    // The deletion of evicted segments may not have got to this one before it was recalled.
+    // The deletion of evicted segments may not have reached this segment before it was recalled.
     const bool was_recalled = earlier != nullptr && earlier->evicted && !segment.evicted;
     // A segment that was opened and sealed since the view before may have a replica here.
     found |= was_spare || was_recalled || earlier == nullptr || earlier->has_replica(self_) ||
@@ -126,7 +126,7 @@ bool SurplusReplicas::delete_surplus(const metadata::View& view, PartitionId id)
   return done;
 }
 
-/// A check reads the whole segment from another node, so a large one runs only when no other does.
+/// A check reads the whole segment from another node, so a large segment is checked only when no other check runs.
 bool SurplusReplicas::may_begin_check(storage::SegmentKey key, const metadata::SegmentInfo& segment) const {
   if (checks_.contains(key) || not_before_.contains(key)) return false;
   return checks_.size() < (segment.bytes <= kSmallCheckBytes ? kMaxChecks : 1);

@@ -37,7 +37,7 @@ struct DeletionContext {
   std::function<void(storage::SegmentKey)> before_delete;  ///< ends other work on the segment
   std::function<io::Flow<Surplus>(storage::SegmentKey)> check_surplus;
 
-  /// After a change of the metadata: by then leaders and readers have closed the files.
+  /// The delay after a change of the metadata, in which leaders and readers close the files.
   static constexpr auto kCloseDelay = std::chrono::milliseconds(100);
   /// A step lists a directory or deletes a segment.
   static constexpr std::size_t kStepsPerRound = 16;

@@ -46,7 +46,7 @@ void TimeKeeper::ask_others(io::Transport& transport, const metadata::View& view
   }
 }
 
-/// Before its first version a node does not know whether the metadata was restored, and its marks with it.
+/// Until a node has seen a version, it does not know whether the metadata was restored, which can invalidate its marks.
 Result<io::Message> TimeKeeper::tell() const {
   if (!observed_) return fail(ErrorCode::kRaftNotInitialized);
   return io::Message{.type = peer::PASSED_TIME, .body = SharedBytes(passed_.text())};

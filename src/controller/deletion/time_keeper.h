@@ -35,11 +35,11 @@ class TimeKeeper {
 
   /// Before the first observe(). `disk` outlives this.
   void keep_in(io::Disk& disk, std::string path);
-  /// The metadata has this version.
+  /// Notes that the metadata has reached `version`.
   void observe(metadata::Version version);
   /// Asks each node that is up and has not responded yet, at most once in kAskInterval.
   void ask_others(io::Transport& transport, const metadata::View& view, NodeId self);
-  /// The reply to such a question.
+  /// The reply to another node's ask_others().
   Result<io::Message> tell() const;
   void save();
   const PassedTime& passed() const { return passed_; }
@@ -53,11 +53,11 @@ class TimeKeeper {
   PassedTime passed_;
   io::TimePoint next_save_{};
   bool save_failed_ = false;
-  bool observed_ = false;                     // a version, since the start
-  std::map<NodeId, io::TimePoint> next_ask_;  // max(): it has responded
+  bool observed_ = false;                     // whether a version was observed since the start
+  std::map<NodeId, io::TimePoint> next_ask_;  // max() once the node has responded
 
   std::optional<std::int64_t> clock_ahead_ms_;  // system clock minus monotonic clock, as last logged
-  bool step_seen_ = false;                      // at the last check: a second one confirms it
+  bool step_seen_ = false;                      // the last check saw the clock jump; a second check confirms the jump
   io::TimePoint next_notice_{};
   io::CallbackGuard guard_;
 };

@@ -13,12 +13,12 @@ struct DamageFacts {
   const metadata::SegmentInfo& segment;
   NodeId self;
   bool held_beside = false;       ///< another holder is up
-  bool any_node_is_down = false;  ///< also one that is no holder may have a replica, from before the seal
+  bool any_node_is_down = false;  ///< even a node that is no holder may have a replica from before the seal
   replication::OtherHolders others = replication::OtherHolders::kUnknown;
-  std::optional<Offset> from;  ///< nothing: the damage was found before the restart
+  std::optional<Offset> from;  ///< where the damage begins; empty if it was found before the restart
 };
 
-/// Without its partition.
+/// The returned problem does not name the partition; the caller adds it.
 Problem problem_of_damage(const DamageFacts& facts);
 
 }  // namespace walrus::controller

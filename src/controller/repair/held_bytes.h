@@ -1,7 +1,9 @@
-// How much each node holds of sealed segments, and which replicas should move so that all hold about the same. Pure.
+// How many bytes of sealed segments each node stores, and which replicas should move so that all nodes store about the
+// same. Pure.
 //
 // A replica moves in two steps: a node with less than its share makes an extra one, and the controller drops the
-// fullest holder. Only holders in the racks with the most replicas count for that, so a move never costs a rack.
+// fullest holder. Only holders in the racks with the most replicas count for that, so a move never leaves a segment in
+// fewer racks.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +29,7 @@ class HeldBytes {
   bool lacks_share(NodeId node) const;
   /// The segment's fullest holder has more than the average, and would still have as much as `node` after the move.
   bool should_move(const metadata::SegmentInfo& segment, NodeId node) const;
-  /// The segment's fullest holder, the last among equals; it counts without the segment from now on.
+  /// Returns the segment's fullest holder (the last among equals), and subtracts the segment from that node's bytes.
   std::optional<NodeId> relieve_fullest(const metadata::SegmentInfo& segment);
 
  private:

@@ -18,11 +18,11 @@ constexpr auto kForgetInterval = std::chrono::minutes(1);
 /// For a while after a copy the walk goes faster: there may be thousands of small segments, far apart.
 constexpr auto kNextCopyDelay = std::chrono::milliseconds(5);
 constexpr auto kHurry = std::chrono::seconds(2);
-/// The copy of a small segment is nothing but waits for syncs and for Raft, which many copies can share.
+/// Copying a small segment consists almost entirely of waits for syncs and for Raft, which many copies can share.
 constexpr std::uint64_t kSmallSegmentBytes = 64 * limits::kKiB;
 constexpr std::size_t kSmallCopiesInFlight = 128;
 constexpr auto kRebalanceInterval = std::chrono::seconds(5);
-/// After a move: the controller drops the other replica meanwhile.
+/// The pause after a move, in which the controller drops the surplus replica.
 constexpr auto kRebalancePause = std::chrono::milliseconds(250);
 }  // namespace
 
@@ -86,7 +86,7 @@ io::Flow<> Repair::rebalance(metadata::ViewPtr view) {
 
 void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held) {
   const std::uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
-  // From any bucket on, so that a segment which cannot be copied does not keep all others from moving.
+  // Starts at a random hash bucket, so that a segment which cannot be copied does not keep all others from moving.
   const std::size_t first = shard_.loop.random() % metadata::View::kBuckets;
   for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
     for (const auto& [name, partition] : view.bucket((first + i) % metadata::View::kBuckets).partitions) {
@@ -122,7 +122,7 @@ bool Repair::visit(const metadata::View& view, const metadata::PartitionPtr& par
   const auto failed = not_before_.find(key);
   if (failed != not_before_.end() && shard_.loop.now() < failed->second) return true;
   const bool from_bucket = segment.remote() && comes_from_bucket(view, segment);
-  if (from_bucket) plan.missing = 1;  // the others copy from that one
+  if (from_bucket) plan.missing = 1;  // one node copies from the bucket, and the others from that node
   if (!plan.sources.empty() || from_bucket) checked_.erase(key);
   if (plan.sources.empty() && !from_bucket) {
     const bool candidate = std::ranges::find(plan.candidates, options_.self) != plan.candidates.end();

@@ -52,7 +52,7 @@ class Repair {
     std::function<bool(std::string_view partition)> owns;  ///< which partitions are this shard's
     std::function<void(PartitionId)> on_leftover =
         {};  ///< this disk may have an unfinished or unlisted replica of the partition
-    /// Of a segment that only the bucket has intact. Empty: this node has no bucket.
+    /// Reads a segment that only the bucket has intact. Empty if this node has no bucket.
     std::function<void(const metadata::PartitionInfo&, const metadata::SegmentInfo&, Offset from, storage::BatchesDone)>
         read_bucket = {};
   };
@@ -69,8 +69,8 @@ class Repair {
   void stop_copying(storage::SegmentKey key);
   /// The replica here was damaged and went to the quarantine: the next one made here counts as healed.
   void note_damaged(storage::SegmentKey key) { damaged_.insert(key); }
-  /// This node is a holder, and no holder is intact. True if the bucket has the segment, and a copy from there is in
-  /// flight now.
+  /// Call when this node is a holder and no replica is intact. True if the bucket has the segment, and a copy from
+  /// there is in flight, or was not begun only because too many other copies are.
   bool replace_from_bucket(storage::SegmentKey key);
 
  private:
@@ -99,7 +99,7 @@ class Repair {
   std::map<storage::SegmentKey, io::Timer> unsure_;  // copies in running_ whose AddHolder has an unknown outcome
   std::map<storage::SegmentKey, io::TimePoint> not_before_;     // after a failure
   std::map<storage::SegmentKey, io::TimePoint> missing_since_;  // where this node is a later candidate
-  std::set<storage::SegmentKey> checked_;                       // without a holder that is up; own replica was checked
+  std::set<storage::SegmentKey> checked_;  // segments with no holder up, whose replica here was checked
   std::set<storage::SegmentKey> damaged_;
   std::set<storage::SegmentKey> without_source_;  // see RepairCounters
   io::TimePoint next_forgetting_{};

@@ -13,7 +13,7 @@ struct RepairCounters {
   std::atomic<std::uint64_t> scrubbed_segments{0};
   std::atomic<std::uint64_t> scrubbed_bytes{0};
   std::atomic<std::uint64_t> damage_found{0};  ///< damaged files
-  std::atomic<std::uint64_t> healed{0};        ///< replicas and indexes among them that were made anew here
+  std::atomic<std::uint64_t> healed{0};        ///< damaged replicas and indexes that were made anew here
   /// The segments that this node cannot copy just now, because all their replicas are damaged.
   std::atomic<std::uint64_t> without_source{0};
 };

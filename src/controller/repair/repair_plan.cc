@@ -34,7 +34,7 @@ std::vector<NodeId> candidates_for(const metadata::View& view, const metadata::S
   return candidates;
 }
 
-/// Where two holders share a rack, a rack without a replica gets one. Then one of the two is surplus.
+/// If two holders share a rack, plans a replica in a rack that has none. One of the two holders then becomes surplus.
 void plan_another_rack(const metadata::View& view, const metadata::SegmentInfo& segment, const DepartedNodes& departed,
                        RepairPlan& plan) {
   const metadata::Nodes& nodes = view.nodes();
@@ -53,7 +53,7 @@ RepairPlan plan_repair(const metadata::View& view, const metadata::PartitionInfo
   if (segment.evicted) return plan;
   plan.sources.reserve(segment.replicas.size());
   std::size_t counted = 0;  // holders that have not departed
-  std::size_t up = 0;       // of which up
+  std::size_t up = 0;       // counted holders that are up
   std::optional<NodeId> gone;
   std::optional<NodeId> last_up;
   for (const NodeId holder : segment.replicas) {

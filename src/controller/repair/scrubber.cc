@@ -51,7 +51,7 @@ void Scrubber::begin_round(io::Task done) {
   if (!stopped_) round_.start(run_round(std::move(done)));
 }
 
-/// Reading everything can take hours, so what shows without reading comes first.
+/// Reading everything can take hours, so the checks that need no reading come first.
 io::Flow<> Scrubber::run_round(io::Task done) {
   co_await check_replicas(Pass::kThoseThatFailToOpen);
   co_await check_wal();
@@ -80,7 +80,7 @@ io::Flow<> Scrubber::check_replicas(Pass pass) {
   }
 }
 
-/// Only of an open segment: a sealed one is opened when it is read.
+/// Can be true only for an open segment: the file of a sealed segment is not opened until it is read.
 bool Scrubber::fails_to_open(storage::SegmentKey key) const {
   const Target target = target_of(key);
   return target.segment != nullptr && !extent_of(target);
@@ -99,7 +99,7 @@ io::Flow<> Scrubber::check_wal() {
   }
 }
 
-/// Known damage has its own times. Else two nodes that read each other's damaged replicas would never stop.
+/// Known damage is rechecked on a timer. Else two nodes that read each other's damaged replicas would never stop.
 void Scrubber::suspect(storage::SegmentKey key) {
   if (!damaged_.contains(key) && damaged_.size() < kMaxSuspects) check_soon(key);
 }
@@ -177,7 +177,7 @@ io::Flow<bool> Scrubber::check(storage::SegmentKey key) {
   if (before.segment == nullptr) co_return true;
   Offset damaged_from = before.segment->base;
   const Status status = co_await verify(before, damaged_from);
-  std::erase(suspects_, key);  // its own reads have reported the damage, too
+  std::erase(suspects_, key);  // the reads of verify() have reported the damage, too
   ++counters_.scrubbed_segments;
   const Target target = target_of(key);
   if (target.segment == nullptr) co_return true;  // trimmed or deleted meanwhile
@@ -216,7 +216,7 @@ io::Flow<Status> Scrubber::verify(Target target, Offset& damaged_from) {
   co_return of_rest;
 }
 
-/// Of a segment that is not sealed: as far as it is durable now.
+/// The extent of a segment that is not sealed reaches as far as its records are durable.
 Result<replication::SealedSegment> Scrubber::extent_of(const Target& target) const {
   const metadata::SegmentInfo& segment = *target.segment;
   replication::SealedSegment extent{
@@ -296,7 +296,7 @@ io::Flow<> Scrubber::on_damage(Target target, Error error, Offset from) {
     damage = {from, damage.others, now, shard_.loop.now() + kRecheckDelay};
   }
   if (!damage_check_.armed()) follow_damage();
-  if (!now.sealed && !damaged_.contains(key)) ask_for_seal(target);  // too many to follow
+  if (!now.sealed && !damaged_.contains(key)) ask_for_seal(target);  // damaged_ is full
   if (now.sealed && segment.replicas.size() == 1) try_bucket(key);
   if (now.other_holders == 0 || !now.sealed) co_return;
 
@@ -335,8 +335,8 @@ void Scrubber::forget_damage(storage::SegmentKey key) {
   if (damaged_.erase(key) > 0) shard_.marks.remove(key);
 }
 
-/// Only a sealed segment can be read from another replica, be copied, or be trimmed. A replica that has failed does not
-/// count for the search of the end, which then needs all others; the only one waits for an operator.
+/// Only a sealed segment can be read from another replica, be copied, or be trimmed. A failed replica does not count in
+/// the recovery, which then needs all other replicas; if there are none, the segment waits for an operator.
 void Scrubber::ask_for_seal(const Target& target) {
   const metadata::ViewPtr view = shard_.metadata.view();
   const metadata::SegmentInfo& segment = *target.segment;
@@ -351,8 +351,8 @@ void Scrubber::ask_for_seal(const Target& target) {
   shard_.metadata.propose(metadata::begin_seal(*target.partition, *recoverer), [](const Result<metadata::Applied>&) {});
 }
 
-/// Dropped as a holder first, since every listed holder must have a whole replica. And only once: a second time could
-/// quarantine the next replica.
+/// Drops this node as a holder before the quarantine, since every listed holder must have a whole replica. It does so
+/// only once: a second time could quarantine the next replica.
 void Scrubber::give_up(const Target& target) {
   const storage::SegmentKey key{target.partition->id, target.segment->id};
   if (!giving_up_.insert(key).second) return;

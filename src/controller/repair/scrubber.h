@@ -4,8 +4,8 @@
 // Happy path: a round goes from segment to segment at the pace of the rate limit, and compares each with the hash that
 // was sealed. If a replica is damaged and another node has sent all of the segment intact, this node is removed from
 // the holders; then the file goes to the quarantine, and repair.h makes a new replica, here or elsewhere. If no other
-// replica is intact, this one takes the batches that it lacks from those, or is replaced from the bucket. An open
-// segment is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
+// replica is intact, this one takes the batches that it lacks from the other replicas, or is replaced from the bucket.
+// An open segment is sealed first. A damaged index is rebuilt, and a damaged WAL continues in new files.
 //
 // suspect() checks a segment at once. Segments whose file failed a write or sync are checked in the same way: otherwise
 // their WAL files would be kept until the next start.
@@ -79,7 +79,7 @@ class Scrubber {
     friend bool operator==(const Circumstances&, const Circumstances&) = default;
   };
   struct Damage {
-    std::optional<Offset> from = {};  ///< nothing: it was found before the restart
+    std::optional<Offset> from = {};  ///< where the damage begins; empty if it was found before the restart
     replication::OtherHolders others = replication::OtherHolders::kUnknown;
     Circumstances checked_in = {};
     io::TimePoint next_check = {};
@@ -96,7 +96,7 @@ class Scrubber {
   void check_failed_files();
   void follow_damage();
 
-  /// Null unless this shard holds the segment.
+  /// The target's fields are null unless this shard has a replica of the segment.
   Target target_of(storage::SegmentKey key) const;
   Circumstances circumstances_of(const Target& target) const;
   /// False if nothing was learned, as when no file can be opened.
@@ -120,7 +120,7 @@ class Scrubber {
   io::RateLimit limit_;
   bool stopped_ = false;
   std::deque<storage::SegmentKey> suspects_;
-  std::vector<storage::SegmentKey> failed_files_;  // at the last look; sorted
+  std::vector<storage::SegmentKey> failed_files_;  // as of the last check; sorted
   std::map<storage::SegmentKey, Damage> damaged_;
   std::set<storage::SegmentKey> giving_up_;  // proposed to drop this node as their holder
   io::Timer damage_check_;

@@ -41,7 +41,7 @@ class SegmentWalk {
 
   Includes includes_;
   std::size_t bucket_ = metadata::View::kBuckets;
-  std::string last_partition_;     // of that bucket; visited last
+  std::string last_partition_;     // the partition visited last in the hash bucket `bucket_`
   metadata::Version version_ = 0;  // of the view that the round began with
   bool again_ = true;              // a visit of this round asked for another one
   bool resting_ = false;

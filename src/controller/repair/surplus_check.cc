@@ -13,8 +13,8 @@
 namespace walrus::controller {
 namespace {
 
-/// Cuts it at the segment's end, like that of any holder, and takes its damaged batches from the holders. True if it is
-/// intact then.
+/// Cuts this node's replica at the segment's end, as any holder does, and replaces its damaged batches from the
+/// holders. True if the replica is intact then.
 io::Flow<bool> complete_own_replica(SurplusCheck check, replication::HolderCheck holders, Epoch next_epoch) {
   const replication::SealedSegment& segment = holders.segment;
   const auto whole = co_await io::completion<Result<bool>>(
@@ -48,7 +48,7 @@ io::Flow<Surplus> check_surplus(SurplusCheck check, storage::SegmentKey key) {
   log::warn("topic {} segment {}: no holder that is up has it intact, so the surplus replica here {}", partition->name,
             key.segment, is_intact ? "takes the place of a damaged one" : "stays, although it is not whole");
   if (is_intact) {
-    // Both at once: with one holder too many, the controller might drop this node again.
+    // Both commands are proposed at once: with one holder too many, the controller might drop this node again.
     const auto unheeded = [](const Result<metadata::Applied>&) {};
     check.metadata.propose(add_holder(*view, *partition, *segment, check.self, view->version()), unheeded);
     check.metadata.propose(drop_holder(*view, *partition, *segment, holders.front()), unheeded);
