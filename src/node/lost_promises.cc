@@ -47,7 +47,7 @@ bool LostPromises::is_newer(const metadata::View& view, storage::SegmentKey key)
   const metadata::PartitionPtr partition = bound != 0 ? view.find_partition(key.partition) : nullptr;
   if (!partition) return false;
   if (const metadata::SegmentInfo* segment = partition->find(key.segment)) return segment->opened().value() > bound;
-  // What a view past the bound does not know yet was opened after it.
+  // If a view at or past the bound does not know the segment yet, the segment was opened after the bound.
   return view.version() >= bound && !partition->has_dropped(key.segment);
 }
 

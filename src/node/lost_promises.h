@@ -1,4 +1,4 @@
-// Bounds a loss of promises, or of a part of a WAL, in time (docs/internals/adr/0055).
+// Limits which segments a loss of promises, or of a part of a WAL, can affect (docs/internals/adr/0055).
 //
 // Recovery knows that promises were lost, but not of which segments: a follower may have promised for a segment that
 // its own metadata has not seen yet. So the node asks the cluster, with a barrier. Every segment that was opened up to

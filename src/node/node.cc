@@ -22,13 +22,14 @@ namespace {
 
 constexpr auto kStopPoll = std::chrono::milliseconds(10);
 constexpr auto kStepDownTimeout = std::chrono::milliseconds(500);
-/// Before this node leaves Raft: nodes that stop at the same moment need a majority to commit their last cursors.
+/// The delay before this node leaves Raft: nodes that stop at the same moment need a majority to commit their last
+/// cursors.
 constexpr auto kLeaveDelay = std::chrono::milliseconds(250);
 constexpr auto kStopTimeout = std::chrono::seconds(15);
-/// With less, a batch of the usual size is refused, or the first one of a segment.
+/// With less space than this, a batch of the usual size is refused, or the first batch of a segment.
 constexpr storage::Space kSpaceForWriters{2 * limits::kMiB, 4};
 
-/// How much longer the steps of a stop may take with many partitions. The shipped files kill a node after 30 s.
+/// How much longer the steps of a stop may take with many partitions. The shipped service files kill a node after 30 s.
 io::Duration extra_stop_time(const metadata::View& view) {
   return std::chrono::milliseconds(std::min<std::size_t>(view.partition_count() / 10, 10'000));
 }
@@ -106,7 +107,8 @@ Result<std::unique_ptr<Node>> Node::open(Options options, io::Loop& loop, io::Di
   return self;
 }
 
-/// The only voter can judge them at once. Any other node may lag, and asks the cluster in start().
+/// The only voter can decide at once whether a segment is unknown. Any other node may lag, and asks the cluster in
+/// start().
 Status Node::find_unknown_segments(bool may_join) {
   stored_view_ = metadata_->stored_view(disk_).value_or(nullptr);
   WALRUS_ASSIGN(auto segments, storage::list_segments(disk_, options_.directory));
@@ -177,7 +179,7 @@ io::Flow<> Node::rewrite_small_files() {
   });
 }
 
-/// In a cluster the other nodes make up for a loss, and a disk that hangs must not hold up the checkpoints.
+/// In a cluster the other nodes make up for a loss, and a disk that hangs must not delay the checkpoints.
 io::Flow<> Node::flush_witnesses() {
   if (!is_only_voter(*backup_metadata_->view(), id(), /*may_join=*/true)) co_return;
   for (std::size_t shard = 0; shard < options_.shards; ++shard) {

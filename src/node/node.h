@@ -46,13 +46,13 @@ class Node {
   /// What the owner of the sockets does during stop(), in this order. Each may be empty.
   struct StopSteps {
     std::function<void()> refuse_connections = {};
-    /// Requests are refused by now. Until they are closed clients get those refusals: a request that meets a closed
-    /// connection has an unknown outcome.
+    /// Requests are refused by now. Clients get those refusals until their connections are closed: a request that meets
+    /// a closed connection has an unknown outcome.
     std::function<io::Flow<>(io::TimePoint deadline)> close_clients = {};
-    std::function<io::Flow<>()> close_peers = {};  ///< those of the shards
+    std::function<io::Flow<>()> close_peers = {};  ///< closes the shards' connections to other nodes
   };
 
-  /// `loop`, `disk` and `transport` outlive the node. It gives `cluster` its id, disk and directory.
+  /// `loop`, `disk` and `transport` outlive the node. The node fills in the id, disk and directory of `cluster`.
   static Result<std::unique_ptr<Node>> open(Options options, io::Loop& loop, io::Disk& disk, io::Transport& transport,
                                             metadata::MetadataServiceOptions cluster);
 
@@ -65,13 +65,14 @@ class Node {
   void start();
   /// Hands over what it leads, completes the requests in flight, commits the cursors, closes the stores, leaves Raft.
   io::Flow<> stop(StopSteps steps);
-  /// After so long a clean stop may be cut short. Acknowledged records are on disk in any case.
+  /// The time after which a clean stop may be cut short. Acknowledged records are on disk in any case.
   io::Duration stop_timeout() const;
   /// Runs `step` on the loop of each shard, concurrently, until each has called its `done`.
   io::Flow<> on_each_shard(std::function<void(Shard& shard, io::Task done)> step);
   void pause_cleaning(bool paused);
   void set_retention_times(const metadata::RetentionTimes& times);
-  /// What this node knows to be wrong, beyond metadata::PartitionHealth. `led`: from there.
+  /// What this node knows to be wrong, beyond metadata::PartitionHealth. `led` is PartitionHealth's count of the
+  /// partitions that this node leads.
   void find_problems(PartitionCount led, ProblemSurvey::Done done);
   /// For metadata::PartitionHealth::add().
   std::set<NodeId> unreachable_nodes() const;

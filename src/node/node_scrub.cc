@@ -125,7 +125,7 @@ io::Flow<std::vector<Error>> NodeScrub::find_errors() {
 
   const std::size_t of_small_files = errors.size();
   small_file_is_damaged_ = of_small_files > 0;
-  if (parts_.metadata.status().damaged) co_return errors;  // the start has found that
+  if (parts_.metadata.status().damaged) co_return errors;  // the start has already found Raft's files damaged
 
   const std::string raft = parts_.directory + "/raft";
   const std::vector<std::string> snapshots = raft::snapshot_files(disk, raft);
@@ -153,7 +153,7 @@ io::Flow<Status> NodeScrub::read_from_disk(std::string path, std::function<void(
   const auto piece = std::make_shared<std::string>(std::min<std::uint64_t>(size, limits::kRepairChunkBytes), '\0');
   for (std::uint64_t at = 0; at < size; at += piece->size()) {
     file->drop_cached(at, limits::kRepairChunkBytes);
-    // The callback holds the file and the memory, since the flow may be cancelled.
+    // The callback shares ownership of the file and the buffer, since the flow may be cancelled.
     const auto read = co_await io::completion<Result<std::size_t>>([&](auto done) {
       file->async_read(at, piece->data(), piece->size(),
                        [file, piece, done](Result<std::size_t> bytes) { done(std::move(bytes)); });

@@ -52,19 +52,19 @@ class NodeScrub {
   void report(Problems& problems) const;
 
  private:
-  /// Those that are there, and those that should be.
+  /// The small files that exist, and the ones that should exist.
   Result<std::vector<storage::SmallFile>> small_files();
   io::Flow<> run_round();
   io::Flow<> mend_own_files();
   io::Flow<> check_own_files();
-  /// The errors of each file, including those that say nothing about it.
+  /// The errors from checking each file, including errors that do not mean that the file is damaged.
   io::Flow<std::vector<Error>> find_errors();
   io::Flow<Status> read_from_disk(std::string path, std::function<void(std::string_view)> visit);
   io::Flow<> recheck_while_damaged();
 
   const Parts parts_;
   io::RateLimit limit_{limits::kScrubBytesPerSecond};
-  std::vector<storage::SmallFile> expected_;  // were there, and a start needs them
+  std::vector<storage::SmallFile> expected_;  // files that were seen earlier, and that a start needs
   std::set<std::string> damage_;
   bool small_file_is_damaged_ = false;
   bool raft_is_damaged_ = false;

@@ -45,7 +45,7 @@ Status check_against_node_table(const metadata::View& view, NodeId node, const U
   }
   const metadata::NodeInfo* known = view.find_node(node);
   if (known == nullptr) return {};
-  const bool gone = known->state == metadata::NodeState::kRemoved && !known->member;  // until then Raft must reach it
+  const bool gone = known->state == metadata::NodeState::kRemoved && !known->member;  // Raft must reach any member
   if (gone && known->disk_id == disk_id) {
     return fail(ErrorCode::kIdentityRefused, fmt::format("node {} was removed from the cluster", node));
   }

@@ -18,14 +18,14 @@ struct Options {
   std::uint32_t shards = 1;
   /// Names the node and its disk. The node fills in what differs between shards, and what it finds at its start.
   leader::LeaderOptions leader;
-  storage::EngineOptions engine;         ///< likewise
-  kafka::Options kafka = {};             ///< likewise; of the topics' defaults only max_message_bytes counts
+  storage::EngineOptions engine;         ///< completed by the node, as `leader` is
+  kafka::Options kafka = {};             ///< completed by the node; of topic_defaults only max_message_bytes counts
   std::uint64_t disk_reserve_bytes = 0;  ///< as for storage::Volume::set_reserve()
   io::Duration restart_wait = limits::kRestartWait;
   io::Duration scrub_interval = limits::kScrubInterval;
   std::size_t cleaner_map_bytes = limits::kKeyMapBytes;
   std::uint64_t cleaned_segment_bytes = limits::kCleanedSegmentBytes;
-  std::uint64_t evict_above_percent = 100;  ///< of the disk, on a node with a bucket
+  std::uint64_t evict_above_percent = 100;  ///< the disk usage above which a node with a bucket evicts segments
 };
 
 }  // namespace walrus::node

@@ -1,6 +1,6 @@
 // Asks the shards of a node for their problems, whenever somebody wants to know (docs/internals/adr/0056).
 //
-// Failure: of a shard that does not answer at once, its last answer stands. If it stays silent, that is a problem, too.
+// Failure: if a shard does not answer at once, its last answer is used. If it stays silent, that is a problem, too.
 //
 // The node's loop only.
 #pragma once

@@ -49,7 +49,7 @@ class Shard {
   void scrub(io::Task done) { scrubber_->begin_round(std::move(done)); }
   /// REQUIRES: `done` of the call before has run.
   void find_problems(ProblemSurvey::Done done) { survey_.start(survey(std::move(done))); }
-  /// REQUIRES: the same.
+  /// REQUIRES: `done` of the call before has run.
   void find_under_replicated(NodeId restarted, UnderReplicatedCalls::Done done) {
     under_replicated_.start(scan_under_replicated(restarted, std::move(done)));
   }

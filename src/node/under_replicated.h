@@ -1,6 +1,6 @@
 // The call UNDER_REPLICATED, on both sides. The leader of an idle segment sends nothing to a follower that was
-// restarted, so that node asks each other one once. Without the reply, a failover soon after the restart would wait for
-// the lost leader (docs/internals/adr/0059).
+// restarted, so that node asks each of the other nodes once. Without the reply, a failover soon after the restart would
+// wait for the lost leader (docs/internals/adr/0059).
 //
 // Failure: a call that fails is repeated until limits::kRestartWait has passed. Older nodes refuse it.
 //
@@ -21,7 +21,7 @@ namespace walrus::node {
 class UnderReplicatedCalls {
  public:
   using Done = std::move_only_function<void(controller::UnderReplicated)>;
-  /// With more of them a leader refuses the call: another node is probably down.
+  /// With more under-replicated partitions than this, a leader refuses the call: another node is probably down.
   static constexpr std::size_t kMaxPartitions = 4'096;
 
   /// The references outlive the object.

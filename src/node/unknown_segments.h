@@ -26,7 +26,8 @@ std::vector<storage::SegmentKey> unknown_segments(const metadata::View& view,
 /// The kCorrupt for the node's `directory`, with the remedy. REQUIRES: `unknown` is not empty. Any thread.
 Error metadata_too_old(const std::string& directory, std::span<const storage::SegmentKey> unknown);
 
-/// Of each partition of the view, the last of the `segments` that it knows. REQUIRES: they are sorted. Any thread.
+/// For each partition of the view, the last of the `segments` that the view knows. REQUIRES: `segments` is sorted. Any
+/// thread.
 std::vector<storage::SegmentKey> newest_known_segments(const metadata::View& view,
                                                        std::span<const storage::SegmentKey> segments);
 
@@ -36,9 +37,9 @@ struct StoredSegments {
   std::vector<storage::SegmentKey> newest_known;
 };
 
-/// Waits until the view has all that the cluster has committed. Ends the process if it lacks an unknown segment. Logs
-/// those that only this node's log has known: the others went on without it (docs/internals/adr/0059). On the loop of
-/// `metadata`.
+/// Waits until the view has all that the cluster has committed. Ends the process if the view still lacks an unknown
+/// segment. Logs the segments that only this node's Raft log has known: the other nodes went on without it
+/// (docs/internals/adr/0059). On the loop of `metadata`.
 io::Flow<> expect_cluster_to_know(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
                                   std::string directory, StoredSegments segments);
 

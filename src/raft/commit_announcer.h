@@ -14,7 +14,7 @@ namespace walrus::raft {
 
 class CommitAnnouncer {
  public:
-  /// The heartbeats to send now: none while entries are in flight, since those carry the commit index.
+  /// The heartbeats to send now: none while entries are in flight, since the entries carry the commit index.
   std::vector<Message> heartbeats(const Libraft& core, const DiskState& stored, const Members& members);
   /// Call when this member does not lead.
   void reset() { announced_.clear(); }

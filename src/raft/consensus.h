@@ -47,11 +47,11 @@ namespace walrus::raft {
 class Host {
  public:
   virtual ~Host() = default;
-  /// One way, may get lost.
+  /// Sends a one-way message, which may get lost.
   virtual void send(NodeId to, Message message) = 0;
   /// The loop is about to block: what was sent should leave now. Must not call the member.
   virtual void flush() {}
-  /// A snapshot is in flight to this node: none is read from disk for it meanwhile.
+  /// Whether a snapshot is in flight to `to`. Meanwhile no other snapshot is read from disk for that node.
   virtual bool sending_snapshot(NodeId to) = 0;
   /// A piece of work is done; state, leader, members or the applied index may have changed. submit() and the like may
   /// be called from here.
@@ -61,7 +61,7 @@ class Host {
 };
 
 struct ConsensusOptions {
-  RaftId id;  ///< until the member loses its files
+  RaftId id;  ///< the member's id until it loses its files
   NodeId node_id;
   std::string directory;
   Timing timing;
@@ -77,7 +77,7 @@ class Consensus {
   /// The state of the directory before start().
   enum class Found {
     kUnused,               ///< nothing
-    kUnfinishedBootstrap,  ///< a crash in the middle of bootstrap(): to be called again
+    kUnfinishedBootstrap,  ///< a crash in the middle of bootstrap(), which must be called again
     kJoining,              ///< prepare_to_join() has run, and no entry has arrived yet
     kMember,
     kDamaged,  ///< the member may have forgotten entries, so it must never take part under this id again
@@ -88,7 +88,7 @@ class Consensus {
   ~Consensus();
 
   Found found() const;
-  /// Makes this member one of a new group, of which all others must be given the same members.
+  /// Makes this member part of a new group. All other members must be bootstrapped with the same `members`.
   Status bootstrap(const Members& members);
   /// Marks the directory as used, so that its loss is noticed: an empty one could be that of a new node.
   Status prepare_to_join();
@@ -98,9 +98,9 @@ class Consensus {
   void begin_group(const Members& members);
   /// After start(), for kDamaged: sets the files aside, and waits to be added as a new member.
   Status rejoin(RaftId new_id);
-  /// For files that may be damaged or gone: writes them anew from memory, the snapshot after the next entry.
+  /// For files that may be damaged or gone: writes them anew from memory. The snapshot follows the next entry.
   Status rewrite_files();
-  /// No callback afterwards.
+  /// No callback runs after this call.
   void stop();
 
   struct Submitted {
@@ -110,8 +110,8 @@ class Consensus {
   /// Appends the commands, in this order, with one write to disk. kNotLeader: surely not appended. A command is
   /// committed when it is applied with this term at its index; it never will be when another term is applied there.
   Result<Submitted> submit(std::span<const std::string> commands);
-  /// kConflict while can_change_members() does not hold; kInvalidArgument when this member would no longer be a voter,
-  /// or a member is named twice.
+  /// kConflict while can_change_members() is false; kInvalidArgument when this member would no longer be a voter, or a
+  /// member is named twice.
   Status change_members(const Members& members);
   /// Best effort; kNotLeader when this member does not lead, or there is no other voter.
   Status transfer(std::optional<RaftId> to);
@@ -119,8 +119,8 @@ class Consensus {
   RestartWait& restart_wait() { return restart_wait_; }
   void flush_witness() { stored_.flush_witness(); }
 
-  /// A leader has announced its commit index, and all entries up to it are applied here. So is all that was applied
-  /// before a restart.
+  /// True once a leader has announced its commit index and all entries up to it are applied here, including all that
+  /// were applied before a restart.
   bool ready() const { return ready_; }
   RaftId id() const { return stored_.id(); }
   State state() const;
@@ -128,7 +128,7 @@ class Consensus {
   Vote vote() const { return stored_.vote().value_or(Vote{}); }
   std::optional<RaftId> leader() const;
   bool can_change_members() const;
-  /// The newest in the log, committed or not. Before the first entry: empty.
+  /// The newest membership in the log, committed or not. Empty before the first entry.
   const Members& members() const { return members_; }
   std::optional<NodeId> node_of(RaftId id) const;
   std::optional<std::uint64_t> match_index(RaftId member) const;
@@ -137,9 +137,9 @@ class Consensus {
   std::uint64_t commit_index() const;
   std::uint64_t applied_index() const { return applied_.index(); }
   std::uint64_t last_index() const { return stored_.has_log() ? stored_.log().last_index() : applied_.index(); }
-  /// Without what only the caller knows: the nodes of members, and the changes of the leader.
+  /// Leaves out what only the caller knows: the nodes of members, and the changes of the leader.
   Metrics metrics() const;
-  /// Those in the log, committed or not: all that is known before a leader has announced its commit index.
+  /// The commands in the log, committed or not: all that is known before a leader has announced its commit index.
   std::vector<std::string_view> commands_in_log() const { return stored_.commands(); }
   std::uint64_t snapshot_index() const { return stored_.snapshot().index; }
 
@@ -195,10 +195,10 @@ class Consensus {
     std::uint64_t term = 0;
     std::uint64_t index = 0;
   };
-  LeaderCommit leader_commit_;  // by the leader of that term
+  LeaderCommit leader_commit_;  // the commit index that the leader of `term` has announced
   std::uint64_t last_index_at_start_ = 0;
   bool ready_ = false;
-  std::string suspended_;  // why, the last time
+  std::string suspended_;  // the reason for the last suspension
   io::Timer timer_;
 };
 

@@ -36,7 +36,7 @@ class Contacts {
     return now - refusing_since_.try_emplace(id, now).first->second;
   }
 
-  /// Of a sender that the log did not name.
+  /// The node of a sender that the log did not name.
   std::optional<NodeId> node_of(RaftId id) const { return look_up(nodes_, id); }
   /// When the last message from this member arrived.
   std::optional<io::TimePoint> heard(RaftId id) const { return look_up(heard_, id); }

@@ -68,7 +68,7 @@ Status DiskState::adopt_snapshot(const Snapshot& snapshot, std::size_t data_byte
 
 void DiskState::make_space_for_snapshot() {
   second_snapshot_.cancel();
-  if (!recovery_.witness.empty()) (void)remove_second_snapshot(disk_, directory_);  // an outdated one is never used
+  if (!recovery_.witness.empty()) (void)remove_second_snapshot(disk_, directory_);  // an outdated copy is never used
 }
 
 Status DiskState::save_vote(const Vote& vote) {

@@ -38,7 +38,7 @@ struct RecoveryOptions {
 class DiskState {
  public:
   /// `loop` gives random numbers; it and `disk` outlive the object.
-  /// `first_id`: of the member until it loses its files.
+  /// `first_id`: the member's id until it loses its files.
   DiskState(io::Loop& loop, io::Disk& disk, std::string directory, std::size_t log_file_bytes, RaftId first_id = {},
             RecoveryOptions recovery = {});
 
@@ -47,15 +47,15 @@ class DiskState {
   void close();
 
   RaftId id() const { return id_; }
-  /// load() has found this damage, and there are other voters that can take the node in again. Empty otherwise.
+  /// The damage that load() has found, if there are other voters that can take the node in again. Empty otherwise.
   const std::string& damage() const { return damage_; }
-  /// Damaged files that load() has replaced.
+  /// The number of damaged files that load() has replaced.
   std::uint64_t mended_files() const { return mended_files_; }
   /// Moves the damaged files to the quarantine, and prepares to join the group as a new member.
   Status begin_anew(RaftId id);
   /// Writes all files but the snapshot anew, from memory. REQUIRES: has_log().
   Status rewrite();
-  /// Writes what would have been written within a second. A failure is logged.
+  /// Writes the witness at once, instead of within a second. A failure is logged.
   void flush_witness();
 
   /// Empty when the directory has never been used.
@@ -69,19 +69,19 @@ class DiskState {
   const Log& log() const { return *log_; }
   /// As Log::append().
   Status append(std::uint64_t first, std::span<const Entry> entries);
-  /// Those in the log, committed or not.
+  /// The commands in the log, committed or not.
   std::vector<std::string_view> commands() const;
 
-  /// Without its data; index 0 when there is none.
+  /// The newest snapshot without its data; index 0 when there is none.
   const Snapshot& snapshot() const { return snapshot_; }
   std::size_t snapshot_bytes() const { return snapshot_bytes_; }
-  /// With its data, from disk.
+  /// Reads the newest snapshot with its data from disk.
   io::Flow<Result<StoredSnapshot>> read_snapshot() {
     return read_snapshot_in_steps(loop_, disk_, directory_, snapshot_.index);
   }
-  /// If the log does not have the snapshot's last entry, it begins anew after it.
+  /// If the log does not have the snapshot's last entry, the log begins anew after that entry.
   Status save_snapshot(const Snapshot& snapshot);
-  /// The same for one whose data is in its unfinished file.
+  /// As save_snapshot(), for a snapshot whose data is in its unfinished file.
   Status finish_snapshot(const Snapshot& snapshot, std::size_t data_bytes);
   /// Frees the space of the snapshot's second copy (second_snapshot.h) for the next snapshot.
   void make_space_for_snapshot();
@@ -96,7 +96,7 @@ class DiskState {
   std::uint64_t term_of(std::uint64_t index) const {
     return index == snapshot_.index ? snapshot_.term : log_->term_of(index);
   }
-  /// The newest ones, committed or not.
+  /// The newest membership, committed or not.
   Result<Members> members() const;
   /// libraft makes the only voter leader in the term that it finds: after a restart the same term could give the same
   /// index to another entry. Each leadership must have a term of its own.
@@ -125,7 +125,7 @@ class DiskState {
   std::string damage_;
   std::uint64_t mended_files_ = 0;
   io::WitnessFile witness_;
-  LogPosition witnessed_;  // in the last attempt to write it
+  LogPosition witnessed_;  // the log's position at the last attempt to write the witness
   io::Timer witness_timer_;
   std::optional<Vote> vote_;
   std::optional<Log> log_;

@@ -143,8 +143,8 @@ Status DiskState::rewrite() {
   return {};
 }
 
-/// A witness that exists must not have an earlier vote than one that has left the member. On a full disk there may be
-/// none for a while.
+/// An existing witness must never have an earlier vote than one that the member has sent. On a full disk there may be
+/// no witness for a while.
 Status DiskState::save_witness() {
   witness_timer_.cancel();
   if (recovery_.witness.empty() || !vote_ || !log_) return {};

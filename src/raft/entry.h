@@ -25,10 +25,10 @@ struct Entry {
 
 /// A command as the payload of an entry: its length (u32 little-endian), its bytes, zeros up to a multiple of 8.
 std::string payload_of_command(std::string_view command);
-/// The reverse; kCorrupt when the length is not possible.
+/// The reverse of payload_of_command(); kCorrupt when the length is not possible.
 Result<std::string_view> command_of_payload(std::string_view payload);
 
-/// Numbers as in libraft: a standby has the log and no vote, a spare has nothing.
+/// Numbers as in libraft: a standby is a non-voting member that gets the log; a spare neither votes nor gets it.
 enum class MemberRole : std::uint8_t { kStandby = 0, kVoter = 1, kSpare = 2 };
 
 struct Member {

@@ -11,12 +11,12 @@
 
 namespace walrus::raft {
 
-/// `last_index`: up to there the member knows that its log is stored; 0 if it does not run. A member that runs calls
-/// this on its own loop.
+/// `last_index`: the index up to which the member knows its log to be stored; 0 if it does not run. A member that runs
+/// calls this on its own loop.
 std::vector<Error> check_vote_and_log(io::Disk& disk, const std::string& directory, const std::string& witness_path,
                                       std::uint64_t last_index);
 
-/// The same, and the snapshot, for a member that does not run.
+/// Checks the vote, the log and the snapshot of a member that does not run.
 std::vector<Error> check_files(io::Disk& disk, const std::string& directory, const std::string& witness_path);
 
 /// The paths of the newest snapshot and of its second copy, as far as they exist.

@@ -25,8 +25,8 @@ bool is_from_leader(const Message& message);
 /// This response carries the term and rejects the first entry, which a leader of the same term drops as stale.
 Message rejection_of_stale_leader(const Message& message, std::uint64_t own_term);
 
-/// kCorrupt if the message has another term than `stored` for an entry up to `own_commit`. Such entries are dropped
-/// next.
+/// kCorrupt if the message has another term than `stored` for an entry up to `own_commit`. without_committed() then
+/// drops such entries.
 Status check_against_committed(const Message& message, const DiskState& stored, std::uint64_t own_commit);
 
 /// The AppendEntries without the entries up to `own_commit`, whose term is `commit_term`: the leader has all entries
@@ -45,8 +45,9 @@ std::vector<Message> split_at_membership(Message message, std::uint64_t own_comm
 std::uint64_t limited_commit(const Message& message, std::uint64_t own_commit);
 
 /// The index up to which the membership entries of an AppendEntries show the log to be committed; 0: none. A leader
-/// appends one only when the one before it is committed, and may have forgotten that after a restart. The one before
-/// may be in `log`, which equals the leader's log up to the beginning of the message if the terms there agree.
+/// appends a membership entry only when the previous one is committed, and may have forgotten that after a restart. The
+/// previous membership entry may be in `log`, which equals the leader's log up to the beginning of the message if the
+/// terms there agree.
 /// Bug: as for split_at_membership().
 std::uint64_t commit_shown_by_change(const Message& message, const Log& log, std::uint64_t own_commit,
                                      std::uint64_t own_term_there);
@@ -70,7 +71,7 @@ bool is_late_vote(const Message& message, State own_state);
 struct Voter {
   bool is_voter_in_own_log = false;  ///< its own log says that it is a voter
   bool has_leader = false;           ///< a leader sent a message within the election timeout
-  Vote vote;                         ///< the last one, as it is on disk
+  Vote vote;                         ///< its last vote, as it is on disk
 };
 
 /// Whether libraft's own response to the request counts. If not, pass the request to it with `disrupt_leader` set.
@@ -79,9 +80,9 @@ bool libraft_may_decide(const Message& request, const Voter& voter);
 /// Corrects libraft's response. `term` and `last` (term and index of the last entry) are this member's after the step.
 /// Bugs: it votes only when its own log says that it is a voter, though a promotion counts from the moment the leader
 /// has it; a leader that is lost right then could not be replaced. A vote depends on term, log and earlier votes alone
-/// (Ongaro, "Consensus: Bridging Theory and Practice", 4.1), and the candidate counts those of voters. libraft does not
-/// know of votes that this function has granted. And it echoes the term that a rejected pre-vote asked for, so that a
-/// candidate with the longest log and a low term never learns of ours.
+/// (Ongaro, "Consensus: Bridging Theory and Practice", 4.1), and the candidate counts only the votes of voters. libraft
+/// does not know of votes that this function has granted. And it echoes the term that a rejected pre-vote asked for, so
+/// that a candidate with the longest log and a low term never learns of ours.
 void correct_vote(Update& update, const Message& request, const Voter& voter, std::uint64_t term,
                   std::pair<std::uint64_t, std::uint64_t> last);
 

@@ -22,8 +22,8 @@ extern "C" {
 #include "base/assert.h"
 #include "base/limits.h"
 
-// Older ones commit entries of earlier terms by counting replicas, which loses acknowledged entries; later ones own the
-// memory of events in another way. Before another version is used, tests/unit/raft must pass under ASan.
+// Older versions commit entries of earlier terms by counting replicas, which loses acknowledged entries; later versions
+// own the memory of events in another way. Before another version is used, tests/unit/raft must pass under ASan.
 static_assert(RAFT_VERSION_NUMBER == 2201, "Walrus is written for libraft 0.22.1");
 
 namespace walrus::raft {
@@ -57,7 +57,7 @@ T* allocate(std::size_t count) {
 
 std::string address_text(const Member& member) { return fmt::format("{}@{}", member.node_id, member.address); }
 
-/// In memory of libraft; whoever gets it owns it.
+/// The result is in memory that libraft allocates; whoever gets it owns it.
 raft_configuration to_configuration(const Members& members) {
   raft_configuration configuration;
   raft_configuration_init(&configuration);
@@ -104,7 +104,7 @@ class EntryArray {
   raft_entry* data() { return array_; }
   unsigned size() const { return static_cast<unsigned>(count_); }
   bool contains(const raft_entry* entry) const { return entry >= array_ && entry < array_ + count_; }
-  /// libraft has freed it.
+  /// Call when libraft has freed the batch.
   void release_batch() { batch_ = nullptr; }
 
  private:
@@ -113,7 +113,7 @@ class EntryArray {
   char* batch_ = nullptr;
 };
 
-/// `sender` and `array` must outlive it; the configuration and the stand-in data of a snapshot go to libraft.
+/// `sender` and `array` must outlive the result; the configuration and the stand-in data of a snapshot go to libraft.
 raft_message to_libraft(const Message& message, EntryArray& array, const char* sender) {
   raft_message to{};
   to.type = static_cast<raft_message_type>(message.type);
@@ -220,7 +220,7 @@ Update Libraft::Core::read(raft_update& update, std::vector<Entry> given, EntryA
   if ((update.flags & (RAFT_UPDATE_ENTRIES)) != 0) {
     result.first_index = update.entries.index;
     if (array != nullptr && array->contains(update.entries.batch)) {
-      const auto skipped = update.entries.batch - array->data();  // those that the log has already
+      const auto skipped = update.entries.batch - array->data();  // entries that the log has already
       result.entries.assign(std::make_move_iterator(given.begin() + skipped), std::make_move_iterator(given.end()));
       WALRUS_ASSERT(result.entries.size() == update.entries.n);
     } else {

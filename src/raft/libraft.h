@@ -32,7 +32,7 @@
 namespace walrus::raft {
 
 struct Timing {
-  std::chrono::milliseconds election_timeout{300};  ///< the baseline; drawn from once to twice this, each time
+  std::chrono::milliseconds election_timeout{300};  ///< the baseline; each timeout is random, from 1 to 2 times this
   std::chrono::milliseconds heartbeat{30};
 };
 
@@ -79,7 +79,7 @@ class Libraft {
   Vote vote() const;
   std::uint64_t commit_index() const;
   std::uint64_t last_index() const;
-  /// Not while leadership is being handed over.
+  /// Empty while leadership is being handed over.
   std::optional<RaftId> leader() const;
   /// The newest members in the log, committed or not.
   Members members() const;

@@ -45,19 +45,19 @@ class Log {
  public:
   static Result<Log> open(io::Disk& disk, LogOptions options);
 
-  /// The first entry held; last_index() + 1 when there is none.
+  /// The index of the log's first entry; last_index() + 1 when there is none.
   std::uint64_t first_index() const { return first_index_; }
   std::uint64_t last_index() const { return first_index_ + entries_.size() - 1; }
   bool empty() const { return entries_.empty(); }
-  /// By index from first_index() on.
+  /// The entries in order of their index, from first_index() on.
   const std::deque<Entry>& entries() const { return entries_; }
-  /// Null when it is not held.
+  /// Null when the log does not have the entry.
   const Entry* find(std::uint64_t index) const;
-  /// 0 when it is not held.
+  /// 0 when the log does not have the entry.
   std::uint64_t term_of(std::uint64_t index) const;
   /// Payload bytes in memory.
   std::size_t bytes() const { return bytes_; }
-  /// All before it is durable.
+  /// Everything before this position is durable.
   LogPosition position() const { return {header_.sequence, appends_}; }
 
   /// Puts `entries` at first, first+1, …, in place of all entries from `first` on. REQUIRES: first_index() <= first <=

@@ -42,8 +42,8 @@ struct LogFiles {
   log_format::FileHeader header;
   std::string bytes;          ///< up to the end of its last whole append
   std::uint64_t size = 0;     ///< with its zeros
-  std::uint64_t appends = 0;  ///< whole ones
-  bool torn = false;          ///< an append that was not finished follows them
+  std::uint64_t appends = 0;  ///< the number of its whole appends
+  bool torn = false;          ///< an unfinished append follows the whole ones
 };
 
 /// `files` is empty when `directory` has no log.

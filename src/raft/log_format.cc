@@ -26,7 +26,7 @@ struct Record {
   std::size_t bytes() const { return kRecordHeaderBytes + payload.size(); }
 };
 
-/// The record at `position`, if its checksum holds and its fields are possible at all.
+/// The record at `position`, if its checksum matches and its fields are possible at all.
 std::optional<Record> record_at(const FileHeader& header, std::string_view file, std::size_t position) {
   if (file.size() < position || file.size() - position < kRecordHeaderBytes) return std::nullopt;
   const char* from = file.data() + position;

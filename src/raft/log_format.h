@@ -41,7 +41,7 @@ std::string encode_append(const FileHeader& file, std::uint64_t append, std::uin
 
 struct FileContent {
   std::vector<Entry> entries;  ///< from the header's first index on
-  std::uint64_t appends = 0;   ///< complete ones
+  std::uint64_t appends = 0;   ///< the number of complete appends
   std::uint64_t end = 0;       ///< position after the last entry read
   bool torn = false;           ///< an unfinished append follows `end`
 };

@@ -54,7 +54,7 @@ struct Message {
 io::Message encode_message(const Message& message);
 Result<Message> decode_message(const io::Message& message);
 
-/// The AppendEntries in parts, cut before each entry for which `begins_part` (its position in the message) holds.
+/// The AppendEntries in parts, cut before each entry for which `begins_part` (its position in the message) is true.
 std::vector<Message> split_before(Message message, const std::function<bool(std::size_t)>& begins_part);
 
 /// The AppendEntries in parts of about limits::kRaftMessageBytes.

@@ -4,7 +4,7 @@
 // be a majority without those entries. So it waits until it knows the last entry of every voter, and votes only for a
 // log that is as good as all of them. Voters without a leader send their last entry in each request for a pre-vote.
 //
-// The wait only drops messages, which Raft bears at any time. One thread.
+// The wait only drops messages, which Raft tolerates at any time. One thread.
 #pragma once
 
 #include <cstdint>
@@ -26,9 +26,9 @@ class RestartWait {
   };
 
   void begin(io::TimePoint now, io::Duration limit);
-  /// The member has all that a leader has committed.
+  /// Ends the wait: the member has all that a leader has committed.
   void end() { until_ = {}; }
-  /// The node was down before the restart, or has lost its log.
+  /// Stops waiting for a node that was down before the restart, or has lost its log.
   void skip(NodeId node);
 
   /// Whether this message to the member must be dropped. `own`: the member's last entry.

@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kCopyStepBytes = 4 * limits::kMiB;
 constexpr auto kCopyStepPause = std::chrono::milliseconds(5);
 
-/// As its header says; 0 without a copy.
+/// The index in the header of the copy; 0 without a copy.
 std::uint64_t index_of_second_snapshot(io::Disk& disk, const std::string& directory) {
   std::array<char, 16> head{};
   const auto file = disk.open(second_snapshot_path(directory), {}, nullptr);

@@ -21,7 +21,7 @@ struct Snapshot {
   std::uint64_t index = 0;          ///< last entry that is in it
   std::uint64_t term = 0;           ///< of that entry
   std::uint64_t members_index = 0;  ///< entry that made `members`
-  Members members;                  ///< the last committed ones at `index`
+  Members members;                  ///< the last committed membership at `index`
   std::string data;                 ///< the state machine's own bytes
 
   friend bool operator==(const Snapshot&, const Snapshot&) = default;
@@ -44,7 +44,7 @@ struct StoredSnapshot {
 io::Flow<Result<StoredSnapshot>> read_snapshot_in_steps(io::Loop& loop, io::Disk& disk, std::string directory,
                                                         std::uint64_t index);
 
-/// Of the newest snapshot, by its name; 0 when there is none.
+/// The index of the newest snapshot, taken from its file name; 0 when there is none.
 Result<std::uint64_t> newest_snapshot_index(io::Disk& disk, const std::string& directory);
 std::string snapshot_path(const std::string& directory, std::uint64_t index);
 
@@ -57,8 +57,8 @@ class SnapshotCheck {
 
  private:
   std::uint64_t size_ = 0;
-  std::uint32_t crc_ = 0;  // of all before last_
-  std::string last_;       // as many bytes as the file's CRC has
+  std::uint32_t crc_ = 0;  // of all bytes before last_
+  std::string last_;       // the last bytes so far, as many as the file's CRC has
 };
 
 // The parts of save_snapshot(), for a snapshot that is written in steps (snapshot_writer.h).

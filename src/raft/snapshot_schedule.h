@@ -19,7 +19,7 @@ class SnapshotSchedule {
     bytes_since_snapshot_ = 0;
     requested_ = false;
   }
-  /// One is due after the next entry.
+  /// Makes a snapshot due after the next entry.
   void request() { requested_ = true; }
   /// There is no space for a snapshot now; `applied` is the last applied entry.
   void postpone(std::uint64_t applied) {

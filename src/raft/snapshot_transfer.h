@@ -24,7 +24,7 @@ class SnapshotSender {
   bool sending(NodeId to) const { return transfers_->contains(to); }
   /// `whole` is an InstallSnapshot with all of its data.
   void send(NodeId to, Message whole);
-  /// Ends the transfers of every leadership but that of `term`; 0: of all.
+  /// Ends the transfers of every term but `term`; 0 ends all transfers.
   void keep_only(std::uint64_t term);
 
  private:

@@ -11,7 +11,7 @@ namespace walrus::raft {
 namespace {
 
 constexpr auto kSnapshotStepPause = std::chrono::milliseconds(5);
-/// Each is synced, so that a write of records never waits for more.
+/// Each write of this size is synced, so that a write of records never waits behind more data than this.
 constexpr std::size_t kSnapshotWriteBytes = 4 * limits::kMiB;
 
 }  // namespace

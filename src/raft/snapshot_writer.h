@@ -1,4 +1,4 @@
-// Writes a member's own snapshot while the member goes on. In one piece, a large state would hold up the heartbeats for
+// Writes a member's own snapshot while the member goes on. In one piece, a large state would delay the heartbeats for
 // longer than an election timeout.
 //
 // Happy path: start(), and once `on_ended` has run, or ended() is true at once, commit(). A small state stays in memory
@@ -26,11 +26,12 @@ class SnapshotWriter {
   SnapshotWriter(io::Loop& loop, io::Disk& disk, DiskState& stored, io::Task on_ended)
       : loop_(loop), disk_(disk), stored_(stored), on_ended_(std::move(on_ended)) {}
 
-  /// Without its data; null unless one was started, and neither committed nor cancelled.
+  /// The snapshot in progress, without its data. Null unless a snapshot was started, and neither committed nor
+  /// cancelled.
   const Snapshot* pending() const { return snapshot_ ? &*snapshot_ : nullptr; }
   void start(PendingSnapshot pending);
   bool ended() const { return outcome_.has_value(); }
-  /// Makes it the newest snapshot, durably. REQUIRES: ended().
+  /// Makes the pending snapshot the newest one, durably. REQUIRES: ended().
   Status commit();
   void cancel();
 
@@ -47,8 +48,8 @@ class SnapshotWriter {
   io::Task on_ended_;
   std::optional<Snapshot> snapshot_;  // with the data that is not in the file
   std::shared_ptr<io::File> file_;    // null while the snapshot is small
-  std::uint64_t file_bytes_ = 0;      // of data
-  std::uint32_t crc_ = 0;             // of those
+  std::uint64_t file_bytes_ = 0;      // bytes of data in the file
+  std::uint32_t crc_ = 0;             // of the data in the file
   std::optional<Status> outcome_;
   io::Timer notice_;
   io::RunningFlow flow_;

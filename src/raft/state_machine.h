@@ -45,7 +45,7 @@ class AppliedState {
   std::uint64_t index() const { return index_; }
   /// REQUIRES: the entry is committed and follows index().
   Status apply(std::uint64_t index, const Entry& entry);
-  /// Does nothing when the machine has all of it.
+  /// Does nothing when the machine has all entries of the snapshot.
   Status restore(const Snapshot& snapshot);
 
   /// False until a membership entry is applied: a snapshot must name the members.
@@ -57,7 +57,7 @@ class AppliedState {
  private:
   StateMachine& machine_;
   std::uint64_t index_ = 0;
-  Members members_;  // the last committed ones, made by the entry at members_index_
+  Members members_;  // the last committed membership, made by the entry at members_index_
   std::uint64_t members_index_ = 0;
 };
 

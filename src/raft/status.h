@@ -33,11 +33,11 @@ struct Metrics {
   std::uint64_t cluster_size = 0;    ///< members of the Raft configuration, whatever their role
   std::vector<Peer> peers;           ///< filled on the leader only
   std::uint64_t leader_changes = 0;  ///< terms with a leader that this node has seen, after the first
-  std::uint64_t snapshot_bytes = 0;  ///< of the newest one
+  std::uint64_t snapshot_bytes = 0;  ///< of the newest snapshot
   std::string suspended = {};        ///< why the member does not take part for now; empty when it does
   bool damaged = false;              ///< it is suspended until the group gives it a new id
-  std::uint64_t mended_files = 0;    ///< that its start has replaced
-  std::vector<NodeId> awaited = {};  ///< it does not vote before it has heard from these (restart_wait.h)
+  std::uint64_t mended_files = 0;    ///< damaged files that the member's start has replaced
+  std::vector<NodeId> awaited = {};  ///< nodes that it must hear from before it votes (restart_wait.h)
 };
 
 }  // namespace walrus::raft

@@ -21,7 +21,7 @@ struct StoredState {
   const std::deque<Entry>& entries;
 };
 
-/// kCorrupt, with `directory`.
+/// Fails with kCorrupt; the message names `directory`.
 Status check_stored_state(const StoredState& state, const std::string& directory);
 
 }  // namespace walrus::raft

@@ -18,7 +18,7 @@ struct Vote {
   std::uint64_t term = 0;
   RaftId voted_for;  ///< 0: nobody yet in this term
 
-  /// A member that had `other` cannot have had this one before.
+  /// True if a member can have this vote only after `other`, never before it.
   bool is_later_than(const Vote& other) const {
     return term > other.term || (term == other.term && voted_for != RaftId() && other.voted_for == RaftId());
   }

@@ -1,5 +1,6 @@
 // What the witness of a Raft member says (docs/internals/format/witness.md): a second copy of its id and its vote, and
-// how far its log must reach. It names only what was durable already, so a crash cannot make it accuse a sound log.
+// how far its log must reach. It names only what was durable already, so a crash cannot make an intact log look
+// damaged.
 //
 // Blocking; any thread.
 #pragma once
@@ -18,7 +19,7 @@ struct Witness {
   RaftId id;
   Vote vote;
   LogPosition log;
-  bool has_other_voters = false;  ///< or the member does not know the group yet
+  bool has_other_voters = false;  ///< also true while the member does not know the group
 
   friend bool operator==(const Witness&, const Witness&) = default;
 };
