@@ -78,7 +78,7 @@ Result<SharedBytes> BatchRewriter::finish(const storage::BatchHeader& stored, Of
   }
   std::string compressed(storage::kBatchHeaderBytes, '\0');
   WALRUS_TRY(storage::compress(stored.codec(), records, compressed));
-  compressed.shrink_to_fit();  // the store counts its size, and may hold it for long
+  compressed.shrink_to_fit();  // the store counts the batch's size, and may keep it in memory for long
   header.attributes |= stored.attributes & storage::kCodecBits;
   return with_header(std::move(compressed), header);
 }

@@ -1,8 +1,8 @@
 // Turns stored batches into those of a cleaned segment (docs/internals/format/record_batch.md). Every offset stays
 // covered by a batch, and a record keeps its offset, timestamp, headers and codec.
 //
-// A batch reaches back over the removed offsets before it, and ends with a record: a client that continues after the
-// last record it got then never gets the same batch again. A batch that keeps its producer keeps its first and last
+// A batch's offset range includes the removed offsets before it, and ends with a record: a client that continues after
+// the last record it got then never gets the same batch again. A batch that keeps its producer keeps its first and last
 // offset instead, which are its sequence numbers. Empty batches cover what is left. Nothing of transactions remains.
 //
 // Fails as storage::plain(), BatchReader and compress() do. Pure; one thread.
@@ -16,7 +16,7 @@ namespace walrus::cleaner {
 
 class BatchRewriter {
  public:
-  /// `filter` and `budget` outlive it.
+  /// `filter` and `budget` outlive the rewriter.
   BatchRewriter(const RecordFilter& filter, storage::DecompressionBudget& budget, Offset base)
       : filter_(filter), budget_(budget), end_(base) {}
 

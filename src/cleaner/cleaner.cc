@@ -9,7 +9,8 @@
 namespace walrus::cleaner {
 namespace {
 
-/// For what no view announces: another shard has freed the large map, the pause began, a pass's last command failed.
+/// The interval of polling for events that no view announces: another shard has freed the large map, the pause began, a
+/// pass's last command failed.
 constexpr auto kRecheckInterval = std::chrono::milliseconds(250);
 
 io::Flow<> run_pass(const CleanerContext& context, metadata::PartitionPtr partition) {
@@ -25,7 +26,7 @@ struct Cleaner::Running {
     if (large_map_in_use != nullptr) *large_map_in_use = false;
   }
 
-  std::atomic<bool>* large_map_in_use = nullptr;  // if this pass has set it
+  std::atomic<bool>* large_map_in_use = nullptr;  // null unless this pass has set the flag
   io::RunningFlow flow;
 };
 

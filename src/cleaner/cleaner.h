@@ -29,7 +29,7 @@ class Cleaner {
   struct Running;
   struct Assignment {
     PartitionId partition;
-    std::unique_ptr<Running> running;  // null while it waits
+    std::unique_ptr<Running> running;  // null while the pass waits
   };
 
   void follow(const metadata::View* before, const metadata::View& now);

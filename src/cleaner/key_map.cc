@@ -61,7 +61,7 @@ Result<KeyMap> KeyMap::make(std::size_t bytes, const Bits128& secret) {
   KeyMap map;
   map.size_ = std::clamp<std::size_t>(bytes / sizeof(Slot), 2, kMaxSlots);
   map.secret_ = secret;
-  // Its pages are zeroed when they are first used. Clearing all of them now would block the loop.
+  // calloc()'s pages are zeroed when they are first used. Clearing all of them now would block the loop.
   map.slots_.reset(static_cast<Slot*>(std::calloc(map.size_, sizeof(Slot))));
   if (map.slots_ == nullptr) return fail(ErrorCode::kOverloaded, "no memory for the map of keys");
   return map;

@@ -24,13 +24,13 @@ Bits128 sip_hash(const Bits128& secret, std::string_view bytes);
 
 class KeyMap {
  public:
-  /// The size of a map that has space for so many keys.
+  /// The size of a map that has space for `keys` keys.
   static std::size_t bytes_for(std::uint64_t keys);
-  /// kOverloaded without memory.
+  /// kOverloaded if the memory cannot be allocated.
   static Result<KeyMap> make(std::size_t bytes, const Bits128& secret);
 
-  /// False, and nothing has changed, when the map is full or the offset is 2^32 or more past the first one. The first
-  /// call succeeds. REQUIRES: offsets grow from call to call.
+  /// False, and nothing has changed, when the map is full or the offset is 2^32 - 1 or more past the first one. The
+  /// first call succeeds. REQUIRES: offsets grow from call to call.
   bool put(std::string_view key, Offset offset);
   bool has_newer(std::string_view key, Offset offset) const;
   std::size_t keys() const { return keys_; }

@@ -17,7 +17,7 @@
 namespace walrus::cleaner {
 namespace {
 
-/// How long a quorum waits for the other copies, besides the time that its own have taken.
+/// Once a quorum has the segment, the pass waits for the other copies for as long as the quorum took, plus this time.
 constexpr auto kLastCopyWait = std::chrono::seconds(1);
 constexpr std::uint64_t kSlowestCopyBytesPerSecond = limits::kMiB;
 
@@ -65,7 +65,7 @@ io::Flow<> Pass::run() {
       end.set_found_tombstones(filter_->found_tombstones());
     }
   }
-  // Without its effect the view still has the pass, which is run again.
+  // If this command has no effect, the view still has the pass, which is run again.
   (void)co_await metadata::await_proposal(context_.metadata, std::move(command));
 }
 
@@ -179,7 +179,7 @@ io::Flow<Result<bool>> Pass::has_obsolete_records(const metadata::SegmentInfo& s
   co_return found;
 }
 
-/// The swap needs a quorum. Waiting a little for the others keeps the partition from being under-replicated.
+/// The swap needs a quorum. Waiting a little for the other copies keeps the partition from being under-replicated.
 io::Flow<Status> Pass::await_copies(std::uint64_t bytes) {
   const io::TimePoint started = context_.loop.now();
   io::TimePoint deadline = started + 2 * limits::kRepairTurn + std::chrono::seconds(bytes / kSlowestCopyBytesPerSecond);
@@ -199,7 +199,7 @@ io::Flow<Status> Pass::await_copies(std::uint64_t bytes) {
   co_return Status();
 }
 
-/// For the checkpoint in flight only, which ends in time also when the bucket fails.
+/// Waits only for the checkpoint in flight, which ends in time even when the bucket fails.
 io::Flow<Status> Pass::await_uploads(Offset end) {
   const metadata::Version checkpoint = context_.metadata.view()->backup().state.in_flight();
   for (;;) {

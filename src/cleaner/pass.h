@@ -48,7 +48,8 @@ class Pass {
   const metadata::CleaningPass& plan_;
   const std::uint64_t merged_bytes_;
   SegmentId next_id_;
-  storage::DecompressionBudget budget_;  // its own, so that readers cannot make it fail; it holds one batch at a time
+  // The pass's own budget, so that readers cannot make the pass fail. It covers one batch at a time.
+  storage::DecompressionBudget budget_;
   std::optional<RecordFilter> filter_;
   std::uint64_t input_bytes_ = 0;
   std::uint64_t output_bytes_ = 0;

@@ -36,7 +36,7 @@ bool RecordFilter::keeps(const storage::RecordView& record) const {
   return !(record.null_value && expired) && !keys_.has_newer(*record.key, record.offset);
 }
 
-/// Only finished transactions are cleaned, and a batch of such a one is refused anyway.
+/// Only finished transactions are cleaned, and a retried batch of a finished transaction is refused anyway.
 bool RecordFilter::may_be_retried(const storage::BatchHeader& batch) const {
   return batch.base_offset >= bounds_.producers_from && !batch.transactional() && storage::producer_of(batch);
 }

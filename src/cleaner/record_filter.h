@@ -1,8 +1,8 @@
 // Decides what a pass keeps. First it is shown the dirty part of the partition, then it judges any record.
 //
-// A record goes if its key has a newer one in the part that was mapped, or if it is an expired tombstone. The last
-// batches of each idempotent producer keep their header, even without a record: a new leader recognizes retries by
-// them (I10). Pure; one thread.
+// A record is removed if its key has a newer record in the part that was mapped, or if it is an expired tombstone. The
+// last batches of each idempotent producer keep their header, even without a record: a new leader recognizes retries by
+// these headers (invariant I10). Pure; one thread.
 #pragma once
 
 #include <array>
@@ -29,7 +29,7 @@ class RecordFilter {
   /// Takes the stored batches in order, from the lower one of dirty_from and producers_from on. Returns the number of
   /// bytes that it has looked at. Fails as storage::plain() and BatchReader do. REQUIRES: !full().
   Result<std::size_t> learn(const SharedBytes& batch, storage::DecompressionBudget& budget);
-  /// The map has no space for the record at mapped_end(). That one and all later ones are left to the next pass.
+  /// The map has no space for the record at mapped_end(). That record and all later ones are left to the next pass.
   bool full() const { return full_; }
   Offset mapped_end() const { return mapped_end_; }
   bool found_tombstones() const { return found_tombstones_; }

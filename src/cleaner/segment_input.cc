@@ -18,7 +18,7 @@ io::Flow<Status> SegmentInput::step(Visit visit) {
   co_await io::delay(context_.loop, io::Duration(0));
   for (std::size_t bytes = 0; bytes < limits::kCleanerStepBytes && visited_ < batches_.size();) {
     const SharedBytes& batch = batches_[visited_++];
-    // What is written from it gets a new CRC, which would hide damage from now on.
+    // What is written from this batch gets a new CRC, which would hide damage from now on.
     WALRUS_CO_ASSIGN(const storage::BatchHeader header, storage::check_batch(batch.view()));
     if (header.base_offset > next_ || header.end_offset() <= next_ || header.end_offset() > segment_.end) {
       co_return fail(ErrorCode::kCorrupt, fmt::format("the batch at offset {} has offsets {} to {}", next_,

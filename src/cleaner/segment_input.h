@@ -14,7 +14,7 @@ namespace walrus::cleaner {
 
 class SegmentInput {
  public:
-  /// `segment` is one of `partition`. The first batch is the one with the offset `from`.
+  /// `segment` is a segment of `partition`. The first batch is the one with the offset `from`.
   SegmentInput(const CleanerContext& context, metadata::PartitionPtr partition, const metadata::SegmentInfo& segment,
                Offset from)
       : context_(context), partition_(std::move(partition)), segment_(segment), next_(from) {}

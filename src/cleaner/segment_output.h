@@ -18,7 +18,7 @@ class SegmentOutput {
         epoch_(first_input.epoch),
         content_{.key = key, .base = first_input.base, .end = first_input.base} {}
 
-  /// Waits for the disk often, so that writers never queue behind much of it.
+  /// Waits for the disk often, so that writers never queue behind much of the cleaner's output.
   io::Flow<Status> append(storage::Batches batches);
   /// Afterwards the segment is durable, was read back, and is sealed.
   io::Flow<Status> complete();

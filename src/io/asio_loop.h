@@ -42,7 +42,7 @@ class AsioLoop final : public Loop {
   AsioLoop(const AsioLoop&) = delete;
   AsioLoop& operator=(const AsioLoop&) = delete;
 
-  /// Runs on the calling thread until stop(). Once.
+  /// Runs on the calling thread until stop(). Call it only once.
   void run();
   /// Makes run() return after the task that is running, or at once when it is called later. Any thread.
   void stop();
@@ -60,7 +60,7 @@ class AsioLoop final : public Loop {
   Timer after(Duration delay, Task task) override;
   void expect_soon() override { spin_requested_ = true; }
   std::uint64_t random() override;
-  /// Also true while no thread is in run(): before it a loop's modules are built, after it they are destroyed.
+  /// Also true while no thread is in run(): a loop's modules are built before run(), and destroyed after it.
   bool in_thread() const override;
 
  private:

@@ -1,5 +1,6 @@
-// File operations by blocking system calls on a few threads of their own: for kernels without io_uring. The same
-// guarantees, one more context switch per operation. submit() from any loop's thread; one pool serves all loops.
+// File operations by blocking system calls on a few threads of their own: for kernels without io_uring. They give the
+// same guarantees, at one more context switch per operation. Any loop's thread may call submit(); one pool serves all
+// loops.
 #pragma once
 
 #include <condition_variable>
@@ -19,7 +20,7 @@ class DiskThreads {
   DiskThreads(const DiskThreads&) = delete;
   DiskThreads& operator=(const DiskThreads&) = delete;
 
-  /// The queue of one loop; completions are posted to it. The threads and the loop must outlive it.
+  /// The queue for `loop`, to which completions are posted. The threads and the loop must outlive the queue.
   std::unique_ptr<FileQueue> queue_for(Loop& loop);
 
  private:

@@ -10,7 +10,7 @@ std::string without_trailing_slashes(std::string path) {
   return path;
 }
 
-/// Of a path without trailing slashes. The root is its own parent.
+/// `path` has no trailing slashes. The root is its own parent.
 std::string parent_of(const std::string& path) {
   const auto slash = path.rfind('/');
   if (slash == std::string::npos) return ".";
@@ -59,8 +59,8 @@ Status Disk::make_durable_directories(const std::string& path) {
     missing.push_back(there);
     there = parent_of(there);
   }
-  // Each is durable before the next is made, so only the deepest existing one may not be. Unless that is `path`, it
-  // most likely predates us and its parent may be unreadable: then a failed sync is ignored.
+  // Each directory is durable before the next is made, so only the deepest existing one may not be. Unless that is
+  // `path`, it most likely predates us and its parent may be unreadable: then a failed sync is ignored.
   const Status synced = sync_directory(parent_of(there));
   if (missing.empty() && !synced) return synced;
   for (const std::string& directory : std::views::reverse(missing)) {

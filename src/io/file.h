@@ -44,7 +44,7 @@ class File {
   /// Bytes read; fewer than `size` only at the end of the file.
   virtual Result<std::size_t> read(std::uint64_t position, char* into, std::size_t size) = 0;
   virtual Status write(std::uint64_t position, std::string_view bytes) = 0;
-  /// Content and size durable (fdatasync).
+  /// Makes content and size durable (fdatasync).
   virtual Status sync() = 0;
   virtual Status truncate(std::uint64_t size) = 0;
   virtual Result<std::uint64_t> size() = 0;
@@ -58,11 +58,11 @@ class File {
   virtual void drop_cached(std::uint64_t /*position*/, std::uint64_t /*size*/) {}
 
   // Asynchronous: `done` runs on the loop that the file was opened for, never before the call returns. Several may be
-  // in flight, and may complete in any order. The memory stays valid until then; the file outlives them.
+  // in flight, and may complete in any order. The memory stays valid until then; the file outlives the operations.
   virtual void async_write(std::uint64_t position, std::string_view bytes, Done done) = 0;
-  /// The same for the only write of this loop that is in flight, when nothing waits to be written after it. On a fast
-  /// disk the loop's own thread executes it, one turn of the loop later, which saves two context switches; returns true
-  /// in that case.
+  /// As async_write(), for the only write of this loop that is in flight, when nothing waits to be written after it. On
+  /// a fast disk the loop's own thread executes it, one turn of the loop later, which saves two context switches;
+  /// returns true in that case.
   virtual bool async_write_alone(std::uint64_t position, std::string_view bytes, Done done) {
     async_write(position, bytes, std::move(done));
     return false;
@@ -106,7 +106,7 @@ class Disk {
   /// Runs `change`, and syncs all that it returns, which is below the directory `root`. For thousands of small files: a
   /// disk may sync its whole file system once instead. After an error nothing of it counts as durable.
   virtual Status sync_together(const std::string& root, const std::function<Changed()>& change);
-  /// Of the file system that has `path`, or of this process's quota there if that leaves less.
+  /// The space of the file system that has `path`, or of this process's quota there if that leaves less.
   virtual Result<DiskSpace> space(const std::string& path) = 0;
   /// How many files the whole process may have open. Beyond it open() is kOverloaded.
   virtual std::size_t max_open_files() const { return SIZE_MAX; }
@@ -117,11 +117,12 @@ class Disk {
     WALRUS_ASSIGN(const DiskSpace all, space(path));
     return all.free_bytes;
   }
-  /// Whole small files. Replacing is atomic and durable: write to a temporary name, sync, rename, sync the directory.
+  /// Read and replace whole small files. Replacing is atomic and durable: write to a temporary name, sync, rename, sync
+  /// the directory.
   Result<std::string> read_file(const std::string& path);
   Status replace_file(const std::string& path, std::string_view content);
-  /// As make_directories(), and every one that is new is durable. If a process was killed halfway through this call,
-  /// the directories that it left are made durable, too.
+  /// As make_directories(), and every new directory is durable. If a process was killed halfway through this call, the
+  /// directories that it left are made durable, too.
   Status make_durable_directories(const std::string& path);
 };
 

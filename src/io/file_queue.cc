@@ -9,7 +9,8 @@
 namespace walrus::io {
 namespace {
 
-/// Longer than a write to a fast disk with its flush, shorter than what others on the loop would notice.
+/// A write counts as fast below this time. It is longer than a write to a fast disk with its flush, and shorter than a
+/// delay that other work on the loop would notice.
 constexpr Duration kBrief = std::chrono::milliseconds(1);
 
 std::int64_t attempt(const FileOperation& operation) {

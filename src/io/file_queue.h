@@ -43,10 +43,10 @@ struct FileOperation {
   /// operation is over and finish() may be called; false when its rest must be issued (again).
   bool advance(std::int64_t result);
 
-  /// Blocking: executes what is left of it, until it is over. Any thread.
+  /// Blocking: executes the rest of the operation, until it is over. Any thread.
   void execute();
 
-  /// The kernel is done with it. Any thread, once.
+  /// Notes that the kernel is done with the operation. Any thread, once.
   void leave_kernel() const { --file->in_flight; }
   /// Runs the callback.
   void finish();

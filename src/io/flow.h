@@ -137,7 +137,7 @@ class Run : public std::enable_shared_from_this<Run> {
   void resume(std::coroutine_handle<> step) {
     const auto keep_alive = shared_from_this();
     step.resume();
-    if (flow_.frame_.done()) const Flow<> ended = std::exchange(flow_, {});  // frees what it holds
+    if (flow_.frame_.done()) const Flow<> ended = std::exchange(flow_, {});  // frees the flow's frame
   }
   bool in_flight() const { return static_cast<bool>(flow_.frame_); }
   void abandon() { abandoned_ = true; }
@@ -168,7 +168,7 @@ class Completion {
     if (run->abandoned()) return true;
     step_->run = run;
     start_([step = step_](auto&&... result) {
-      if (step->run == nullptr || step->result) return;  // the flow has continued without it
+      if (step->run == nullptr || step->result) return;  // the flow has continued without this result
       step->result.emplace(std::forward<decltype(result)>(result)...);
       if (step->caller) step->run->resume(step->caller);
     });
@@ -226,7 +226,7 @@ class RunningFlow {
   RunningFlow& operator=(const RunningFlow&) = delete;
   ~RunningFlow() { cancel(); }
 
-  /// The flow's first steps run before the call returns. REQUIRES: none is in flight.
+  /// The flow's first steps run before the call returns. REQUIRES: no flow is in flight.
   void start(Flow<> flow) {
     WALRUS_ASSERT(!in_flight());
     run_ = std::make_shared<flow_detail::Run>(std::move(flow));

@@ -50,8 +50,8 @@ class Loop {
   /// now(), cached for this turn of the loop. A turn is what the loop runs between two polls for I/O. For timeouts that
   /// can be off by one turn; never for a lease. Loop thread only.
   virtual TimePoint turn_time() const { return now(); }
-  /// Milliseconds since the Unix epoch, of this turn; for timestamps that people see, never for decisions. Loop thread
-  /// only.
+  /// Milliseconds since the Unix epoch, read once per turn; for timestamps that people see, never for decisions. Loop
+  /// thread only.
   virtual std::int64_t wall_ms() const = 0;
 
   /// Runs `task` on this loop's thread, after what is queued already. Any thread.

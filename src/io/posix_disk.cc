@@ -59,7 +59,7 @@ bool has_reliable_syncfs(const std::string& path) {
   return system.f_type == EXT4_SUPER_MAGIC || system.f_type == XFS_SUPER_MAGIC;
 }
 
-/// A large file, on a volume where nobody waits for its space.
+/// True for a large file on a volume where nobody waits for its space.
 bool is_slow_to_free(const std::string& path) {
   constexpr off_t kLargeBytes = 4 << 20;
   constexpr std::uint64_t kPlentyBytes = 1 << 30;
@@ -113,7 +113,7 @@ Result<std::unique_ptr<File>> PosixDisk::open(const std::string& path, OpenOptio
   int fd = -1;
   if (direct) {
     fd = open_retrying(path, flags | O_DIRECT | sync);
-    // Some filesystems refuse O_DIRECT only after they have created the file: ours then, even under O_EXCL.
+    // Some filesystems refuse O_DIRECT only after they have created the file, so the retry must not use O_EXCL.
     if (fd < 0 && errno == EINVAL) {
       direct = false;
       fd = open_retrying(path, (flags & ~O_EXCL) | sync);

@@ -12,7 +12,7 @@
 namespace walrus::io {
 namespace {
 
-/// UINT64_MAX when there is none.
+/// UINT64_MAX when there is no limit.
 std::uint64_t lower_limit(const Quota::Limit& limit) {
   return std::min(limit.soft == 0 ? UINT64_MAX : limit.soft, limit.hard == 0 ? UINT64_MAX : limit.hard);
 }

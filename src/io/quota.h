@@ -1,4 +1,5 @@
-// The disk quotas of this process's user and group. statvfs() shows those of projects, but not these. Any thread.
+// The disk quotas of this process's user and group. statvfs() shows project quotas, but not these two kinds. Any
+// thread.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +9,7 @@
 
 namespace walrus::io {
 
-/// The limits of one user or group on one file system, and its use of them. A limit of 0 is none.
+/// The limits of one user or group on one file system, and its use of them. 0 means no limit.
 struct Quota {
   struct Limit {
     std::uint64_t soft = 0;  ///< counts like the hard one, which it becomes after a grace period
@@ -22,8 +23,8 @@ struct Quota {
 /// What is left of `space` for an owner with this quota.
 DiskSpace within(DiskSpace space, const Quota& quota);
 
-/// The same with the quotas that the kernel has for `directory`. Linux before 5.14, or a seccomp filter, tells none.
-/// A file system that has none, by its id, is not asked again for some seconds.
+/// As within(), with the quotas that the kernel has for `directory`. With Linux before 5.14, or under a seccomp filter,
+/// no quotas are found. A file system without quotas, identified by `file_system`, is not asked again for some seconds.
 DiskSpace within_own_quotas(DiskSpace space, const std::string& directory, std::uint64_t file_system);
 
 }  // namespace walrus::io

@@ -15,7 +15,7 @@ constexpr std::size_t kMaxWaitingFiles = 64;
 constexpr off_t kStepBytes = 2 << 20;
 constexpr auto kStepPause = std::chrono::milliseconds(2);
 
-/// The kernel grants a write lease only to the one who alone has the file open.
+/// The kernel grants a write lease only if no other descriptor has the file open.
 bool is_open_only_here(int fd) { return fcntl(fd, F_SETLEASE, F_WRLCK) == 0 && fcntl(fd, F_SETLEASE, F_UNLCK) == 0; }
 
 bool is_synced(const std::string& directory) {

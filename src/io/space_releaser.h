@@ -1,5 +1,5 @@
-// Frees the blocks of removed files, on a thread of its own and in steps. Freed at once, those of a segment block the
-// caller for half a second, and on a file system that discards them, the whole disk.
+// Frees the blocks of removed files, on a thread of its own and in steps. Freeing a segment's blocks at once stalls the
+// caller for half a second, and on a file system that discards freed blocks it stalls the whole disk.
 //
 // A file is shortened only when its removal is durable, it has no other name, and nobody else has it open. Otherwise it
 // is just closed. Any thread.
@@ -22,7 +22,8 @@ class SpaceReleaser {
   SpaceReleaser(const SpaceReleaser&) = delete;
   SpaceReleaser& operator=(const SpaceReleaser&) = delete;
 
-  /// Takes `fd`, a file that is open for writing and was removed from `directory`. If too many wait, it is closed now.
+  /// Takes `fd`, a file that is open for writing and was removed from `directory`. If too many files wait, `fd` is
+  /// closed at once.
   void release(int fd, std::string directory);
 
  private:

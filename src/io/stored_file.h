@@ -11,7 +11,7 @@
 namespace walrus::io {
 
 /// As Disk::read_file(), but kCorrupt if the file opens and then two reads in a row fail. An error of opening, such as
-/// a missing right, says nothing about the content and stays what it is.
+/// a missing permission, says nothing about the content and stays what it is.
 inline Result<std::string> read_stored_file(Disk& disk, const std::string& path) {
   auto content = disk.read_file(path);
   if (content || content.error().code != ErrorCode::kIo) return content;

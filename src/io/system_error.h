@@ -7,7 +7,7 @@
 
 namespace walrus::io {
 
-/// kDiskFull, kNotFound, kExists, or kIo for all others. `number` is an errno value.
+/// kDiskFull, kOverloaded, kNotFound, kExists, or kIo for all others. `number` is an errno value.
 Error system_error(int number, std::string_view operation, std::string_view path);
 
 }  // namespace walrus::io

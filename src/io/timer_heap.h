@@ -39,7 +39,7 @@ class TimerHeap {
   /// Removes and returns everything; the caller destroys it when that is safe.
   std::vector<Task> take_all();
 
-  /// Including cancelled calls that are still held.
+  /// Including cancelled calls that are still in the heap.
   std::size_t size() const { return heap_.size(); }
 
  private:

@@ -2,7 +2,7 @@
 // connection to the same-numbered channel of each other node. Production: net/peer/peer_transport.h over TCP.
 // Simulation: io/sim/sim_network.h.
 //
-// What holds: messages to one node on one channel arrive in the order of sending, each at most once. Nothing is resent.
+// Guarantees: messages to one node on one channel arrive in the order of sending, each at most once. Nothing is resent.
 // A one-way message can be lost, with its connection or because the queue to that node was full. Calls (request and
 // reply) tell the two failures apart:
 //   kUnavailable     surely not executed: it was never put on a connection, or the queue to that node was full
@@ -54,7 +54,7 @@ class Transport {
   /// Tells where a node listens; replaces an older address. An unknown node's messages fail with kUnavailable.
   virtual void set_address(NodeId node, const std::string& host_port) = 0;
   virtual void forget(NodeId node) = 0;
-  /// Ends our connection to a node as if it had broken: calls in flight fail now. The next one connects again.
+  /// Ends our connection to a node as if it had broken: calls in flight fail now. The next message connects again.
   virtual void hang_up(NodeId /*node*/, const std::string& /*why*/) {}
 
   /// One way; lost silently when the node cannot be reached. Raft tolerates that.

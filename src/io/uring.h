@@ -52,7 +52,7 @@ class Uring final : public FileQueue {
   boost::asio::posix::stream_descriptor event_;
   std::uint64_t event_count_ = 0;  ///< read from the eventfd; the value is unused
 
-  std::vector<std::unique_ptr<FileOperation>> memory_;  ///< all that were ever needed at once
+  std::vector<std::unique_ptr<FileOperation>> memory_;  ///< as many operations as were ever needed at once
   std::vector<FileOperation*> free_;
   std::deque<FileOperation*> waiting_;  ///< for a slot in the ring
   std::size_t in_flight_ = 0;           ///< in the submission queue, the kernel or the completion queue

@@ -73,7 +73,7 @@ Status WitnessFile::open(std::string_view content) {
   if (newest && newest->has_both_blocks) {
     number_ = newest->number;
   } else {
-    // Removed first: on a full disk no witness is better than an outdated one.
+    // Removed first: on a full disk, it is better to have no witness than an outdated one.
     if (!is_missing) WALRUS_TRY(disk_.remove(path_));
     WALRUS_TRY(disk_.make_durable_directories(path_.substr(0, path_.rfind('/'))));
     WALRUS_TRY(disk_.replace_file(path_, std::string(make_block(0, content)->view()) + std::string(kBlockBytes, '\0')));

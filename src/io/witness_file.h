@@ -1,7 +1,7 @@
 // A small file that says how far other files must reach (docs/internals/format/witness.md).
 //
 // It has two blocks, which are overwritten in turn. So a write needs no space and one sync, and a crash in the middle
-// of it leaves the content from before. The whole block with the higher number counts.
+// of it leaves the content from before. The intact block with the higher number counts.
 //
 // One thread.
 #pragma once

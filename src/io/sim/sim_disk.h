@@ -33,7 +33,7 @@
 
 namespace walrus::io {
 
-/// The time from one crash to the next. Files and locks refer to the one in which they were created.
+/// The time from one crash to the next. Files and locks refer to the life in which they were created.
 struct SimDiskLife {
   bool over = false;
   std::size_t open_files = 0;
@@ -102,7 +102,7 @@ class SimDisk final : public Disk {
   void set_hook(Hook hook) { hook_ = std::move(hook); }
   /// Changes (all operations but kOpen, which covers all metadata reads, and kRead) since the disk was made.
   std::uint64_t changes() const { return changes_; }
-  /// That reads have asked for. The hook does not see reads.
+  /// The bytes that reads have asked for. The hook does not see reads.
   std::uint64_t bytes_read() const { return bytes_read_; }
 
   Result<std::unique_ptr<File>> open(const std::string& path, OpenOptions options, Loop* loop) override;
@@ -133,7 +133,7 @@ class SimDisk final : public Disk {
   /// Before every operation: tells the hook, then fails if the power is off or a fault is due.
   Status begin(Operation operation, const std::string& path, std::uint64_t position = 0, std::uint64_t size = 0);
   Status due_fault(Operation operation, const std::string& path);
-  /// `wanted`, or less when the capacity does not let the file grow so far.
+  /// `wanted`, or less when the capacity does not let the file grow to that size.
   std::uint64_t max_size(const SimInode& inode, std::uint64_t wanted) const;
   std::uint64_t free_inodes() const;
   /// Runs `effect` (the hook and what the device does) after a latency, unless the power goes before.

@@ -42,7 +42,7 @@ class SimFileTree {
   /// Files and directories.
   std::uint64_t used_inodes() const;
 
-  /// For the changes of inodes: unique and growing.
+  /// Sequence numbers for the changes of inodes: unique and growing.
   std::uint64_t next_sequence() { return ++sequence_; }
   std::uint64_t last_sequence() const { return sequence_; }
 
@@ -67,7 +67,7 @@ class SimFileTree {
   };
   struct EntryChange {
     std::uint64_t sequence;
-    std::vector<Entry> entries;  ///< all or none of them
+    std::vector<Entry> entries;  ///< applied atomically
 
     bool touches(const NodePtr& directory) const;
     bool depends_on(const EntryChange& earlier) const;

@@ -64,7 +64,7 @@ void SimInode::add(Change change) {
 
 void SimInode::commit(std::uint64_t sequence) {
   const auto found = std::ranges::find(pending_, sequence, &Change::sequence);
-  if (found == pending_.end()) return;  // an overlapping one that completed earlier has committed it
+  if (found == pending_.end()) return;  // an overlapping change that completed earlier has committed it
   // From newest to oldest, so that what a taken change overlaps is taken too.
   std::set<std::uint64_t> taken;
   for (auto change = std::make_reverse_iterator(found + 1); change != pending_.rend(); ++change) {

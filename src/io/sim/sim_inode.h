@@ -39,12 +39,13 @@ class SimInode {
   /// Sequence of the newest pending write (not truncation); 0 when there is none.
   std::uint64_t last_pending_write() const;
 
-  /// Changes: `sequence` is unique and growing over the whole disk. `direct` ones are left alone by commit_buffered().
+  /// Changes: `sequence` is unique and growing over the whole disk. `direct` writes are left alone by
+  /// commit_buffered().
   void write(std::uint64_t sequence, std::uint64_t position, std::string_view bytes, bool direct);
   void write_zeros(std::uint64_t sequence, std::uint64_t position, std::uint64_t count);
   void truncate(std::uint64_t sequence, std::uint64_t size);
 
-  /// Makes one change durable, and before it those older ones that touch the same bytes.
+  /// Makes one change durable, and before it the older changes that touch the same bytes.
   void commit(std::uint64_t sequence);
   /// Makes buffered changes up to `sequence` durable.
   void commit_buffered(std::uint64_t sequence);

@@ -1,7 +1,7 @@
 // Simulated time and scheduling. A SimWorld is one run: virtual time, a seed, and the loops of all simulated nodes,
 // executed by the calling thread. A SimLoop is one node's (or one shard's) io::Loop within it.
 //
-// What holds: the same seed and the same calls give the same run, task by task (compare fingerprint()). Tasks of one
+// Guarantees: the same seed and the same calls give the same run, task by task (compare fingerprint()). Tasks of one
 // loop run in the order of posting. Virtual time advances only when no loop has anything to run, and then to the
 // earliest timer; a run of 10 idle virtual minutes costs nothing.
 //
@@ -109,7 +109,8 @@ class SimWorld {
 
   /// Runs one task, advancing time to the next timer if none is ready; false when there is neither.
   bool step();
-  /// Runs until `predicate` holds (checked before each task) or `limit` of virtual time has passed; true if it held.
+  /// Runs until `predicate` is true (checked before each task) or `limit` of virtual time has passed; returns its last
+  /// value.
   bool run_until(const std::function<bool()>& predicate, Duration limit);
   /// Runs everything due in the next `duration`, and leaves the time at its end.
   void run_for(Duration duration);
@@ -134,11 +135,11 @@ class SimWorld {
   Random scheduling_;
   TimePoint now_{Duration{0}};
   std::vector<std::unique_ptr<SimLoop>> loops_;
-  std::vector<SimLoop*> live_;  ///< those not stopped, in the order of creation
+  std::vector<SimLoop*> live_;  ///< the loops that are not stopped, in the order of creation
   SimLoop* environment_ = nullptr;
   SimLoop* running_ = nullptr;
   std::function<void(const SimLoop&)> observer_;
-  std::vector<Task> discarded_;  ///< of loops stopped from inside a task: destroyed once that task is over
+  std::vector<Task> discarded_;  ///< tasks of loops stopped from inside a task; destroyed once that task is over
   std::uint64_t next_sequence_ = 0;
   std::uint64_t tasks_run_ = 0;
   std::uint64_t tasks_at_this_instant_ = 0;

@@ -1,8 +1,8 @@
 // The network between simulated nodes. make_transport() gives each loop of each node its io::Transport; the rest are
 // the faults.
 //
-// What holds for transports (io/transport.h) holds here: order per connection, at most once, loss only together with
-// the connection. A connection is made when it is first needed; while that fails, messages fail with kUnavailable.
+// The guarantees of io/transport.h apply here: order per connection, at most once, loss only together with the
+// connection. A connection is made when it is first needed; while that fails, messages fail with kUnavailable.
 //
 // Faults, per direction of a link:
 //   delay   each message takes a random time in [low, high]; order within a connection is kept

@@ -82,7 +82,7 @@ class SimTransport final : public Transport {
   friend class SimNetwork;
   friend class SimPeerLink;
 
-  /// This transport as the called side of a new connection, and that connection.
+  /// side() describes this transport as the called side of a new connection; accept() takes that connection.
   SimConnection::Side side();
   void accept(const std::shared_ptr<SimConnection>& connection);
   void on_frame(const std::shared_ptr<SimConnection>& connection, SimFrame frame);
@@ -95,7 +95,7 @@ class SimTransport final : public Transport {
   SimLoop& loop_;
   Handler handler_;
   std::map<NodeId, std::shared_ptr<SimPeerLink>> links_;
-  std::map<std::uint64_t, std::shared_ptr<SimPeerLink>> guests_;  ///< of call_address()
+  std::map<std::uint64_t, std::shared_ptr<SimPeerLink>> guests_;  ///< the links of call_address()
   std::uint64_t next_guest_ = 0;
   std::vector<std::shared_ptr<SimConnection>> accepted_;
 };
