@@ -101,7 +101,8 @@ struct Context {
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the shard; never null
   /// The number of partitions in all fetch sessions of the shard.
   std::shared_ptr<std::size_t> session_partitions = std::make_shared<std::size_t>(0);
-  std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);  ///< likewise
+  /// In all share sessions of the shard.
+  std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);
   std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
   const io::ShardDirectory<const Context>* shards = nullptr;  ///< of the node; may be null
 };
@@ -126,7 +127,7 @@ struct Caller {
       std::make_shared<metadata::RequestOrigin>();         ///< of the latest request
   const Responder::ThrottleTime* throttle_time = nullptr;  ///< of the connection, for requests that carry records
 
-  /// Only during the call of a handler.
+  /// Adds the topic to the connection's recent topics. Call it only while the handler itself runs.
   void note_topic(Direction direction, std::string_view topic) const {
     if (recent_topics != nullptr) recent_topics->note(direction, topic);
   }
@@ -148,8 +149,8 @@ struct Api {
   using Handler = void (*)(const Context&, const Caller&, Reader&, Responder);
   std::int16_t key;
   std::string_view name;
-  std::int16_t oldest;          ///< version served
-  std::int16_t newest;          ///< likewise
+  std::int16_t oldest;          ///< the oldest version that is served
+  std::int16_t newest;          ///< the newest version that is served
   std::int16_t first_flexible;  ///< first flexible version (compact lengths), even if it is not served
   Handler handle;
 };

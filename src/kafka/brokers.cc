@@ -26,7 +26,7 @@ MetadataResponse::Node broker_at(NodeId id, std::string_view address, std::strin
 
 std::optional<MetadataResponse::Node> find_broker(const Context& context, const Caller& caller,
                                                   const metadata::View& view, NodeId id) {
-  if (id == context.self) {  // which the view may not know yet
+  if (id == context.self) {  // the view may not know this node yet
     const Options& own = context.options;
     const auto named = own.listeners.find(caller.listener);
     return broker_at(id, named != own.listeners.end() ? named->second : own.address, own.rack);

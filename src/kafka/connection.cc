@@ -16,8 +16,8 @@ namespace walrus::kafka {
 namespace {
 
 constexpr std::size_t kLengthBytes = 4;
-/// During a write the kernel puts off the client's acknowledgements. A client with a small receive window, as Kafka's
-/// Java client has, would wait until all of a large response is copied.
+/// Max bytes of one write to the socket. During a write the kernel defers the client's TCP acknowledgements. A client
+/// with a small receive window, as Kafka's Java client has, would wait until all of a large response is copied.
 constexpr std::size_t kSocketWriteBytes = 64 * limits::kKiB;
 
 constexpr auto kMaxUntoldPause = std::chrono::seconds(10);  // a third of the usual request timeout
@@ -119,14 +119,15 @@ Connection::Taken Connection::take(std::string_view& input) {
     if (!session_.open()) return Taken::kBroken;
     if (whole > limits::kMaxFrameBytes) session_.large_frame().on_taken();
     if (key_ != kProduceKey && session_.responses().empty() && !input.empty()) {
-      session_.schedule_turn();  // it may have been expensive (all topics): serve other clients first
+      session_.schedule_turn();  // the request may have been expensive (all topics): serve other clients first
       return Taken::kBlocked;
     }
   }
   return Taken::kAll;
 }
 
-/// A request waits once, before it is read. Clients time out in a pause that no response has told them of.
+/// A request waits for the quota at most once, before it is read. The pause exceeds the one that the last response
+/// announced by at most kMaxUntoldPause, because clients time out in a pause that they do not know of.
 bool Connection::waits_for_quota() {
   if (has_waited_) return false;
   if (session_.throttle().pausing()) return true;
@@ -213,7 +214,8 @@ void Connection::take_bare_login_message(std::string_view message) {
 
 void Connection::respond(std::uint64_t slot, Result<std::vector<SharedBytes>> response) {
   if (session_.closed()) return;
-  // The response may have a refusal from after the expiry, at which clients would give up. Now they log in and retry.
+  // If the token expired during the request, the response may contain a denial, at which clients would give up. After a
+  // disconnect they log in again and retry.
   if (caller_.user->token && response && may_authorize_later(key_) && user_.authorizer()->lacks_login(*caller_.user)) {
     response = fail(ErrorCode::kNotAllowed, "its token has expired during a request");
   }
@@ -239,7 +241,7 @@ void Connection::log_disconnection(std::string_view why) const {
 void Connection::park(std::uint64_t slot) {
   if (session_.closed()) return;
   session_.responses().park(slot, limits::kWaitingReadBytes);
-  session_.schedule_turn();  // which releases its response budget
+  session_.schedule_turn();  // that turn releases the request's response budget
 }
 
 net::MakeProtocol protocol_for(const RequestHandler& handle_request, access::AuthContext* access,

@@ -5,7 +5,7 @@
 // most earlier responses have been sent. Of requests that complete immediately, only one is handled per loop iteration.
 //
 // Quota: as in Kafka, the quota of a user pauses only connections that have carried records, and their responses tell
-// for how long. Clients send heartbeats and commits on a connection of their own, so those are never held up.
+// for how long. Clients send heartbeats and commits on a separate connection, so a quota never delays them.
 //
 // Failure: a frame that is too long, truncated or malformed, or an unsupported request, closes the connection after all
 // earlier responses. Clients reconnect and retry the requests that got no response. An idle connection stays open,
@@ -74,17 +74,17 @@ class Connection final : public net::ClientProtocol {
   bool bare_login_ = false;
   std::shared_ptr<Connection> self_;  // what responders get; owns the session, until on_closed()
   const Responder::ThrottleTime throttle_time_;
-  io::Duration told_pause_{};  // by the last response
-  bool has_waited_ = false;    // the next request, for the quota
+  io::Duration told_pause_{};  // the pause that the last response announced
+  bool has_waited_ = false;    // the next request has already waited for the quota
   StalledProducerWatch stalled_producer_;
   Caller caller_;
   std::shared_ptr<const bool> open_ = std::make_shared<const bool>(true);  // gone with the connection
   std::int16_t key_ = 0;                                                   // of the requests in flight
-  std::optional<std::int16_t> next_key_;                                   // of the request that is blocked by them
+  std::optional<std::int16_t> next_key_;  // of the request that waits for those, or for the response budget
 };
 
-/// For connections whose requests go to `handle_request`. It outlives them, and so does `access`; without that
-/// everybody may do everything.
+/// Makes the protocol for connections whose requests go to `handle_request`. Both `handle_request` and `access` outlive
+/// the connections. If `access` is null, every client may do everything.
 net::MakeProtocol protocol_for(const RequestHandler& handle_request, access::AuthContext* access = nullptr,
                                ListenerOptions listener = {});
 

@@ -102,7 +102,7 @@ enum class KafkaError : std::int16_t {
 #undef WALRUS_KAFKA_ERROR_ENUM
 };
 
-/// How the metrics count it.
+/// How the metrics count the error.
 ErrorKind kind_of(KafkaError error);
 
 /// For a request that writes records.

@@ -16,9 +16,9 @@ bool is_in_sync(const metadata::View& view, const metadata::SegmentInfo& open, N
   return open.has_replica(node) && view.is_up(node) && view.original(open, node);
 }
 
-/// Exactly `wanted` nodes, also while the open segment has another number: tools take the length for the replication
-/// factor, and Terraform fails if it differs between partitions. Replicas that are not in sync are left out first, and
-/// nodes that are down are added first.
+/// Returns exactly `wanted` nodes, even while the open segment has more or fewer replicas: tools take the length of the
+/// list for the replication factor, and Terraform fails if it differs between partitions. Replicas that are not in sync
+/// are left out first, and nodes that are down are added first.
 std::vector<NodeId> wanted_replicas(const metadata::View& view, const metadata::SegmentInfo& open, std::size_t wanted) {
   std::vector<NodeId> replicas = open.replicas;
   while (replicas.size() > wanted) {

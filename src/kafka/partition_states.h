@@ -27,7 +27,8 @@ class PartitionStates {
     std::weak_ptr<const metadata::PartitionInfo> partition;
     MetadataResponse::Partition state;
   };
-  std::vector<std::tuple<NodeId, metadata::NodeState, metadata::Version>> nodes_;  // that cache_ is valid for
+  // The node states for which cache_ is valid.
+  std::vector<std::tuple<NodeId, metadata::NodeState, metadata::Version>> nodes_;
   std::unordered_map<PartitionId, Cached> cache_;
 };
 

@@ -13,7 +13,7 @@ bool valid_character(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
 }
 
-/// Without its top bit, so that no id begins with a dash when tools print it.
+/// The cluster's half of a topic id. Its top bit is clear, so that no id begins with a dash when tools print it.
 std::uint64_t cluster_half(const metadata::View& view) { return view.cluster_id().high() >> 1; }
 
 }  // namespace

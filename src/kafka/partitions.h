@@ -21,7 +21,7 @@ Uuid topic_uuid(const metadata::View& view, PartitionId topic);
 inline Uuid topic_uuid(const metadata::View& view, const metadata::TopicInfo& topic) {
   return topic_uuid(view, topic.id);
 }
-/// The reverse, also for a topic that was deleted.
+/// The inverse of topic_uuid(). It also works for a topic that was deleted.
 inline PartitionId topic_id_in(const Uuid& id) { return PartitionId(id.low()); }
 /// Null when there is no such topic.
 metadata::TopicPtr find_topic(const metadata::View& view, const Uuid& id);
@@ -70,7 +70,7 @@ std::uint32_t shown_replicas(const Options& options, const metadata::View& view,
 
 /// Kafka's leader epoch: it rises with each segment.
 std::int32_t leader_epoch(const metadata::PartitionInfo& partition);
-/// Checks the client's current leader epoch. Since any node serves any partition, an older one is an error only if a
+/// Checks the client's current leader epoch. Since any node serves any partition, an older epoch is an error only if a
 /// truncation has followed it: the client has to validate its position.
 KafkaError epoch_error(const metadata::PartitionInfo& partition, std::int32_t known);
 

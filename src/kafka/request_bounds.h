@@ -201,7 +201,7 @@ class RequestBounds {
     return check_count(request.states.size() + request.producer_ids.size(), kMaxNamedTransactions, "filters");
   }
 
-  // These have no lists, or only cheap ones.
+  // These requests have no lists, or only lists that are cheap to handle.
   Status apply(DescribeClusterRequest&) const { return {}; }
   Status apply(ListConfigResourcesRequest&) const { return {}; }
   Status apply(DescribeClientQuotasRequest&) const { return {}; }
@@ -271,7 +271,7 @@ class RequestBounds {
     return check_topics(partitions, "partitions");
   }
 
-  /// check_partitions(), and drops the repeated ones.
+  /// Calls check_partitions(), then drops repeated partitions.
   Status bound_partitions(auto& topics) const {
     WALRUS_TRY(check_partitions(topics));
     drop_repeated_partitions(topics);

@@ -44,7 +44,7 @@ class Responder {
   }
 
   std::int16_t version() const { return version_; }
-  /// A response with errors is counted there, by its first one.
+  /// A response with errors is counted in `counters`, under its first error.
   void count_errors_in(Counters& counters) { counters_ = &counters; }
   /// send() then sets `throttle_ms` in a response that is not const. `time` may be null; it lives as long as `done`.
   void report_throttle_time(const ThrottleTime* time) { throttle_time_ = time; }

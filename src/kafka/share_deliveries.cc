@@ -47,7 +47,7 @@ bool ShareDeliveries::any(io::TimePoint now) {
 }
 
 bool ShareDeliveries::has_last_attempt(io::TimePoint now) const {
-  // It is delivered when there are no others, and none follow while it lasts.
+  // A last attempt is delivered only when the member has no other record, and none follows until it ends.
   return ranges_.size() == 1 && ranges_.begin()->second.last_attempt && ranges_.begin()->second.until > now;
 }
 

@@ -1,5 +1,6 @@
 // The records that a share session has delivered and that its member may still be working on: not acknowledged, and
-// with a lock that has not run out. A record at its last attempt must be the only one. Pure; one thread.
+// with a lock that has not run out. A record at its last delivery attempt must be the only record here. Pure; one
+// thread.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +25,7 @@ class ShareDeliveries {
 
   void add(const Range& range, io::TimePoint now, io::Duration lock, bool last_attempt);
   void finish(const Range& range);
-  /// The locks of those records that were delivered here last until then.
+  /// Extends the locks in the range to `until`, for the records that this session has delivered.
   void renew(const Range& range, io::TimePoint until);
 
   bool any(io::TimePoint now);
@@ -44,13 +45,13 @@ class ShareDeliveries {
   using Ranges = std::map<Start, Delivered>;
   static constexpr std::size_t kFewRanges = 64;
 
-  /// The entries that make up the range, after those that cross its ends were split there.
+  /// Splits the entries that cross an end of the range, and returns the entries that make up the range.
   std::pair<Ranges::iterator, Ranges::iterator> isolate(const Range& range);
   Ranges::iterator split_at(const Start& start);
   void forget_expired(io::TimePoint now);
 
   Ranges ranges_;
-  std::size_t check_at_ = kFewRanges;  // at this size the expired ones are forgotten
+  std::size_t check_at_ = kFewRanges;  // when ranges_ has this size, its expired entries are removed
 };
 
 }  // namespace walrus::kafka

@@ -105,7 +105,7 @@ void ShareSession::note_leases(const std::string& partition) {
 void ShareSession::on_disconnected() {
   ended_ = disconnected_ = true;
   clear();
-  // Later, because a fetch that wakes responds, and its connection is in the middle of closing.
+  // Posted, because a fetch that is woken sends its response, and the connection is in the middle of closing.
   context_.loop.post([self = shared_from_this()] {
     self->release_leases();
     self->wake();
@@ -124,7 +124,7 @@ void ShareSession::release_leases() {
 
 ShareSessions::Found ShareSessions::begin_request(const Context& context, const access::Authorizer* authorizer,
                                                   const ShareSessionIndex::Name& name, std::int32_t epoch) {
-  std::erase_if(sessions_, [](const auto& entry) { return entry.second->ended(); });  // through another connection
+  std::erase_if(sessions_, [](const auto& entry) { return entry.second->ended(); });  // ended via another connection
   if (!sessions_.contains(name)) {
     if (epoch != kOpenShareSession) return {nullptr, KafkaError::kShareSessionNotFound};
     if (sessions_.size() >= kMaxShareSessions) return {nullptr, KafkaError::kShareSessionLimitReached};

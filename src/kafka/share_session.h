@@ -1,14 +1,15 @@
 // A share session (KIP-932): the partitions from which one member of a share group fetches through one connection.
-// Acknowledgements may also come through others (share_session_index.h).
+// Acknowledgements may also come through other connections (share_session_index.h).
 //
-// A partition is ready or watched. A fetch asks the ready ones for records, in turn. One that has no more is watched at
-// its leader, and costs later fetches nothing until it is ready again.
+// A partition is ready or watched. A fetch asks the ready partitions for records, in turn. A partition that has no more
+// records is watched at its leader, and costs later fetches nothing until it is ready again.
 //
-// A record at its last attempt must be alone with the member. So a partition that has one next is asked by itself, once
-// the member has finished all else and it is this session's turn. Nothing follows until it has finished that record.
+// A record at its last delivery attempt must be the only record that the member has. So a partition with such a record
+// next is asked by itself, once the member has finished all other records and it is this session's turn (share_turn.h).
+// The member gets nothing more until it has finished that record.
 //
-// A session ends with its connection, and the records that it has on lease are released. Not so when the node stops:
-// the member is still at work then. Loop thread only.
+// A session ends with its connection, and the records that it has on lease are released. They are not released when the
+// node stops, because the member is still working on them. Loop thread only.
 #pragma once
 
 #include <cstddef>
@@ -45,7 +46,7 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
   metadata::LeaseHolder holder() const { return holder_; }
   /// An error unless `epoch` is the next one, or opens or closes the session.
   KafkaError begin_request(std::int32_t epoch);
-  /// By its member, or with its connection.
+  /// The member has closed the session, or its connection is closed.
   bool ended() const { return ended_; }
 
   std::size_t size() const { return partitions_.size(); }
@@ -69,7 +70,7 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
     if (contains(key)) last_attempts_.insert(key);
   }
   bool awaits_last_attempt() const { return !last_attempts_.empty(); }
-  /// One of those partitions. REQUIRES: there is one.
+  /// Removes and returns a partition that was passed to note_last_attempt(). REQUIRES: awaits_last_attempt().
   Key take_last_attempt() { return last_attempts_.extract(last_attempts_.begin()).value(); }
 
   /// The member may have records of the partition on lease.
@@ -90,7 +91,7 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
   std::int32_t next_epoch_ = 0;
   std::set<Key> partitions_;
   std::set<Key> ready_;
-  std::set<Key> watched_;  // a call is in flight
+  std::set<Key> watched_;  // partitions with a watch call in flight
   std::set<Key> last_attempts_;
   Key last_asked_;
   ShareDeliveries deliveries_;
@@ -101,7 +102,7 @@ class ShareSession : public std::enable_shared_from_this<ShareSession> {
   bool disconnected_ = false;
 };
 
-/// The sessions of one connection. Clients have one.
+/// The sessions of one connection. Real clients open only one.
 class ShareSessions {
  public:
   struct Found {

@@ -1,5 +1,6 @@
-// A share session's turn to give its member a last attempt. The sessions of all nodes ask for it at the group's first
-// work queue (cursors/member_turns.h). If that cannot say, the session goes ahead. Loop thread only.
+// A share session's turn to give its member a record at its last delivery attempt. The sessions of all nodes ask for it
+// at the group's first work queue (cursors/member_turns.h). If that queue cannot answer, the session goes ahead. Loop
+// thread only.
 #pragma once
 
 #include <functional>
@@ -20,8 +21,8 @@ class ShareTurn {
 
   /// `done` gets false if another session of the member has the turn. It never runs before this returns.
   void take(std::function<void(bool)> done);
-  /// Renews the turn as long as `needed` holds. Then it lapses: a member that fails must not get the next last attempt
-  /// from another node just before it is gone.
+  /// Renews the turn as long as `needed` returns true. Then the turn is left to lapse: a member that fails must not get
+  /// the next last attempt from another node just before it is gone.
   void keep_while(std::function<bool()> needed);
   void end();
 

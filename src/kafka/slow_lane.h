@@ -18,14 +18,14 @@ class SlowLane {
   using Job = std::move_only_function<bool()>;
 
   explicit SlowLane(io::Loop& loop) : loop_(loop) {}
-  /// Drops the jobs in the order of their turns. That of `jobs_` depends on addresses, and a simulation must not.
+  /// Drops the jobs in the order of their turns. The order of `jobs_` depends on addresses, and a simulation must not.
   ~SlowLane() {
     for (const Connection& connection : turns_) jobs_.erase(connection);
   }
   SlowLane(const SlowLane&) = delete;
   SlowLane& operator=(const SlowLane&) = delete;
 
-  /// If so, later requests of the connection must not overtake that job.
+  /// While a connection has a job here, its later requests must not overtake that job.
   bool has_job_of(const Connection& connection) const { return jobs_.contains(connection); }
   /// The job is dropped when the connection is gone.
   void add(const Connection& connection, Job job);
@@ -34,8 +34,8 @@ class SlowLane {
   void step();
 
   io::Loop& loop_;
-  std::map<Connection, std::deque<Job>, std::owner_less<>> jobs_;  // none is empty
-  std::deque<Connection> turns_;                                   // the same connections
+  std::map<Connection, std::deque<Job>, std::owner_less<>> jobs_;  // no queue is empty
+  std::deque<Connection> turns_;                                   // the keys of jobs_, in turn order
   io::Timer next_step_;
 };
 

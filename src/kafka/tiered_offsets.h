@@ -16,7 +16,8 @@ Offset earliest_local_offset(const metadata::PartitionInfo& partition);
 std::optional<Offset> earliest_pending_upload_offset(const metadata::View& view,
                                                      const metadata::PartitionInfo& partition);
 
-/// The offset before that one. Also empty while the bucket has no record of the partition.
+/// The offset before earliest_pending_upload_offset(). Empty if the topic is not tiered, and while the bucket has no
+/// record of the partition.
 std::optional<Offset> latest_tiered_offset(const metadata::View& view, const metadata::PartitionInfo& partition);
 
 }  // namespace walrus::kafka

@@ -39,8 +39,9 @@ bool name_matches(const AclFilter& filter, const Acl& acl) {
 }
 
 bool matches(const AclFilter& filter, const metadata::AccessPtr& access, const Acl& acl) {
-  // Kafka keeps a cluster open by a setting, which no filter finds. So tools take every ACL that they find for one that
-  // somebody has made, and delete it with its topic or because they do not manage it.
+  // The implicit ACLs that keep a cluster open match only a filter that names them. Kafka uses a setting for this,
+  // which no filter finds. So tools assume that somebody has created each ACL that they find, and delete it with its
+  // topic or because they do not manage it.
   const bool is_named = filter.principal && (!filter.name || *filter.name == acl.name);
   if (!is_named && metadata::is_implicit(access, acl)) return false;
   const auto number_matches = [](std::int8_t wanted, auto number) {

@@ -8,7 +8,7 @@
 
 namespace walrus::kafka {
 
-/// kInvalidArgument for one that this cluster cannot have.
+/// kInvalidArgument for an ACL that this cluster cannot have.
 Result<metadata::Acl> acl_of(const CreateAclsRequest::Acl& acl_request);
 
 void handle_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,

@@ -1,5 +1,5 @@
-// Handles ApiVersions, the first request of a client. Its features are the metadata level and, once all nodes
-// know them, protocol v2 of transactions and the groups of Kafka 4.
+// Handles ApiVersions, the first request of a client. The features in the response are the metadata level and, once all
+// nodes support them, protocol v2 of transactions and the groups of Kafka 4.
 #pragma once
 
 #include <cstdint>

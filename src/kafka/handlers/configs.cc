@@ -51,7 +51,7 @@ std::vector<admin::TopicConfig> default_configs(const Context& context, Resource
   return of == ResourceType::kGroup ? admin::all_group_configs(*view, "") : std::vector<admin::TopicConfig>();
 }
 
-/// The value that is set, then the broker config that would apply otherwise: tools show that as the default.
+/// Adds the value that is set, then the broker config that would apply otherwise: tools show that as the default.
 void add_synonyms(DescribeConfigsResponse::Config& config, std::span<const admin::TopicConfig> defaults) {
   if (!config.is_default || defaults.empty()) {
     config.synonyms.push_back({.name = config.name, .value = config.value, .source = config.source});

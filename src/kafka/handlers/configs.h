@@ -1,4 +1,4 @@
-// Handles the requests that describe and alter topic configs, and that describe this node's configs.
+// Handles the requests that describe and alter the configs of topics and groups, and that describe this node's configs.
 #pragma once
 
 #include "kafka/api.h"

@@ -35,7 +35,7 @@ Isolation isolation_from(std::int8_t level) {
   return level == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
 }
 
-/// Those that overlap the first `count` batches of the part.
+/// The aborted transactions that overlap the first `count` batches of the part.
 std::vector<FetchResponse::Aborted> aborted_in(const PartitionReader::Part& part, std::size_t count) {
   std::vector<FetchResponse::Aborted> aborted;
   if (part.aborted.empty() || count == 0) return aborted;
@@ -175,7 +175,8 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   }
 
   /// librdkafka and franz-go follow a preferred replica before they look at the error, and reset an offset only if the
-  /// leader has refused it. So an error sends nobody away from the leader, and a follower's refusal leads back to it.
+  /// leader has refused it. So a response with an error never redirects a client away from the leader, and a follower
+  /// that refuses an offset redirects the client to the leader.
   void redirect_after_error(FetchResponse::Partition& partition_response,
                             const PartitionReader::PartitionRead& read) const {
     const bool to_leader = read.own_replica && partition_response.error == KafkaError::kOffsetOutOfRange;
@@ -250,7 +251,7 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   Responder responder_;
   std::vector<PartitionReader::PartitionRead> reads_;
   std::vector<FetchResponse::Partition*> partition_responses_;  // into response_, one for each of reads_
-  std::vector<std::size_t> batches_sent_;                       // likewise
+  std::vector<std::size_t> batches_sent_;                       // a count for each of reads_
 };
 
 /// The first version of ListOffsets that supports this special timestamp.
@@ -281,7 +282,7 @@ void fill_tiered_offset(const metadata::View& view, const metadata::PartitionInf
   partition_response.leader_epoch = number(partition.leader_epoch(*partition.holding(*offset)));
 }
 
-/// An epoch that has not begun leaves the response without an end.
+/// For an epoch that has not begun, the response gets no end offset.
 void fill_epoch_end(const metadata::View& view, PartitionId id, SegmentId epoch,
                     OffsetForLeaderEpochResponse::Partition& partition_response) {
   const metadata::PartitionPtr partition = view.find_partition(id);
@@ -370,7 +371,7 @@ void handle_offset_for_leader_epoch(const Context& context, const Caller& caller
     if (partition_request.epoch <= leader_epoch(*partition)) {
       return fill_epoch_end(*view, partition->id, *epoch, partition_response);
     }
-    // The client may have read from a node that is ahead of this one. Without an end it would reset its position.
+    // The client may have read from a node that is ahead of this one. Given no end, it would reset its position.
     context.metadata.barrier(
         [&context, &partition_response, id = partition->id, epoch, end = steps.call()](const Status& caught_up) {
           if (caught_up) {

@@ -32,7 +32,7 @@ inline consumer_groups::MemberName member_name(std::string_view id, std::optiona
 
 consumer_groups::Sender sender_of(const Caller& caller);
 
-/// Calls `method(group, arguments…, done)` of the group's coordinator, on its loop. `done` runs on this one.
+/// Calls `method(group, arguments…, done)` of the group's coordinator, on its loop. `done` runs on the caller's loop.
 void call_coordinator(const Context& context, std::string_view group, auto method, auto done, auto... arguments) {
   context.coordinators.post_to_owner(
       group, [method, name = std::string(group), back = io::on_loop(context.loop, std::move(done)),

@@ -21,9 +21,9 @@ namespace {
 using metadata::Operation;
 using metadata::Resource;
 
-/// Per request; the client retries for the rest.
+/// Max topics that one request creates; the client retries for the rest.
 constexpr std::size_t kMaxTopicsCreated = 1'000;
-/// Per DescribeTopicPartitions response, as in Kafka.
+/// Max partitions in one DescribeTopicPartitions response, as in Kafka.
 constexpr std::int32_t kMaxPagePartitions = 2'000;
 
 /// Describes brokers and topics from one view.
@@ -46,7 +46,7 @@ class Description {
     return {.nodes = brokers_, .cluster_id = view_->cluster_id().hex(), .controller = broker_id(context_.self)};
   }
 
-  /// Null with the reason in `error`.
+  /// Returns the topic, or null with the reason in `error`.
   metadata::TopicPtr find(std::string_view name, KafkaError& error) const {
     const FoundTopic found = find_topic(caller_, Operation::kDescribe, *view_, name);
     error = found.error;
@@ -185,7 +185,7 @@ DescribeTopicPartitionsResponse page_of(const Context& context, const Caller& ca
       std::int32_t index = request.from && request.from->topic == name ? request.from->partition : 0;
       for (; std::cmp_less(index, topic->partitions) && remaining > 0; ++index, --remaining) {
         described.partitions.push_back({description.partition(topic, static_cast<std::uint32_t>(index))});
-        described.partitions.back().state.error = KafkaError::kNone;  // a leader of -1 says it
+        described.partitions.back().state.error = KafkaError::kNone;  // a leader of -1 shows the error
       }
       if (std::cmp_less(index, topic->partitions)) response.next = {.topic = std::string(name), .partition = index};
     }
@@ -221,7 +221,7 @@ void handle_metadata(const Context& context, const Caller& caller, const Metadat
   if (request.may_create_topics && context.options.creates_topics) create_missing(pending, missing);
   const bool lags = std::ranges::any_of(pending->ids, [&](const Uuid& id) { return is_ahead_of(*view, id); });
   if (pending->in_flight == 1 && (lags || !missing.empty())) {
-    ++pending->in_flight;  // another node may have created it a moment ago
+    ++pending->in_flight;  // another node may have created the topic a moment ago
     context.metadata.barrier([pending](const Status&) { pending->on_done(); });
   }
   pending->on_done();

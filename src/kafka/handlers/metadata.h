@@ -1,7 +1,7 @@
 // Handles Metadata and DescribeTopicPartitions: where the nodes are, and which node leads which partition.
 //
 // Any node serves any partition. So when a partition is writable but its leader is down or serves no Kafka clients,
-// this node reports itself as the leader. It then forwards requests, or holds them until there is a leader.
+// this node reports itself as the leader. It then forwards requests, or delays them until there is a leader.
 //
 // Metadata creates unknown topics if both the client and the node allow that.
 #pragma once

@@ -160,7 +160,7 @@ struct CommitRules {
   bool knows_group_not_found = false;
   bool knows_abortable = false;
   bool classic_only = false;
-  ChangeWriter::Change transaction = {};  ///< its fields in the change
+  ChangeWriter::Change transaction = {};  ///< the transaction's fields, to be merged into the change
 
   KafkaError error_for(GroupError error) const {
     const bool is_new_code = error == GroupError::kGroupIdNotFound || error == GroupError::kStaleMemberEpoch;
@@ -245,8 +245,9 @@ void handle_txn_offset_commit(const Context& context, const Caller& caller, cons
 }
 
 /// No client is told NOT_COORDINATOR: librdkafka would not ask again, and never read the partitions that it was
-/// assigned. Any node that has caught up knows the offsets. One that cannot closes the connection, and all clients
-/// retry. The coordinator catches up, too: it may have been replaced, and a member would then go back to old offsets.
+/// assigned. Any node that has caught up knows the offsets. A node that cannot catch up closes the connection, and all
+/// clients retry. The coordinator catches up, too: it may have been replaced, and a member would then go back to old
+/// offsets.
 void handle_offset_fetch(const Context& context, const Caller& caller, Owned<OffsetFetchRequest> request,
                          Responder responder) {
   struct Pending {

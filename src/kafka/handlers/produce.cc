@@ -33,7 +33,7 @@ constexpr std::uint64_t kCheckStepBytes = 4 * limits::kMiB;
 /// A request is validated inline, not in the slow lane, if it decompresses to at most this many times its size.
 constexpr std::uint64_t kUsualCompressionRatio = 32;
 constexpr std::uint64_t kMinCheckBytes = 64 * limits::kKiB;
-/// Of one response. A few compressed bytes can hold many invalid records.
+/// Max record errors in one response. A few compressed bytes can contain many invalid records.
 constexpr std::size_t kMaxRecordErrors = 10'000;
 
 /// write_error() with the codes that are specific to record batches.
@@ -131,9 +131,9 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     std::string_view records;
     std::string kept = {};                            // owns `records` once the request is gone
     std::optional<storage::CheckedBatch> batch = {};  // none: not checked yet, or refused
-    PartitionId id = {};                              // as in BatchWriter::Write
+    PartitionId id = {};                              // see BatchWriter::Write::id
     TransactionTicket ticket = {};
-    std::optional<PartitionId> ordered = {};  // of a batch that has a producer
+    std::optional<PartitionId> ordered = {};  // the partition, if the batch is idempotent
   };
 
   /// False when the remaining batches need more than `bytes`.
@@ -183,7 +183,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
                                  "its transactional id is missing, or it has batches of two producers");
       return true;
     }
-    const ProducerId producer(static_cast<std::uint64_t>(batch->header().producer_id));  // none: above all ids
+    const ProducerId producer(static_cast<std::uint64_t>(batch->header().producer_id));  // -1 (none): above all ids
     if (!producers::is_kafka_producer(producer) && !batch->header().transactional()) {
       batch->set_producer_id(adopted_producer_id(producer));
     }
@@ -262,7 +262,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     if (order) order->next();
   }
 
-  /// Also notes a first batch.
+  /// Whether the producer's first batch for the partition is still unwritten. If `part` is a first batch, notes that.
   bool awaits_first(const Part& part) {
     const std::shared_ptr<ProduceOrder> order = order_.lock();
     const storage::BatchHeader& batch = part.batch->header();
@@ -300,7 +300,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
         parts_[i].response->base_offset = static_cast<std::int64_t>(offsets[i]->value());
         if (const auto order = parts_[i].ordered ? order_.lock() : nullptr) order->note_written(*parts_[i].ordered);
       } else if (producer_ && offsets[i].error().code == ErrorCode::kInvalidTransactionState) {
-        // The ticket came from a view that lagged. The retry gets a new one, or the reason why not.
+        // The ticket came from a view that lagged. The retry gets a new one, or the reason for a refusal.
         refuse_part(*parts_[i].response, KafkaError::kNotEnoughReplicas, offsets[i].error().message());
       } else {
         refuse_part(*parts_[i].response, batch_error(offsets[i].error().code), offsets[i].error().message());
@@ -324,7 +324,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
   const std::int16_t acks_;
   const io::Duration timeout_;
   std::vector<Part> parts_;
-  std::size_t checked_ = 0;        // index of the next one in parts_
+  std::size_t checked_ = 0;        // index in parts_ of the next batch to validate
   std::size_t record_errors_ = 0;  // in the response
   std::uint64_t request_bytes_ = 0;
   std::uint64_t request_budget_ = limits::kMaxDecompressedRequestBytes;  // what the slow lane may still spend

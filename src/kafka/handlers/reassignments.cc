@@ -31,7 +31,7 @@ struct Reassignment {
   AlterPartitionReassignmentsResponse::Partition& response;
 };
 
-/// Where a topic stands in a request, which may name it more than once.
+/// The indexes at which a topic occurs in a request, which may name it more than once.
 using TopicPositions = std::vector<std::size_t>;
 
 std::vector<TopicPositions> positions_by_topic(const AlterPartitionReassignmentsRequest& request) {
@@ -49,7 +49,7 @@ void refuse_remaining(std::span<const Reassignment> reassignments, KafkaError er
   }
 }
 
-/// The checks that Kafka makes, too, in its order. Sets the error in the response.
+/// Makes the same checks as Kafka, in the same order. Sets the error in the response.
 void check_reassignment(const metadata::View& view, const metadata::PartitionPtr& partition, std::size_t shown,
                         bool may_change_count, const Reassignment& reassignment) {
   const auto& nodes = reassignment.request.nodes;
@@ -69,7 +69,8 @@ void check_reassignment(const metadata::View& view, const metadata::PartitionPtr
   }
 }
 
-/// For a request that keeps the number of replicas. While that number is being reached, it is taken for a retry.
+/// For a request that keeps the number of replicas. While a change to that number is still in progress, the request
+/// counts as a retry.
 void refuse_moves(const Context& context, const metadata::View& view, const metadata::TopicInfo& topic,
                   std::span<const Reassignment> reassignments) {
   context.partition_states.follow(view);
@@ -131,7 +132,7 @@ void refuse_reassignments(AlterPartitionReassignmentsResponse& response, const E
   }
 }
 
-/// The partitions that the request asks about and that exist, those of a topic together.
+/// The partitions that the request asks about and that exist, grouped by topic.
 std::vector<metadata::PartitionPtr> partitions_to_list(const metadata::View& view,
                                                        const ListPartitionReassignmentsRequest& request) {
   std::vector<metadata::PartitionPtr> partitions;
@@ -210,8 +211,9 @@ void handle_list_reassignments(const Context& context, const Caller& caller,
     }
     return responder.send(refusal);
   }
-  // A node that lags must not call a change complete of which it has not heard. Without a majority it answers from its
-  // own view, as for Metadata: kafka-topics --describe sends this request, and is needed most during an outage.
+  // A node that lags must not report a change as complete because it has not heard of it. Without a majority it answers
+  // from its own view, as for Metadata: kafka-topics --describe sends this request, and is needed most during an
+  // outage.
   if (!context.metadata.in_contact()) return list_reassignments(context, caller, *request, std::move(responder));
   context.metadata.barrier([&context, caller, request, responder = std::move(responder)](const Status&) mutable {
     list_reassignments(context, caller, *request, std::move(responder));

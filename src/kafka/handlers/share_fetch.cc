@@ -27,7 +27,7 @@ using QueueResult = Result<cursors::GroupResponse>;
 using QueueVerb = cursors::GroupCall::Verb;
 
 constexpr std::size_t kPartitionsAtOnce = 8;  // they divide the records and bytes of a fetch
-/// How long a fetch waits while its member has to finish records first. Their acknowledgements queue behind it.
+/// How long a fetch waits while its member has to finish records first. Acknowledgements queue behind the fetch.
 constexpr io::Duration kBusyMemberWait = std::chrono::milliseconds(50);
 
 /// Nothing if the batches are malformed.
@@ -135,7 +135,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
         config(metadata::kShareRenewConfig, "true") != "true") {
       return refuse(outcome, KafkaError::kInvalidRecordState, "the group's config does not allow renewals");
     }
-    session_->note_leases(partition->name);  // they may be from an earlier session
+    session_->note_leases(partition->name);  // the leases may be from an earlier session
     const bool had_last_attempt = session_->has_last_attempt();
     std::vector<ShareDeliveries::Range> renewed;
     for (const Acknowledgement& one : *ranges) {
@@ -168,7 +168,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     whole_batches_ = request.acquire_mode == ShareFetchRequest::kWholeBatches;
     const auto wait = std::min<io::Duration>(std::chrono::milliseconds(request.max_wait_ms), limits::kMaxReadWait);
     deadline_ = context_.loop.now() + wait;
-    if (request.max_wait_ms <= 0) session_->make_all_ready();  // it cannot wait for what a watch is about to report
+    if (request.max_wait_ms <= 0) session_->make_all_ready();  // the fetch cannot wait for a watch to report
     unasked_ = session_->size();
   }
 
@@ -217,7 +217,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     return true;
   }
 
-  /// The member may have acknowledged it through another node.
+  /// The member may have acknowledged the record at its last attempt through another node.
   void forget_last_attempt_if_over() {
     const ShareDeliveries::Range record = session_->deliveries().last_attempt();
     const FoundPartition partition = find(record.partition);
@@ -247,7 +247,7 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     return true;
   }
 
-  /// The acquisition for which the session has taken its turn is over.
+  /// After the acquisition for which the turn was taken: keeps the turn if a last attempt was acquired, else ends it.
   void settle_turn() {
     if (!session_->has_last_attempt()) return session_->turn().end();
     session_->turn().keep_while([session = session_.get()] { return session->has_last_attempt(); });
@@ -352,19 +352,19 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
   const Caller caller_;
   const std::shared_ptr<ShareSession> session_;  // owns this object while it waits
   std::optional<Responder> fetch_responder_;
-  Acknowledged acknowledged_;                        // in its place, for a ShareAcknowledge
+  Acknowledged acknowledged_;                        // replaces fetch_responder_ for a ShareAcknowledge
   std::map<Key, SharePartitionFetched> partitions_;  // of the response
-  std::optional<std::uint32_t> lease_ms_;            // the shortest
+  std::optional<std::uint32_t> lease_ms_;            // the shortest lease time of the partitions
   std::uint32_t max_records_ = 0;
   std::size_t max_bytes_ = 0;
   io::TimePoint deadline_;
-  std::size_t unasked_ = 0;    // so many partitions may still be asked after the deadline
-  std::size_t acquiring_ = 0;  // calls in flight
-  std::size_t writing_ = 0;    // likewise
+  std::size_t unasked_ = 0;    // number of partitions that may still be asked after the deadline
+  std::size_t acquiring_ = 0;  // calls in flight that acquire records, or prepare for that
+  std::size_t writing_ = 0;    // calls in flight that acknowledge or release records
   io::Timer timer_;
   bool closes_ = false;
   bool whole_batches_ = false;
-  bool member_is_busy_ = false;  // so this fetch gets no last attempt
+  bool member_is_busy_ = false;  // if true, this fetch gets no record at its last attempt
   bool has_turn_ = false;
   bool has_result_ = false;
 };
@@ -394,8 +394,8 @@ ShareSessions::Found begin_share_request(const Context& context, const Caller& c
   return caller.share_sessions->begin_request(context, caller.authorizer, name, request.session_epoch);
 }
 
-/// A ShareAcknowledge for a session that another connection has opened. It goes from shard to shard until it finds
-/// that.
+/// A ShareAcknowledge for a session that another connection has opened. It goes from shard to shard until it finds the
+/// session.
 struct StrayAcknowledge {
   Owned<ShareAcknowledgeRequest> request;
   std::shared_ptr<access::Caller> user;  // a copy
@@ -416,7 +416,7 @@ void pass_on(const Context& from, StrayAcknowledge stray) {
     if (!session || session->ended()) return pass_on(context, std::move(stray));
     stray.error = session->begin_request(request.session_epoch);
     if (stray.error != KafkaError::kNone) {
-      return pass_on(context, std::move(stray));  // another shard may have a newer one
+      return pass_on(context, std::move(stray));  // another shard may have a newer session
     }
     Caller caller{.authorizer = found->authorizer, .user = std::move(stray.user)};
     std::make_shared<PendingShare>(context, std::move(caller), std::move(session))

@@ -42,7 +42,8 @@ bool take_assignment(const CreateTopicsRequest::Topic& topic_request, admin::New
   return topic_response.error == KafkaError::kNone;
 }
 
-/// New partitions get the replicas of their topic. In a cluster with fewer nodes than that, clients see fewer.
+/// New partitions get their topic's number of replicas. In a cluster with fewer nodes, clients see a lower number, so
+/// an assignment may have either number.
 Status check_assignment(const metadata::View& view, const metadata::TopicPtr& topic,
                         const CreatePartitionsRequest::Topic& topic_request) {
   if (!topic_request.assignments) return {};
@@ -178,7 +179,7 @@ void delete_one(const Context& context, const Caller& caller, DeleteTopicsRespon
   const admin::Call call = admin_call(context, caller, "delete topic " + name);
   if (!authorize_first(call, Action::kDeleteTopic, name, topic_response) ||
       (!sees && !authorize_first(call, Action::kDescribeTopic, name, topic_response))) {
-    if (!topic_response.name) topic_response.message.reset();  // it would reveal the name
+    if (!topic_response.name) topic_response.message.reset();  // the message would reveal the name
     return;
   }
   if (!topic) return refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});

@@ -16,7 +16,7 @@ namespace {
 using metadata::Operation;
 using metadata::Resource;
 
-/// Kafka's. No transaction is ever in the last two here.
+/// Kafka's names of transaction states. In Walrus no transaction is ever in the last two.
 constexpr std::array<std::string_view, 8> kTransactionStates = {"Empty",        "Ongoing",          "PrepareCommit",
                                                                 "PrepareAbort", "CompleteCommit",   "CompleteAbort",
                                                                 "Dead",         "PrepareEpochFence"};

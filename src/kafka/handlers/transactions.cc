@@ -14,7 +14,7 @@ namespace {
 constexpr std::int16_t kFencedSinceInit = 4;
 constexpr std::int16_t kFencedSince = 2;
 
-/// Clients repeat the request after any error that does not concern it, also after an unknown outcome.
+/// An error that the request itself has not caused, including an unknown outcome, becomes a code that clients retry.
 KafkaError coordinator_error(ErrorCode code, bool knows_fenced) {
   switch (code) {
     case ErrorCode::kProducerFenced:
@@ -36,7 +36,7 @@ KafkaError coordinator_error(ErrorCode code, bool knows_fenced) {
   }
 }
 
-/// For those that have none yet.
+/// Sets the error on each partition that has no error yet.
 void set_partition_errors(AddPartitionsToTxnResponse& response, KafkaError error) {
   for (auto& topic : response.topics) {
     for (PartitionError& partition : topic.partitions) {
@@ -45,8 +45,8 @@ void set_partition_errors(AddPartitionsToTxnResponse& response, KafkaError error
   }
 }
 
-/// The callback that completes and sends `response`. A request that may be a delayed one gets none: its connection is
-/// closed, and a client that is alive repeats it on a new one.
+/// The callback that completes and sends `response`. A request that may have been delayed on its way (kConflict) gets
+/// no response: its connection is closed, and a client that is alive repeats the request on a new connection.
 template <class Response>
 auto responding(Response response, Responder responder, std::int16_t fenced_since = kFencedSince) {
   return [response = std::move(response), responder = std::move(responder), fenced_since](const auto& result) mutable {

@@ -7,7 +7,7 @@
 
 namespace walrus::kafka {
 
-/// The node that clients are sent to. Any other would serve them, too.
+/// The node that clients are sent to. Any other node would serve them, too.
 NodeId transaction_coordinator(const metadata::View& view, std::string_view transactional_id);
 
 /// kNone if the id is valid, the caller may write with it, and the cluster has transactions.
@@ -19,13 +19,13 @@ metadata::TransactionalProducer producer_in(std::string_view transactional_id, c
                                                        static_cast<std::uint16_t>(named.producer_epoch)});
 }
 
-// Of producers (transactions.cc). InitProducerId also serves those that are only idempotent.
+// The requests of producers (transactions.cc). InitProducerId also serves producers that are only idempotent.
 void handle_init_producer_id(const Context&, const Caller&, const InitProducerIdRequest&, Responder);
 void handle_add_partitions_to_txn(const Context&, const Caller&, const AddPartitionsToTxnRequest&, Responder);
 void handle_add_offsets_to_txn(const Context&, const Caller&, const AddOffsetsToTxnRequest&, Responder);
 void handle_end_txn(const Context&, const Caller&, const EndTxnRequest&, Responder);
 
-// Of tools (transaction_tools.cc).
+// The requests of tools (transaction_tools.cc).
 /// Aborts whole transactions. Commit markers are refused.
 void handle_write_txn_markers(const Context&, const Caller&, Owned<WriteTxnMarkersRequest>, Responder);
 void handle_describe_producers(const Context&, const Caller&, Owned<DescribeProducersRequest>, Responder);

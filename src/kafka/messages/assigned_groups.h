@@ -16,7 +16,7 @@ namespace walrus::kafka {
 
 using PartitionsOfTopicId = RequestTopic<std::int32_t, 0>;
 
-struct ConsumerGroupHeartbeatRequest {  // key 68. Null and -1: as before
+struct ConsumerGroupHeartbeatRequest {  // key 68. Null and -1 mean unchanged
   std::string_view group = {};
   std::string_view member = {};
   std::int32_t epoch = 0;
@@ -39,7 +39,7 @@ struct ShareGroupHeartbeatRequest : ConsumerGroupHeartbeatRequest {  // key 76
   void fields(auto& wire) { wire(group, member, epoch, rack, topics); }
 };
 
-struct GroupHeartbeatResponse {  // to both
+struct GroupHeartbeatResponse {  // to both heartbeat requests
   struct Assignment {
     std::vector<PartitionsOfTopicId> topics;
     void fields(auto& wire) { wire(topics); }
@@ -50,7 +50,7 @@ struct GroupHeartbeatResponse {  // to both
   std::optional<std::string> member = {};
   std::int32_t epoch = 0;
   std::int32_t interval_ms = 0;
-  std::optional<Assignment> assignment = {};  // null: as before
+  std::optional<Assignment> assignment = {};  // null: unchanged
   void fields(auto& wire) { wire(throttle_ms, error, message, member, epoch, interval_ms, assignment); }
 };
 

@@ -1,4 +1,4 @@
-// The requests that describe and alter the configs of topics and brokers.
+// The requests that describe and alter the configs of topics, groups and brokers.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ struct DescribeConfigsRequest {  // key 32
   struct Resource {
     ResourceType type = ResourceType::kTopic;
     std::string_view name = {};
-    std::optional<std::vector<std::string_view>> keys = {};  ///< null or none: all
+    std::optional<std::vector<std::string_view>> keys = {};  ///< null or empty: all
     void fields(auto& wire) { wire(type, name, keys); }
   };
   std::vector<Resource> resources = {};
@@ -122,7 +122,7 @@ struct AlterConfigsResponse {
 };
 
 struct ListConfigResourcesRequest {      // key 74
-  std::vector<ResourceType> types = {};  ///< none: all; version 0 asks for kClientMetrics
+  std::vector<ResourceType> types = {};  ///< empty: all; version 0 asks for kClientMetrics
   void fields(auto& wire) { wire.since(1, types); }
 };
 

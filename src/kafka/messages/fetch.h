@@ -21,9 +21,9 @@ struct FetchRequest {                             // key 1
     std::int32_t index = 0;
     std::int32_t leader_epoch = -1;  ///< as the client knows it
     std::int64_t offset = 0;
-    std::int64_t start_offset = -1;  ///< of followers
+    std::int64_t start_offset = -1;  ///< only Kafka's followers set it
     std::int32_t max_bytes = 0;
-    std::int32_t last_fetched_epoch = -1;  ///< of followers
+    std::int32_t last_fetched_epoch = -1;  ///< only Kafka's followers set it
     void fields(auto& wire) {
       wire(index);
       wire.since(9, leader_epoch);
@@ -108,9 +108,9 @@ struct ListOffsetsRequest {  // key 2
   static constexpr std::int64_t kLatest = -1;
   static constexpr std::int64_t kEarliest = -2;
   static constexpr std::int64_t kMaxTimestamp = -3;           ///< from version 7 on
-  static constexpr std::int64_t kEarliestLocal = -4;          ///< 8
-  static constexpr std::int64_t kLatestTiered = -5;           ///< 9
-  static constexpr std::int64_t kEarliestPendingUpload = -6;  ///< 11
+  static constexpr std::int64_t kEarliestLocal = -4;          ///< from version 8 on
+  static constexpr std::int64_t kLatestTiered = -5;           ///< from version 9 on
+  static constexpr std::int64_t kEarliestPendingUpload = -6;  ///< from version 11 on
 
   struct Partition {
     std::int32_t index = 0;
@@ -167,7 +167,7 @@ struct OffsetForLeaderEpochRequest {  // key 23
   struct Partition {
     std::int32_t index = 0;
     std::int32_t current_epoch = -1;
-    std::int32_t epoch = -1;  ///< whose end is asked for
+    std::int32_t epoch = -1;  ///< the epoch whose end is asked for
     void fields(auto& wire) {
       wire(index);
       wire.since(2, current_epoch);
@@ -188,7 +188,7 @@ struct OffsetForLeaderEpochResponse {
   struct Partition {
     KafkaError error = KafkaError::kNone;
     std::int32_t index = 0;
-    std::int32_t epoch = -1;  ///< the greatest one that is not above the one asked for
+    std::int32_t epoch = -1;  ///< the greatest epoch that is not above the requested one
     std::int64_t end = -1;
     void fields(auto& wire) {
       wire(error, index);

@@ -85,7 +85,7 @@ struct JoinGroupResponse {
   std::int32_t throttle_ms = 0;
   KafkaError error = KafkaError::kNone;
   std::int32_t generation = -1;
-  std::optional<std::string_view> protocol = {};  // null from version 7 on only
+  std::optional<std::string_view> protocol = {};  // may be null only from version 7 on
   std::string_view leader = {};
   std::string_view member = {};
   std::vector<Member> members = {};
@@ -194,8 +194,8 @@ struct LeaveGroupResponse {
 };
 
 struct ListGroupsRequest {                    // key 16
-  std::vector<std::string_view> states = {};  // none: all
-  std::vector<std::string_view> types = {};   // likewise
+  std::vector<std::string_view> states = {};  // empty: all states
+  std::vector<std::string_view> types = {};   // empty: all types
   void fields(auto& wire) {
     wire.since(4, states);
     wire.since(5, types);

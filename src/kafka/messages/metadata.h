@@ -110,7 +110,7 @@ struct DescribeTopicPartitionsRequest {  // key 75
     std::string_view name = {};
     void fields(auto& wire) { wire(name); }
   };
-  std::vector<Topic> topics = {};  ///< none: all
+  std::vector<Topic> topics = {};  ///< empty: all
   std::int32_t max_partitions = 0;
   std::optional<PartitionCursor> from = {};
   void fields(auto& wire) { wire(topics, max_partitions, from); }
@@ -119,7 +119,8 @@ struct DescribeTopicPartitionsRequest {  // key 75
 struct DescribeTopicPartitionsResponse {
   struct Partition {
     MetadataResponse::Partition state = {};
-    std::optional<std::vector<std::int32_t>> eligible = std::vector<std::int32_t>();  ///< as leaders, but not in sync
+    /// Eligible leaders outside the ISR.
+    std::optional<std::vector<std::int32_t>> eligible = std::vector<std::int32_t>();
     std::optional<std::vector<std::int32_t>> last_eligible = std::vector<std::int32_t>();
     void fields(auto& wire) {
       wire(state.error, state.index, state.leader, state.leader_epoch, state.replicas, state.in_sync);

@@ -46,7 +46,7 @@ struct OffsetCommitRequest {  // key 8
   }
 };
 
-/// Of OffsetCommit and OffsetDelete.
+/// A topic in the responses to OffsetCommit and OffsetDelete.
 using PartitionErrors = ResponseTopic<PartitionError, kOffsetsByIdSince>;
 
 struct OffsetCommitResponse {
@@ -108,7 +108,7 @@ struct OffsetFetchRequest {  // key 9
     }
   };
   Group only = {};      // in the versions before kManySince
-  bool stable = false;  // not those of open transactions
+  bool stable = false;  // withhold offsets that an open transaction may replace
   std::vector<Group> groups = {};
   void fields(auto& wire) {
     wire.version() >= kManySince ? wire(groups) : only.fields(wire);
@@ -119,7 +119,7 @@ struct OffsetFetchRequest {  // key 9
 struct OffsetFetchResponse {
   struct Partition {
     std::int32_t partition = 0;
-    std::int64_t offset = -1;  // the group has none
+    std::int64_t offset = -1;  // -1: the group has no offset
     std::int32_t leader_epoch = -1;
     std::string metadata = {};
     KafkaError error = KafkaError::kNone;

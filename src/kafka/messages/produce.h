@@ -68,8 +68,8 @@ struct ProduceResponse {
 struct InitProducerIdRequest {  // key 22
   std::optional<std::string_view> transactional_id = {};
   std::int32_t transaction_timeout_ms = 0;
-  std::int64_t producer_id = -1;     ///< what the producer had before
-  std::int16_t producer_epoch = -1;  ///< likewise
+  std::int64_t producer_id = -1;     ///< the id that the producer had before
+  std::int16_t producer_epoch = -1;  ///< the epoch that the producer had before
 
   void fields(auto& wire) {
     wire(transactional_id, transaction_timeout_ms);

@@ -14,7 +14,7 @@ namespace walrus::kafka {
 /// One component of the entity that a quota applies to: a user, a client id or an address.
 struct QuotaEntity {
   std::string type = {};
-  std::optional<std::string> name = {};  ///< null: all that have no quota of their own
+  std::optional<std::string> name = {};  ///< null: all entities that have no quota of their own
   void fields(auto& wire) { wire(type, name); }
 };
 

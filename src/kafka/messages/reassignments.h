@@ -52,7 +52,7 @@ struct ListPartitionReassignmentsRequest {  // key 46
 struct ListPartitionReassignmentsResponse {
   struct Partition {
     std::int32_t index = 0;
-    std::vector<std::int32_t> replicas = {};  ///< with those in `adding` and `removing`
+    std::vector<std::int32_t> replicas = {};  ///< including the nodes in `adding` and `removing`
     std::vector<std::int32_t> adding = {};
     std::vector<std::int32_t> removing = {};
     void fields(auto& wire) { wire(index, replicas, adding, removing); }

@@ -158,7 +158,7 @@ struct DescribeUserScramCredentialsRequest {  // key 50
     std::string_view name = {};
     void fields(auto& wire) { wire(name); }
   };
-  std::optional<std::vector<User>> users = {};  // null or none: all
+  std::optional<std::vector<User>> users = {};  // null or empty: all
   void fields(auto& wire) { wire(users); }
 };
 

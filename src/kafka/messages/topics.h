@@ -23,7 +23,7 @@ struct CreateTopicsRequest {  // key 19
   struct Topic {
     std::string_view name = {};
     std::int32_t partitions = -1;  ///< -1: the default of the node
-    std::int16_t replicas = -1;    ///< likewise
+    std::int16_t replicas = -1;    ///< -1: the default of the node
     std::vector<Assignment> assignments = {};
     std::vector<ConfigValue> configs = {};
     void fields(auto& wire) { wire(name, partitions, replicas, assignments, configs); }

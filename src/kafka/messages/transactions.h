@@ -135,7 +135,7 @@ struct DescribeTransactionsResponse {
 };
 
 struct ListTransactionsRequest {              // key 66
-  std::vector<std::string_view> states = {};  ///< each filter passes all when it is empty
+  std::vector<std::string_view> states = {};  ///< an empty filter, here and below, matches everything
   std::vector<std::int64_t> producer_ids = {};
   std::int64_t min_duration_ms = -1;
   std::optional<std::string_view> id_pattern = {};
