@@ -29,13 +29,13 @@ inline constexpr std::int32_t kAwayEpoch = -2;  ///< a static member has left, a
 using TopicNames = std::vector<std::string>;  ///< ascending, each once
 /// Approximate memory use.
 std::size_t bytes_of_names(const TopicNames& names);
-/// With the member epoch from which the member has had each.
+/// A member's partitions, each with the member epoch since which the member has had it.
 using OwnedPartitions = std::map<TopicPartition, std::int32_t>;
 
 struct Subscription {
   TopicNames topics = {};
   std::string pattern = {};   ///< empty: none
-  TopicNames matched = {};    ///< by the pattern, among the topics that the member may describe
+  TopicNames matched = {};    ///< the topics that match the pattern and that the member may describe
   std::string assignor = {};  ///< empty: any
 
   TopicNames all_topics() const;
@@ -53,16 +53,16 @@ struct AssignedMember {
   std::vector<Protocol> protocols = {};  ///< only of a member that speaks the classic protocol
 
   std::int32_t epoch = kJoinEpoch;
-  std::int32_t previous_epoch = kJoinEpoch;  ///< which it still sends if it has missed a response
+  std::int32_t previous_epoch = kJoinEpoch;  ///< the member still sends this epoch if it has missed a response
   TopicPartitions target = {};
   OwnedPartitions assigned = {};
-  OwnedPartitions revoking = {};  ///< nobody else gets them until it confirms that it has given them up
+  OwnedPartitions revoking = {};  ///< nobody else gets these until the member confirms that it has given them up
 
   // Not stored.
   io::TimePoint expires = {};
-  std::optional<io::TimePoint> revoke_by = {};  ///< or it is removed
+  std::optional<io::TimePoint> revoke_by = {};  ///< the member is removed unless it has revoked by then
   std::optional<io::TimePoint> matched_at = {};
-  std::size_t topics_at_match = 0;  ///< in the cluster
+  std::size_t topics_at_match = 0;  ///< the number of topics in the cluster at matched_at
 
   bool is_classic() const { return !protocols.empty(); }
   TopicPartitions assignment() const;
@@ -80,18 +80,18 @@ struct AssignedGroup {
   GroupType type = GroupType::kConsumer;
   std::int32_t epoch = 1;                                 ///< rises when members, subscriptions or topics change
   std::int32_t assignment_epoch = 1;                      ///< the epoch for which the targets were computed
-  std::map<std::string, Topic, std::less<>> topics = {};  ///< those subscribed to, as they were then
+  std::map<std::string, Topic, std::less<>> topics = {};  ///< the subscribed topics, as of assignment_epoch
   std::map<std::string, AssignedMember> members = {};     ///< by id
 
   /// The member has exactly its target.
   bool is_settled(const AssignedMember& member) const;
   /// Kafka's name of the state.
   const char* state_name() const;
-  /// The one that most members ask for.
+  /// The assignor that most members ask for.
   std::string_view assignor() const;
   /// Null when no member has this instance id.
   const std::string* id_of(const std::string& instance) const;
-  /// By its id, or else by its instance id. Null for a new member.
+  /// Finds a member by its id, or else by its instance id. Null for a new member.
   const AssignedMember* find(const MemberName& member) const;
   /// kNone if `member` is a current member, else the error for its request.
   GroupError check(const MemberName& member) const;
@@ -102,7 +102,7 @@ struct AssignedGroup {
   std::size_t assign(const metadata::View& view);
 };
 
-/// ConsumerGroupHeartbeat or ShareGroupHeartbeat. What is missing has not changed.
+/// ConsumerGroupHeartbeat or ShareGroupHeartbeat. A field that is missing has not changed.
 struct MemberHeartbeat {
   GroupType type = GroupType::kConsumer;
   MemberName member = {};
@@ -110,7 +110,7 @@ struct MemberHeartbeat {
   std::string client_id = {};
   std::string client_host = {};
   io::Duration session_timeout{};
-  io::Duration interval{};  ///< between its heartbeats
+  io::Duration interval{};  ///< between the member's heartbeats
   std::optional<io::Duration> rebalance_timeout = {};
   std::optional<std::string> rack = {};
   std::optional<TopicNames> topics = {};
@@ -118,14 +118,14 @@ struct MemberHeartbeat {
   std::optional<TopicNames> matched = {};  ///< comes with each pattern
   std::optional<std::string> assignor = {};
   std::optional<TopicPartitions> owned = {};
-  std::vector<Protocol> protocols = {};  ///< only if it stands for a JoinGroup
+  std::vector<Protocol> protocols = {};  ///< only if the heartbeat stands for a JoinGroup
   Sender sender = {};
 
-  /// It has all fields, as after an error.
+  /// The heartbeat has all fields, as a member sends it after an error.
   bool is_full() const;
-  /// The most that it can add to the memory use of a group.
+  /// The most that the heartbeat can add to the memory use of a group.
   std::size_t bytes() const;
-  /// What it adds to the bytes of its member. At least 1 if it changes the topics, since that may add partitions.
+  /// The bytes that the heartbeat adds to its member. At least 1 if it changes the topics, which may add partitions.
   std::size_t growth_of(const AssignedMember& known) const;
 };
 
@@ -134,7 +134,7 @@ struct HeartbeatResult {
   std::string message = {};
   std::int32_t epoch = 0;
   io::Duration interval{};
-  std::optional<TopicPartitions> assignment = {};  ///< none: as before
+  std::optional<TopicPartitions> assignment = {};  ///< none: unchanged
   /// If not empty, nothing was executed: the caller matches this pattern with the member's ACLs, and calls again.
   std::string pattern_to_match = {};
 };

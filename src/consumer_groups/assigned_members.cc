@@ -34,8 +34,8 @@ bool may_own_any(const MemberHeartbeat& request, const OwnedPartitions& partitio
 
 bool knows_its_epoch(const AssignedMember& member, const MemberHeartbeat& request) {
   if (request.epoch == kJoinEpoch || request.epoch == member.epoch) return true;
-  // A heartbeat that the member has given up may have raised the epoch again, after its retry has told the member one
-  // that lies between these two.
+  // A heartbeat that the member has abandoned may arrive after its retry, and raise the epoch again. The member then
+  // knows an epoch between `previous_epoch` and `epoch`.
   const bool is_recent =
       member.previous_epoch > kJoinEpoch && request.epoch >= member.previous_epoch && request.epoch < member.epoch;
   if ((request.epoch != member.previous_epoch && !is_recent) || member.epoch == kAwayEpoch) return false;
@@ -94,7 +94,8 @@ HeartbeatResult AssignedMembers::heartbeat(MemberHeartbeat request, const metada
   HeartbeatResult result{.epoch = member.epoch, .interval = request.interval};
   if (!changed && !may_have_missed && request.epoch != kJoinEpoch) return result;
   result.assignment = member.assignment();
-  // Only a write shows that this coordinator was not replaced by one that has taken these partitions away.
+  // A new revision forces a write to the metadata. Only that write proves that no other coordinator has replaced this
+  // one and taken these partitions away.
   const bool gives_more = !request.owned || !std::ranges::includes(*request.owned, *result.assignment);
   if (gives_more && group_.type == GroupType::kConsumer) ++revision_;
   return result;
@@ -208,7 +209,7 @@ bool AssignedMembers::reconcile(AssignedMember& member, const MemberHeartbeat& r
   }
   free_partitions(member.revoking);
   if (member.epoch != group_.assignment_epoch) {
-    // A join may be a delayed one, whose retry has told the member its epoch.
+    // A join may arrive late, after its retry has already told the member its epoch.
     member.previous_epoch = request.epoch == kJoinEpoch ? member.epoch : request.epoch;
     member.epoch = group_.assignment_epoch;
     ++revision_;

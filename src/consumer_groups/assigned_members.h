@@ -21,19 +21,19 @@ namespace walrus::consumer_groups {
 
 class AssignedMembers {
  public:
-  /// The timeouts of the members restart.
+  /// Continues the group. The timeouts of its members restart.
   AssignedMembers(AssignedGroup group, io::TimePoint now);
 
   HeartbeatResult heartbeat(MemberHeartbeat request, const metadata::ViewPtr& view, io::TimePoint now);
   /// The heartbeat of a classic member. True if it has to join again, since its assignment is to change.
-  /// REQUIRES: it is a member.
+  /// REQUIRES: `id` is a member.
   bool must_rejoin(const std::string& id, const metadata::ViewPtr& view, io::TimePoint now);
   /// An operator may name a static member by its instance id alone.
   GroupError leave(const MemberName& member);
   /// An older epoch suffices for partitions that the member has had since then.
   GroupError may_commit(const std::string& id, std::int32_t epoch, const TopicPartitions& partitions) const;
   void tick(io::TimePoint now);
-  /// May be too early.
+  /// May be earlier than any actual deadline.
   std::optional<io::TimePoint> next_deadline() const { return next_deadline_; }
 
   const AssignedGroup& group() const { return group_; }
@@ -52,8 +52,9 @@ class AssignedMembers {
   GroupError identify(const MemberHeartbeat& request);
   HeartbeatResult depart(const MemberHeartbeat& request);
   void update(AssignedMember& member, MemberHeartbeat& request);
-  /// Topics that a member's pattern finds first count for all members with that pattern, so that they are assigned
-  /// once. Each of these matches with its own ACLs before it is told anything.
+  /// When a member's pattern is the first to match a topic, the topic is added for all members with that pattern, so
+  /// that it is assigned only once. Each of these members matches the pattern with its own ACLs before it is told
+  /// anything.
   void share_new_topics(const AssignedMember& finder, const MemberHeartbeat& request, const metadata::View& view);
   void refresh_targets(const metadata::ViewPtr& view, io::TimePoint now);
   /// True if the member's assignment has changed.
@@ -69,7 +70,7 @@ class AssignedMembers {
   std::uint64_t revision_ = 0;
   std::size_t member_bytes_ = 0;
   std::size_t partitions_ = 0;  // of all targets
-  metadata::ViewPtr checked_;   // the group's topics were last compared with it
+  metadata::ViewPtr checked_;   // the view with which the group's topics were last compared
   io::TimePoint next_assignment_{};
   std::optional<io::TimePoint> next_deadline_;
 };

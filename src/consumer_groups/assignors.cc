@@ -42,7 +42,7 @@ class Pool {
   }
 
   void assign_free() {
-    // A member gives away its last partitions. In this order they are of all its topics.
+    // A member gives away its last partitions. Sorting by index first spreads these over all its topics.
     const auto index_first = [](const TopicPartition& one) { return std::pair(one.index, one.topic); };
     for (auto& [member, held] : held_) std::ranges::sort(held, {}, index_first);
     rank_members();
@@ -88,7 +88,7 @@ class Pool {
   std::set<std::pair<std::size_t, std::size_t>> by_load_;  // load and member
 };
 
-/// For a topic with more subscribers than partitions: each subscriber gets one.
+/// For a topic with more subscribers than partitions: each subscriber gets one partition.
 void spread_subscribers(const SubscribedTopic& topic, const Assignments& before, Assignments& after) {
   const std::size_t min_members = topic.subscribers.size() / topic.partitions;
   std::size_t with_one_more = topic.subscribers.size() % topic.partitions;

@@ -34,8 +34,8 @@ inline constexpr std::string_view kShareAssignor = "simple";
 /// few partitions as possible change their member.
 Assignments assign_uniformly(std::span<const SubscribedTopic> topics, const Assignments& before);
 
-/// The subscribers of each topic get consecutive partitions. Topics with the same subscribers and as many partitions
-/// are divided alike, so that a member can join them.
+/// The subscribers of each topic get consecutive partitions. Topics with the same subscribers and the same number of
+/// partitions are divided alike, so that a member can join them.
 Assignments assign_ranges(std::span<const SubscribedTopic> topics, std::size_t members);
 
 /// Each partition gets a subscriber, and each subscriber a partition of each of its topics. Members keep their

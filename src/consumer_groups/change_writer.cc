@@ -34,7 +34,7 @@ GroupError group_error_of(const Status& status, const ChangeWriter::Change& chan
     case ErrorCode::kMetadataFull:
       log_refusal("a commit of offsets is refused: " + status.error().message());
       return GroupError::kPolicyViolation;
-    case ErrorCode::kOverloaded:  // unfinished transactions may be the cause, and they end
+    case ErrorCode::kOverloaded:  // unfinished transactions may be the cause, and they will end
       return change.adds_group() ? GroupError::kCoordinatorNotAvailable : GroupError::kInvalidCommitOffsetSize;
     default:
       return GroupError::kInvalidCommitOffsetSize;

@@ -33,7 +33,7 @@ struct GroupChanges {
                             const metadata::ChangeResults::Result* result);
 };
 
-/// For the requests that have waited for a group that was not opened.
+/// The error for the requests that have waited for a group which could not be opened.
 GroupError error_of_opening(const Result<metadata::Applied>& applied);
 
 class ChangeWriter {

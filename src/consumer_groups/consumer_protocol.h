@@ -31,7 +31,7 @@ struct ClassicAssignment {
 
 /// Nothing for malformed bytes.
 std::optional<ClassicSubscription> parse_subscription(std::string_view bytes);
-/// Likewise. No bytes at all are an empty assignment.
+/// Nothing for malformed bytes. Zero bytes are an empty assignment.
 std::optional<ClassicAssignment> parse_assignment(std::string_view bytes);
 /// `version`: of the member's subscription.
 std::string encode_assignment(const PartitionsByTopic& partitions, std::uint16_t version);

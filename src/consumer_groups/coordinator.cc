@@ -42,8 +42,8 @@ struct Coordinator::Group {
   GroupBudget::Charge charge;
   Epoch epoch;  // none while it is being opened
   Membership members;
-  std::optional<peer::GroupHandover> handed_over;  // until it is open
-  std::vector<Work> waiting;                       // likewise
+  std::optional<peer::GroupHandover> handed_over;  // kept until the group is open
+  std::vector<Work> waiting;                       // requests that wait until the group is open
   std::optional<std::uint64_t> recorded;           // revision of the members stored in the metadata
   bool recorded_too_early = false;                 // at a metadata level that stores no members
   bool recording = false;
@@ -87,7 +87,7 @@ Coordinator::Group* Coordinator::find(const std::string& name) {
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), name);
   const bool opening = group.epoch == Epoch();
   if (opening || (known != nullptr && known->epoch == group.epoch)) return &group;
-  unload(name);  // it was deleted, or another node has opened it
+  unload(name);  // the group was deleted, or another node has opened it
   return nullptr;
 }
 
@@ -147,7 +147,7 @@ void Coordinator::on_opened(const std::string& name, const Result<metadata::Appl
   Group& group = *found->second;
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), name);
   std::vector<Work> waiting = std::exchange(group.waiting, {});
-  // Only the epoch that this proposal has made will do. Another one of this node may be from before a restart: its
+  // Only the epoch that this proposal has made will do. Another epoch of this node may be from before a restart: its
   // revisions would be ahead of the writer's, whose changes would then be dropped as outdated.
   if (!applied || known == nullptr || known->epoch != Epoch(applied->version)) {
     groups_.erase(found);
@@ -186,7 +186,7 @@ void Coordinator::flush_responses(Group& group) {
     group.responses.push_back({group.members.revision(), std::move(send)});
   }
   set_timer(group);
-  // Later changes hold back no response: a large group may never be without one.
+  // A response waits only for its own revision: a large group may always have a later change that is not recorded.
   const auto held =
       std::ranges::find_if(group.responses, [&](const auto& one) { return one.revision > group.recorded; });
   std::vector<HeldResponse> ready(std::move_iterator(group.responses.begin()), std::move_iterator{held});
@@ -255,7 +255,7 @@ GroupError Coordinator::admit(Group* group, const Sender& sender, std::size_t gr
     return GroupError::kNone;
   }
   log_refusal(fmt::format("client {}: a member of a group is refused: {}", sender.source, kNoMemoryForMembers));
-  // Clients retry the second error in silence, which is right only if others may make space.
+  // Clients silently retry kCoordinatorLoadInProgress, which is right only if other clients may free space.
   return budget_.is_own_excess(sender, growth, group != nullptr ? &group->charge : nullptr)
              ? GroupError::kGroupMaxSizeReached
              : GroupError::kCoordinatorLoadInProgress;
@@ -290,7 +290,7 @@ void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone d
       group, [this, request = std::move(request), done = std::move(done)](Group* open, GroupError error) mutable {
         if (open == nullptr) return done({.error = error == GroupError::kNone ? GroupError::kUnknownMemberId : error});
         error = admit(open, request);
-        // The Java client would give up at the first of these in a sync.
+        // The Java client would give up at kCoordinatorLoadInProgress in a sync.
         if (error == GroupError::kCoordinatorLoadInProgress) error = GroupError::kRebalanceInProgress;
         if (error != GroupError::kNone) return done({.error = error});
         open->members.sync(std::move(request), *metadata_.view(), loop_.now(), std::move(done));
@@ -301,7 +301,7 @@ void Coordinator::sync(const std::string& group, SyncRequest request, SyncDone d
 void Coordinator::heartbeat(const std::string& group, const MemberName& member, std::int32_t generation, Done done) {
   with_active_group(group, [this, member, generation, done = std::move(done)](Group* open, GroupError error) mutable {
     if (open == nullptr) return done(error == GroupError::kNone ? GroupError::kUnknownMemberId : error);
-    // It may be a member of a mixed group, whose heartbeat assigns added partitions. Both refusals would be fatal here.
+    // In a mixed group this heartbeat may assign added partitions. Either error of admit() would be fatal to a client.
     if (admit(open, open->charge.sender(), 0) != GroupError::kNone) return done(GroupError::kRebalanceInProgress);
     error = open->members.heartbeat(member, generation, metadata_.view(), loop_.now());
     if (open->members.type() != GroupType::kClassic) flush_responses(*open);
@@ -380,7 +380,7 @@ void Coordinator::commit(const std::string& group, MemberName member, std::int32
 
 void Coordinator::read(const std::string& group, ReadDone done, bool confirmed) {
   with_active_group(group, [this, group, confirmed, done = std::move(done)](Group* open, GroupError error) mutable {
-    // Pending offsets take effect through any node. All others were committed through this one.
+    // Offsets of transactions take effect through any node. All other offsets were committed through this node.
     const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*metadata_.view(), group);
     const bool is_current = !confirmed && open != nullptr && known != nullptr && known->pending.empty();
     if (is_current || error != GroupError::kNone) return done(error, metadata_.view());

@@ -39,8 +39,8 @@
 
 namespace walrus::consumer_groups {
 
-inline constexpr std::size_t kOpenGroupBytes = 4'096;  ///< charged for a group with members, besides theirs
-/// Per shard. More than the budget has space for, so that some are empty and can be unloaded.
+inline constexpr std::size_t kOpenGroupBytes = 4'096;  ///< charged per group with members, on top of their bytes
+/// Per shard. The budget fits fewer groups with members, so at this limit some are empty and can be unloaded.
 inline constexpr std::size_t kMaxOpenGroups = 75'000;
 static_assert(kMaxOpenGroups * kOpenGroupBytes > GroupBudget::kCapacity + GroupBudget::kReserve);
 inline constexpr std::size_t kMaxWaitingForOpen = 1'000;  ///< requests for a group that is being opened
@@ -59,7 +59,7 @@ class Coordinator {
   void join(const std::string& group, JoinRequest request, JoinDone done);
   void sync(const std::string& group, SyncRequest request, SyncDone done);
   void heartbeat(const std::string& group, const MemberName& member, std::int32_t generation, Done done);
-  /// Of a member of a consumer group of KIP-848, or of a share group.
+  /// The heartbeat of a member of a consumer group of KIP-848, or of a share group.
   void heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done);
   /// Receives the error of the whole request, or else one for each member.
   using LeaveDone = std::move_only_function<void(GroupError, std::vector<GroupError>)>;
@@ -71,7 +71,7 @@ class Coordinator {
               Done done, bool classic_only = false);
   /// Receives a view with all offsets of the group that were acknowledged before the call.
   using ReadDone = std::move_only_function<void(GroupError, metadata::ViewPtr)>;
-  /// `confirmed`: even if this node was replaced as the coordinator a moment ago, at the cost of a barrier.
+  /// `confirmed`: the view is current even if this node was just replaced as the coordinator. That costs a barrier.
   void read(const std::string& group, ReadDone done, bool confirmed = false);
   /// Executes an admin change, such as a deletion. `plan` fills it in, or returns why the members prevent it.
   using Plan = std::move_only_function<GroupError(const Membership& members, ChangeWriter::Change& change)>;
@@ -82,9 +82,9 @@ class Coordinator {
   /// Like read(), but with the members, which are valid during the callback. Null: an error, or no such group.
   using InspectDone = std::move_only_function<void(GroupError, const Membership*, const metadata::ViewPtr&)>;
   void inspect(const std::string& group, InspectDone done, bool confirmed = false);
-  /// Adds the groups of this shard that this node coordinates, from one bucket of the view.
+  /// Adds the groups of this shard that this node coordinates, from one hash bucket of the view.
   void list(std::size_t bucket, std::vector<GroupSummary>& groups);
-  /// Only a classic group exists for this call.
+  /// Describes a classic group. A group of another type is reported as not existing.
   void describe(const std::string& group, std::move_only_function<void(GroupError, GroupDescription)> done);
 
   /// Takes over a group from a node that is stopping.
@@ -109,7 +109,7 @@ class Coordinator {
   Group* open(const std::string& name);
   void on_opened(const std::string& name, const Result<metadata::Applied>& applied);
   /// kNone if the request fits the budget. If it makes the group grow, its sender pays for the group from now on.
-  /// `group` is null for one that does not exist yet.
+  /// `group` is null if the group does not exist yet.
   template <class Request>
   GroupError admit(Group* group, const Request& request);
   GroupError admit(Group* group, const Sender& sender, std::size_t growth);
@@ -120,7 +120,7 @@ class Coordinator {
   void on_timer(const std::string& name);
   /// This node no longer coordinates the group: waiting requests get kNotCoordinator.
   void unload(const std::string& name);
-  /// Unloads the groups without members that have not been used for this long, or were deleted.
+  /// Unloads the groups without members that have not been used for `unused_for`, or were deleted.
   void unload_idle(io::Duration unused_for);
   /// Unloads idle groups, and opens those that have members in the metadata but are not open here.
   void sweep();

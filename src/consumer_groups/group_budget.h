@@ -17,7 +17,8 @@ namespace walrus::consumer_groups {
 class GroupBudget {
  public:
   static constexpr std::size_t kCapacity = std::size_t{256} << 20;
-  /// Beyond the capacity, for small requests: large ones do not shut out the other programs of their own source.
+  /// Extra space beyond the capacity, only for small requests, so that large requests do not shut out the other
+  /// programs of their own source.
   static constexpr std::size_t kReserve = std::size_t{32} << 20;
   static constexpr std::size_t kSmallGrowth = std::size_t{32} << 10;
 
@@ -41,16 +42,16 @@ class GroupBudget {
   };
 
   bool fits(const Sender& sender, std::size_t growth) const { return fits_without(0, sender, growth); }
-  /// For a request that does not fit: it would, if its connection did not hold groups other than `group`, which may be
-  /// null.
+  /// For a request that does not fit: whether it would fit if its connection were charged for no group but `group`,
+  /// which may be null.
   bool is_own_excess(const Sender& sender, std::size_t growth, const Charge* group) const;
 
  private:
-  /// As if the connection's own count were less by `forgiven`.
+  /// Like fits(), as if the connection were charged `forgiven` bytes less.
   bool fits_without(std::size_t forgiven, const Sender& sender, std::size_t growth) const;
 
   std::size_t total_ = 0;
-  // Only those that hold something.
+  // Bytes charged to each source and connection. Entries with 0 bytes are removed.
   std::map<std::string, std::size_t> by_source_;
   std::map<std::uint64_t, std::size_t> by_connection_;
 };

@@ -29,13 +29,14 @@ using namespace std::chrono_literals;
 
 inline constexpr std::size_t kMaxMembers = 4'096;                     ///< per group
 inline constexpr std::size_t kMaxGroupBytes = std::size_t{16} << 20;  ///< member metadata and assignments
-/// Members that are in a group may take it this far, so that new ones cannot use up the space for their next rebalance.
+/// Existing members may grow a group to this size, so that new members cannot use up the space for their next
+/// rebalance.
 inline constexpr std::size_t kMaxGrownGroupBytes = 2 * kMaxGroupBytes;
 inline constexpr std::size_t kMaxProtocols = 32;  ///< per member; clients offer a few
 inline constexpr std::size_t kMaxProtocolTypeBytes = 249;
 inline constexpr auto kMinSessionTimeout = 1s;
 inline constexpr auto kMaxSessionTimeout = 30min;
-/// However many members keep coming, the first rebalance waits no longer than this, or than a longer initial delay.
+/// However many members keep joining, the first rebalance waits at most this long, or the initial delay if longer.
 inline constexpr auto kMaxInitialRebalanceDelay = 3s;
 
 struct MemberState {
@@ -46,7 +47,7 @@ struct MemberState {
   io::Duration rebalance_timeout{};
   std::vector<Protocol> protocols = {};
   std::string assignment = {};
-  io::TimePoint expires = {};  ///< unless it waits for a response
+  io::TimePoint expires = {};  ///< ignored while the member waits for a response
   JoinDone join = {};          ///< while it waits for the others to join
   SyncDone sync = {};          ///< while it waits for its assignment
 
@@ -106,7 +107,7 @@ class GroupMembers {
     std::string protocol = {};
     std::string leader = {};
     std::map<std::string, MemberState> members = {};
-    bool rebalancing = false;  ///< they have to join again, and the group waits for them
+    bool rebalancing = false;  ///< the members have to join again, and the group waits for them
   };
   GroupMembers(Handover from, io::TimePoint now);
 
@@ -126,7 +127,7 @@ class GroupMembers {
   /// kNone if `member` is a current member, else the error for its request.
   GroupError check(const MemberName& member) const;
   const std::string* id_of(const std::string& instance) const;
-  /// By its id, or else by its instance id. Null for a new member.
+  /// Finds a member by its id, or else by its instance id. Null for a new member.
   const MemberState* find(const MemberName& member) const;
   bool supports(const JoinRequest& request) const;
   bool all_support(std::string_view protocol) const;

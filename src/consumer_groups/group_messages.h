@@ -51,7 +51,7 @@ struct MemberName {
 
 /// Who pays for the memory that a request takes (group_budget.h).
 struct Sender {
-  std::string source = {};  ///< its user and address
+  std::string source = {};  ///< the client's user and address
   std::uint64_t connection = 0;
 };
 
@@ -105,7 +105,7 @@ struct SyncRequest {
   };
   MemberName member = {};
   std::int32_t generation = -1;
-  std::vector<Assignment> assignments = {};       ///< by the leader
+  std::vector<Assignment> assignments = {};       ///< only from the leader
   std::optional<std::string> protocol_type = {};  ///< from the join response; not all clients send it
   std::optional<std::string> protocol = {};
   Sender sender = {};

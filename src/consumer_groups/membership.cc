@@ -75,7 +75,8 @@ void Membership::heartbeat(MemberHeartbeat request, const metadata::ViewPtr& vie
 
 HeartbeatResult Membership::execute(MemberHeartbeat request, const metadata::ViewPtr& view, io::TimePoint now) {
   if (!assigned_ && request.type == GroupType::kConsumer) {
-    // The last member of this kind may have timed out. It joins again at this error, and would give up at another.
+    // The sender may be the last member of KIP-848, which has timed out. It joins again at this error, and would give
+    // up at any other.
     if (request.epoch != kJoinEpoch) return {.error = GroupError::kUnknownMemberId};
     auto converted = to_consumer_group(classic_, *view);
     if (!converted) return {.error = GroupError::kGroupIdNotFound, .message = converted.error().detail};

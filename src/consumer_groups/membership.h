@@ -1,6 +1,6 @@
 // The members of one group, whatever their protocol. Passes each request to GroupMembers or AssignedMembers, and
 // changes between the two: the first member of KIP-848 makes a classic group a consumer group, and it is classic again
-// when only classic members are left. A share group stays one until it is deleted.
+// when only classic members are left. A share group keeps its type until it is deleted.
 //
 // Pure: responses queue for take_responses(), and must wait until the group is stored at revision().
 #pragma once
@@ -24,10 +24,10 @@ class Membership {
  public:
   using PendingResponse = GroupMembers::PendingResponse;
 
-  /// Of a new group.
+  /// The membership of a new group.
   Membership() = default;
   Membership(const peer::GroupHandover& message, io::TimePoint now);
-  /// With the members that the metadata stores, if any.
+  /// Continues with the members that the metadata stores, if any.
   Membership(const metadata::ConsumerGroup& stored, io::TimePoint now);
   peer::GroupHandover to_message() const;
 
@@ -50,7 +50,7 @@ class Membership {
 
   GroupType type() const { return assigned_ ? assigned_->group().type : GroupType::kClassic; }
   std::size_t size() const { return assigned_ ? assigned_->group().members.size() : classic_.members().size(); }
-  /// Or the group epoch. It never decreases, also when the type changes.
+  /// The generation, or the group epoch of KIP-848. It never decreases, also when the type changes.
   std::int32_t generation() const { return assigned_ ? assigned_->group().epoch : classic_.generation(); }
   std::uint64_t revision() const {
     return revisions_before_ + (assigned_ ? assigned_->revision() : classic_.revision());
@@ -60,16 +60,16 @@ class Membership {
   std::size_t growth_by(const JoinRequest& request) const;
   std::size_t growth_by(const SyncRequest& request) const { return classic_.growth_by(request); }
   std::size_t growth_by(const MemberHeartbeat& request) const;
-  /// The same for any request, if the topics of the group have grown.
+  /// What any request would add to bytes() because the group's topics have more partitions in `view`.
   std::size_t growth_in(const metadata::View& view) const { return assigned_ ? assigned_->growth_in(view) : 0; }
   std::string protocol_type() const { return assigned_ ? name_of(type()) : classic_.protocol_type(); }
   const char* state_name() const { return assigned_ ? assigned_->group().state_name() : classic_.state_name(); }
-  /// It is a member of a consumer group, and speaks the protocol of KIP-848.
+  /// Whether `id` is a member of a consumer group, and speaks the protocol of KIP-848.
   bool has_member_epoch(const std::string& id) const;
   /// Another coordinator can continue without a rebalance.
   bool can_hand_over() const { return assigned_ ? size() > 0 : classic_.state() == GroupMembers::State::kStable; }
 
-  /// Exactly one of the two is not null.
+  /// Exactly one of classic() and assigned() is not null.
   const GroupMembers* classic() const { return assigned_ ? nullptr : &classic_; }
   const AssignedGroup* assigned() const { return assigned_ ? &assigned_->group() : nullptr; }
 
@@ -93,7 +93,7 @@ class Membership {
 
   GroupMembers classic_{0};  // empty while there is assigned_
   std::optional<AssignedMembers> assigned_;
-  std::uint64_t revisions_before_ = 0;  // the last change of type
+  std::uint64_t revisions_before_ = 0;  // revisions up to the last change of type
   std::vector<PendingResponse> responses_;
   bool has_offsets_ = false;
 };

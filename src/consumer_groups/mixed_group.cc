@@ -29,7 +29,7 @@ std::string classic_assignment(const AssignedMember& member, const metadata::Vie
                            subscription_in(member.protocols).value_or(ClassicSubscription()).version);
 }
 
-/// The first of these that all classic members support: the group needs one when it becomes classic again.
+/// The first protocol in `offered` that all classic members support: the group needs one when it becomes classic again.
 const Protocol* common_protocol(const AssignedGroup& group, const std::vector<Protocol>& offered) {
   const auto found = std::ranges::find_if(offered, [&](const Protocol& protocol) {
     return std::ranges::all_of(std::views::values(group.members), [&](const AssignedMember& member) {
@@ -62,7 +62,7 @@ Result<AssignedGroup> to_consumer_group(const GroupMembers& classic, const metad
     if (classic.protocol_type() != kConsumerProtocolType || !subscription || !assignment) {
       return fail(ErrorCode::kRefused, "the members of this classic group are not consumers");
     }
-    // librdkafka echoes the previous assignment there, which its sticky assignor does not need back.
+    // librdkafka echoes the previous assignment in the user data, which its sticky assignor does not need back.
     if (assignment->has_user_data && classic.protocol() != "cooperative-sticky") {
       return fail(ErrorCode::kRefused,
                   "the assignor of this classic group sends data of its own: stop its members first");

@@ -1,6 +1,6 @@
 // Lets a running group change between the classic protocol and that of KIP-848, member by member. While it has both
 // kinds the coordinator assigns: a classic member's JoinGroup stands for a heartbeat, its generation is its member
-// epoch, and none of them is the leader. Pure.
+// epoch, and no member is the leader. Pure.
 #pragma once
 
 #include <cstdint>

@@ -8,7 +8,7 @@
 namespace walrus::consumer_groups {
 namespace {
 
-/// In one change. The others of a share group follow with the next.
+/// Max topics in one change. The remaining topics of a share group follow with the next change.
 constexpr int kMaxRecordedTopics = 1'000;
 
 }  // namespace

@@ -8,7 +8,7 @@
 
 namespace walrus::consumer_groups {
 
-/// `change` is that which records the generation of `members`.
+/// Adds the subscribed topics to `change`, which is the change that records the generation of `members`.
 void add_subscriptions(const metadata::View& view, const Membership& members, metadata::CommitOffsets::Change& change);
 
 }  // namespace walrus::consumer_groups
