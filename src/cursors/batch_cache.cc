@@ -31,7 +31,7 @@ void BatchCache::keep(const storage::Batches& batches, Offset next) {
 }
 
 std::optional<SharedBytes> BatchCache::take(Offset first, std::uint64_t max_records, std::size_t max_bytes) {
-  // From before begin_ on there may be other records, which a later one must not seem to follow.
+  // There may be records between `first` and begin_. Returning a cached record would skip them.
   if (first < begin_ || first >= end_) return std::nullopt;
   const bool any_read_ends_here = batches_.back().size() >= limits::kGroupReadBytes;
   if (max_records > end_ - first && !any_read_ends_here) return std::nullopt;

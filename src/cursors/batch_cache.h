@@ -18,12 +18,12 @@ class BatchCache {
   BatchCache(const BatchCache&) = delete;
   BatchCache& operator=(const BatchCache&) = delete;
 
-  /// Keeps batches that were read if they have records from `next` on; those before it are delivered now.
+  /// Keeps batches that were read if they have records from `next` on; the records before `next` are being delivered.
   void keep(const storage::Batches& batches, Offset next);
   /// The next records from `first` on, as next_records() finds them, in a batch of their own. Nothing if they are not
   /// here, or if a read would return more of them.
   std::optional<SharedBytes> take(Offset first, std::uint64_t max_records, std::size_t max_bytes);
-  /// The batches as they are, from the one with `first` on; none if that is not here.
+  /// The cached batches, unchanged, starting with the batch that contains `first`. Empty if `first` is not here.
   storage::Batches from(Offset first);
   /// To be called from time to time: releases batches that were not used since the last call.
   void drop_idle();
@@ -36,7 +36,7 @@ class BatchCache {
   std::size_t at_ = 0;                          // index of the batch that reader_ walks
   std::optional<storage::BatchReader> reader_;  // none: at the beginning of the batch
   Offset next_;                                 // after the last record that take() returned
-  Offset begin_;                                // of the batches
+  Offset begin_;                                // the first offset of batches_
   Offset end_;
   bool used_ = false;
 };

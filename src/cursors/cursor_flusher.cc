@@ -11,7 +11,7 @@ constexpr auto kRetryDelay = std::chrono::milliseconds(20);
 // with the longest names of a group, a topic and two users.
 static_assert(limits::kMaxGroupBytesPerProposal + kMaxQueueBytes + 7 * limits::kKiB <= limits::kMaxCommandBytes);
 
-/// What nodes below metadata::kQueueUsersLevel would not store.
+/// Clears the fields that nodes below metadata::kQueueUsersLevel would not store.
 void clear_newer_fields(metadata::QueueState& queue) {
   queue.mutable_settings()->clear_dead_topic_set_by();
   queue.mutable_settings()->clear_subscriber();
@@ -34,7 +34,7 @@ void CursorFlusher::flush(io::Done done) {
   propose_soon();
 }
 
-/// At the end of this turn of the loop: commits that arrive together go together.
+/// Proposes at the end of this turn of the loop, so that commits that arrive together share a proposal.
 void CursorFlusher::propose_soon() {
   if (proposing_ || std::exchange(propose_posted_, true)) return;
   timer_.cancel();
@@ -85,8 +85,8 @@ void CursorFlusher::on_applied(const Batch& batch, const Result<metadata::Applie
   for (const std::shared_ptr<Group>& group : batch) {
     const metadata::PartitionPtr partition = view->find_partition(group->context().partition);
     const metadata::GroupInfo* const known = partition ? view->groups(*partition)->find(group->name()) : nullptr;
-    // One position of a batch may be refused and another one accepted. If this node still owns the group, its revision
-    // in the view tells; if not, that revision may be the new owner's.
+    // One position of a batch may be refused and another one accepted. If this node still owns the group, the group's
+    // revision in the view tells which; if not, that revision may be the new owner's.
     const bool executed = none_refused || (partition && partition->last().epoch == group->context().epoch);
     GroupRecord& record = group->record();
     record.on_written(outcome, executed, known);

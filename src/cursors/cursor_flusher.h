@@ -26,7 +26,7 @@ class CursorFlusher {
 
  private:
   struct Flush {
-    std::uint64_t queue_end;  // it is done when so many groups have left the queue
+    std::uint64_t queue_end;  // the flush is done when dequeued_ has reached this count
     io::Done done;
   };
   using Batch = std::vector<std::shared_ptr<Group>>;

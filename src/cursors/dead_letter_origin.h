@@ -22,7 +22,8 @@ struct DeadLetterOrigin {
   metadata::QueueFailure failure;
 };
 
-/// A batch with a copy of the record, followed by the headers of the origin. They replace those that the record has.
+/// A batch with a copy of the record, followed by the headers of the origin. They replace any origin headers that the
+/// record already has.
 std::string dead_letter_batch(const storage::RecordView& record, const DeadLetterOrigin& origin, std::int64_t now_ms);
 
 }  // namespace walrus::cursors

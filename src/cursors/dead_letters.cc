@@ -32,7 +32,7 @@ Status DeadLetters::check_allowed() const {
 void DeadLetters::move_all() {
   if (group_.frozen()) return;
   std::vector<Letter> dead = queue_.dead();
-  // Starts after the last one, so that a record that cannot be moved does not block the others.
+  // Starts after the record that was started last, so that a record that cannot be moved does not block the others.
   std::ranges::rotate(dead, std::ranges::upper_bound(dead, last_started_, {}, &Letter::offset));
   if (const Status allowed = dead.empty() ? Status() : check_allowed(); !allowed) {
     hold(allowed.error());
@@ -93,7 +93,8 @@ void DeadLetters::append(const Letter& letter, const storage::Batches& batches) 
 
 void DeadLetters::finish(Offset record, std::uint64_t generation, const Status& appended) {
   if (group_.frozen()) return;
-  if (group_.record().generation() != generation) return retry_later(record);  // a SEEK wants it to be delivered again
+  // A SEEK wants the record delivered again.
+  if (group_.record().generation() != generation) return retry_later(record);
   if (appended) return on_done(record, false);
   moving_.erase(record);
   hold(appended.error());
@@ -106,7 +107,7 @@ void DeadLetters::on_done(Offset record, bool dropped) {
     group_.context().on_dead_letter(group_.name(), dropped);
     group_.on_moved();
   }
-  group_.context().call_at(group_.context().loop.now());  // for the next ones
+  group_.context().call_at(group_.context().loop.now());  // to move the next dead letters
   group_.wake();
 }
 

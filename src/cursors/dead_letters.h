@@ -22,7 +22,7 @@ class Group;
 
 class DeadLetters {
  public:
-  /// Both outlive it.
+  /// `group` and `queue` outlive this object.
   DeadLetters(Group& group, WorkQueue& queue) : group_(group), queue_(queue) {}
   DeadLetters(const DeadLetters&) = delete;
   DeadLetters& operator=(const DeadLetters&) = delete;
@@ -52,8 +52,8 @@ class DeadLetters {
   WorkQueue& queue_;
   std::set<Offset> moving_;
   Offset last_started_;
-  std::uint64_t dropped_ = 0;            // and not logged yet
-  std::vector<Offset> dropped_offsets_;  // the first of them
+  std::uint64_t dropped_ = 0;            // dropped records that are not logged yet
+  std::vector<Offset> dropped_offsets_;  // the offsets of the first of those records
   io::TimePoint next_drop_line_;
   io::TimePoint next_hold_line_;
 };

@@ -102,8 +102,8 @@ void Group::execute(const GroupCall& call, GroupDone done) {
   }
 }
 
-/// Workers of other protocols are no members of the share group. A change keeps it from expiring while they wait for
-/// records.
+/// Workers that use other protocols are not members of the share group. So while they wait for records, the queue is
+/// marked as changed from time to time, which keeps it from expiring.
 void Group::renew_share_queue() {
   if (!record_.stored().of_share_group() || used_at_ < next_renewal_) return;
   next_renewal_ = used_at_ + std::chrono::minutes(10);
@@ -154,7 +154,7 @@ void Group::serve(PendingRead read) {
     respond_empty(std::move(read.done));
     return wake_later();
   }
-  if (work_ && read.call.verb == Verb::kRead) {  // the group may have become a work queue while it was parked
+  if (work_ && read.call.verb == Verb::kRead) {  // the group may have become a work queue while the read was parked
     read.done(fail(ErrorCode::kInvalidArgument, "the group is a work queue: LEASE gives its records"));
     return wake_later();
   }

@@ -31,7 +31,8 @@ namespace walrus::cursors {
 
 class WorkGroup;
 
-/// Of a work queue in a proposal: as many failures (at most 30 bytes in protobuf) and done ranges (20) as it can have.
+/// Max size of a work queue in a proposal: the most failures (at most 30 bytes each in protobuf) and done ranges (20
+/// bytes each) that it can have.
 inline constexpr std::size_t kMaxQueueBytes = limits::kMaxQueueExceptions * (30 + 20);
 
 class Group : public std::enable_shared_from_this<Group> {
@@ -46,15 +47,15 @@ class Group : public std::enable_shared_from_this<Group> {
   GroupRecord& record() { return record_; }
   const GroupRecord& record() const { return record_; }
   Offset position() const;
-  /// Records that workers have now; 0 unless it is a work queue.
+  /// The number of records that workers have on lease; 0 unless the group is a work queue.
   std::size_t on_lease() const;
   GroupCursor& cursor() { return *cursor_; }
   io::TimePoint used_at() const { return used_at_; }
-  /// Raft has all that there is to know of it, and no call waits.
+  /// Raft has the whole state of the group, and no call waits.
   bool is_at_rest() const { return !record_.unwritten() && !queued && on_lease() == 0 && parked_.empty(); }
 
-  /// Executes any verb but LIST. The first QUEUE or LEASE makes the group a work queue, until QUEUE off: meanwhile READ
-  /// and COMMIT are refused, before that ACK, NACK and EXTEND are.
+  /// Executes any verb but LIST. The first QUEUE or LEASE makes the group a work queue, until QUEUE off. A work queue
+  /// refuses READ and COMMIT; any other group refuses ACK, NACK and EXTEND.
   void execute(const GroupCall& call, GroupDone done);
 
   /// Records before `start` were deleted.
@@ -69,7 +70,7 @@ class Group : public std::enable_shared_from_this<Group> {
   void freeze();
   /// After freeze(): Raft learns of the leases, so that the next owner keeps them.
   void hand_over_leases();
-  /// The node is stopping: clients of parked reads should retry at another one.
+  /// The node is stopping: clients of parked reads should retry at another node.
   void fail_waiters();
   /// Another node owns the group: what Raft has not confirmed gets kNotLeader.
   void end();
@@ -80,7 +81,7 @@ class Group : public std::enable_shared_from_this<Group> {
   void write(metadata::CommitCursors::Position& to);
 
   // For the parts of the group.
-  /// For callbacks: while it is locked the whole group stays alive.
+  /// A pointer for callbacks: while it is locked, the whole group stays alive.
   template <class Part>
   std::weak_ptr<Part> weak_part(Part* part) {
     return std::shared_ptr<Part>(shared_from_this(), part);

@@ -35,14 +35,14 @@ struct Acknowledgement {
 
 struct ShareArguments {
   metadata::LeaseHolder holder = {};
-  bool whole_batches = false;  ///< kAcquire may exceed its number of records to reach the end of a batch
+  bool whole_batches = false;                          ///< kAcquire may exceed `records` to reach the end of a batch
   std::vector<Acknowledgement> acknowledgements = {};  ///< ascending, without overlaps
 };
 
 struct AcquiredRange {
   Offset first;
   Offset last;
-  std::uint32_t attempts = 0;  ///< this one included
+  std::uint32_t attempts = 0;  ///< delivery attempts, including this one
   friend bool operator==(const AcquiredRange&, const AcquiredRange&) = default;
 };
 
@@ -66,28 +66,28 @@ struct GroupCall {
     kAcknowledge = 14,  ///< all or nothing; kConflict unless the holder's member has the records
     kRelease = 15,      ///< ends the leases of a holder; with session 0, those of all its sessions
     kWatch = 16,        ///< waits until records can be leased
-    kTakeTurn = 17,     ///< of the holder's session (member_turns.h); kConflict while another one has it
+    kTakeTurn = 17,     ///< of the holder's session (member_turns.h); kConflict while another session has it
     kEndTurn = 18,
   };
   Verb verb = Verb::kList;
   std::string group;
   Offset offset;                        ///< COMMIT, SEEK
-  std::uint32_t records = 0;            ///< READ: at most
-  std::uint32_t bytes = 0;              ///< READ: at most
+  std::uint32_t records = 0;            ///< READ, LEASE, kAcquire: max records
+  std::uint32_t bytes = 0;              ///< READ, LEASE, kAcquire: max bytes
   bool advance = true;                  ///< READ: moves the group past the records
-  std::chrono::milliseconds wait = {};  ///< READ, LEASE: for a record, if there is none
+  std::chrono::milliseconds wait = {};  ///< READ, LEASE: how long to wait for a record, if there is none
   protocol::QueueArguments queue = {};  ///< verbs of work queues; kAcquire uses `busy`, and kShare `user`
   /// READ, LEASE: the client that waits; at the leader, the node that asks for it.
   std::shared_ptr<const Requester> reader = {};
   ShareArguments share = {};
 
-  /// It responds with records.
+  /// The response to this call has records.
   bool delivers() const { return verb == Verb::kRead || verb == Verb::kLease || verb == Verb::kAcquire; }
   /// A quorum confirms that the leader still leads before the call is executed: its response is the leader's own state.
   bool confirmed_first() const { return delivers() || verb == Verb::kList; }
-  /// A crash ends leases anyway, and a watch promises nothing.
+  /// No quorum confirms the leader for this call: a crash ends leases anyway, and a watch promises nothing.
   bool never_confirmed() const { return verb == Verb::kExtend || verb == Verb::kWatch; }
-  /// It may be sent again after an unknown outcome. Records whose lease was lost are delivered again only later.
+  /// The call may be sent again after an unknown outcome. Records whose lease was lost are delivered again only later.
   bool idempotent() const {
     return verb == Verb::kRead ? !advance : !delivers() && verb != Verb::kNack && verb != Verb::kAcknowledge;
   }
@@ -96,14 +96,15 @@ struct GroupCall {
 struct GroupResponse {
   Offset first = {};                         ///< READ, LEASE: the first record; COMMIT, SEEK: the group's position
   Offset next = {};                          ///< READ, LEASE: after the last record
-  Offset end = {};                           ///< READ, LEASE: of the partition at that moment
-  storage::Batches batches = {};             ///< READ, LEASE: they hold the records
+  Offset end = {};                           ///< READ, LEASE: the end of the partition at that moment
+  storage::Batches batches = {};             ///< READ, LEASE: the batches that contain the records
   GroupList groups = {};                     ///< LIST
   std::vector<std::uint32_t> attempts = {};  ///< LEASE: how often each record has been delivered, this time included
   std::vector<AcquiredRange> acquired = {};  ///< kAcquire: ascending; the batches may have other records, too
   bool has_more = false;                     ///< kAcquire, kWatch: more records can be leased
   std::uint32_t lease_ms = 0;                ///< kAcquire, kAcknowledge
-  /// kAcquire: the acquired record is at its last attempt. If there is none: the next one is, and the member is busy.
+  /// kAcquire: the acquired record is at its last attempt. If none was acquired: the next record is at its last
+  /// attempt, and the member is busy.
   bool last_attempt = false;
 };
 using GroupDone = std::move_only_function<void(Result<GroupResponse>)>;

@@ -22,7 +22,7 @@ enum class Urgency {
   kNow,   ///< somebody waits for it
 };
 
-/// Everything it refers to outlives GroupTable::freeze().
+/// Everything that the context refers to outlives GroupTable::freeze().
 struct GroupContext {
   io::Loop& loop;
   PartitionId partition;
@@ -34,7 +34,8 @@ struct GroupContext {
   std::function<void(const std::shared_ptr<Group>&, Urgency)> changed;
   /// Asks for a call of Group::expire() at that time.
   std::function<void(io::TimePoint)> call_at = {};
-  /// A call is parked until then: asks for Group::expire() at that time, and for Group::wake() on new records.
+  /// A call is parked until the given time: asks for Group::expire() at that time, and for Group::wake() on new
+  /// records.
   std::function<void(io::TimePoint)> parked_until = {};
   /// Appends a batch of one record to a topic, which is created if it does not exist.
   std::function<void(const std::string& topic, std::string batch, io::Done done)> append;

@@ -41,7 +41,7 @@ class GroupRecord {
     return !unwritten() && stored_.offset == position && stored_.generation == generation_ && stored_.revision != 0;
   }
 
-  /// Runs `done` with the stored position once Raft has what is current now, which counts as changed.
+  /// Marks the state as changed, and runs `done` with the stored position once Raft has the current state.
   void await_written(GroupDone done);
   GroupResponse response() const { return {.first = stored_.offset, .next = stored_.offset}; }
 

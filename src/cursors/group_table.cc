@@ -66,8 +66,8 @@ Result<std::shared_ptr<Group>> GroupTable::find_or_open(const GroupCall& call) {
   const bool is_shared = call.verb == GroupCall::Verb::kShare;
   if (is_new) WALRUS_TRY(admit(name, is_shared, *stored));
   metadata::GroupInfo known = stored->get(name);
-  // A group of this name may have been deleted, with proposals that are still on their way to Raft: the new one
-  // outranks them.
+  // A group of this name may have been deleted, with proposals that are still on their way to Raft: the new group gets
+  // a higher generation than they have.
   if (is_new) known = {.offset = is_shared ? call.offset : Offset(), .generation = metadata_.view()->version()};
   return open(name, known);
 }

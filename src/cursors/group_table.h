@@ -25,7 +25,7 @@ class GroupTable {
   void execute(const GroupCall& call, GroupDone done);
   /// The group of GET.
   Group& shared() const { return *shared_; }
-  /// The work queues that have records on lease, with the number of these.
+  /// The work queues that have records on lease, each with the number of those records.
   std::map<std::string, std::uint64_t> leases() const;
 
   /// The high watermark has moved.
@@ -35,7 +35,8 @@ class GroupTable {
   /// To be called from time to time; see GroupCursor. It also unloads the queues of share groups that are unused or
   /// have expired, since nothing limits their number.
   void drop_idle();
-  /// A mirror may have moved these groups in the metadata, so their next use reads them from there.
+  /// Unloads the mirrored groups. A mirror may have moved them in the metadata, so their next use reads them from
+  /// there.
   void drop_mirrored();
   /// For a roll or a clean stop: freezes the groups, and has their leases handed over.
   void freeze();
@@ -51,7 +52,7 @@ class GroupTable {
   /// A new group starts where its share group says, or at the first record.
   Result<std::shared_ptr<Group>> find_or_open(const GroupCall& call);
   std::shared_ptr<Group> open(const std::string& name, const metadata::GroupInfo& stored);
-  /// Whether there is room for a new group. Those that exist only here so far count, too.
+  /// Whether there is room for a new group. Groups that are not yet in the metadata count, too.
   Status admit(const std::string& name, bool is_shared, const metadata::Groups& stored);
   GroupList list() const;
   void arm(io::TimePoint first);

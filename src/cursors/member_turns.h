@@ -1,6 +1,6 @@
-// A member of a share group has a session on each node that it fetches from, and only one of them at a time may give it
-// a last attempt (docs/internals/adr/0040). This table says whose turn it is. A turn lapses unless it is taken again,
-// so the table is not stored. Pure; one thread.
+// A member of a share group has a session on each node that it fetches from, and only one session at a time may give it
+// a record at its last attempt (docs/internals/adr/0040). This table says whose turn it is. A turn lapses unless it is
+// taken again, so the table is not stored. Pure; one thread.
 #pragma once
 
 #include <chrono>

@@ -11,7 +11,7 @@ namespace walrus::cursors {
 /// A READ or LEASE that has no response yet.
 struct PendingRead {
   GroupCall call;
-  io::TimePoint until;  ///< then it completes even without records
+  io::TimePoint until;  ///< at this time the read completes even without records
   GroupDone done;
   bool was_parked = false;
 };

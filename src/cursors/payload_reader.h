@@ -34,7 +34,7 @@ class PayloadReader {
   bool begin_batch();
   void end_batch();
 
-  std::deque<SharedBytes> ahead_;  // not begun
+  std::deque<SharedBytes> ahead_;  // batches that reader_ has not begun
   SharedBytes current_;            // the batch that reader_ walks
   std::optional<storage::BatchReader> reader_;
 };

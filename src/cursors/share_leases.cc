@@ -93,7 +93,7 @@ class Acquisition {
   const std::int64_t now_ms_;
   GroupResponse& response_;
   std::uint32_t records_ = 0;
-  std::uint32_t max_delivery_ = limits::kMaxLeases;  // that the records so far allow
+  std::uint32_t max_delivery_ = limits::kMaxLeases;  // max records that the records acquired so far allow
   std::size_t bytes_ = 0;
 };
 

@@ -17,11 +17,11 @@ namespace walrus::cursors {
 
 namespace {
 
-/// Even a LEASE without a wait time waits this long while records are being read for another one: only then is it known
-/// whether any are left.
+/// Even a LEASE without a wait time waits this long while records are being read for another LEASE: only after that
+/// read is it known whether any records are left.
 constexpr auto kWaitForOtherLease = std::chrono::seconds(1);
 
-/// What Raft has, with times of this node's clock in place of the wall clock.
+/// The stored queue, with its wall-clock times converted to this node's clock.
 metadata::QueueInfo with_local_times(metadata::QueueInfo queue, std::int64_t now_ms, std::int64_t wall_ms) {
   const std::int64_t longest = limits::kMaxLeaseTime / std::chrono::milliseconds(1);
   for (metadata::QueueFailure& failure : queue.failures) {
@@ -260,7 +260,8 @@ void WorkGroup::acknowledge(const ShareArguments& share, GroupDone done) {
   const std::uint32_t lease_ms = queue_.settings().lease_ms;
   group_.context().call_at(time_of(now_ms() + lease_ms));
   on_leases_ended([lease_ms, done = std::move(done)](Result<GroupResponse> written) mutable {
-    // The next leader must not judge them again: it would call them invalid, though they may have taken effect.
+    // The acknowledgements must not be retried at the next leader: it would reject them as invalid, though they may
+    // have taken effect.
     if (!written) return done(fail(ErrorCode::kOutcomeUnknown, written.error().detail));
     written->lease_ms = lease_ms;
     done(std::move(written));

@@ -23,7 +23,7 @@ class WorkGroup {
   /// Continues where an earlier owner was, if any; records below `position` were deleted. The group outlives it.
   WorkGroup(Group& group, const metadata::QueueInfo& stored, Offset position);
 
-  /// Everything before it is done.
+  /// All records before this offset are done.
   Offset offset() const { return queue_.offset(); }
   std::size_t on_lease() const { return queue_.on_lease(); }
   bool of_share_group() const { return own_settings_.of_share_group; }
@@ -36,8 +36,8 @@ class WorkGroup {
   void acknowledge(const std::vector<protocol::OffsetSpan>& records, GroupDone done);
   void give_up(const protocol::QueueArguments& lease, GroupDone done);
   void extend(const protocol::QueueArguments& lease, GroupDone done);
-  /// `is_new`: the queue gets Kafka's default settings, or in an added partition those of the topic's first one. `user`
-  /// becomes its subscriber; it may be null.
+  /// `is_new`: the queue gets Kafka's default settings, or in an added partition the settings of the topic's first
+  /// partition. `user` becomes its subscriber; it may be null.
   void share(bool is_new, const Principal* user, GroupDone done);
   void acknowledge(const ShareArguments& share, GroupDone done);
   void release(metadata::LeaseHolder holder, GroupDone done);
@@ -69,7 +69,7 @@ class WorkGroup {
   Offset readable_end() const;
   metadata::QueueSettings effective(metadata::QueueSettings own) const;
   std::weak_ptr<WorkGroup> weak();
-  /// Other records are next by now: finds them.
+  /// The queue's next records have changed during a read: serves the lease again, later.
   void serve_again(PendingRead lease);
   void read_for_lease(WorkQueue::Run run, PendingRead lease);
   void grant(WorkQueue::Run run, PendingRead lease, storage::Batches batches);
@@ -81,7 +81,7 @@ class WorkGroup {
   WorkQueue queue_;
   DeadLetters dead_letters_;
   MemberTurns turns_;
-  metadata::QueueSettings own_settings_;  // queue_ has those in effect
+  metadata::QueueSettings own_settings_;  // queue_ has the effective settings
   bool handing_over_ = false;
   bool leasing_ = false;  // records are being read for a lease
 };

@@ -6,7 +6,8 @@
 
 namespace walrus::cursors {
 namespace {
-/// From this attempt on a record is delivered alone even if it has more, so that it cannot hold others back forever.
+/// From this attempt on a record is delivered alone even if it has more attempts left, so that it cannot hold others
+/// back forever.
 constexpr std::uint32_t kAloneFromAttempt = 8;
 }  // namespace
 
@@ -64,7 +65,7 @@ bool WorkQueue::done(Offset offset) const {
   return after != done_.begin() && std::prev(after)->second > offset;
 }
 
-/// The next offset; if this one is done, the end of its range.
+/// Returns `offset` + 1, or the end of the done range if `offset` lies in one.
 Offset WorkQueue::next_after(Offset offset) const {
   const auto after = done_.upper_bound(offset);
   const bool inside = after != done_.begin() && std::prev(after)->second > offset;
@@ -96,7 +97,8 @@ std::uint32_t WorkQueue::next_attempt(Offset offset) const {
   return failure == failures_.end() ? 1 : failure->second.attempts + 1;
 }
 
-/// No bound at the first attempt, 1 at the last, and four times as many at each one between them.
+/// Max records of a delivery that includes a record at this attempt: no bound at the first attempt, and 1 from the last
+/// attempt or kAloneFromAttempt on. Each attempt between them allows four times as many as the next.
 std::uint32_t WorkQueue::max_delivery(std::uint32_t attempt) const {
   const std::uint32_t limit = settings_.max_attempts;
   const std::uint32_t alone_from = limit == 0 ? kAloneFromAttempt : std::min(limit, kAloneFromAttempt);
@@ -113,7 +115,7 @@ std::optional<WorkQueue::Run> WorkQueue::next_run(std::int64_t now_ms, std::uint
   }
   const std::size_t exceptions = leases_.size() + failures_.size() + done_.size();
   const std::uint64_t max_count = std::min<std::uint64_t>(max, settings_.in_flight - leases_.size());
-  // So many records may be delivered for the first time.
+  // The number of records that may be delivered for the first time.
   std::uint64_t max_fresh = limits::kMaxQueueExceptions - std::min(exceptions, limits::kMaxQueueExceptions);
   std::optional<Offset> first = first_due(now_ms, end);
   if (!first) {
@@ -136,7 +138,7 @@ std::optional<WorkQueue::Run> WorkQueue::next_run(std::int64_t now_ms, std::uint
 }
 
 std::vector<std::uint32_t> WorkQueue::grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder, bool busy) {
-  const bool alone = run.count == 1 && !busy;  // then a lower limit may make it the last
+  const bool alone = run.count == 1 && !busy;  // if so, a lowered max_attempts may make this attempt the last
   none_expires_before_ = std::min(none_expires_before_, until_ms);
   std::vector<std::uint32_t> attempts;
   attempts.reserve(run.count);

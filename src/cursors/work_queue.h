@@ -8,7 +8,7 @@
 // it; the caller moves it to the dead-letter topic and acknowledges it.
 //
 // A record that makes its worker fail takes all records of the delivery with it. So deliveries shrink as attempts rise,
-// and the last redelivery of a record has no other one (docs/internals/adr/0040).
+// and the last redelivery of a record contains no other record (docs/internals/adr/0040).
 //
 // With settings().in_flight == 1 records are done strictly in order: nothing is delivered before all before it is done.
 //
@@ -37,25 +37,25 @@ class WorkQueue {
   }
   Offset offset() const { return offset_; }
   metadata::QueueInfo state() const;
-  /// With the time that is left of each.
+  /// The current leases, each with its remaining time.
   std::vector<metadata::QueueLease> leases(std::int64_t now_ms) const;
 
   /// Consecutive records.
   struct Run {
     Offset first;
     std::uint32_t count = 0;
-    std::uint32_t max_delivery = limits::kMaxLeases;  ///< records of a delivery that includes these
+    std::uint32_t max_delivery = limits::kMaxLeases;  ///< max records of a delivery that includes this run
   };
-  /// At most `max` records below `end` that may be delivered now, in a delivery that has `joined` others. Nothing if
-  /// there are none, or enough are on lease.
+  /// At most `max` records below `end` that may be delivered now, in a delivery that already has `joined` records.
+  /// Nothing if there are none, or enough are on lease.
   std::optional<Run> next_run(std::int64_t now_ms, std::uint32_t max, Offset end, std::uint32_t joined = 0);
   /// The record has failed before, and is given up if its next delivery fails.
   bool at_last_attempt(Offset offset) const {
     const std::uint32_t attempt = next_attempt(offset);
     return attempt > 1 && settings_.is_last(attempt);
   }
-  /// Puts a run on lease; how often each record has been delivered, this time included. REQUIRES: next_run() has
-  /// returned it, and the queue has not changed since. `busy`: the worker may have other records, too.
+  /// Puts a run on lease. Returns how often each record has been delivered, this time included. REQUIRES: next_run()
+  /// has returned `run`, and the queue has not changed since. `busy`: the worker may have other records, too.
   std::vector<std::uint32_t> grant(Run run, std::int64_t until_ms, metadata::LeaseHolder holder = {},
                                    bool busy = false);
 
@@ -73,7 +73,8 @@ class WorkQueue {
   void reject(Offset offset);
   /// The member has all records from `begin` up to `end` on lease.
   bool holds(std::uint64_t member, Offset begin, Offset end) const;
-  /// Turns the holder's leases into failures; with session 0 those of all its sessions. True if there were any.
+  /// Turns the holder's leases into failures; with session 0, the leases of all sessions of its member. True if there
+  /// were any.
   bool release(metadata::LeaseHolder holder, std::int64_t due_ms);
   /// Turns leases that have run out into failures. True if there were any.
   bool expire(std::int64_t now_ms);
@@ -113,7 +114,7 @@ class WorkQueue {
   std::map<Offset, Lease> leases_;
   std::map<Offset, metadata::QueueFailure> failures_;
   std::int64_t none_due_before_ = 0;      // no failure is due earlier; saves a search at each write
-  std::int64_t none_expires_before_ = 0;  // likewise for leases
+  std::int64_t none_expires_before_ = 0;  // no lease runs out earlier; also saves a search
 };
 
 }  // namespace walrus::cursors
