@@ -30,8 +30,8 @@ struct WriteBatch {
   std::string records;     ///< in their binary form (protocol/record.h)
   std::vector<Producer::Done> done;
   Clock::time_point opened;
-  std::uint64_t mark = 0;      ///< the producer's flush count when it was opened
-  std::int32_t sequence = -1;  ///< of the first record, once it was sent
+  std::uint64_t mark = 0;      ///< the producer's flush count when the batch was opened
+  std::int32_t sequence = -1;  ///< of the first record; -1 until the batch is sent
   bool lingers = true;         ///< false once flush() waits for it
   bool maybe_stored = false;   ///< one of its attempts had an unknown outcome
 
@@ -80,11 +80,11 @@ class BatchQueue {
   /// Sending again with these numbers cannot succeed: a node may have stored a batch after a gap, or the oldest batch
   /// is older than `expired` and no batch was stored since.
   bool stuck(WriteBatch::Clock::time_point expired) const;
-  /// An unanswered batch may be stored.
+  /// True if the server may have stored a batch whose outcome is unknown.
   bool in_doubt() const;
 
-  /// Starts again from number 0 with every batch that certainly was not stored. Returns the others, and those opened
-  /// before `expired` if no batch was stored since. REQUIRES: idle().
+  /// Restarts the sequence at 0 for every batch that certainly was not stored. Removes and returns the batches that may
+  /// have been stored, and those opened before `expired` if no batch was stored since then. REQUIRES: idle().
   std::deque<WriteBatchPtr> restart_sequences(WriteBatch::Clock::time_point expired);
   /// Removes and returns all batches, in order.
   std::deque<WriteBatchPtr> take_all();
@@ -105,8 +105,9 @@ class BatchQueue {
   std::size_t next_sent_ = 0;          // batches of sent_ before this index are in flight or have failed in this round
   std::size_t in_flight_ = 0;
   std::int32_t next_sequence_ = 0;
-  std::optional<std::int32_t> gap_;               // the number of a refused batch, if others were sent after it
-  WriteBatch::Clock::time_point last_success_{};  // a batch was stored, or the first one sent when nothing had failed
+  std::optional<std::int32_t> gap_;  // the number of a refused batch, if others were sent after it
+  // When a batch was last stored, or when sending resumed with nothing outstanding and no failure.
+  WriteBatch::Clock::time_point last_success_{};
   unsigned failures_ = 0;
   bool repeating_ = false;
 };

@@ -28,7 +28,7 @@ class ByteGate {
   bool try_enter(std::size_t bytes) {
     const std::scoped_lock lock(mutex_);
     if (!fits(bytes)) return false;
-    // It may overtake waiting threads, but not for ever.
+    // The caller may overtake waiting threads, but only by `limit_` bytes until the next of them is admitted.
     if (admitted_ != arrived_) {
       if (overtaken_bytes_ + bytes > limit_) return false;
       overtaken_bytes_ += bytes;

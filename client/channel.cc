@@ -192,7 +192,7 @@ void Channel::expire() {
   for (auto& [call, error] : late) give_up(std::move(call), std::move(error));
 }
 
-/// Sets the timer to the next of later_, or to the next deadline of a call.
+/// Sets the timer to the earliest entry of later_ or the next deadline of a call, whichever comes first.
 void Channel::arm() {
   itimerspec when{};
   const auto due = later_.empty() ? expiry_ : std::min(expiry_, later_.front().when);
@@ -208,7 +208,7 @@ bool Channel::can_send() const {
   return in_flight_.size() < kMaxInFlight && connection_.unsent_bytes() < kMaxUnsentBytes;
 }
 
-/// No more requests go to this node. Those in flight are answered before the next node is tried.
+/// True when no more requests go to this node. The requests in flight are answered before the next node is tried.
 bool Channel::leaving() const { return may_leave_ && refusals_ >= kMaxRefusals; }
 
 void Channel::send_waiting() {
@@ -294,14 +294,14 @@ void Channel::retry(Call call, const Error& error) {
   post_at(now + pause, [this, call = std::move(call)]() mutable { enqueue(std::move(call)); });
 }
 
-/// `error` is about the last attempt. The outcome is unknown as well when an earlier one may have been executed.
+/// `error` is about the last attempt. The outcome is unknown as well when an earlier attempt may have been executed.
 void Channel::give_up(Call call, Error error) {
   if (call.maybe_executed) error.kind = ErrorKind::kOutcomeUnknown;
   call.done(std::unexpected(std::move(error)));
 }
 
 void Channel::fail_all() {
-  // First, since this work submits the calls that wait for their next attempt.
+  // Run the delayed work first, since it submits the calls that wait for their next attempt.
   for (Later& later : std::exchange(later_, {})) later.work();
   std::vector<std::move_only_function<void()>> posted;
   {

@@ -42,7 +42,8 @@ struct Call {
   RetryDelay pause{std::chrono::milliseconds(20), std::chrono::milliseconds(500)};  ///< before the next attempt
   bool maybe_executed = false;  ///< an earlier attempt may have been executed
   bool timed_out = false;       ///< `done` has run, since the deadline passed in flight; the reply is ignored
-  std::shared_ptr<std::vector<std::move_only_function<void()>>> afterwards{};  ///< `done` runs these, too
+  /// Work from post_after_calls(), which `done` also runs.
+  std::shared_ptr<std::vector<std::move_only_function<void()>>> afterwards{};
 };
 
 /// The reply timeout for a request whose overall timeout is `total`: about half, to leave time for another server.
@@ -66,9 +67,9 @@ class Channel {
   void submit(Call call);
   /// Runs `work` on the channel's thread, after everything posted before.
   void post(std::move_only_function<void()> work);
-  /// Runs `work` there, not before `when`.
+  /// Runs `work` on the channel's thread, not before `when`.
   void post_at(Call::Clock::time_point when, std::move_only_function<void()> work);
-  /// Runs `work` there once the call that was submitted last has its reply.
+  /// Runs `work` on the channel's thread once the call that was submitted last has its reply.
   void post_after_calls(std::move_only_function<void()> work);
   bool on_thread() const { return running == this; }
   static bool on_any_thread() { return running != nullptr; }
@@ -79,7 +80,7 @@ class Channel {
 
   struct Later {
     Call::Clock::time_point when;
-    std::uint64_t number = 0;  // earlier ones go first among equals
+    std::uint64_t number = 0;  // breaks ties in `when`: what was posted first runs first
     std::move_only_function<void()> work;
     bool operator>(const Later& other) const { return std::tie(when, number) > std::tie(other.when, other.number); }
   };

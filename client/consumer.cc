@@ -39,7 +39,7 @@ class Consuming {
     const auto given = options_.positions.find(number);
     if (given != options_.positions.end()) return fetch(partition, std::to_string(given->second));
     if (!options_.group.empty()) return fetch_from_group(partition, {});
-    // Without waiting, so that "latest" becomes an offset now, and not at some later attempt.
+    // The first fetch does not wait, so that "latest" becomes an offset at once, and not at some later attempt.
     fetch(partition, added ? "earliest" : options_.from, false);
   }
 
@@ -79,7 +79,7 @@ class Consuming {
     commit(partition);
   }
 
-  /// One at a time; the next one covers all that is done meanwhile.
+  /// Only one commit is in flight at a time. The next commit covers all records that are processed meanwhile.
   void commit(Partition& partition) {
     if (options_.group.empty() || !partition.done || partition.committing) return;
     partition.committing = true;

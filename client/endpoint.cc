@@ -101,7 +101,7 @@ Result<Endpoint> parse_endpoint(std::string_view typed) {
   return Endpoint{.host = std::string(host), .port = std::string(port), .tls = tls};
 }
 
-/// 0, or the errno of the failed attempt. REQUIRES: `socket` is non-blocking.
+/// Returns 0, or the errno of the failed attempt. REQUIRES: `socket` is non-blocking.
 int connect_socket(int socket, const sockaddr* address, socklen_t size, std::chrono::milliseconds timeout) {
   if (::connect(socket, address, size) == 0) return 0;
   if (errno != EINPROGRESS && errno != EINTR) return errno;

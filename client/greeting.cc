@@ -125,7 +125,8 @@ Result<void> greet(Stream& stream, const Options& options, std::string_view toke
   const auto reply = round_trip(stream, fmt::format("HELLO max_frame={}", options.max_frame_bytes), deadline);
   if (!reply) return std::unexpected(reply.error());
   if (auto checked = check_hello_reply(*reply, options.max_frame_bytes); !checked || !options.nulls) return checked;
-  const auto nulls = round_trip(stream, "HELLO nulls=1", deadline);  // by itself, since an older server refuses it
+  // A separate request, since an older server refuses this option.
+  const auto nulls = round_trip(stream, "HELLO nulls=1", deadline);
   return nulls ? Result<void>{} : std::unexpected(nulls.error());
 }
 

@@ -1,7 +1,7 @@
-// The handshake on a new connection: AUTH if the client has a user, then HELLO. HELLO is needed in four cases: the
-// client wants to send more than 64 KiB in one request (docs/reference/text-protocol.md, Large requests), it has
-// several addresses and must know that this node can serve, it wants to know which values are null, or the connection
-// has TLS, where the server may reject a certificate only at the first request.
+// The handshake on a new connection: AUTH if the client has a user or a token, then HELLO. HELLO is needed in four
+// cases: the client wants to send more than 64 KiB in one request (docs/reference/text-protocol.md, Large requests), it
+// has several addresses and must know that this node can serve, it wants to know which values are null, or the
+// connection has TLS, where the server may reject a certificate only at the first request.
 #pragma once
 
 #include <string_view>
@@ -12,7 +12,7 @@
 
 namespace walrus::client {
 
-/// The token follows.
+/// The start of the request that logs in with a token. The token follows.
 inline constexpr std::string_view kAuthByToken = "AUTH OAUTHBEARER ";
 
 /// Logs in and negotiates options.max_frame_bytes and options.nulls on a new connection, within connect_timeout. A

@@ -17,7 +17,7 @@ std::string partition_name(std::string_view topic, std::uint32_t partition) {
 
 std::uint32_t partitions_in(std::string_view json) {
   constexpr std::string_view kField = "\"partitions\":";
-  // The last one: names of topics, which could hold these words, have their quotes escaped.
+  // Takes the last match. A topic name that contains this text does not match, since its quotes are escaped.
   const auto at = json.rfind(kField);
   std::uint32_t partitions = 1;
   if (at != json.npos) std::from_chars(json.data() + at + kField.size(), json.data() + json.size(), partitions);

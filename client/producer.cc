@@ -39,7 +39,7 @@ Options connection_options(const ProducerOptions& options) {
                  .security = options.security};
 }
 
-/// The error for the records of a batch that is given up. A batch with a number may be in flight.
+/// The error for the records of a batch that is given up. A batch with a sequence number may be in flight.
 Error final_error(const WriteBatch& batch, Error why) {
   const bool unknown = batch.maybe_stored || batch.sequence >= 0;
   if (why.kind != ErrorKind::kFenced && unknown) why.kind = ErrorKind::kOutcomeUnknown;
@@ -115,10 +115,10 @@ class Producer::Impl {
   std::uint64_t dropped_ = 0;  // records that failed while closing_
   const std::string name_;
   std::optional<ProducerIdentity> identity_;
-  ProducerIdentity identity_before_;  // the last one, while identity_ is empty; empty at first
+  ProducerIdentity identity_before_;  // the previous identity, while identity_ is empty; empty at first
   bool requesting_identity_ = false;
   std::optional<Error> renewing_;  // why a new epoch is needed. Until then only unanswered batches are sent.
-  Channel channel_;                // last: its thread ends first
+  Channel channel_;                // declared last, so that its thread ends first
 };
 
 /// Fails the records that remain after the channel has stopped. A `done` that sends another record gets kClosed.
@@ -174,7 +174,7 @@ void Producer::Impl::send(std::string_view topic, const ProducerRecord& record, 
   if (post) channel_.post([this] { pump(); });
 }
 
-/// An error once no more records are accepted.
+/// Returns an error once no more records are accepted.
 Result<void> Producer::Impl::open() {
   const std::scoped_lock lock(mutex_);
   return ended_ ? Result<void>(std::unexpected(*ended_)) : Result<void>{};
@@ -274,7 +274,7 @@ void Producer::Impl::on_reply(Partitions::value_type& partition, const WriteBatc
   } else {
     {
       const std::scoped_lock lock(mutex_);
-      if (ended_) return;  // end() has completed it
+      if (ended_) return;  // end() has completed the batch
       partition.second.queue.stored(*batch);
     }
     complete(*batch, first);
@@ -304,7 +304,7 @@ void Producer::Impl::on_failure(Partitions::value_type& partition, const WriteBa
     const std::scoped_lock lock(mutex_);
     if (ended_) return;
     BatchQueue& queue = partition.second.queue;
-    // For a later batch it may only mean that those before it have not arrived yet.
+    // For a later batch these errors may only mean that the batches before it have not arrived yet.
     needs_new_epoch =
         (refusal == Refusal::kUnknownProducer || refusal == Refusal::kOutOfOrder) && queue.is_next(*batch);
     if (refused) {

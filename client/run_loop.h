@@ -57,9 +57,10 @@ class RunLoop {
   bool ending() const { return stop_.stop_requested() || !outcome_ || thrown_; }
   /// Ends the loop. The first error is its outcome.
   void fail(const Error& error);
-  /// The same for a call whose reply nobody needs once the loop is ending.
+  /// Like fail(), but ignores the error if the loop is already ending. For calls whose reply nobody needs then.
   void fail_unless_ending(const Error& error);
-  /// Runs tasks until the loop is ending and `finished` holds. An exception of a task ends it, and is thrown then.
+  /// Runs tasks until the loop is ending and `finished` returns true. An exception from a task ends the loop, and is
+  /// rethrown at the end.
   Result<void> run(const std::function<bool()>& finished);
 
  private:

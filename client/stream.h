@@ -47,7 +47,7 @@ class Stream {
   bool holds_input() const { return tls_ && tls_->holds_input(); }
   /// The server has closed the connection, or sent what nobody asked for.
   bool has_gone() const;
-  /// At the next close the kernel drops what it has not delivered.
+  /// Makes the kernel drop undelivered bytes when the socket is closed.
   void forget_unsent() const;
 
  private:

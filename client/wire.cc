@@ -144,7 +144,8 @@ void Connection::Wire::break_off(ErrorKind kind, std::string reason) {
 }
 
 void Connection::Wire::send_some() {
-  // A request that is not sent can go to another node. With no reply due, ensure_connected() has looked already.
+  // Sends nothing to a server that has hung up, since an unsent request can still go to another node. When no reply is
+  // due, ensure_connected() has already checked this.
   if (sent_ > answered_ && io::has_hung_up(stream_->descriptor())) return;
   while (out_sent_ < out_.size()) {
     const Stream::Moved taken = stream_->send(std::string_view(out_).substr(out_sent_));

@@ -50,13 +50,13 @@ class Connection::Wire {
   /// Queues an AUTH if the token has changed. Its reply is not handed out.
   void renew_login();
   void send_some();
-  /// True when something came.
+  /// True if any bytes were received.
   bool receive_some();
   std::optional<Reply> take_received();
   void break_off(ErrorKind kind, std::string reason);
   Error end_of_connection();
   Result<std::unique_ptr<Stream>> open(const Endpoint& endpoint);
-  /// Counts the frames of out_ as sent that lie before `end`.
+  /// Counts as sent the frames of out_ that lie wholly before `end`.
   void count_sent(std::size_t end);
 
   const ForkGuard fork_guard_;
@@ -81,7 +81,7 @@ class Connection::Wire {
 
   std::chrono::milliseconds wait_{0};  // the longest wait that the requests in flight ask of the server
 
-  std::string token_;  // of the last AUTH; empty if that has failed
+  std::string token_;  // the token of the last AUTH; empty if that AUTH has failed
   std::chrono::steady_clock::time_point token_asked_;
   std::optional<std::uint64_t> renewal_;  // the number of requests before an AUTH in flight
 

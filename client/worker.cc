@@ -93,7 +93,7 @@ class Working {
     lease_again(partition);
   }
 
-  /// While a long job keeps this Worker from taking a last attempt, another one may have taken it.
+  /// While a long job keeps this Worker from leasing a record at its last attempt, another Worker may have leased it.
   void recheck_last_attempt() {
     if (!loop_.ending() && calls_ == 0 && !last_attempts_.empty() && last_attempts_.begin()->second) {
       lease(last_attempts_.begin()->first, {.busy = true});

@@ -39,7 +39,7 @@ namespace walrus::client {
 struct ClientOptions {
   std::vector<Endpoint> endpoints{};                  ///< at least one
   std::size_t connections = 2;                        ///< each with a thread of its own
-  std::size_t max_queued_bytes = 32 << 20;            ///< of requests that have no reply
+  std::size_t max_queued_bytes = 32 << 20;            ///< limit on requests that have no reply yet
   std::chrono::milliseconds request_timeout{15'000};  ///< includes retries; a request's `wait` is added
   std::chrono::milliseconds connect_timeout{3'000};
   std::size_t max_frame_bytes = 65'536;  ///< max request size; above 64 KiB it is negotiated
@@ -54,7 +54,7 @@ struct ClientOptions {
 struct FetchOptions {
   std::uint32_t max_records = 1'000'000;
   std::uint32_t max_bytes = 1 << 20;  ///< the first record is returned even if it is larger
-  std::chrono::milliseconds wait{0};  ///< for a record, at the end of the partition
+  std::chrono::milliseconds wait{0};  ///< how long to wait for a record at the end of the partition
 };
 
 /// Limits of a group's READ.
@@ -71,7 +71,8 @@ struct LeaseOptions {
   std::uint32_t max_records = 1;
   std::chrono::milliseconds wait{0};
   std::optional<std::chrono::milliseconds> visible{};  ///< duration of the lease; default: as set by QUEUE
-  /// The worker has other records. The call then fails with a conflict if the next one is at its last attempt.
+  /// The worker is still processing other records. The call then fails with a conflict if the next record is at its
+  /// last delivery attempt.
   bool busy = false;
 };
 

@@ -35,7 +35,7 @@ class Consumer {
  public:
   using Handler = std::function<void(const Record& record, std::uint32_t partition)>;
 
-  /// `client` outlives it.
+  /// `client` must outlive the Consumer.
   Consumer(Client& client, ConsumerOptions options) : client_(&client), options_(std::move(options)) {}
 
   /// Calls `handle` on this thread until a stop is requested, a non-retriable error occurs, or `handle` throws. Commits

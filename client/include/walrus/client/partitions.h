@@ -41,7 +41,7 @@ class Partitioner {
  private:
   std::vector<std::string> names_;
   std::size_t sticky_ = 0;  // the partition of records without a key
-  std::size_t bytes_ = 0;   // sent to it since the last switch
+  std::size_t bytes_ = 0;   // bytes sent to that partition since the last switch
 };
 
 }  // namespace walrus::client

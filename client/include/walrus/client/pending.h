@@ -215,7 +215,7 @@ class Pending<T>::Source {
 
 template <class T>
 struct Pending<T>::promise_type {  // NOLINT(readability-identifier-naming): as above
-  promise_type() = default;        // an aggregate would be made of the coroutine's arguments
+  promise_type() = default;        // an aggregate would be initialized from the coroutine's arguments
   Pending get_return_object() const { return source.pending(); }
   /// Resumes the waiter only after the coroutine's locals, such as locks, are destroyed.
   struct End {

@@ -42,7 +42,7 @@ struct ProducerOptions {
   std::string name{};                                   ///< identifies the writer for fencing; empty: no fencing
   std::size_t batch_bytes = 48 * 1024;                  ///< a batch of this size is closed
   std::chrono::microseconds linger{0};                  ///< how long a smaller batch waits for more records
-  std::size_t max_buffered_bytes = 32 << 20;            ///< of records that are not durable yet
+  std::size_t max_buffered_bytes = 32 << 20;            ///< limit on records that are not durable yet
   std::chrono::milliseconds delivery_timeout{120'000};  ///< since the batch opened and its partition last progressed
   std::chrono::milliseconds connect_timeout{3'000};
   std::chrono::milliseconds reply_timeout{15'000};  ///< max silence; half of delivery_timeout if that is less
@@ -76,7 +76,7 @@ class Producer {
   Producer& operator=(Producer&&) noexcept;
 
   void send(std::string_view topic, const ProducerRecord& record, Done done = {});
-  /// The same for a thread or a coroutine that waits for this one record.
+  /// Like send(), for a thread or a coroutine that waits for this one record.
   Pending<Result<std::uint64_t>> write(std::string_view topic, const ProducerRecord& record);
 
   /// Waits until every record sent so far is durable or has failed. Returns the first failure since the last flush() by

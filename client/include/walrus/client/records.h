@@ -11,10 +11,10 @@
 
 namespace walrus::client {
 
-/// Views into the Records that it belongs to.
+/// A record. Its views point into the Records object that it belongs to.
 struct Record {
   std::uint64_t offset = 0;
-  std::int64_t timestamp_ms = 0;  ///< when the node accepted it, since 1970
+  std::int64_t timestamp_ms = 0;  ///< since 1970: set by the producer, or else by the node that accepted it
   std::optional<std::string_view> key;
   std::string_view value;
   std::vector<std::pair<std::string_view, std::string_view>> headers;

@@ -1,8 +1,8 @@
 // The result of a call to a Walrus cluster: a value, or an Error that says what is known about the request.
 //
 // What matters most is whether a request was executed. kCannotConnect, kDenied, kInvalidRequest and kNotSent mean that
-// it was not. kOutcomeUnknown means that it was sent and no reply came. Only the caller can decide whether to repeat
-// such a request, so the client never does.
+// it was not. kOutcomeUnknown means that it was sent and no reply came. The client repeats such a request only if that
+// is harmless; otherwise only the caller can decide whether to repeat it.
 #pragma once
 
 #if __cplusplus <= 202002L
@@ -28,7 +28,7 @@ enum class ErrorKind : std::uint8_t {
   kFenced,          ///< a newer producer has the name, or a higher token; a Producer's records only
   kOverloaded,      ///< too much is queued in this client, and this thread must not wait: not executed
   kClosed,          ///< the client or producer is being destroyed: not executed, and never will be
-  kDenied,          ///< the server refuses the login or certificate, or its own is invalid: not executed
+  kDenied,          ///< login refused, or either side's certificate rejected: not executed
 };
 
 /// Requests of a broken connection that had no reply yet.
@@ -56,7 +56,7 @@ using Result = std::expected<T, Error>;
 struct Reply {
   enum class Kind : std::uint8_t { kOk, kPayload, kEmpty, kError };
   Kind kind = Kind::kOk;
-  std::string_view payload{};  ///< of kPayload; of kError: the text after "ERR "
+  std::string_view payload{};  ///< the payload for kPayload; for kError, the text after "ERR "
   std::string_view text{};     ///< the whole reply as it came
 };
 

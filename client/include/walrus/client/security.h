@@ -13,7 +13,7 @@ struct Security {
   std::string key{};          ///< PEM file; empty: the key is in the certificate's file
   std::string user{};         ///< empty: no login
   std::string password{};     ///< never leaves this program
-  std::string mechanism = "SCRAM-SHA-256";  ///< or SCRAM-SHA-512, for a user who has only that
+  std::string mechanism = "SCRAM-SHA-256";  ///< or SCRAM-SHA-512, for a user with only that credential
   /// Returns the current OAuth token, in place of a user; needs TLS. Each connection calls it when it opens, and before
   /// a request at most once a second; it logs in again when the token has changed. Called from any thread; must not
   /// throw.

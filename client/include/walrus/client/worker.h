@@ -5,8 +5,8 @@
 // work lasts. Retriable errors (a failover, no reachable node) are retried indefinitely. Delivery is at least once:
 // leases end when a partition's leader crashes, and another Worker may then get the same record.
 //
-// The last redelivery of a record is processed alone: the Worker first finishes all others. So a record
-// that crashes the process takes no other one of this Worker to the limit.
+// The last redelivery of a record is processed alone: the Worker first finishes all others. So a record that crashes
+// the process does not use up the last attempt of this Worker's other records.
 #pragma once
 
 #include <chrono>
@@ -33,7 +33,7 @@ class Worker {
   /// True: done. False: failed, and the record is redelivered.
   using Handler = std::function<bool(const Record& record)>;
 
-  /// `client` outlives it.
+  /// `client` must outlive the Worker.
   Worker(Client& client, WorkerOptions options) : client_(&client), options_(std::move(options)) {}
 
   /// Calls `handle` on its own threads until a stop is requested, a non-retriable error occurs, or `handle` throws,
