@@ -14,13 +14,13 @@ struct NodeReply {
   std::string address;
   std::string failure;
   std::string metrics;        ///< JSON
-  std::int64_t ahead_ms = 0;  ///< how far its clock is ahead of this machine's
+  std::int64_t ahead_ms = 0;  ///< how far the node's clock is ahead of this machine's
 };
 
 /// Queries the nodes on the command line, and then the other nodes that they report.
 std::vector<NodeReply> ask_all_nodes(const client::Options& connection);
 
-/// For a connection to that node alone, with short timeouts.
+/// Options for a connection to `node` alone, with short timeouts.
 client::Options options_for_node(client::Options options, const client::Endpoint& node);
 
 }  // namespace walrus::cli

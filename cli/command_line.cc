@@ -27,7 +27,7 @@ constexpr std::string_view kFooter =
     "3 not reachable (nothing was executed), 7 the outcome is unknown, 130 interrupted,\n"
     "141 the program that reads stdout went away.";
 
-/// For unsigned numbers: "-1" wraps to a number above this range.
+/// A range from 1 for unsigned options. It also rejects "-1", which wraps to a number above the range.
 CLI::Range from_one() { return {std::uint64_t{1}, std::uint64_t{INT64_MAX}}; }
 
 /// Removes the mark (typed_words.h) from each value before it is checked and stored; apply() does so for lists.
@@ -283,7 +283,7 @@ void add_acls(CLI::App& app, CommandLine& line) {
                                      "topic NAME, topics PREFIX, group NAME, groups PREFIX, transactional-id NAME, "
                                      "transactional-ids PREFIX, or cluster; the name * means all");
     resource->expected(1, 2);
-    operations->check(reject_empty);  // or a variable that is not set would stand for all ACLs
+    operations->check(reject_empty);  // otherwise an unset shell variable would stand for all ACLs
     if (action == Action::kAdd) operations->required(), resource->required();
     sub->add_flag("--deny", line.acls.deny, "a deny ACL, which overrides those that allow");
     sub->add_option("--host", line.acls.host, "applies only to clients from this IP address")->check(reject_empty);
@@ -371,7 +371,7 @@ std::variant<CommandLine, int> parse_command_line(int argc, const char* const* a
   unmark_values(app);
   try {
     std::vector<std::string> words = marked_words(std::span(argv, static_cast<std::size_t>(argc)).subspan(1));
-    std::ranges::reverse(words);  // as CLI11 wants them
+    std::ranges::reverse(words);  // CLI11 takes the arguments in reverse order
     app.parse(std::move(words));
   } catch (const CLI::ParseError& error) {
     if (error.get_exit_code() == 0) return app.exit(error);

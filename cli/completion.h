@@ -10,7 +10,7 @@ namespace walrus::cli {
 
 /// For bash-completion. Topics and groups are fetched from the line's --addr, WALRUS_ADDR or the default address.
 std::string bash_completion(const CLI::App& app);
-/// The same functions. To be sourced, or a file _walrus-cli on the fpath.
+/// The bash completion functions, wrapped for zsh. Source the script, or install it as _walrus-cli on the fpath.
 std::string zsh_completion(const CLI::App& app);
 /// In roff, section 1.
 std::string manual_page(const CLI::App& app);

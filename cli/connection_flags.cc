@@ -109,7 +109,8 @@ client::Result<void> apply_connection_flags(const ConnectionFlags& flags, client
   }
   options.reply_timeout =
       std::chrono::milliseconds(static_cast<std::int64_t>(std::ceil(flags.timeout_seconds * 1'000)));
-  // For nodes that do not respond at all. Any node may need a second.
+  // A short --timeout also shortens the wait for a node that does not respond at all, but not below one second, which
+  // any node may need to connect.
   options.connect_timeout =
       std::clamp(options.reply_timeout, std::chrono::milliseconds(1'000), options.connect_timeout);
   options.max_frame_bytes = flags.max_frame_bytes;

@@ -20,7 +20,7 @@ bool colour_on_stderr() {
   return ::isatty(STDERR_FILENO) == 1 && terminal != nullptr && std::string_view(terminal) != "dumb";
 }
 
-/// After a system call that failed with errno.
+/// Whether to retry a system call that has failed with errno. After EAGAIN it first waits for `event`.
 bool should_retry_io(int descriptor, short event) {
   if (errno != EAGAIN) return errno == EINTR;
   pollfd waiting{descriptor, event, 0};

@@ -151,10 +151,10 @@ class Consumer {
   RecordOutput output_;
 
   std::uint64_t taken_ = 0;       // records received; ≤ wanted_
-  std::uint64_t next_ = 0;        // offset after the last of them; 0: not known
+  std::uint64_t next_ = 0;        // offset after the last received record; 0: not known
   std::uint64_t unknown_ = 0;     // records of requests without a reply
   std::uint32_t partitions_ = 0;  // of the topic; 0: not known yet
-  std::uint32_t partition_ = 0;   // the one to read next
+  std::uint32_t partition_ = 0;   // the partition to read next
   std::uint32_t empty_ = 0;       // partitions that had no record, in a row
   std::size_t window_ = 1;        // records per request
   bool at_end_ = false;           // the last request got no records: pause before the next one

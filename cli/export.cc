@@ -38,7 +38,7 @@ void set_bytes(nlohmann::ordered_json& to, const std::string& field, std::string
   }
 }
 
-/// `partition` is null when the metadata does not know the id, and a file by itself has no id either.
+/// `partition` is null when the metadata does not know the id. `id` is empty when a single file is exported.
 std::string exported_line(const storage::RecordView& record, std::optional<PartitionId> id,
                           const metadata::PartitionInfo* partition, bool in_doubt) {
   nlohmann::ordered_json line;
@@ -79,7 +79,8 @@ class StoredOutcomes {
 
  private:
   struct Ended {
-    Offset first;  // from here to the marker no batch is missing, which could be an earlier marker
+    // No batch is missing between this offset and the marker. A missing batch could be an earlier marker.
+    Offset first;
     metadata::Outcome outcome;
   };
 
@@ -115,7 +116,7 @@ Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKe
                                    const metadata::PartitionInfo* partition, StoredOutcomes& outcomes) {
   const metadata::SegmentInfo* segment = partition != nullptr ? partition->find(key.segment) : nullptr;
   WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(stored.view()));
-  const bool is_cleaned = segment != nullptr && segment->cleaned();  // and so has no aborted records
+  const bool is_cleaned = segment != nullptr && segment->cleaned();  // a cleaned segment has no aborted records
   const metadata::Outcome outcome = header.transactional() && !is_cleaned
                                         ? outcomes.of(header, key.partition, partition)
                                         : metadata::Outcome::kCommit;
@@ -132,7 +133,7 @@ Result<std::string> exported_lines(const SharedBytes& stored, storage::SegmentKe
   }
 }
 
-/// In the order of their offsets, without those that compaction has replaced or not yet swapped in.
+/// Sorts the segments by offset, and drops those that compaction has replaced or has not yet swapped in.
 std::vector<storage::SegmentKey> current_segments(std::vector<storage::SegmentKey> keys, const metadata::View& view) {
   std::erase_if(keys, [&](storage::SegmentKey key) {
     const metadata::PartitionPtr partition = view.find_partition(key.partition);
@@ -195,7 +196,7 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   return whole && reader.damage().empty() ? ExitStatus::kOk : ExitStatus::kRefused;
 }
 
-/// Such a file does not say how its transactions ended.
+/// Exports a single .log file, which does not say how its transactions ended.
 ExitStatus export_file(io::Disk& disk, const ExportOptions& options) {
   if (!options.topic.empty()) return report(ExitStatus::kUsage, "--topic needs a directory");
   ExitStatus printed = ExitStatus::kOk;

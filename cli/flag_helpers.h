@@ -20,9 +20,9 @@ CLI::App* add_command(CLI::App& parent, Choice& chosen, Choice choice, const cha
   return parent.add_subcommand(name, description)->callback([&chosen, choice] { chosen = choice; });
 }
 
-/// inspect and export (data_flags.cc).
+/// Adds the commands inspect and export (data_flags.cc).
 void add_offline_commands(CLI::App& app, CommandLine& line);
-/// import and bucket (likewise).
+/// Adds the commands import and bucket (data_flags.cc).
 void add_backup_commands(CLI::App& app, CommandLine& line);
 
 }  // namespace walrus::cli

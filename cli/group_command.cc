@@ -39,7 +39,7 @@ ExitStatus show(const std::string& json, const GroupCommandOptions& options) {
   return print_text(options.json ? json + "\n" : group_table(json));
 }
 
-/// A seek creates a group that does not exist, which may be a misspelt one.
+/// Whether the group exists in any partition. A seek creates a missing group, whose name may just be misspelt.
 bool is_known(client::Connection& connection, const GroupCommandOptions& options, std::uint32_t partitions) {
   for (std::uint32_t partition = 0; partition < partitions; ++partition) {
     const auto reply = ask(connection, "CURSORS " + client::partition_name(options.topic, partition));
@@ -79,7 +79,7 @@ ExitStatus forget(client::Connection& connection, const GroupCommandOptions& opt
 }
 
 std::string kind_of(const OrderedJson& group) { return group.value("type", group.value("kind", std::string("text"))); }
-/// Tables have the word of metrics and the console. JSON keeps the older one.
+/// Tables say "cursor", as metrics and the console do. JSON keeps the older word, "text".
 std::string shown_kind(const std::string& kind) { return kind == "text" ? "cursor" : kind; }
 
 constexpr const char* kNoOffsetNote =

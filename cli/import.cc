@@ -19,7 +19,7 @@
 namespace walrus::cli {
 namespace {
 
-constexpr std::size_t kMaxExportedLineBytes = 7 * limits::kMaxRecordBytes;  // JSON may need 6 bytes for one
+constexpr std::size_t kMaxExportedLineBytes = 7 * limits::kMaxRecordBytes;  // JSON may escape a byte as 6 bytes
 
 std::unexpected<Error> wrong_line(std::string why) { return fail(ErrorCode::kInvalidArgument, std::move(why)); }
 
@@ -97,7 +97,8 @@ class Importer {
     return {};
   }
 
-  /// Only a topic that this run has created gets more partitions: in any other, keys would move.
+  /// Only a topic that this run has created gets more partitions: in any other topic, keys would move to other
+  /// partitions.
   client::Result<void> ensure_partition(const std::string& name, std::uint32_t partition) {
     Target& topic = targets_[name];
     if (topic.partitions == 0) {

@@ -20,13 +20,13 @@ struct ImportedRecord {
   std::optional<std::string> key = {};
   std::optional<std::string> value = {};
   std::vector<std::pair<std::string, std::optional<std::string>>> headers = {};
-  bool of_unknown_transaction = false;  ///< it may have been aborted
+  bool of_unknown_transaction = false;  ///< the record's transaction may have been aborted
 };
 
-/// Safe with any bytes. kInvalidArgument.
+/// Accepts arbitrary bytes. kInvalidArgument if the line is not an exported record.
 Result<ImportedRecord> parse_exported_line(std::string_view line);
 
-/// `topic`: all records go there; empty: each to its own.
+/// All records go to `topic`. If it is empty, each record goes to the topic that its line names.
 ExitStatus run_import(client::Options options, const std::string& topic);
 
 }  // namespace walrus::cli

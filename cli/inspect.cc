@@ -40,8 +40,8 @@ Result<NodeInspection> inspect_node(io::Disk& disk, const std::string& directory
   if (live) print_stderr("\r\x1b[K");
   if (!found) return fail(found.error());
   node.found = std::move(*found);
-  if (node.running) node.found.short_segments.clear();  // it may have removed or cut them meanwhile
-  // The metadata of a running node is newer than the files that were read before.
+  if (node.running) node.found.short_segments.clear();  // the node may have removed or cut them meanwhile
+  // These checks need a stopped node: the metadata of a running node is newer than the files that were read above.
   if (!node.running) {
     std::vector<std::string>& damage = node.found.damage;
     damage.insert(damage.end(), node.found.short_segments.begin(), node.found.short_segments.end());

@@ -15,7 +15,7 @@ struct InspectOptions {
   bool json = false;
 };
 
-/// kOk: nothing is damaged; kRefused: something is; kUnreachable: it cannot be read.
+/// kOk: nothing is damaged; kRefused: something is; kUnreachable: the directory cannot be read.
 ExitStatus run_inspect(const InspectOptions& options);
 
 }  // namespace walrus::cli

@@ -19,14 +19,15 @@ Offset expected_end(const metadata::View& view, const metadata::PartitionInfo& p
                     const metadata::SegmentInfo& segment, NodeId node, bool all_synced) {
   if (!segment.has_replica(node)) return segment.base;
   if (segment.sealed()) return segment.end;
-  // One of several replicas may lack records that a quorum has. Under a weaker policy a power cut may have lost
-  // records.
+  // A replica of a replicated segment may lack records that a quorum has. With an fsync policy weaker than `always`, a
+  // power cut may have lost records.
   const bool has_all = all_synced && segment.replicas.size() == 1 &&
                        (!partition.topic->options.fsync || partition.topic->options.fsync->always());
   return has_all ? std::max(segment.base, metadata::known_end(view, partition)) : segment.base;
 }
 
-/// The checksum of a batch does not show that it is the one that was sealed. Known only after a check of every batch.
+/// Whether the file's hash differs from the hash recorded at the seal. A valid checksum does not prove that a batch is
+/// the one that was sealed. The file's hash is known only after every batch was checked.
 bool differs_from_sealed(const storage::Inspection& found, storage::SegmentKey key,
                          const metadata::SegmentInfo& sealed) {
   const auto file = std::ranges::lower_bound(found.segments, key, {}, &storage::SegmentInspection::key);

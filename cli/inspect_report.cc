@@ -64,7 +64,7 @@ std::string codec_name(storage::Codec codec) {
   return fmt::format("unknown ({})", static_cast<unsigned>(codec));
 }
 
-/// What only batches of Kafka clients have.
+/// Describes the attributes that only batches of Kafka clients have.
 std::string special_text(const storage::BatchHeader& header) {
   std::string text;
   if (header.codec() != storage::Codec::kNone) text += ", " + codec_name(header.codec());

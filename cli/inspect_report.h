@@ -19,7 +19,7 @@ struct ListedBatch {
 
 struct NodeInspection {
   std::string directory;
-  bool running = false;  ///< a walrusd holds its lock: a write in flight may look cut off
+  bool running = false;  ///< a walrusd holds the directory's lock: a write in flight may look cut off
   bool verified = false;
   double seconds = 0;
   storage::Inspection found;

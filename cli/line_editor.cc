@@ -74,7 +74,7 @@ class LineEditor::Terminal {
     HistEvent event;
     ::history(history_, &event, H_ENTER, line.c_str());
     if (history_file_.empty()) return;
-    // The file gets its mode before its first line.
+    // Make the file private before any line is written to it.
     const int descriptor =
         ::open(history_file_.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | O_NOFOLLOW, S_IRUSR | S_IWUSR);
     if (descriptor < 0) return;

@@ -28,10 +28,11 @@ class LineReader {
   bool wants_input() const { return !at_end_ && !too_long_ && text().error().empty(); }
   /// The line after the last returned one is longer than allowed. No line follows.
   bool too_long() const { return too_long_; }
-  /// The last or too long line is the first, and text with a CR inside: probably a whole file with such line ends.
+  /// True if the first line contains a CR before its end, and either runs to the end of the input or is too long. The
+  /// input is then probably a file whose lines end in CR alone.
   bool has_cr_line_ends() const { return has_cr_line_ends_; }
   int descriptor() const { return descriptor_; }
-  /// The decoder of the input. After its error() only lines that were read already follow.
+  /// The decoder of the input. Once it has an error(), next() returns only the lines that were read before.
   const TextDecoder& text() const { return text_; }
 
  private:

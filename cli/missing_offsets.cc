@@ -59,7 +59,7 @@ std::vector<MissingOffsets::Gap> MissingOffsets::gaps_of(const metadata::Partiti
   for (const metadata::SegmentInfo& segment : partition.segments) {
     const std::string place = place_of(segment);
     Offset next = segment.base;
-    // The files of the open segment, and of later ones that this node's metadata does not have yet.
+    // For an open segment, include the files of later segments that this node's metadata does not have yet.
     const storage::SegmentKey last{partition.id,
                                    segment.sealed() ? SegmentId(segment.id.value() + 1) : metadata::kFirstCleanedId};
     for (auto at = read_.lower_bound({partition.id, segment.id}); at != read_.lower_bound(last); ++at) {

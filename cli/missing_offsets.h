@@ -23,12 +23,12 @@ class MissingOffsets {
   MissingOffsets(metadata::ViewPtr view, NodeId node, std::optional<embedded::Catalog> catalog)
       : view_(std::move(view)), node_(node), catalog_(std::move(catalog)) {}
 
-  /// The batches of a segment in their order.
+  /// Call it for the batches of each segment in order.
   void add(storage::SegmentKey key, const storage::BatchHeader& batch);
 
-  /// A sentence for each range, with where its records are.
+  /// One sentence for each missing range, which says where its records are.
   std::vector<std::string> find(const std::function<bool(const metadata::PartitionInfo*)>& is_wanted) const;
-  /// What a single directory cannot show; empty if nothing.
+  /// A caveat about losses that a single directory cannot reveal; empty if there is none.
   std::string doubt() const;
 
  private:

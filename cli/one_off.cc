@@ -46,7 +46,7 @@ constexpr std::size_t kExtraHeaderBytes = 256;
 client::Result<std::string> read_stdin(bool binary, std::size_t limit) {
   std::string bytes;
   char buffer[65536];
-  while (bytes.size() <= 2 * limit) {  // UTF-16 gets shorter
+  while (bytes.size() <= 2 * limit) {  // UTF-16 may halve when converted to UTF-8
     const ssize_t got = ::read(STDIN_FILENO, buffer, sizeof buffer);
     if (got < 0 && should_retry_stdin()) continue;
     if (got < 0) return client::invalid_request("cannot read stdin: " + std::generic_category().message(errno));

@@ -28,7 +28,8 @@ client::Result<std::string> record_to_write(const std::optional<std::string>& ty
 
 /// The longest record that every command can send in a request of `max_frame_bytes`.
 std::size_t longest_record(std::string_view topic, std::size_t max_frame_bytes);
-/// The same options with a larger frame, for a record of that size in a request whose header is longer than PUT's.
+/// Returns `options` with a larger frame, so that the longest record also fits a request whose header is longer than
+/// PUT's.
 client::Options with_extra_header_bytes(client::Options options);
 /// The error for text that cannot be decoded.
 client::Error unreadable(const TextDecoder& text);

@@ -23,7 +23,7 @@ client::Result<std::string> first_line(const std::string& text, const std::strin
   return line;
 }
 
-/// Reads to the end of a line. The terminal is as it was afterwards.
+/// Reads a line without echo, then restores the terminal's settings.
 std::string read_hidden(int terminal) {
   termios shown{};
   ::tcgetattr(terminal, &shown);

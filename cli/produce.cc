@@ -46,7 +46,7 @@ class Tally {
     std::uint64_t unknown = 0;
     std::uint64_t not_sent = 0;
     std::optional<std::uint64_t> first_unacknowledged;  // a line number
-    std::optional<client::Error> failure;               // the first
+    std::optional<client::Error> failure;               // the first failure
   };
 
   Tally() : failed_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {}
@@ -60,7 +60,7 @@ class Tally {
   /// Bytes of the records in flight, plus one for each record.
   std::size_t bytes_in_flight() const { return in_flight_; }
   void sent(std::size_t bytes) { in_flight_ += bytes + 1; }
-  /// After stored() or failed().
+  /// Call it after stored() or failed().
   void answered(std::size_t bytes) { in_flight_ -= bytes + 1; }
 
   void stored(std::size_t bytes) {
@@ -113,7 +113,8 @@ class Tally {
   Counts counts_;
 };
 
-/// send() must never block, or an interrupt would go unnoticed. So the buffer fits all in flight and one more record.
+/// send() must never block, or an interrupt would go unnoticed. So the buffer has room for all records in flight and
+/// one more.
 client::ProducerOptions producer_options(const client::Options& connection, const ProduceOptions& options) {
   return {.endpoints = connection.endpoints,
           .max_buffered_bytes = 2 * kMaxBufferedBytes + 2 * connection.max_frame_bytes,
@@ -236,7 +237,7 @@ class LineProducer {
   std::uint64_t empty_lines_ = 0;
   const std::chrono::milliseconds stop_timeout_;
   Tally tally_;
-  std::unique_ptr<client::Producer> producer_;  // last: its thread ends first
+  std::unique_ptr<client::Producer> producer_;  // declared last, so that its thread ends first
 };
 
 ExitStatus LineProducer::finish(Tally::Counts counts) {

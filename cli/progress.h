@@ -16,7 +16,7 @@ std::string with_commas(std::uint64_t number);
 std::string as_bytes(double bytes);
 /// "5,000 records, 1.2 MB in 0.350 s (14,286 records/s, 3.4 MB/s)".
 std::string rate_text(std::uint64_t records, std::uint64_t bytes, double seconds);
-/// The same numbers as JSON: the first fields of every summary.
+/// The numbers of rate_text() as JSON: the first fields of every summary.
 nlohmann::ordered_json rate_json(std::uint64_t records, std::uint64_t bytes, double seconds);
 
 class Progress {

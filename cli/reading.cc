@@ -151,7 +151,8 @@ class Reading {
     return until;
   }
 
-  /// A FETCH of tail has passed offsets without a record. A time that no record has reached stays the position.
+  /// True if a FETCH of tail has skipped offsets without a record. A position that is a time is kept as long as no
+  /// record has reached that time.
   bool passed_gap(const client::Records& got) const {
     const std::string& from = position().fetch_from;
     return !from.empty() && got.next_offset() > position().next &&
@@ -278,7 +279,7 @@ class Reading {
   StopSignal stop_;
   RecordOutput output_;
   std::vector<Position> positions_;  // by partition
-  std::uint32_t partition_ = 0;      // the one being read
+  std::uint32_t partition_ = 0;      // the partition being read
   client::Error error_{};
   std::string failure_;  // why the command ended
   std::uint64_t taken_ = 0;

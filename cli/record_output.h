@@ -75,7 +75,7 @@ class RecordOutput {
   std::size_t pipe_bytes_ = 0;  // capacity of the pipe; 0: stdout is not a pipe
   std::string buffer_;
   std::deque<Entry> entries_;  // records that may be unread in the pipe, then those in buffer_
-  std::size_t unwritten_ = 0;  // how many of them, at the back, are not written whole
+  std::size_t unwritten_ = 0;  // how many entries, at the back, are not written whole
   std::uint64_t added_end_ = 0;
   std::uint64_t sent_end_ = 0;
   std::uint64_t written_ = 0;

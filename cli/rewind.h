@@ -23,10 +23,10 @@ inline constexpr const char* kSharedGroup = "_shared";
 
 struct Unprinted {
   std::uint64_t rewound = 0;  ///< records that will be redelivered
-  std::uint64_t next = 0;     ///< the first of them, when all are of one partition
+  std::uint64_t next = 0;     ///< the offset of the first rewound record, if all are in one partition
   bool one_partition = true;
   std::vector<OffsetRange> lost{};  ///< records that will not be redelivered
-  std::string reason{};             ///< why not
+  std::string reason{};             ///< why the lost records will not be redelivered
 };
 
 /// REQUIRES: `ranges` are in the order in which they were consumed.

@@ -20,7 +20,7 @@ constexpr auto kScrubPoll = std::chrono::milliseconds(250);
 
 struct BegunScrub {
   client::Options node;
-  nlohmann::json before;  // its METRICS
+  nlohmann::json before;  // the node's METRICS before the scrub
 };
 
 nlohmann::json value_at(const nlohmann::json& metrics, const char* pointer) {

@@ -18,7 +18,7 @@ constexpr std::array<std::string_view, 46> kVerbs = {
     "DESCRIBE", "ALTER",   "TRIM",       "DELETE",  "DRAIN",   "MPUT",   "FENCE",  "PRODUCER", "HELLO",  "RECOVER",
     "REMOVE",   "AUTH",    "USERS",      "SETUSER", "DELUSER", "RIGHTS", "GRANT",  "REVOKE",   "STATS",  "TRANSACTIONS",
     "ABORT",    "RESTORE", "CHECKPOINT", "MIRRORS", "MIRROR",  "SCRUB"};
-/// Their lines have passwords.
+/// Verbs whose lines contain passwords.
 constexpr std::array<std::string_view, 2> kSecretVerbs = {"AUTH", "SETUSER"};
 constexpr std::array<std::string_view, 9> kGroupVerbs = {"READ",  "COMMIT", "SEEK", "FORGET", "QUEUE",
                                                          "LEASE", "ACK",    "NACK", "EXTEND"};

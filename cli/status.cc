@@ -25,7 +25,7 @@ constexpr std::chrono::milliseconds kPause = 500ms;
 constexpr std::int64_t kClockToleranceMs = 2'000;
 constexpr std::int64_t kLevelRisesWithinMs = 2'000;
 
-/// The node whose metadata is the newest speaks for the cluster.
+/// The node with the newest metadata. Its reply is used for the state of the cluster.
 const OrderedJson* newest(const std::vector<OrderedJson>& nodes) {
   const OrderedJson* best = nullptr;
   for (const OrderedJson& node : nodes) {
@@ -40,7 +40,7 @@ void add_count(OrderedJson& problems, const OrderedJson& cluster, const char* fi
   if (count > 0) problems.push_back(fmt::format("{}: {}", what, count));
 }
 
-/// `list`: as METRICS has them. `reporter` begins each line.
+/// Adds the problems in `list`, which has the form used by METRICS. `reporter` begins each line.
 void add_reported(OrderedJson& problems, const OrderedJson& list, const std::string& reporter) {
   for (const OrderedJson& problem : list) {
     if (!problem.is_object()) continue;
@@ -48,7 +48,8 @@ void add_reported(OrderedJson& problems, const OrderedJson& list, const std::str
   }
 }
 
-/// Which node to continue from, should the others be lost: Raft's own rule. Empty while a node knows a leader.
+/// Names the node to continue from if the others are lost: the one with the newest log, by Raft's own rule. Empty while
+/// any node knows a leader.
 std::string newest_log_line(const std::vector<OrderedJson>& nodes) {
   const auto log_of = [](const OrderedJson& node) {
     return std::pair(node.value("last_log_term", std::uint64_t{0}), node.value("last_log_index", std::uint64_t{0}));
@@ -196,7 +197,7 @@ OrderedJson evaluate_cluster(const std::vector<NodeReply>& replies) {
       if (!mirror.value("problem", "").empty()) problems.push_back(mirror.value("problem", "") + " See: mirror status");
     }
     add_reported(problems, cluster->value("cluster_problems", OrderedJson::array()), "");
-    if (!cluster->contains("cluster_problems")) {  // an older version, which only counts
+    if (!cluster->contains("cluster_problems")) {  // older versions report only a count
       add_count(problems, *cluster, "partitions_unavailable", "partitions that cannot be written to");
     }
     add_count(problems, *cluster, "partitions_short_of_copies", "partitions with fewer copies than they want");

@@ -15,7 +15,7 @@
 namespace walrus::cli {
 namespace {
 
-/// The token alone, perhaps after "Bearer", or the whole response of a token endpoint.
+/// Reads the token. The file has the token alone, perhaps after "Bearer", or the whole response of a token endpoint.
 client::Result<std::string> token_in(const std::string& path) {
   constexpr std::string_view kScheme = "bearer ";
   const auto text = read_text_file(path);

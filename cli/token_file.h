@@ -8,7 +8,8 @@
 
 namespace walrus::cli {
 
-/// For client::Security::token. Fails unless the file has a token now. While it has none later, the last one stays.
+/// Returns a function for client::Security::token. Fails unless the file has a token now. If the file later has none,
+/// the function returns the last token that it read.
 client::Result<std::function<std::string()>> open_token_file(const std::string& path);
 
 }  // namespace walrus::cli

@@ -38,7 +38,7 @@ std::string text_of(const Json& value) {
   return value.is_number() ? value.dump() : "-";
 }
 
-/// Cut, so that a long name leaves room for the figures.
+/// A long name is cut, to leave room for the figures.
 std::string name_of(const Json& value) {
   std::string name = text_of(value);
   if (name.size() <= kMaxNameBytes) return name;
@@ -184,7 +184,8 @@ std::string top_frame(std::string_view overview, std::size_t max_lines) {
               field(json, "nodes"), node_row, SIZE_MAX, "No node has joined yet.");
   const Json& topics = field(json, "busiest_topics");
   const Json& groups = field(json, "lagging_groups");
-  // Each list has an empty line and a header. One that needs less than half of the rest leaves it to the other.
+  // Each of the two lists takes an empty line and a header. A list that needs less than half of the remaining rows
+  // leaves them to the other list.
   const std::size_t used = static_cast<std::size_t>(std::ranges::count(head, '\n')) + 4;
   const std::size_t rows = std::max(max_lines, used + 2) - used;
   const std::size_t topic_rows = std::min(topics.size(), rows - std::min(groups.size(), rows / 2));

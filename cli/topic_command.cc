@@ -48,7 +48,8 @@ ExitStatus list(client::Connection& connection, bool as_json) {
   return print_text(as_json ? all->dump() + "\n" : table_text(rows));
 }
 
-/// The partitions whose readers wait for a transaction. It ends at the first one whose leader does not reply.
+/// A table of the partitions whose readers wait for a transaction. The table ends at the first partition whose leader
+/// does not reply.
 std::string held_back_table(client::Connection& connection, const std::string& description) {
   const Json topic = Json::parse(description, nullptr, false);
   if (!topic.contains("partitions_in_transactions")) return {};

@@ -1,4 +1,4 @@
-// walrus-cli topic list|describe|create|alter|trim|delete|recover: the topics of the cluster. Main thread.
+// walrus-cli topic list|describe|create|alter|trim|delete|restore|recover: the topics of the cluster. Main thread.
 #pragma once
 
 #include <nlohmann/json_fwd.hpp>
