@@ -17,7 +17,7 @@ constexpr double kWidth = 760;
 constexpr double kPanelHeight = 300;
 constexpr double kTitleHeight = 34;
 constexpr double kLeft = 84;
-constexpr double kRight = 180;  // the legend
+constexpr double kRight = 180;  // the margin for the legend
 constexpr double kTop = 34;
 constexpr double kBottom = 52;
 

@@ -28,7 +28,7 @@ struct Series {
 struct Panel {
   std::string title;
   Axis x;
-  Axis y;  ///< a linear one begins at 0
+  Axis y;  ///< a linear y axis begins at 0
   std::vector<Series> series;
 };
 

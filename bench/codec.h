@@ -17,8 +17,8 @@ enum class RequestKind : std::uint8_t { kRegister, kPut, kGet, kCommit };
 struct Answer {
   enum class Kind : std::uint8_t { kOk, kRecord, kEmpty, kError, kNotice, kNonsense };
   Kind kind = Kind::kOk;
-  std::string_view error{};      ///< of kError, a view into the input
-  std::string_view send_back{};  ///< of kNotice
+  std::string_view error{};      ///< for kError: its text, a view into the input
+  std::string_view send_back{};  ///< for kNotice: the reply to send, if any
 };
 
 /// The topic of a request, and the connection that sends it.
@@ -42,7 +42,7 @@ class Codec {
 struct CodecOptions {
   std::vector<std::string> topics;
   std::string payload;
-  std::uint64_t records = 0;          ///< in a topic at the start: a COMMIT may go as far
+  std::uint64_t records = 0;          ///< records in each topic at the start: the highest offset that a COMMIT may name
   std::string register_options = {};  ///< after "REGISTER <topic>"; walrusd only
 };
 
@@ -52,7 +52,7 @@ std::unique_ptr<Codec> make_walrus_codec(const CodecOptions& options);
 /// https://redis.io/docs/latest/develop/reference/protocol-spec/).
 std::unique_ptr<Codec> make_redis_codec(const CodecOptions& options);
 /// NATS JetStream: a stream for each topic, kept in files; PUT is a PUB with a reply subject, answered when the server
-/// calls it stored (https://docs.nats.io/reference/reference-protocols/nats-protocol).
+/// considers it stored (https://docs.nats.io/reference/reference-protocols/nats-protocol).
 std::unique_ptr<Codec> make_nats_codec(const CodecOptions& options);
 
 /// By the name of the kind of server: "walrus", "redis" or "nats".

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint64_t kDefaultPrefill = 200'000;
 constexpr std::size_t kDefaultProduceDepth = 20'000;
-constexpr std::uint64_t kDefaultCommitPrefill = 1'000'000;  // more than a group moves in a run
+constexpr std::uint64_t kDefaultCommitPrefill = 1'000'000;  // more than a group commits in a run
 constexpr std::size_t kDefaultManyTopics = 1'000;
 constexpr std::uint64_t kDefaultFetchPrefill = 2'000'000;
 constexpr double kDefaultBacklogGigabytes = 1;
@@ -24,7 +24,7 @@ constexpr std::size_t kDefaultBacklogWriters = 16;
 constexpr double kDefaultRollsRate = 20'000;
 constexpr std::uint32_t kFetchWaitMs = 1'000;
 constexpr double kDefaultWarmup = 1;
-constexpr double kNoEnd = 86'400;  // seconds; a run that ends after a number of requests
+constexpr double kNoEnd = 86'400;  // seconds; the duration of a run that ends after a number of requests
 
 /// The values as CLI11 stores them, before finish() interprets them.
 struct Arguments {
@@ -260,7 +260,7 @@ LoadCommand finished_load(const Arguments& arguments) {
   LoadCommand load = arguments.load;
   const bool counted = load.plan.requests > 0;
   load.plan.duration = nanoseconds_of(counted ? kNoEnd : arguments.duration);
-  // A warm-up would take records that are to be measured.
+  // For `get`, a warm-up would consume records that are to be measured.
   const double usual_warmup = load.workload == "get" ? 0 : kDefaultWarmup;
   load.plan.warmup = nanoseconds_of(counted ? 0 : arguments.warmup.value_or(usual_warmup));
   load.plan.threads = std::min(load.plan.threads, load.plan.connections);

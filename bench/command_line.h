@@ -28,22 +28,22 @@ struct LoadCommand {
   std::string plot;  ///< the file for a chart of the run; empty: none
 };
 
-/// Consumers that read batches. `load.plan.connections` is the number of consumers, its depth that of the writers.
+/// Consumers that read batches. `load.plan.connections` counts the consumers; `load.plan.depth` is for the writers.
 struct FetchCommand {
   LoadCommand load;
   FetchOptions options;
   std::size_t writers = 0;
-  double write_rate = 0;  ///< of all writers; 0: as fast as it goes
+  double write_rate = 0;  ///< records per second of all writers together; 0: unlimited
   bool once = false;      ///< end when everything is read, not after a time
 };
 
-/// The same load into large and into small segments.
+/// Runs the same load twice: into large segments, and into small ones.
 struct RollsCommand {
   LoadCommand load;
   std::uint64_t segment_entries = 10'000;
 };
 
-/// Records through the client library's producers: as many as `connections`, each with up to `depth` records in flight.
+/// Writes records through the client library: `connections` producers, each with up to `depth` records in flight.
 struct ProduceCommand {
   LoadCommand load;
 };

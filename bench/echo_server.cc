@@ -138,7 +138,8 @@ class EchoLoop {
     }
   }
 
-  /// Writes once for all requests. Below 64 KiB the length hardly matters.
+  /// Writes and syncs once for all waiting requests, then answers them. Below 64 KiB the length of the write hardly
+  /// matters.
   void answer_synced() {
     const std::size_t bytes = std::min(kMaxSynced, (asked_.size() * kSyncedEach / kBlock + 1) * kBlock);
     WALRUS_ASSERT(::pwrite(log_->descriptor(), block_.get(), bytes, static_cast<off_t>(log_end_)) ==

@@ -108,7 +108,7 @@ const EngineRow* find(const EngineResult& result, std::string_view workload, std
   return row == result.rows.end() || row->rounds.empty() ? nullptr : &*row;
 }
 
-/// The median of the ratios of the rounds, since other load affects both systems of a round.
+/// Adds a goal for the median of the per-round ratios, since other load affects both systems of a round alike.
 void add_ratio(EngineResult& result, const char* text, double goal, std::pair<const char*, const char*> above,
                std::pair<const char*, const char*> below) {
   const EngineRow* over = find(result, above.first, above.second);

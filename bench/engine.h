@@ -45,10 +45,10 @@ struct EngineGoal {
 
 struct EngineResult {
   std::vector<EngineRow> rows;
-  std::vector<EngineGoal> goals;  ///< those whose rows were measured
+  std::vector<EngineGoal> goals;  ///< the goals whose rows were measured
 };
 
-/// The names that `only` may hold.
+/// The names that EnginePlan::only may contain.
 std::vector<std::string> engine_workloads();
 
 Result<EngineResult> run_engine(const EnginePlan& plan);

@@ -1,6 +1,5 @@
 // RocksDB as the engine's peer: its write-ahead log as DB::Put uses it, with the group commit of its write threads. The
-// memtable is large enough that nothing is flushed or compacted during a run; WAL files are recycled, which is to
-// RocksDB's advantage.
+// memtable is large enough that nothing is flushed or compacted during a run.
 #include "bench/engine_systems.h"
 
 #ifndef WALRUS_HAVE_ROCKSDB

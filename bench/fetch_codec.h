@@ -13,14 +13,14 @@ struct Fetched {
   enum class Kind : std::uint8_t { kRecords, kError, kNonsense };
   Kind kind = Kind::kRecords;
   std::uint64_t records = 0;  ///< 0: nothing is there yet
-  std::uint64_t bytes = 0;    ///< of their values
+  std::uint64_t bytes = 0;    ///< total size of the records' values
   bool at_end = false;        ///< the server says that no record follows
   std::string error{};
 };
 
 struct FetchOptions {
   std::string topic;
-  std::size_t bytes = 1024 * 1024;  ///< of a reply, about
+  std::size_t bytes = 1024 * 1024;  ///< approximate size of a reply
   std::size_t record_bytes = 100;   ///< for servers that are asked for a number of records instead
   std::uint32_t wait_ms = 0;        ///< how long a request waits for new records at the end
   bool from_end = false;

@@ -1,7 +1,8 @@
-// Latencies in nanoseconds, counted in buckets whose width grows with the value: log-linear, as in HdrHistogram
-// (http://hdrhistogram.org). 128 buckets per power of two: a percentile is at most 1/128 (0.8 %) above the exact one
-// and never below it; count, mean, least and greatest value are exact. Values above 2^40 ns
-// (18 minutes) share the last bucket. 35 KiB, no allocation after construction. One thread; merge() joins.
+// Latencies in nanoseconds, counted in histogram buckets whose width grows with the value: log-linear, as in
+// HdrHistogram (http://hdrhistogram.org). 128 buckets per power of two: a percentile is at most 1/128 (0.8 %) above the
+// exact one and never below it; count, mean, least and greatest value are exact. Values above 2^40 ns (18 minutes)
+// share the last bucket. 35 KiB, no allocation after construction. One thread; merge() combines the histograms of
+// several threads.
 #pragma once
 
 #include <cstddef>

@@ -41,7 +41,7 @@ class Lane {
   void greet(const Codec& codec) { out_ += codec.greeting(number_); }
   void queue(const Codec& codec, const PendingRequest& request);
   void send();
-  /// Reads once. Then call take_answer() until it returns false, and again while there is more.
+  /// Reads once. Afterwards call take_answer() until it returns false, and repeat both while holds_input() is true.
   void receive();
   bool holds_input() const { return !broken() && stream_->holds_input(); }
   /// The next answer and its request. An invalid reply breaks the lane.

@@ -35,7 +35,7 @@ struct LoadPlan {
   std::size_t depth = 1;
   std::size_t threads = 1;
   std::size_t topics = 1;
-  double get_share = 0;  ///< of the requests; the rest are `write`
+  double get_share = 0;  ///< the share of requests that are GETs; the rest are `write`
   RequestKind write = RequestKind::kPut;
   double rate = 0;                          ///< requests per second altogether; 0: closed loop
   std::uint64_t requests = 0;               ///< end after this number; 0: after `duration`
@@ -57,7 +57,7 @@ struct LoadResult {
   Histogram latency;
   std::vector<std::uint64_t> series;  ///< `done` per kSeriesInterval
   std::map<std::string, std::uint64_t> errors;
-  double client_cpu_seconds = 0;  ///< user and system, of the measured time and the drain
+  double client_cpu_seconds = 0;  ///< user and system, of the whole run, including warm-up and drain
 };
 
 /// Adds `count` answers that came `since_begin` after the start of the measured time.
@@ -67,7 +67,7 @@ void count_error(LoadResult& result, std::string_view text);
 /// Adds the counts of another thread or part of a run, but not `seconds` and `drained`.
 void merge(LoadResult& into, const LoadResult& from);
 
-// The same for every run.
+// Intervals and timeouts that are the same for every run.
 inline constexpr auto kConnectTimeout = std::chrono::seconds(5);
 inline constexpr auto kLookInterval = std::chrono::milliseconds(5);  ///< between two checks whether the run is over
 inline constexpr auto kStatusInterval = std::chrono::milliseconds(250);

@@ -86,7 +86,7 @@ class NatsCodec : public Codec {
  private:
   const std::vector<std::string> topics_;
   std::vector<std::string> heads_;  // by topic: the text before the lane's number
-  const std::string tail_;          // the text after it
+  const std::string tail_;          // the text after the lane's number
 };
 
 }  // namespace

@@ -16,7 +16,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// One producer. run() has its own thread, which send() slows down; everything else runs on the producer's thread.
+/// One producer. run() has its own thread, which blocks in send() while the buffer is full. The callbacks run on the
+/// producer's thread.
 class ProducerRun {
  public:
   ProducerRun(const LoadCommand& command, const std::vector<std::string>& topics, const std::string& payload,
@@ -43,7 +44,7 @@ class ProducerRun {
   const LoadResult& result() const { return result_; }
 
  private:
-  static constexpr std::size_t kOfARecord = 16;  // bytes around its payload, about
+  static constexpr std::size_t kOfARecord = 16;  // approximate overhead of a record, in bytes
 
   void count(const client::Result<std::uint64_t>& offset, Nanoseconds sent) {
     if (!offset) return count_error(result_, offset.error().text);
@@ -60,7 +61,7 @@ class ProducerRun {
   const Nanoseconds end_;
   std::atomic<std::uint64_t> done_{0};
   LoadResult result_;
-  client::Producer producer_;  // last: its thread ends first
+  client::Producer producer_;  // declared last, so that its thread ends first
 };
 
 }  // namespace

@@ -48,13 +48,13 @@ class Writers {
     }
   }
 
-  /// Prints their result and returns the exit status.
+  /// Stops the writers, prints their result and returns the exit status.
   int finish() {
     if (!thread_.joinable()) return 0;
     stop_ = true;
     thread_.join();
     if (!result_) return unreachable(result_.error().text);
-    result_->unsent = 0;  // requests that were due when they were stopped
+    result_->unsent = 0;  // requests that were due when the writers were stopped
     fmt::print("{}", command_.format == Format::kTable ? "\n" : "");
     print_result(command_, *result_);
     return status_of(*result_);

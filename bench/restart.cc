@@ -106,7 +106,7 @@ void write(const RestartPlan& plan, std::vector<store::Topic>& topics, std::size
   die();
 }
 
-/// Runs in a child process, and returns when that is dead.
+/// Runs live() in a child process, and returns when the child has died.
 Status run_life(const RestartPlan& plan, const std::string& directory, std::uint64_t until, Shared& shared) {
   const pid_t child = ::fork();
   if (child < 0) return fail(ErrorCode::kIo, "fork: " + std::string(std::strerror(errno)));

@@ -140,7 +140,7 @@ int produce(const Plan& plan) {
   return 1;
 }
 
-/// The time counts from the first record on, so that finding the partitions does not.
+/// Timing starts at the first record, so that finding the partitions is not measured.
 int consume(const Plan& plan) {
   Progress progress;
   const Client client = open_client(RD_KAFKA_CONSUMER, plan, progress);

@@ -57,7 +57,7 @@ void bm_walk(benchmark::State& state) {
 BENCHMARK(bm_walk)->Arg(100)->Arg(1024);
 
 std::string compress(std::string_view bytes, storage::Codec codec) {
-  std::string to(bytes.size() + 4096, '\0');  // what is compressed here never grows by more
+  std::string to(bytes.size() + 4096, '\0');  // the data compressed here never grows by more
   std::size_t size = 0;
   if (codec == storage::Codec::kGzip) {
     z_stream stream = {};
@@ -117,7 +117,7 @@ void bm_check_client_batch(benchmark::State& state) {
 }
 BENCHMARK(bm_check_client_batch)->DenseRange(0, 4);
 
-/// What a node does before text clients read it.
+/// What a node does with a batch before text clients read it: it decompresses the batch.
 void bm_make_plain(benchmark::State& state) {
   const auto codec = static_cast<storage::Codec>(state.range(0));
   const SharedBytes batch(make_client_batch(codec));
