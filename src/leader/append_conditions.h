@@ -13,7 +13,7 @@
 namespace walrus::leader {
 
 struct AppendConditions {
-  std::uint32_t records = 0;                   ///< of a mirrored batch: its offsets
+  std::uint32_t records = 0;                   ///< for a mirrored batch, the number of its offsets
   bool mirrored = false;                       ///< from the topic's mirror, which runs on the leader's node
   std::optional<Offset> expected_end = {};     ///< the partition must end here
   std::optional<std::uint64_t> token = {};     ///< must not be lower than the partition's token

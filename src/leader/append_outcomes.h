@@ -1,5 +1,5 @@
-// Finds out what became of appends whose leader could not tell: no quorum responded in time, or it was replaced. For
-// clients that would send such a batch again, and so store it twice (docs/internals/adr/0025).
+// Finds out what became of appends whose leader could not tell: no quorum responded in time, or the leader was
+// replaced. This serves clients that would send such a batch again, and so store it twice (docs/internals/adr/0025).
 //
 // A segment has the records of one leader alone. So a batch is stored if that leader commits it after all, or if the
 // segment is sealed at or past its end; it never will be if the segment is sealed before. Loop thread only.
@@ -22,10 +22,10 @@ class AppendOutcomes {
     SegmentId segment;
     Offset first;
     Offset end;
-    std::size_t min_replicas = 1;  ///< with fewer it does not count as stored
+    std::size_t min_replicas = 1;  ///< on fewer replicas the batch does not count as stored
     io::TimePoint deadline;
   };
-  /// The high watermark of the leader that has appended it; nothing once that has ended.
+  /// The high watermark of the leader that appended the batch; nothing once that leader has ended.
   using GetHighWatermark = std::move_only_function<std::optional<Offset>()>;
 
   AppendOutcomes(io::Loop& loop, metadata::MetadataClient& metadata) : loop_(loop), metadata_(metadata) {}
@@ -35,7 +35,7 @@ class AppendOutcomes {
              replication::SegmentLeader::AppendDone done);
   /// Completes the appends whose outcome is known by now.
   void check();
-  /// From now on nothing waits.
+  /// Completes all waiting appends. Later calls of await() fail at once with `unknown`.
   void stop();
 
  private:
@@ -45,7 +45,7 @@ class AppendOutcomes {
     Error unknown;
     replication::SegmentLeader::AppendDone done;
   };
-  /// Nothing while it has to wait.
+  /// The result of the append; nothing while it has to go on waiting.
   std::optional<Result<Offset>> outcome_of(Waiting& waiting, const metadata::View& view) const;
   void check_later();
 

@@ -10,9 +10,10 @@
 namespace walrus::leader {
 namespace {
 
-/// Twice as many as a sender has in flight.
+/// Outcomes remembered for each stream: twice the number of batches that a sender may have in flight.
 constexpr std::size_t kRecentAppends = 8;
-/// A sender counts its streams up from a random number. One that is less than this below the present one is over.
+/// A sender numbers its streams upwards from a random number. A stream whose number is below the current stream's by
+/// less than this has ended.
 constexpr std::uint64_t kEarlierStreams = 1 << 20;
 
 io::Message outcome_message(const Result<Offset>& first) {
@@ -84,7 +85,7 @@ void AppendStreams::report_outcome(NodeId from, const io::Message& message, io::
   if (stream.number != request->stream() && !stream.accepts(request->stream(), 0)) return unknown();
   stream.follow(request->stream());
   if (request->sequence() >= stream.next) {
-    stream.closed = true;  // it may still be buffered in the old connection
+    stream.closed = true;  // the batch may still be buffered in the old connection
     // A stream that did not begin in this process may have begun in an earlier one.
     return stream.next == 0 ? unknown() : reply(outcome_message(fail(ErrorCode::kUnavailable)));
   }

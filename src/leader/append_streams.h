@@ -1,4 +1,4 @@
-// The batches that other nodes send to the leaders of this shard: keeps those of one sender for one partition in their
+// The batches that other nodes send to the leaders of this shard: keeps the batches of one sender for one partition in
 // order (peer.proto, Append), and remembers what became of the last ones, for a sender whose connection broke before
 // the reply. Loop thread only.
 #pragma once
@@ -26,16 +26,16 @@ class AppendStreams {
   struct Appended {
     std::uint64_t sequence = 0;
     std::optional<io::Message> outcome = {};  // OUTCOME_REPLY, once the append has completed
-    io::Reply waiter = {};                    // waits for that
+    io::Reply waiter = {};                    // an OUTCOME request that waits for `outcome`
   };
   struct Stream {
     std::uint64_t number = 0;
-    std::uint64_t next = 0;  // sequence
+    std::uint64_t next = 0;  // the sequence number that is expected next
     bool closed = false;     // its sender has asked about the next batch, and may send its records again
     std::vector<std::shared_ptr<Appended>> recent = {};
 
     bool accepts(std::uint64_t of_stream, std::uint64_t sequence) const;
-    /// Goes on with this stream, if it is another one.
+    /// Starts over with the stream `of_stream`, unless that is the current one.
     void follow(std::uint64_t of_stream);
   };
   struct Key {

@@ -1,6 +1,6 @@
-// Callbacks that wait until the high watermark, or the last stable offset, of an open segment is past a point. There is
-// one for each queue of this node and for each other node, not one for each reader: broker/tail_watch.h groups those.
-// Loop thread only.
+// Callbacks that wait until the high watermark, or the last stable offset, of an open segment is past an offset. There
+// is one callback for each queue of this node and for each other node, not for each reader: broker/tail_watch.h groups
+// the readers. Loop thread only.
 #pragma once
 
 #include <functional>
@@ -14,14 +14,14 @@
 
 namespace walrus::leader {
 
-/// Those at the call; an error when their leader has ended.
+/// Gets the current watermarks, or an error if the leader has ended.
 using WatermarksDone = std::move_only_function<void(Result<Watermarks>)>;
 
 class HighWatermarkWaiters {
  public:
   explicit HighWatermarkWaiters(io::Loop& loop) : loop_(loop) {}
 
-  /// `done` runs once the readable end is past `beyond`, or after `hold`.
+  /// `done` runs once the readable end is past `beyond`, or after the timeout `hold`.
   void add(Isolation isolation, Offset beyond, io::Duration hold, const Watermarks& now, WatermarksDone done);
   void moved(const Watermarks& now);
   void end(const Error& error);

@@ -136,8 +136,8 @@ void LeaderClient::append(const metadata::PartitionInfo& partition, const std::s
   if (local(partition)) {
     auto leader = leaders_.find(partition);
     if (!leader) return done(fail(leader.error()));
-    // The leader gets a copy if the message of an earlier attempt still holds the bytes, or if it may refuse or lose
-    // them.
+    // The leader gets a copy if the message of an earlier attempt still holds the bytes, or if the leader may refuse or
+    // lose them.
     const bool keep = batch.use_count() > 1 || conditions.conditional() || conditions.outcome_wait > io::Duration(0);
     // A leader that ends within append() runs `done` at once, which may free or reuse `batch`.
     const std::shared_ptr<std::string> held = batch;  // NOLINT(performance-unnecessary-copy-initialization)

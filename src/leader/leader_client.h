@@ -35,11 +35,12 @@ class LeaderClient {
 
   bool local(const metadata::PartitionInfo& partition) const { return partition.last().leader == self_; }
 
-  /// Nothing unless this node leads the partition and serves such readers. Not confirmed: a leader that was replaced a
-  /// moment ago may have lower ones than the next.
+  /// Nothing unless this node leads the partition and serves readers with this `isolation`. No quorum confirms the
+  /// result: a leader that was replaced a moment ago may have lower watermarks than its successor.
   std::optional<Watermarks> local_watermarks(const metadata::PartitionInfo& partition, Isolation isolation);
 
-  /// The high watermark, likewise. Also nothing if records are missing, since the partition then ends later.
+  /// The high watermark, not confirmed by a quorum. Nothing unless this node leads the partition. Also nothing if
+  /// records are missing, since the partition then ends later.
   std::optional<Offset> local_end(const metadata::PartitionInfo& partition);
 
   /// Sends a finished batch; see PartitionLeader::append. After kNotLeader or kUnavailable `batch` is unchanged and can

@@ -20,7 +20,7 @@
 
 namespace walrus::leader {
 
-/// What it refers to outlives the leaders.
+/// Everything that the context refers to outlives the leaders.
 struct LeaderContext {
   io::Loop& loop;
   storage::ShardStore& store;
@@ -36,7 +36,7 @@ struct LeaderContext {
   std::function<void(const std::string& topic, std::string batch, io::Done done)> append_elsewhere;
   /// Proposes all positions of the shard's groups that Raft does not have yet.
   std::function<void(io::Done)> flush_groups;
-  /// This node leads a segment that it may have followed so far.
+  /// Called when this node begins to lead a segment that it may have followed so far.
   std::function<void(storage::SegmentKey)> stop_following = [](storage::SegmentKey) {};
   std::shared_ptr<AppendOutcomes> outcomes = std::make_shared<AppendOutcomes>(loop, metadata);
   std::shared_ptr<RollBackoff> backoff = std::make_shared<RollBackoff>(loop);

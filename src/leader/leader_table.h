@@ -24,24 +24,25 @@ class LeaderTable {
   /// failed and is the only replica.
   Result<PartitionLeader*> find(const metadata::PartitionInfo& partition);
 
-  /// The same for a request from another node, which names the segment by its epoch. kNotLeader if the last segment has
-  /// another epoch.
+  /// As the find() above, for a request from another node, which names the segment by its epoch. kNotLeader if the last
+  /// segment has another epoch.
   Result<PartitionLeader*> find(PartitionId partition, Epoch epoch);
 
-  /// Opens the leader of the partition's last segment if no request has done so and the segment needs one: it could be
-  /// placed better, or it has records from before this start that retention must delete, or that a follower may lack.
-  /// True if that was costly; the caller then leaves more partitions for later. REQUIRES: the view names this node.
+  /// Opens the leader of the partition's last segment if no request has done so and the segment needs a leader: the
+  /// segment could be placed better, or has records from before this start that retention must delete, or that a
+  /// follower may lack. True if that was costly; the caller then leaves more partitions for later. REQUIRES: the view
+  /// names this node.
   bool wake(const metadata::View& view, const metadata::PartitionInfo& partition);
 
-  /// The node is about to stop: from now on find() returns kNotLeader, so that other nodes hold their requests until
+  /// The node is about to stop: from now on find() returns kNotLeader, so that other nodes delay their requests until
   /// another node leads the partition.
   void give_up() {
     ended_ = true;
     context_.outcomes->stop();
   }
 
-  /// The first version of the metadata that has reached this process. Segments that it shows may have been led by an
-  /// earlier one.
+  /// The first version of the metadata that has reached this process. The segments in that version may have been led by
+  /// an earlier process of this node.
   void begin_at(metadata::Version version) { begun_at_ = version; }
 
   /// Retires every leader whose segment is no longer the last one of its partition.
@@ -50,7 +51,7 @@ class LeaderTable {
   /// Continues a round of PartitionLeader::check() over all leaders, and returns true at its end. Busy leaders come
   /// first, and few idle ones roll at a time, so that no client waits behind them.
   bool check(io::Duration regrow_delay);
-  /// Whether few enough rolls and seals that no client waits for are in flight to begin another.
+  /// Whether another background roll or seal, which no client waits for, may begin. Their number in flight is limited.
   bool may_begin_roll();
   /// The next check() begins a new round.
   void restart_checks() { unchecked_.clear(); }
@@ -62,8 +63,8 @@ class LeaderTable {
 
   bool is_open(PartitionId partition) const { return leaders_.contains(partition); }
   void for_each(const std::function<void(PartitionLeader&)>& visit) const;
-  /// Visits some of them, from `cursor` on, which begins at 0. Returns the next cursor, or 0 after the last leader. If
-  /// leaders are opened between two calls, others may be missed or visited twice.
+  /// Visits some of the leaders, from `cursor` on, which begins at 0. Returns the next cursor, or 0 after the last
+  /// leader. If leaders are opened between two calls, others may be missed or visited twice.
   std::size_t for_some(std::size_t cursor, const std::function<void(PartitionLeader&)>& visit) const;
   /// Whether every replica of the partition's last segment, except perhaps that on `node`, is known to have all its
   /// records. REQUIRES: `partition`, which may be from an earlier view, names this node as the leader.
@@ -77,8 +78,8 @@ class LeaderTable {
   LeaderContext context_;
   RestartingNodes restarting_{context_.options.restart_grace};
   metadata::ViewPtr followed_ = metadata::View::empty();
-  std::vector<PartitionId> unchecked_;                    // in this round
-  std::unordered_map<PartitionId, io::TimePoint> rolls_;  // in flight, and when each stops counting as such
+  std::vector<PartitionId> unchecked_;                    // idle leaders that this round has yet to check
+  std::unordered_map<PartitionId, io::TimePoint> rolls_;  // rolls in flight, and until when each counts
   bool ended_ = false;
   bool following_ = false;
   metadata::Version begun_at_ = 0;

@@ -19,7 +19,7 @@ struct LeaderOptions {
   std::uint32_t shard = 0;
   /// Replicas of a topic created through this node, unless its client asked for another number.
   std::uint32_t replication_factor = 1;
-  /// Defaults in the same way; a retention limit of 0 means none.
+  /// More defaults for topics created through this node. A retention limit of 0 means none.
   std::uint32_t partitions = 1;
   std::uint64_t retention_ms = 0;
   std::uint64_t retention_bytes = 0;
@@ -27,7 +27,7 @@ struct LeaderOptions {
   std::uint64_t segment_entries = limits::kMaxSegmentEntries;
   /// The store's policy. A topic created through this node gets it, unless its client asked for another one.
   SyncPolicy fsync = {};
-  /// The policy may have been weaker before this start, so acknowledged records may be lost.
+  /// The fsync policy may have been weaker before this start, so acknowledged records may be lost.
   bool may_have_lost = false;
   /// How often all open segments are checked for a roll. Each append checks its own segment, too.
   io::Duration monitor_interval = limits::kMonitorInterval;

@@ -209,7 +209,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   const Offset first = leader_.end();
   if (conditions.outcome_wait > io::Duration(0)) done = awaiting_outcome(conditions, std::move(done));
   if (const Status appended = leader_.append(batch, conditions.records, done); !appended) {
-    if (!replicated() && !segment_.status()) return segment_.status();  // its roll waits
+    if (!replicated() && !segment_.status()) return segment_.status();  // the roll of the failed segment is delayed
     const bool of_disk = appended.error().code == ErrorCode::kDiskFull || appended.error().code == ErrorCode::kIo;
     return of_disk ? leave_full_disks(appended.error(), true) : appended;
   }
@@ -295,8 +295,8 @@ Result<bool> PartitionLeader::answered_unwritten(const AppendConditions& conditi
   return true;
 }
 
-/// A quorum confirms first that this node leads: a leader that was replaced without knowing it would refuse batches by
-/// old state.
+/// A quorum confirms first that this node leads: a leader that was replaced without knowing it would refuse batches
+/// based on stale state.
 void PartitionLeader::refuse(Error verdict, replication::SegmentLeader::AppendDone done) {
   leader_.confirm([verdict = std::move(verdict), done = std::move(done)](const Status& confirmed) mutable {
     if (!confirmed) return done(fail(confirmed.error()));
@@ -402,7 +402,7 @@ void PartitionLeader::find_end(Isolation isolation, storage::OffsetDone done) {
     respond(watermarks().readable_end(isolation));
   };
   if (watermarks().readable_end(isolation) == high_watermark()) return when_confirmed(std::move(done), tell);
-  // The transaction that holds it back may have been committed a moment ago.
+  // The transaction that holds the last stable offset back may have been committed a moment ago.
   context_.metadata.barrier([weak = weak_from_this(), tell, done = std::move(done)](const Status& caught_up) mutable {
     const auto self = weak.lock();
     self&& caught_up ? self->when_confirmed(std::move(done), tell) : done(fail(ErrorCode::kNotLeader));

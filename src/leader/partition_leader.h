@@ -1,10 +1,10 @@
 // The leader of a partition's open segment: it accepts appends, owns the partition's groups and rolls the segment.
 //
 // The roll (docs/internals/paths/roll.md) begins when RollPolicy says so, at an append or at a check of the monitor.
-// From then on appends are refused with kNotLeader; callers hold them until the view changes. When everything
-// appended is committed, the leader freezes the groups, syncs the segment and proposes SealAndOpen with the exact end
-// and cursor position. The command is a compare-and-set, so it is proposed again until the view shows its effect, or
-// that of another command. That view retires this object. Nothing is appended or acknowledged meanwhile.
+// From then on appends are refused with kNotLeader; callers keep them until the view changes. When everything appended
+// is committed, the leader freezes the groups, syncs the segment and proposes SealAndOpen with the exact end and cursor
+// position. The command is a compare-and-set, so it is proposed again until the view shows its effect, or that of
+// another command. That view retires this object. Nothing is appended or acknowledged meanwhile.
 //
 // An idle segment that only needs another leader takes the same steps, but stays open: it is transferred to another
 // replica (docs/internals/adr/0032).
@@ -44,7 +44,7 @@ namespace walrus::leader {
 struct TailRead {
   storage::Batches batches;
   Offset end;
-  Offset last_stable = end;  ///< these two as in Watermarks
+  Offset last_stable = end;  ///< this and aborts_version are as in Watermarks
   std::uint64_t aborts_version = 0;
   AbortedRanges aborted = {};  ///< filled in by broker::read_partition()
 
@@ -66,7 +66,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   SegmentId segment() const { return segment_id_; }
   Epoch epoch() const { return leader_.epoch(); }
 
-  /// As SegmentLeader::append. kNotLeader: this leader accepts no more appends; hold the batch until the view has
+  /// As SegmentLeader::append. kNotLeader: this leader accepts no more appends; keep the batch until the view has
   /// changed. If is_verdict(error), the batch is refused permanently.
   Status append(std::string& batch, const AppendConditions& conditions, replication::SegmentLeader::AppendDone& done);
 
@@ -90,23 +90,23 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   const cursors::GroupTable& groups() const { return groups_; }
   /// Batches of the open segment from `from` up to the readable end. Only an empty result needs confirmation.
   void read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
-  /// `done` runs once the readable end is past `beyond`, or after `hold`, without confirmation. kNotLeader if this
-  /// leader ends before.
+  /// `done` runs once the readable end is past `beyond`, or after the timeout `hold`, without confirmation. kNotLeader
+  /// if this leader ends before.
   void await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done);
   /// The readable end. The last stable offset is past every commit that was acknowledged before the call.
   void find_end(Isolation isolation, storage::OffsetDone done);
   /// The greatest timestamp in the open segment, committed or not; -1 without a record.
   std::int64_t max_time() const { return segment_.times() ? segment_.times()->latest_ms : -1; }
-  /// The first committed record of the open segment that is not older, or the high watermark.
+  /// The first committed record of the open segment that is not older than `timestamp_ms`, or the high watermark.
   void find_time(std::int64_t timestamp_ms, storage::OffsetDone done);
 
   /// kNotLeader while the next segment is being opened: records may have been acknowledged in it already.
   void state(OpenStateDone done);
 
-  /// Waits until everything appended so far is committed, and returns its end offset. Later appends get no lower one.
+  /// Waits until everything appended so far is committed, and returns its end. Later appends get no lower offset.
   void await_appended(storage::OffsetDone done);
 
-  /// The topic's options may have changed.
+  /// Applies the topic's options, which may have changed.
   void follow(const metadata::PartitionInfo& partition);
 
   /// Called by the monitor, and when the cluster's nodes have changed; also frees memory that groups do not use. A
@@ -132,7 +132,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
     groups_.fail_waiters();
     waiters_.end({ErrorCode::kUnavailable, "the node is stopping"});
   }
-  /// Positions of groups do not change any more.
+  /// After this call the positions of groups do not change.
   void freeze_groups() { groups_.freeze(); }
 
  private:
@@ -153,7 +153,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   void refuse(Error verdict, replication::SegmentLeader::AppendDone done);
   /// From now on the leader serves reads only.
   void report_missing_records();
-  /// kCorrupt if records are missing and the group is past the end of the remaining ones. Also as serves().
+  /// kCorrupt if records are missing and the group is past the end of the remaining ones. Otherwise as serves().
   Status may_read(std::string_view group) const;
   std::uint64_t entries() const { return leader_.end() - leader_.base(); }
   SegmentFill fill() const {
@@ -165,7 +165,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   }
   /// As far as this node knows, the next segment can be opened.
   bool may_roll() const;
-  /// Not while open transactions are being read. Each leader would start over, and under fast writes none might finish.
+  /// False while open transactions are being read: each new leader would start over, and under fast writes none might
+  /// finish.
   bool may_roll_when_full() const { return may_roll() && transactions_.knows_last_stable(); }
   io::Flow<bool> next_can_open();
   /// Refuses a batch that the followers have no space for, unless it is the marker of a transaction.
@@ -188,8 +189,8 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   void roll_without_slow_replicas();
   /// All steps from the last append to the next segment. It ends when the view has changed, or with stop_rolling().
   io::Flow<> roll();
-  /// Makes sure that a power cut cannot lose records below the proposed end. After an error it must be retried;
-  /// `failures` counts the attempts that failed.
+  /// Makes sure that a power cut cannot lose records below the proposed end. After an error, call it again; `failures`
+  /// counts the attempts that failed.
   io::Flow<Status> sync_end(std::uint64_t failures);
   metadata::Command seal_command() const;
   void report_delay(const Error& error, std::uint64_t failures) const;
@@ -221,14 +222,14 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   cursors::GroupTable groups_;
   HighWatermarkWaiters waiters_;
   std::optional<Error> missing_records_;  // the error of appends, if records are missing here
-  std::vector<NodeId> avoid_;             // as the leader of the next segment
+  std::vector<NodeId> avoid_;             // nodes that should not lead the next segment
   State state_ = State::kLeading;
   io::TimePoint leading_until_{};  // when the last roll began
   io::TimePoint no_roll_before_{};
   io::TimePoint idle_from_{};
   bool followers_full_ = false;    // when it was last checked
-  bool prefers_transfer_ = false;  // of the roll in flight
-  io::Timer ask_again_;            // for another replica to find the end
+  bool prefers_transfer_ = false;  // the roll in flight prefers a transfer to a seal
+  io::Timer ask_again_;            // repeats the request that another replica find the end
   io::Signal drained_;             // everything appended is committed
   io::RunningFlow roll_;
 };

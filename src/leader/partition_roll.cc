@@ -118,7 +118,7 @@ io::Flow<> PartitionLeader::roll() {
     avoid_.clear();
     co_return;
   }
-  while (!leader_.drained()) co_await drained_.next();  // on_progress() sends it once everything appended is committed
+  while (!leader_.drained()) co_await drained_.next();  // signalled by on_progress() once all appends are committed
 
   leader_.close();
   groups_.freeze();
@@ -134,7 +134,7 @@ io::Flow<> PartitionLeader::roll() {
     co_await io::delay(context_.loop, kSealRetryDelay);
   }
 
-  // The proposal carries the position of GET's cursor. Raft has to know all other groups before.
+  // The proposal carries the position of GET's cursor. The positions of all other groups must be in Raft first.
   while (groups_.unwritten()) {
     co_await io::completion<Status>([this](auto done) { context_.flush_groups(std::move(done)); });
     if (groups_.unwritten()) co_await io::delay(context_.loop, kSealRetryDelay);
@@ -149,8 +149,8 @@ io::Flow<> PartitionLeader::roll() {
   }
 }
 
-/// Whether a Raft majority responds. Without one this segment would wait for its end, and it can still accept records.
-/// One that has failed is rolled in any case.
+/// Whether a Raft majority responds. Without a majority the roll would only block a segment that can still accept
+/// records. A segment that has failed is rolled in any case.
 io::Flow<bool> PartitionLeader::next_can_open() {
   if (!segment_.status()) co_return true;
   io::Timer timeout;
@@ -200,7 +200,7 @@ void PartitionLeader::ask_another(std::string_view why) {
   context_.seals.ask(partition_, epoch(), SealRequests::Recoverer::kAnother, why);
 }
 
-/// Another replica may find the end. A lone one that has lost committed records ends where its WAL does.
+/// Asks another replica to find the end. A lone replica that has lost committed records ends where its WAL does.
 void PartitionLeader::ask_for_recovery() {
   if (replicated()) return ask_another("its leader's disk failed or hangs");
   if (segment_.status()) return;
@@ -238,7 +238,7 @@ void PartitionLeader::retire(const metadata::PartitionInfo* partition) {
   if (missing_records_ || (sealed != nullptr && sealed->epoch != epoch())) leader_.fence();
   groups_.end();
   waiters_.end({ErrorCode::kNotLeader, {}});
-  if (!replicated()) segment_.seal();  // with followers ReplicaTable does it, at the end that was decided
+  if (!replicated()) segment_.seal();  // with followers, ReplicaTable seals the file at the decided end
 }
 
 void PartitionLeader::fence() {

@@ -229,7 +229,7 @@ void PeerService::producers(const io::Message& message, io::Reply reply) {
       described ? reply(io::make_message(peer::PRODUCERS_REPLY, *described)) : reply(fail(described.error()));
     });
   }
-  leaders_.follow();  // a request that waited for this view may run before the subscribers to it
+  leaders_.follow();  // a request that waited for this view may run before the view's subscribers
   reply(producers_.tell(PartitionId(request->topic_id()), SegmentId(request->segment_id())));
 }
 

@@ -1,6 +1,6 @@
 // Handles the requests of other nodes about this shard's partitions:
 // - APPEND, OUTCOME, TAKE, GROUP, WATCH, STATE and SETTLE as the leader of the open segment,
-// - PRODUCERS as the leader of the segment before that one,
+// - PRODUCERS as the leader of the open segment, or of the segment before it,
 // - FETCH and LOCATE as a holder of any segment,
 // - REPLICATE, FENCE and COPY as a replica (ReplicaTable).
 //

@@ -4,7 +4,7 @@
 
 namespace walrus::leader {
 
-/// What is known when the leader is opened: right after the segment was, or after a restart of this node.
+/// What is known when the leader is opened: right after the segment was opened, or after a restart of this node.
 struct ResumeFacts {
   bool replicated = false;     ///< other nodes have replicas, too
   bool opened = true;          ///< this node's replica could be opened
@@ -15,15 +15,15 @@ struct ResumeFacts {
   bool may_have_lost = false;  ///< the node has stopped uncleanly, with acknowledged records that were not synced
   bool promised = false;       ///< the replica has promised the segment's epoch or a higher one, or may have
   bool from_before = false;    ///< the segment was opened before this process began
-  bool differs = false;  ///< the segment was transferred to this node, and the replica does not end where it did then
+  bool differs = false;  ///< the segment was transferred to this node, but the replica does not end at transferred_end
 };
 
 enum class Resume {
   kLead,
   kReadOnly,       ///< serve the records that are left; append nothing until an operator gives up the missing ones
   kSealHere,       ///< this node is to find the segment's end
-  kSealElsewhere,  ///< another replica is to find it
-  kFail,           ///< with the error of the replica
+  kSealElsewhere,  ///< another replica is to find the segment's end
+  kFail,           ///< fail with the error of the replica
 };
 
 constexpr Resume decide_resume(const ResumeFacts& facts) {
@@ -32,10 +32,10 @@ constexpr Resume decide_resume(const ResumeFacts& facts) {
   // Appends would give the offsets of acknowledged records to other records, and nobody would notice.
   const bool acknowledged_records_missing = facts.damaged || (facts.read_past_end && facts.always_synced);
   if (!facts.replicated && acknowledged_records_missing) return Resume::kReadOnly;
-  // This node has led the segment before. With followers, they may have records that this node has lost. A lone replica
-  // promises only before it proposes to seal, and that proposal may still take effect.
+  // This node has led the segment before. Its followers, if any, may have records that this node has lost. A lone
+  // replica promises only before it proposes to seal, and that proposal may still take effect.
   if (facts.promised) return Resume::kSealHere;
-  // It may have led the segment without knowing: its directory is older than that, from a backup or a snapshot.
+  // This node may have led the segment without knowing it: its directory may come from an older backup or snapshot.
   if (facts.replicated && (facts.from_before || facts.differs)) return Resume::kSealHere;
   // Records that were never synced are missing, or may be. Without a seal, groups and Kafka's consumers past the end
   // would not see the next records at those offsets.

@@ -21,7 +21,7 @@ class RollBackoff {
 
   explicit RollBackoff(io::Loop& loop) : loop_(loop) {}
 
-  /// Whether a failure may end the segment with this epoch now. Once true it stays so for that segment.
+  /// Whether a failure may end the segment with this epoch now. Once true, the result stays true for that segment.
   bool allows_end(PartitionId partition, Epoch epoch, bool has_records);
 
  private:
@@ -33,8 +33,8 @@ class RollBackoff {
   void forget_old();
 
   io::Loop& loop_;
-  std::unordered_map<PartitionId, Ended> ended_;  // the last empty segment of each
-  std::size_t forget_at_ = 0;                     // size of ended_
+  std::unordered_map<PartitionId, Ended> ended_;  // the last empty segment that a failure has ended
+  std::size_t forget_at_ = 0;                     // the size of ended_ at which forget_old() runs
 };
 
 }  // namespace walrus::leader

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint64_t kMinRolledBytes = 64 * limits::kKiB;
 constexpr std::uint64_t kMinRolledMs = 1000;
 
-/// A `bound` of 0 is none.
+/// A `bound` of 0 means no limit.
 bool has_share(auto value, std::uint64_t bound, std::uint64_t min) {
   return bound != 0 && std::cmp_greater_equal(value, std::max(bound / limits::kRetentionShares, min));
 }

@@ -34,7 +34,7 @@ class RollPolicy {
   /// The segment's limit of records is fixed here: that of the topic, or else `default_records`.
   RollPolicy(const metadata::TopicInfo& topic, std::uint64_t default_records);
 
-  /// The topic's options may have changed.
+  /// Applies the topic's options, which may have changed.
   void follow(const metadata::TopicInfo& topic);
   /// While segments are scarce (metadata/state/budget.h), the topic's limits of size and age do not end a segment
   /// before Kafka's defaults would. Retention and max.compaction.lag.ms still do.
@@ -48,7 +48,7 @@ class RollPolicy {
     set_limits();
   }
 
-  /// With so many records, the segment has no room for the last of them.
+  /// How full the segment would be with `records` records: kNotFull as long as they all fit.
   Fullness by_records(std::uint64_t records) const {
     if (records <= max_records_) return Fullness::kNotFull;
     return records <= limits::kMaxSegmentEntriesSetting ? Fullness::kFull : Fullness::kOverfull;
@@ -69,7 +69,7 @@ class RollPolicy {
   }
 
  private:
-  /// The segment has its share of a retention bound. It is sealed now so that it can be deleted in time.
+  /// The segment has reached its fraction of a retention limit. It is sealed now so that it can be deleted in time.
   bool due_for_retention(const SegmentFill& fill) const;
 
   void set_limits();

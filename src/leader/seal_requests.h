@@ -2,8 +2,8 @@
 // disk failed, or no quorum responds. The replica that the request names as recoverer finds the end
 // (controller/failover.h).
 //
-// The request is a compare-and-set (BeginSeal), so repeating it does no harm, nor does the same request of the
-// controller. One request for a partition is in flight at a time; a caller that still needs it asks again. Loop thread
+// The request is a compare-and-set (BeginSeal), so repeating it does no harm, even if the controller makes the same
+// request. One request for a partition is in flight at a time; a caller that still needs it asks again. Loop thread
 // only.
 #pragma once
 

@@ -11,9 +11,9 @@
 namespace walrus::leader {
 namespace {
 
-/// Between segments on the same replicas of which one has failed.
+/// After a replica has failed, the minimum age of a segment before it is rolled to the same nodes.
 constexpr auto kSameReplicasDelay = std::chrono::minutes(1);
-/// The reserve has space for failovers of hundreds of segments of this size.
+/// The reserved disk space has room for failovers of hundreds of segments of this size.
 constexpr std::uint64_t kSmallCopyBytes = 16 * limits::kKiB;
 constexpr std::uint64_t kWorthFreeingBytes = limits::kMiB;
 

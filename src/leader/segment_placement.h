@@ -1,5 +1,6 @@
 // Answers a leader's questions about the nodes of its open segment, and of the one that would follow it. It reads the
-// newest view each time. Once that shows another segment, nothing is a reason to roll any more. Loop thread only.
+// newest view each time. Once the view shows another segment, this class reports no more reasons to roll. Loop thread
+// only.
 #pragma once
 
 #include <span>
@@ -11,11 +12,12 @@ namespace walrus::leader {
 
 class SegmentPlacement {
  public:
-  /// Both references outlive it.
+  /// `context` and `leader` outlive this object.
   SegmentPlacement(const LeaderContext& context, PartitionId partition, const replication::SegmentLeader& leader)
       : context_(context), partition_(partition), leader_(leader) {}
 
-  // These two as in RollFacts. A better placement counts once the segment has been open for `regrow_delay`.
+  // See better_placement and must_hand_over in RollFacts. A better placement counts once the segment has been open for
+  // `regrow_delay`.
   bool better_exists(io::Duration regrow_delay, std::span<const NodeId> restarting) const;
   bool must_hand_over() const;
 
@@ -26,18 +28,19 @@ class SegmentPlacement {
   Status check_follower_space() const;
   /// A roll would lead to disks with space, and may begin now. `own_is_full`: this node's disk has refused a batch.
   bool can_leave_full_disks(bool own_is_full) const;
-  /// Disks of the segment are full, and it is better sealed. Trimming, compaction and eviction free only sealed
-  /// segments. And a failover might have to copy much of it, to a follower that lags or to a spare, while an empty
-  /// segment needs no copy. `bytes`: of the segment.
+  /// Whether the segment should be sealed because disks of its replicas are full. Trimming, compaction and eviction
+  /// free only sealed segments. And a failover might have to copy much of the segment, to a follower that lags or to a
+  /// spare, while an empty segment needs no copy. `bytes` is the segment's size.
   bool should_seal_on_full_disks(std::uint64_t bytes) const;
 
   /// The segment has failed or stalled, and RollBackoff lets it end now.
   bool may_end_after_failure() const;
 
  private:
-  /// Null if the segment is not its last one.
+  /// The partition in `view`; null if this leader's segment is not its last one.
   metadata::PartitionPtr partition_in(const metadata::View& view) const;
-  /// A roll needs a quorum that has everything appended. This node's disk may be one of two that are needed, and full.
+  /// A roll needs a quorum that has everything appended. With at most two replicas the quorum includes this node, whose
+  /// disk may be full.
   bool can_drain_without_own_disk() const { return leader_.drained() || leader_.replicas() > 2; }
 
   const LeaderContext& context_;

@@ -43,7 +43,7 @@ class SegmentTexts {
   void rewrite(const metadata::SegmentList& segments, std::uint64_t chunk);
 
   metadata::PartitionPtr partition_;  // the version that the text describes
-  std::deque<Lists> chunks_;          // of segments whose ids begin with a multiple of SegmentList::kChunk
+  std::deque<Lists> chunks_;          // each begins at a segment id that is a multiple of SegmentList::kChunk
   std::uint64_t first_ = 0;           // number of the first chunk
   std::size_t bytes_ = 0;
 };

@@ -1,5 +1,6 @@
 // Tells the leaders of a shard when the transactions of their partitions have changed, and opens a leader for that if
-// no request has. It repeats this until each decided transaction has its marker, so none can hang. Loop thread only.
+// no request has. It repeats this until each decided transaction has its marker, so no transaction can hang. Loop
+// thread only.
 #pragma once
 
 #include <functional>
