@@ -13,7 +13,7 @@ namespace {
 class ShardWrites : public std::enable_shared_from_this<ShardWrites> {
  public:
   struct Numbered {
-    std::size_t number;  // in the call
+    std::size_t number;  // position of the write in the call
     Result<Offset> first;
   };
   using ReportResults = std::move_only_function<void(std::vector<Numbered>)>;
@@ -56,7 +56,7 @@ class ShardWrites : public std::enable_shared_from_this<ShardWrites> {
 /// The results of one call, on the loop of its caller.
 struct CallResults {
   std::vector<Result<Offset>> firsts;
-  std::size_t missing;  // shards
+  std::size_t missing;  // shards that have not reported yet
   BatchWriter::Done done;
 
   void add(std::vector<ShardWrites::Numbered> results) {

@@ -107,7 +107,7 @@ void Broker::start() {
   arm_monitor();
 }
 
-/// Shorter after a change of the nodes, and shortest on a degraded node, so that partitions move quickly.
+/// The interval is shorter after a change of the nodes, and shortest on a degraded node, so partitions move quickly.
 io::Duration Broker::monitor_interval() const {
   if (!all_checked_) return kHandOverPause;
   if (!settling() && !balance_.in_flight()) return options_.monitor_interval;
@@ -137,7 +137,7 @@ void Broker::arm_monitor() {
   });
 }
 
-/// A PartitionLeader is created on the first request, and only then maintains its segment. Those with work to do are
+/// A PartitionLeader is created on the first request, and only then maintains its segment. Leaders with work to do are
 /// created here without a request.
 void Broker::wake_leaders() {
   const metadata::ViewPtr view = metadata_.view();
@@ -321,7 +321,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   std::vector<Partition*> waiting;  // a copy: responses may bring new requests
   std::ranges::copy_if(active_, std::back_inserter(waiting),
                        [&](const Partition* entry) { return entry->known && change.concerns(entry->bucket); });
-  // Not in the order of their addresses: simulations must be deterministic.
+  // Sorted by name, not by address: simulations must be deterministic.
   std::ranges::sort(waiting, {}, [](const Partition* entry) -> std::string_view { return entry->queues.partition(); });
   for (Partition* entry : waiting) entry->queues.on_change();
   tails_.on_change(change);

@@ -39,10 +39,10 @@ class Broker {
          const ShardDirectory& directory, leader::LeaderOptions options);
   ~Broker();
 
-  /// From now on it follows the metadata and checks for full segments.
+  /// Starts to follow the metadata and to check for full segments.
   void start();
 
-  // Requests about a partition of this shard (requests.h). Those of one kind for one partition are executed in the
+  // Requests about a partition of this shard (requests.h). Requests of one kind for one partition are executed in the
   // order of the calls. Nothing begins before flush().
 
   /// Records that arrive together become one batch.
@@ -52,7 +52,8 @@ class Broker {
   void take(std::string_view partition, Waiter waiter);
   void fetch(std::string_view partition, FetchRequest request);
   void group(std::string_view partition, GroupRequest request);
-  /// Rejects writers with a lower token from now on. The result is an offset from which none of them has written.
+  /// Rejects writers with a lower token from now on. The result is an offset at or past which no such writer has
+  /// written.
   void fence(std::string_view partition, std::uint64_t token, ResultDone<Offset> done);
   void state(std::string_view partition, ResultDone<leader::PartitionState> done);
   void flush();
@@ -63,7 +64,7 @@ class Broker {
   Status check_accepting();
   /// For fetches of many partitions, of any shard.
   PartitionReader& partition_reader() { return partition_reader_; }
-  /// For any transactional id.
+  /// The coordinator of any shard serves any transactional id.
   transactions::Coordinator& transactions() { return transactions_; }
   const ShardDirectory& directory() const { return directory_; }
   bool owns(std::string_view partition) const { return directory_.shard_of(partition) == options_.shard; }
@@ -74,7 +75,7 @@ class Broker {
   Counters& counters() { return *options_.counters; }
   admin::TopicDefaults topic_defaults() const;
 
-  /// A message of another node about partitions (message_address.h), for a partition of any shard of this node.
+  /// Handles a message from another node (message_address.h) about a partition of any shard of this node.
   void handle(NodeId from, io::Message message, io::Reply reply) {
     peers_.handle(from, std::move(message), std::move(reply));
   }
@@ -90,16 +91,16 @@ class Broker {
   /// `damaged` runs when a reader finds a damaged replica on this node.
   void on_damage(sealed::SealedReader::OnDamage damaged) { reader_.on_damage(std::move(damaged)); }
 
-  /// Clean stop: fails held requests with kShuttingDown, waits at most `timeout` for those in flight, then commits the
-  /// exact cursors. From then on this node leads no partition; its replicas still serve requests.
+  /// Clean stop: fails queued requests with kShuttingDown, waits at most `timeout` for requests in flight, then commits
+  /// the exact cursors. From then on this node leads no partition; its replicas still serve requests.
   void stop(io::Duration timeout, io::Done done);
 
  private:
   struct Partition {
     PartitionQueues queues;
     KnownPartition partition;
-    std::size_t bucket;      // metadata::View::bucket_of()
-    bool known = false;      // the view had it at the last pump()
+    std::size_t bucket;      // hash bucket, from metadata::View::bucket_of()
+    bool known = false;      // the view had the partition at the last pump()
     bool resolving = false;  // a barrier is in flight, after which the view is checked again
     bool dirty = false;      // in dirty_
   };
@@ -160,7 +161,7 @@ class Broker {
   PeerRouter peers_{loop_, metadata_, directory_, options_, peer_service_, replicas_};
   cursors::CursorFlusher cursor_flusher_;
   std::unordered_map<std::string, std::unique_ptr<Partition>, NameHash, std::equal_to<>> partitions_;
-  Partition* last_partition_ = nullptr;    // requests come in runs
+  Partition* last_partition_ = nullptr;    // cached, since consecutive requests often name the same partition
   std::vector<Partition*> dirty_;          // have new requests since the last pump()
   std::vector<Partition*> pumped_;         // used by pump(); a member to keep its memory
   std::unordered_set<Partition*> active_;  // may have requests that wait for a response
@@ -168,12 +169,12 @@ class Broker {
   io::Timer monitor_;
   io::Timer waking_;
   io::TimePoint settling_until_{};
-  io::TimePoint next_round_{};  // of check_leaders()
+  io::TimePoint next_round_{};  // when check_leaders() may begin its next round
   LeaderBalance balance_{options_.self};
-  std::size_t next_to_wake_ = 0;  // bucket of the view
+  std::size_t next_to_wake_ = 0;  // the hash bucket of the view at which wake_leaders() continues
   io::Timer idle_poll_;
   bool pump_posted_ = false;
-  bool all_checked_ = true;  // by the last check_leaders()
+  bool all_checked_ = true;  // the last check_leaders() has finished its round
   bool some_deleted_ = false;
   bool stopping_ = false;
   bool in_cluster_ = false;  // the metadata has reached this node

@@ -4,10 +4,10 @@
 //   add() → resolve the position → read_partition() → done
 //                                    └ no records: wait in the PartitionReader, like Kafka's fetches
 //
-// Fetches that wait for the same records share one read there, and its bytes. When one times out, the leader is asked
-// once more.
+// Fetches that wait for the same records share one read there, and its bytes. When a fetch times out, the leader is
+// asked once more.
 //
-// Failure: a read with a retriable error is held and retried. Loop thread only.
+// Failure: a read with a retriable error is delayed and retried. Loop thread only.
 #pragma once
 
 #include <map>
@@ -53,7 +53,7 @@ class FetchQueue : public PartitionQueue, public std::enable_shared_from_this<Fe
   void hold(Fetch fetch, const Error& error);
   void wait(const Range& range, Requests requests);
   void on_waited(const Range& range, Result<PartitionReader::Part> part);
-  /// Removes and returns those whose wait has timed out.
+  /// Removes and returns the requests whose wait has timed out.
   Requests take_expired(Requests& requests) const;
   static void finish(Requests requests, const Result<Fetched>& result);
 

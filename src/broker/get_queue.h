@@ -42,7 +42,7 @@ class GetQueue : public PartitionQueue, public std::enable_shared_from_this<GetQ
   const Scope scope_;
   KnownPartition partition_;
   TrafficCounter traffic_;
-  HeldRequests<HeldWaiter> waiters_;  // those of the TAKE in flight first
+  HeldRequests<HeldWaiter> waiters_;  // the waiters of the TAKE in flight come first
   bool taking_ = false;
   std::shared_ptr<GetQueue> partition_0_;  // if this queue serves a topic with several partitions
   std::uint32_t turn_ = 0;                 // the partition that is tried first

@@ -199,7 +199,7 @@ void GroupQueue::on_change() {
   }
   for (auto& [group, backlog] : backlogs_) {
     backlog.held = false;
-    for (Pending& request : backlog.requests) {  // it has waited: send() checks that its client is connected
+    for (Pending& request : backlog.requests) {  // after a wait, send() checks that the client is connected
       if (reads(request.call)) {
         request.call.reader = request.requester;
       }

@@ -3,7 +3,7 @@
 // joined into one call, and so are ACKs; if such a call is refused each request is sent by itself, so that one bad
 // request does not fail the others.
 //
-// Failure: a request that was certainly not executed, or is idempotent, is held and retried. Loop thread only.
+// Failure: a request that was certainly not executed, or is idempotent, is delayed and retried. Loop thread only.
 #pragma once
 
 #include <deque>
@@ -24,8 +24,8 @@ class GroupQueue : public PartitionQueue, public std::enable_shared_from_this<Gr
   void add(GroupRequest request);
   void pump() override;
   void on_change() override;
-  /// Permanent. A READ that is parked at the leader may still get records: it completes when the leader responds,
-  /// within limits::kGroupReadTurn.
+  /// The effect is permanent. A READ that is parked at the leader may still get records: it completes when the leader
+  /// responds, within limits::kGroupReadTurn.
   void drop_unsent(const Error& error) override;
   bool empty() const override { return backlogs_.empty() && in_flight_ == 0; }
 
@@ -33,7 +33,7 @@ class GroupQueue : public PartitionQueue, public std::enable_shared_from_this<Gr
   using Done = decltype(GroupRequest::done);
   /// One call to the leader, and the requests that it is for: one, or several COMMITs or ACKs.
   struct Pending {
-    protocol::Position position;  // of a seek: it becomes an offset before the call is sent
+    protocol::Position position;  // a seek's target; resolved to an offset before the call is sent
     cursors::GroupCall call;
     std::shared_ptr<const cursors::Requester> requester;
     std::vector<Done> waiters = {};
@@ -41,7 +41,7 @@ class GroupQueue : public PartitionQueue, public std::enable_shared_from_this<Gr
     std::uint64_t number = 0;                     // in the order of arrival
     bool sent = false;                            // no other request may join it
     bool in_doubt = false;                        // an earlier attempt may have been executed
-    io::TimePoint wait_until;                     // READ, LEASE
+    io::TimePoint wait_until;                     // until when a READ or LEASE waits for records
     io::TimePoint deadline;
   };
   /// Requests about one group that were not sent.

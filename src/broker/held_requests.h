@@ -26,7 +26,7 @@ class HeldRequests {
 
   bool empty() const { return requests_.empty(); }
   std::size_t size() const { return requests_.size(); }
-  /// The oldest. REQUIRES: not empty.
+  /// The oldest request. REQUIRES: not empty.
   Request& front() { return requests_.front(); }
 
   void add(Request request) { requests_.push_back(std::move(request)); }
@@ -47,7 +47,7 @@ class HeldRequests {
     return take_until(requests_.begin() + static_cast<std::ptrdiff_t>(std::min(count, requests_.size())));
   }
   std::vector<Request> take_all() { return take_until(requests_.end()); }
-  /// The oldest ones, up to the first whose deadline has not come.
+  /// Removes and returns the oldest requests, up to the first whose deadline has not come.
   std::vector<Request> take_expired(io::TimePoint now) {
     return take_until(std::ranges::find_if(requests_, [now](const Request& held) { return deadline_of(held) > now; }));
   }
@@ -64,7 +64,7 @@ class HeldRequests {
 
   bool paused() const { return paused_; }
   void pause() { paused_ = true; }
-  /// Whether it was paused.
+  /// Ends the pause. Returns whether the queue was paused.
   bool resume() { return std::exchange(paused_, false); }
 
   void retry_later() { retry_.arm(); }

@@ -82,8 +82,8 @@ LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePo
   return moves;
 }
 
-/// Those first that can be transferred to one of their replicas: they need no new segment. The last few are chosen from
-/// bucket 0 on, so that all shards agree on them.
+/// Prefers partitions that can be transferred to one of their replicas: they need no new segment. The last few
+/// partitions are chosen from hash bucket 0 on, so that all shards agree on them.
 void LeaderBalance::choose(const metadata::View& view, std::uint64_t too_many, Moves& moves) {
   const std::size_t wanted = std::min(too_many, kMovedAtATime);
   const std::size_t first = too_many > kMovedAtATime ? first_bucket_ : 0;

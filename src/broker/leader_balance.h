@@ -17,7 +17,7 @@ namespace walrus::broker {
 class LeaderBalance {
  public:
   struct Moves {
-    std::vector<metadata::PartitionPtr> partitions;  ///< some of those that this node leads beyond its share
+    std::vector<metadata::PartitionPtr> partitions;  ///< some of the partitions that this node leads beyond its share
     std::vector<NodeId> avoid;                       ///< nodes that have their share, this one among them
   };
 
@@ -26,23 +26,24 @@ class LeaderBalance {
   void on_view(const metadata::View& before, const metadata::View& now, io::TimePoint time);
   /// True while moves() should be called often.
   bool in_flight() const { return cause_.has_value(); }
-  /// None while this node leads at most 1.2 times the average, or one more than another node.
+  /// No moves while this node leads at most 1.2 times the average, or at most one partition more than the node that
+  /// leads the fewest.
   Moves moves(const metadata::View& view, io::TimePoint time);
 
  private:
   struct Cause {
     metadata::Version version = 0;
-    io::TimePoint settled_at;  // until then other rolls that it has caused may change the load
+    io::TimePoint settled_at;  // until then other rolls with this cause may change the load
   };
 
   /// Fills `moves.partitions`.
   void choose(const metadata::View& view, std::uint64_t too_many, Moves& moves);
 
   const NodeId self_;
-  std::size_t first_bucket_ = 0;  // while there are many to move: where the last choice has begun
-  io::TimePoint next_choice_;     // after one that found nothing to move
-  bool even_ = false;             // moves() has found none, and nothing has changed since
-  std::optional<Cause> cause_;    // the last one, until the load is even
+  std::size_t first_bucket_ = 0;  // hash bucket where the last choice began; used while many must move
+  io::TimePoint next_choice_;     // earliest next choose(), after one that found nothing to move
+  bool even_ = false;             // moves() has found nothing to move, and nothing has changed since
+  std::optional<Cause> cause_;    // the last event that calls for balancing; kept until the load is even
 };
 
 }  // namespace walrus::broker

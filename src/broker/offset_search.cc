@@ -67,7 +67,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
           const auto consider = [&](const metadata::SegmentInfo& segment) {
             if (segment.end > partition->start()) max_ms = std::max(max_ms, segment.latest_ms);
           };
-          std::ranges::for_each(segments.local(), consider);  // first, so that few evicted ones have to be read
+          std::ranges::for_each(segments.local(), consider);  // first, so that few evicted segments are read
           for (std::size_t i = 0; i < segments.size(); i = segments.skip_older(i + 1, max_ms)) consider(segments[i]);
           self->query_.what = OffsetQuery::What::kTime;
           self->query_.timestamp_ms = max_ms;
@@ -107,7 +107,7 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
                    });
   }
 
-  /// The first one from `at` on that is not older than the time asked for; the batch's end, without a time, if none is.
+  /// The first record from `at` on that is not older than the time asked for, or else the batch's end without a time.
   /// As with Kafka, the marker of a transaction counts as a record.
   Result<Found> first_record(const SharedBytes& batch, Offset at) const {
     WALRUS_ASSIGN(const storage::BatchHeader header, storage::parse_batch_header(batch.view()));

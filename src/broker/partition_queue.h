@@ -20,7 +20,7 @@ constexpr bool was_not_executed(ErrorCode code) {
 }
 /// True for the errors after which a request that changes nothing can be sent again.
 constexpr bool may_resend(ErrorCode code) { return was_not_executed(code) || code == ErrorCode::kOutcomeUnknown; }
-/// The error for requests that were held for too long.
+/// The error for requests that have waited too long for a leader.
 inline Error no_leader_in_time() {
   return {ErrorCode::kTimedOut, "the leader of the topic's open segment cannot be reached"};
 }
@@ -28,7 +28,7 @@ inline Error no_leader_in_time() {
 class PartitionReader;
 class PutBatchPool;
 
-/// What the queues of a shard share; all outlive them.
+/// What the queues of a shard share. Everything that it refers to outlives the queues.
 struct QueueContext {
   io::Loop& loop;
   metadata::MetadataClient& metadata;

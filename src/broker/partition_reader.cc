@@ -13,7 +13,7 @@ namespace walrus::broker {
 
 namespace {
 
-// In flight for all clients of one shard; each costs up to 300 bytes.
+// The limit of partition reads in flight for all clients of one shard; each costs up to 300 bytes.
 constexpr std::size_t kMaxPartitionReads = 500'000;
 constexpr std::size_t kMaxBytes = 16 * limits::kMiB;  // of one response
 constexpr auto kAbandonedCheck = std::chrono::seconds(1);

@@ -55,8 +55,8 @@ class PartitionReader {
     std::vector<SegmentId> epochs;  ///< of each batch; see sent_batches()
     Offset start;                   ///< of the partition
     Offset end;                     ///< high watermark, as far as this node knows
-    Offset last_stable = {};        ///< likewise
-    AbortedRanges aborted = {};     ///< of a committed read: those that overlap the batches, each once
+    Offset last_stable = {};        ///< last stable offset, as far as this node knows
+    AbortedRanges aborted = {};     ///< in a committed read: the ranges that overlap the batches, each once
   };
   /// In the order of the requests. kOffsetOutOfRange before the start or past the end; kTopicNotFound; kCorrupt, kIo …
   using Done = std::move_only_function<void(std::vector<Result<Part>>)>;
@@ -83,7 +83,7 @@ class PartitionReader {
   void find_start(const std::string& partition, FoundDone done);
   /// The high watermark, or the last stable offset.
   void find_end(const std::string& partition, FoundDone done, Isolation isolation = Isolation::kReadUncommitted);
-  /// The first record that is not older; the end, without a timestamp, when there is none.
+  /// The first record that is not older than `timestamp_ms`; the end, without a timestamp, when there is none.
   void find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done,
                  Isolation isolation = Isolation::kReadUncommitted);
   /// The first record with the greatest timestamp; the end, without a timestamp, when there is no record.
@@ -98,7 +98,7 @@ class PartitionReader {
   /// The size of the partition on this node, in bytes. Never fails: 0 for an unknown partition.
   void measure(const std::string& partition, std::move_only_function<void(std::uint64_t)> done);
 
-  /// Over all reads, including those that wait.
+  /// The number of partitions in all reads, including reads that wait.
   std::size_t partitions_in_flight() const { return partitions_in_flight_; }
 
  private:

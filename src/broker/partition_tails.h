@@ -51,8 +51,8 @@ class PartitionTails {
  private:
   struct Tail {
     std::shared_ptr<TailWatch> watch;
-    std::size_t bucket = 0;              // metadata::View::bucket_of()
-    Offset lowest_awaited;               // of the offsets of all waiters
+    std::size_t bucket = 0;              // hash bucket, from metadata::View::bucket_of()
+    Offset lowest_awaited;               // the lowest offset that any waiter waits for
     std::optional<Watermarks> end = {};  // as last known; cleared when it moves
     std::vector<Waiter> waiters = {};
     std::size_t cleanup_at = 0;  // remove expired waiters when there are this many

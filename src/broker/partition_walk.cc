@@ -11,7 +11,7 @@ PartitionWalk::PartitionWalk(const QueueContext& context, std::string topic, Opt
     : context_(context), topic_(std::move(topic)), options_(std::move(options)), client_(std::move(client)) {}
 
 PartitionWalk::~PartitionWalk() {
-  // This may run on another partition's loop, but a session must be destroyed on its own.
+  // This may run on another partition's loop, but a session must be destroyed on its own loop.
   context_.loop.post([client = std::move(client_)] {});
 }
 

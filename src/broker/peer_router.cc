@@ -22,7 +22,7 @@ void PeerRouter::handle(NodeId from, io::Message message, io::Reply reply) const
       return reply(fail(ErrorCode::kNotLeader,
                         fmt::format("node {} knows no topic with id {}", options.self, address->partition)));
     }
-    // Its creation has not reached this loop yet.
+    // The partition's creation has not reached this loop yet.
     auto retry = [this, from, message, reply = std::move(reply)](const Status& caught_up) mutable {
       if (!caught_up) return reply(fail(ErrorCode::kNotLeader, "this node's metadata lags behind the request's"));
       handle(from, std::move(message), std::move(reply));
@@ -36,7 +36,7 @@ void PeerRouter::handle(NodeId from, io::Message message, io::Reply reply) const
   });
 }
 
-/// Its parts belong to other shards only if the sender has another number of them.
+/// The parts of a bundle belong to other shards only if the sender has a different number of shards.
 void PeerRouter::handle_bundle(NodeId from, const io::Message& message, io::Reply reply) const {
   const metadata::ViewPtr view = metadata.view();
   const auto replicate = [&](const peer::Replicate& part, const SharedBytes& body, replication::ReplicateDone done) {

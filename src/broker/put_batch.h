@@ -20,12 +20,12 @@ struct PutBatch {
   /// Never null. A local leader moves the string (or copies a short one); a message to a remote leader shares it.
   std::shared_ptr<std::string> bytes = std::make_shared<std::string>();
   leader::AppendConditions conditions = {};
-  std::vector<Waiter> waiters;  ///< one for each record, or one for all; none of a finished batch
+  std::vector<Waiter> waiters;                         ///< one for each record, or one for all; empty if `done` is set
   std::move_only_function<void(Result<Offset>)> done;  ///< of a finished batch
   std::optional<std::weak_ptr<const void>> client;
   io::TimePoint deadline = {};
   std::uint64_t number = 0;  ///< in the order of arrival at its queue
-  bool sent = false;         ///< at least once
+  bool sent = false;         ///< was sent at least once
   bool in_doubt = false;     ///< an earlier attempt may have been executed
   bool needs_min_insync = true;
   PartitionId partition = {};                        ///< a re-created partition of that name must not get it; none: any
@@ -54,7 +54,7 @@ using PutBatchPtr = std::unique_ptr<PutBatch>;
 
 class PutBatchPool {
  public:
-  /// An empty one.
+  /// Returns an empty batch.
   PutBatchPtr take() {
     if (idle_.empty()) return std::make_unique<PutBatch>();
     PutBatchPtr batch = std::move(idle_.back());

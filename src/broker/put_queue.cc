@@ -106,7 +106,7 @@ void PutQueue::pump() {
 void PutQueue::send_ready(const metadata::PartitionInfo& partition) {
   while (!ready_.paused() && has_unsent() && may_send(partition)) {
     if (ready_.empty()) close_open_batch();
-    if (ready_.empty()) continue;  // no client waited for it any more
+    if (ready_.empty()) continue;  // no client waited for the open batch any more
     if (ready_.front()->partition != PartitionId() && ready_.front()->partition != partition.id) {
       give_up(*ready_.take_first(), {ErrorCode::kTopicNotFound, {}});
       continue;
@@ -149,7 +149,7 @@ void PutQueue::send(const metadata::PartitionInfo& partition, PutBatchPtr batch)
   ++in_flight_;
   batch->sent_bytes = batch->bytes->size();
   throttle_.charge(batch->sent_bytes);
-  // So far it has waited for the throttle, not for a leader: the deadline starts again.
+  // So far the batch has waited for the throttle, not for a leader: the deadline starts again.
   if (!std::exchange(batch->sent, true) && throttle_.has_limit()) {
     batch->deadline = std::max(batch->deadline, context_.loop.turn_time() + limits::kHeldRequestTimeout);
   }

@@ -53,7 +53,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   void send(const metadata::PartitionInfo& partition, PutBatchPtr batch);
   void on_response(PutBatchPtr batch, Result<Offset> first);
   void ask_for_outcome(PutBatchPtr batch);
-  /// While a batch waits for its outcome, those behind it are not held longer than otherwise.
+  /// While a batch waits for its outcome, makes the batches behind it time out as usual.
   void watch_held();
   void send_refused_again();
   void drop_expired();
@@ -73,7 +73,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   HeldRequests<PutBatchPtr> ready_;   // complete, in order, not sent or to be sent again
   std::vector<PutBatchPtr> refused_;  // certainly not executed; sent again before ready_
   std::size_t in_flight_ = 0;
-  std::size_t awaiting_outcome_ = 0;  // of those, with an outcome_wait
+  std::size_t awaiting_outcome_ = 0;  // batches in flight that have an outcome_wait
   io::Timer held_check_;
   std::uint32_t min_insync_ = 1;
   leader::StreamPosition next_;  // of the next batch to send
@@ -83,7 +83,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   io::TimePoint stored_at_;  // last success; for some time after it no request times out
   WriteThrottle throttle_;
   static constexpr std::size_t kFirstAbandonedCheck = 64;
-  std::size_t check_abandoned_at_ = kFirstAbandonedCheck;  // when ready_ has so many batches
+  std::size_t check_abandoned_at_ = kFirstAbandonedCheck;  // size of ready_ at which drop_abandoned() runs
   bool refreshing_producers_ = false;
   std::uint64_t next_number_ = 0;
   std::uint64_t refreshed_below_ = 0;  // the view is up to date on the producers of batches below this number

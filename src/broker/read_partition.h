@@ -17,7 +17,7 @@ inline Offset partition_start(const metadata::PartitionInfo& partition) {
 /// sealed a moment ago, and the node that led it has no complete replica.
 constexpr bool may_read_again(ErrorCode code) { return may_resend(code) || code == ErrorCode::kNotFound; }
 
-/// True for the errors after which it can succeed here or on another node.
+/// True for the errors after which the read can succeed here or on another node.
 constexpr bool is_retriable(ErrorCode code) {
   return may_read_again(code) || code == ErrorCode::kTimedOut || code == ErrorCode::kRaftNotInitialized ||
          code == ErrorCode::kShuttingDown;

@@ -44,14 +44,14 @@ struct FinishedBatch {
   std::optional<ProducerStamp> producer = {};  ///< as in the batch's header
   std::optional<Offset> expected_end = {};     ///< nothing is written unless the partition ends here
   std::optional<std::uint64_t> token = {};     ///< nothing is written if the partition was fenced with a higher one
-  /// One of these gets the offset of the first record.
+  /// Either `waiter` or `done` gets the offset of the first record.
   Waiter waiter = {};
   std::move_only_function<void(Result<Offset>)> done = {};
-  /// When it expires, the batch is dropped if it still waits for the topic's rate limit.
+  /// When `client` expires, the batch is dropped if it still waits for the topic's rate limit.
   std::optional<std::weak_ptr<const void>> client = {};
   io::Duration outcome_wait{0};         ///< as in BatchWriter::Write
-  bool needs_min_insync = true;         ///< likewise
-  PartitionId partition = {};           ///< likewise
+  bool needs_min_insync = true;         ///< as in BatchWriter::Write
+  PartitionId partition = {};           ///< as in BatchWriter::Write::id
   std::optional<FrontEnd> source = {};  ///< whose traffic it counts as; none for the node's own writes
   TransactionTicket transaction = {};   ///< of a transactional batch
 };
@@ -64,14 +64,14 @@ struct Fetched {
 
 struct FetchRequest {
   protocol::FetchArguments arguments;
-  std::move_only_function<void()> on_wait;  ///< it waits for records now, and needs hardly any memory
+  std::move_only_function<void()> on_wait;  ///< called when the fetch begins to wait; it then needs hardly any memory
   ResultDone<Fetched> done;
 };
 
-/// About a cursor or a work queue.
+/// A request about a cursor or a work queue.
 struct GroupRequest {
   cursors::GroupCall call;
-  protocol::Position position = {};  ///< of a seek; it becomes call.offset
+  protocol::Position position = {};  ///< a seek's target; resolved to call.offset
   std::shared_ptr<const cursors::Requester> requester;
   std::function<void(const Result<cursors::GroupResponse>&)> done;
 };

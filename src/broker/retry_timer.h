@@ -19,7 +19,7 @@ class RetryTimer {
   }
   /// Something has succeeded: the next pause is short.
   void shorten() { delay_.reset(); }
-  /// As shorten(); and the action is not needed any more.
+  /// Cancels the pending action, and makes the next pause short.
   void cancel() {
     timer_.cancel();
     shorten();

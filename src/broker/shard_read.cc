@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::size_t kMaxReadsInFlight = 16;
 constexpr std::size_t kMaxEndRequests = 256;
-constexpr std::size_t kPartitionsPerTurn = 256;  // then the loop serves other clients
+constexpr std::size_t kPartitionsPerTurn = 256;  // after this many, the loop serves other clients
 
 }  // namespace
 
@@ -106,7 +106,7 @@ void ShardRead::poll(std::uint32_t index) {
   if (!reads || (!reads_open && skip_cold(index, *partition))) return;
   const bool cold =
       !reads_open && bounds_.skips_cold && tails_.context().reader.is_cold(*partition->holding(entry.from));
-  // From the stable base on, each read asks the leader, so none completes at once.
+  // From View::stable_base() on, each read asks the leader, so no read completes at once.
   cold&& entry.from < view->stable_base(*partition) ? read_cold(index, partition) : read(index, partition);
 }
 
@@ -132,7 +132,7 @@ void ShardRead::read_cold(std::uint32_t index, const metadata::PartitionPtr& par
     if (!std::exchange(*other_is_done, true)) {
       return self->on_read(index, *partition, *partition->holding(from), std::move(read));
     }
-    if (read) return self->on_downloaded(index);  // the next read finds all in the caches
+    if (read) return self->on_downloaded(index);  // the next read finds everything in the caches
     self->partitions_[index].downloading = false;
     self->fail_retriably(index, read.error());
     self->run();

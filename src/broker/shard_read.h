@@ -2,11 +2,11 @@
 //
 // It works in passes. A pass polls its partitions in order, reads a few at a time until the byte limits are reached,
 // and reports all results at once. Only the leader knows the high watermark, so it is requested even for a partition
-// that is not read. With fewer than min_bytes, each partition gets a Waiter (partition_tails.h). Those that then
-// receive records make up the next pass.
+// that is not read. With fewer than min_bytes, each partition gets a Waiter (partition_tails.h). The partitions that
+// then receive records make up the next pass.
 //
-// The PartitionReader owns it and may drop it on another thread, at any moment; callbacks in flight keep it alive.
-// Everything else runs on the loop of the shard.
+// The PartitionReader owns this object and may drop it on another thread, at any moment; callbacks in flight keep it
+// alive. Everything else runs on the loop of the shard.
 #pragma once
 
 #include <cstddef>
@@ -26,16 +26,16 @@ namespace walrus::broker {
 class ShardRead : public std::enable_shared_from_this<ShardRead> {
  public:
   static constexpr std::size_t kNone = ~std::size_t{0};
-  /// A request, which advances as it is served: `from` is the next offset to read, `max_bytes` what is left of them.
+  /// A request, which advances as it is served: `from` is the next offset to read, `max_bytes` the rest of its limit.
   /// While `at_end` is set, `end` comes from the request, not from the leader.
   struct PartitionState : PartitionReader::PartitionRead {
     std::uint32_t request_index = 0;  ///< position in the request, which spans all shards
     std::optional<Watermarks> end = at_end ? std::optional(Watermarks{from}) : std::nullopt;  ///< if known in this pass
-    bool end_requested = false;                                                               ///< in this pass
+    bool end_requested = false;        ///< the leader was asked in this pass
     std::size_t result_index = kNone;  ///< in results_, during a pass
     std::uint32_t failures = 0;        ///< retriable errors in a row
-    bool failed = false;               ///< permanently: it is not polled again
-    bool downloading = false;          ///< the end of the download polls it again
+    bool failed = false;               ///< failed permanently, and is not polled again
+    bool downloading = false;          ///< is polled again when the download ends
 
     void learn(const Watermarks& marks) { end ? end->raise_to(marks) : void(end = marks); }
   };
@@ -93,7 +93,7 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
   std::size_t bytes_reserved_ = 0;        // for the reads in flight
   std::size_t in_flight_ = 0;             // reads and metadata barriers
   std::size_t end_requests_ = 0;          // high watermark requests in flight
-  bool metadata_refreshed_ = false;       // so an unknown partition does not exist
+  bool metadata_refreshed_ = false;       // once set, a partition that is not in the view does not exist
   bool first_ = true;                     // nothing was reported yet
   enum class State : std::uint8_t { kIdle, kRunning, kPosted } state_ = State::kIdle;
 };

@@ -26,11 +26,11 @@ struct OpenSegment {
 struct ShardSample {
   Counters counters;  ///< since the last sample
   std::vector<OpenSegment> segments = {};
-  std::size_t next_page = 0;  ///< 0 after the last
+  std::size_t next_page = 0;  ///< 0 after the last page
 };
 
-/// Has the segments whose leaders are active, and those of the `idle` partitions, which may have to be read from disk.
-/// The active ones come in pages, so that the loop serves clients in between. The first `page` is 0.
+/// Samples the open segments whose leaders are active, and those of the `idle` partitions, which may have to be read
+/// from disk. Active segments come in pages, so that the loop serves clients in between. The first `page` is 0.
 ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, NodeId self, std::size_t page);
 
 }  // namespace walrus::broker

@@ -1,6 +1,6 @@
 // Requests of one partition, like STATE, that all get the same response from the leader of its open segment. One query
-// is in flight at a time and serves all requests that came before it. A query changes nothing, so it is repeated as
-// long as a request may be held. Loop thread only.
+// is in flight at a time and serves all requests that came before it. A query changes nothing, so it is repeated until
+// its requests time out. Loop thread only.
 #pragma once
 
 #include <memory>

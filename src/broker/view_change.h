@@ -12,7 +12,7 @@ namespace walrus::broker {
 
 class ViewChange {
  public:
-  /// Both views outlive it.
+  /// Both views outlive this object.
   ViewChange(const metadata::View& before, const metadata::View& now)
       : before_(before),
         now_(now),
@@ -20,9 +20,9 @@ class ViewChange {
         nodes_(&now.nodes() != &before.nodes()),
         deletions_(&now.deleted_partitions() != &before.deleted_partitions()) {}
 
-  /// A partition or a producer.
+  /// A partition or a producer has changed.
   bool partitions() const { return partitions_; }
-  /// A partition is new, or its topic has changed. Unlike the others this walks the buckets that differ.
+  /// A partition is new, or its topic has changed. Unlike the cheap checks, this walks the changed hash buckets.
   bool topics() const {
     bool changed = false;
     metadata::each_changed_partition(&before_, now_, [&](const auto* earlier, const auto& partition) {
@@ -30,7 +30,7 @@ class ViewChange {
     });
     return changed;
   }
-  /// A topic wants another number of replicas. This walks the buckets that differ, too.
+  /// A topic wants another number of replicas. This walks the changed hash buckets, too.
   bool replicas() const {
     bool changed = false;
     metadata::each_changed_partition(&before_, now_, [&](const auto* earlier, const auto& partition) {
@@ -41,7 +41,7 @@ class ViewChange {
   bool nodes() const { return nodes_; }
   bool deletions() const { return deletions_; }
   bool partitions_or_nodes() const { return partitions_ || nodes_; }
-  /// Whether a partition of this bucket (View::bucket_of) may have another leader, or one that can be reached now.
+  /// Whether a partition of this hash bucket (View::bucket_of) may have another leader, or one that can be reached now.
   bool concerns(std::size_t bucket) const {
     return nodes_ || (partitions_ && &now_.bucket(bucket) != &before_.bucket(bucket));
   }

@@ -1,7 +1,7 @@
 // Knows how long ago this shard's view of the metadata was surely current. Readers of compacted topics need that: a
 // node that was cut off still lists records whose tombstones the others have removed since (K3).
 //
-// A barrier renews the lease. Only reads ask for one, so an idle cluster commits nothing. Loop thread only.
+// A barrier renews the lease. Only reads ask for a barrier, so an idle cluster commits nothing. Loop thread only.
 #pragma once
 
 #include <optional>
@@ -17,7 +17,7 @@ class ViewLease {
 
   /// The topic may be read from the present view. A lease that is half over is renewed in the background.
   bool covers(const metadata::TopicInfo& topic) { return !topic.options.compacted || is_recent_for(topic); }
-  /// Fails with kUnavailable without a Raft majority. `done` does not run after this object's end.
+  /// Fails with kUnavailable without a Raft majority. `done` does not run after this object is destroyed.
   void renew(io::Done done);
 
  private:
