@@ -12,7 +12,7 @@
 namespace walrus::replication {
 namespace {
 
-/// A bundle copies its batches twice. For larger ones that costs more than a call.
+/// A bundle copies its batches twice. Above this size the copies cost more than a separate call.
 constexpr std::size_t kMaxPartBytes = 4 * limits::kKiB;
 constexpr int kMaxParts = 256;
 
@@ -113,7 +113,7 @@ void answer_bundle(const io::Message& message, io::Reply reply, const ReplicateP
   const auto answer = std::make_shared<Answer>(std::move(reply), count);
   std::string_view rest = message.body.view();
   for (int index = 0; index < count; ++index) {
-    // A slice would keep the whole bundle in memory for as long as one of its batches is.
+    // A slice would keep the whole bundle in memory for as long as one of its batches lives.
     const SharedBytes body = SharedBytes::copy_of(rest.substr(0, bundle->sizes(index)));
     rest.remove_prefix(body.size());
     replicate(bundle->parts(index), body,

@@ -29,11 +29,11 @@ class Bundler {
   Bundler(const Bundler&) = delete;
   Bundler& operator=(const Bundler&) = delete;
 
-  /// All nodes understand bundles.
+  /// To be called once all nodes understand bundles.
   void enable() { enabled_ = true; }
   bool takes(std::size_t body_bytes) const;
 
-  /// REQUIRES: takes() the size of the batches. `done` never runs before this returns.
+  /// REQUIRES: takes() is true for the size of the batches. `done` never runs before this returns.
   void add(NodeId to, const peer::Replicate& request, const storage::Batches& batches, ReplicateDone done);
   /// Sends what was added now, so that a message outside of a bundle does not overtake it.
   void flush(NodeId to);
@@ -43,7 +43,7 @@ class Bundler {
 
   io::Loop& loop_;
   io::Transport& transport_;
-  std::map<NodeId, std::unique_ptr<Bundle>> bundles_;  // are kept for their memory
+  std::map<NodeId, std::unique_ptr<Bundle>> bundles_;  // kept after a flush, to reuse their memory
   bool enabled_ = false;
   io::CallbackGuard guard_;
 };
@@ -52,7 +52,7 @@ class Bundler {
 using ReplicatePart = std::function<void(const peer::Replicate& request, const SharedBytes& body, ReplicateDone done)>;
 void answer_bundle(const io::Message& message, io::Reply reply, const ReplicatePart& replicate);
 
-/// For a single REPLICATE: the caller's side, and the follower's.
+/// Adapters for a single REPLICATE: the leader decodes the reply, and the follower encodes it.
 io::Reply decoding_reply(ReplicateDone done);
 ReplicateDone encoding_reply(io::Reply reply);
 

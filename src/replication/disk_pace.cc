@@ -11,7 +11,7 @@ namespace {
 // time includes the network and the followers' queues: on busy machines a higher factor hides a slow disk.
 constexpr int kFactor = 5;
 constexpr io::Duration kMinSlow = std::chrono::milliseconds(10);
-// The disk is slow after limits::kSlowAfter of such appends, and at least so many.
+// The disk is slow once it has had slow appends for limits::kSlowAfter, and at least kMinAppends of them.
 constexpr unsigned kMinAppends = 3;
 
 }  // namespace

@@ -28,7 +28,7 @@ class DiskPace {
   };
 
   std::optional<Append> followed_;
-  unsigned slow_appends_ = 0;  // halved by each that is not slow: followers have bad moments, too
+  unsigned slow_appends_ = 0;  // halved by each append that is not slow: followers have bad moments, too
   io::TimePoint slow_since_{};
 };
 

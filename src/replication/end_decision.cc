@@ -11,7 +11,7 @@
 namespace walrus::replication {
 namespace {
 
-/// E-Q+1 sound replicas have responded in this way.
+/// Whether E-Q+1 sound replicas have given a response that satisfies `in_this_way`.
 bool enough_respond(const RecoveryOptions& options, const FenceResponses& responses, const auto& in_this_way) {
   const auto does = [&](NodeId node) {
     const auto found = responses.find(node);
@@ -21,7 +21,7 @@ bool enough_respond(const RecoveryOptions& options, const FenceResponses& respon
   return static_cast<std::size_t>(std::ranges::count_if(options.replicas, does)) > replicas - ack_quorum(replicas);
 }
 
-/// They have surely forgotten nothing, and end at or before `end`.
+/// Whether E-Q+1 sound replicas have surely forgotten nothing in a restart, and end at or before `end`.
 bool enough_know_their_end(const RecoveryOptions& options, const FenceResponses& responses, Offset end) {
   return enough_respond(options, responses,
                         [end](const FenceResponse& each) { return !each.restarted && each.durable_end <= end; });

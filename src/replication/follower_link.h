@@ -48,8 +48,8 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
     next_ = durable_end_ = segment_.end();
     next_hash_ = segment_.hash();
   }
-  /// The leader's own promise is durable, so batches may be sent from now on. If one were sent before and the leader
-  /// restarted without a promise, the leader would give the same offsets to other records.
+  /// The leader's own promise is durable, so batches may be sent from now on. If a batch were sent earlier and the
+  /// leader restarted without a promise, the leader would give the same offsets to other records.
   void open();
   /// The segment may have new batches.
   void appended() { pump(); }
@@ -75,8 +75,8 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
     kHeld,  // before open()
     kStreaming,
     kDraining,  // after a failure: nothing is sent until all responses have come
-    kWaiting,   // before the next attempt to ask
-    kAsking,    // for the follower's end
+    kWaiting,   // pauses before asking for the follower's end
+    kAsking,    // has asked for the follower's end
     kStopped,
   };
 
@@ -87,12 +87,13 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   Events events_;
   Mode mode_ = Mode::kHeld;
   Offset next_;                  // first record not sent
-  std::uint64_t next_hash_ = 0;  // of the content before it
+  std::uint64_t next_hash_ = 0;  // hash of the content before next_
   Offset durable_end_;
   std::size_t in_flight_ = 0;  // messages
   std::size_t in_flight_bytes_ = 0;
   bool reading_ = false;
-  bool acknowledged_ = false;  // so the follower knows the partition, and holds up no bundle while it learns of it
+  // The last response was an ack, so the follower knows the partition and will not delay a bundle to learn of it.
+  bool acknowledged_ = false;
   bool replica_failed_ = false;
   RetryDelay delay_;
   io::Timer timer_;

@@ -59,7 +59,8 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
 
 io::Flow<Offset> mend_from_holders(HolderCheck check, storage::ShardStore& store) {
   const SealedSegment& segment = check.segment;
-  // The hash is that of the batches as they were appended. With another one, more than their bytes would change.
+  // The hash is that of the batches as they were appended. If it differs from the sealed hash, overwriting would have
+  // to change more than their bytes.
   const auto replica = [&]() -> storage::Segment* {
     storage::Segment* const own = store.find(segment.key);
     const bool is_whole = own != nullptr && own->status() && own->end() == segment.end;

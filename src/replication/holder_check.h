@@ -13,8 +13,8 @@
 
 namespace walrus::replication {
 
-/// One FETCH of a sealed segment from a holder. `version`: of the metadata that names it. `uncached`: it reads its
-/// disk.
+/// One FETCH of a sealed segment from a holder. `version` is that of the metadata that names the holder. With
+/// `uncached` the holder reads from its disk.
 io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, NodeId holder, storage::SegmentKey key,
                                                      Offset from, std::uint64_t version, bool uncached = false);
 
@@ -24,9 +24,9 @@ io::Flow<Status> check_source(io::Loop& loop, SealedSegment segment, SegmentSour
 
 /// From the worst to the best.
 enum class OtherHolders : std::uint8_t {
-  kDamagedThereToo,   ///< none is intact, and none has the batch that is damaged here
-  kDamagedElsewhere,  ///< none is intact, but one has that batch
-  kUnknown,           ///< one does not respond
+  kDamagedThereToo,   ///< no holder is intact, and none has the batch that is damaged here
+  kDamagedElsewhere,  ///< no holder is intact, but one has that batch
+  kUnknown,           ///< a holder does not respond
   kOneIsIntact,
 };
 
@@ -42,8 +42,9 @@ struct HolderCheck {
 /// Reads the segment from the disk of one holder after the other, at the pace of repair, until one has sent all of it.
 io::Flow<OtherHolders> check_holders(HolderCheck check);
 
-/// Overwrites each damaged batch of the replica in `store` with that of a holder. Stops at one that none has. Returns
-/// up to where the replica is intact then: the segment's end only if all of it is.
+/// Overwrites each damaged batch of the replica in `store` with that of a holder. Stops at a batch that no holder has.
+/// Returns the offset up to which the replica is then intact; that is the segment's end only if the whole replica is
+/// intact.
 io::Flow<Offset> mend_from_holders(HolderCheck check, storage::ShardStore& store);
 
 }  // namespace walrus::replication

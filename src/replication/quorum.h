@@ -19,7 +19,7 @@ class Quorum {
   /// Replica number `replica` is durable up to `end`. A lower end than before changes nothing: the response came late.
   void advance(std::size_t replica, Offset end);
 
-  /// From the next advance() on Q is at least `min_replicas`, as far as there are so many replicas.
+  /// From the next advance() on, the quorum size Q is at least `min_replicas`, but at most the number of replicas.
   void require(std::size_t min_replicas);
 
   /// The Q-th largest durable end: all records below it are durable on a quorum.

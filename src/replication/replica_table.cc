@@ -133,7 +133,7 @@ void ReplicaTable::copy(const io::Message& message, io::Reply reply) {
 void ReplicaTable::seal_at(storage::SegmentKey key, Offset base, Offset end, Epoch epoch,
                            std::move_only_function<void(Result<bool>)> done) {
   fence(key, base, epoch, [this, key, base, end, done = std::move(done)](const Result<FenceResponse>& fenced) mutable {
-    // A higher promise is as good: it comes from a later seal at the same end.
+    // A higher promise serves as well: it comes from a later seal at the same end.
     if (!fenced && fenced.error().code != ErrorCode::kFenced) return done(fail(fenced.error()));
     const bool keeps_records = store_.find(key) != nullptr && has_records_to_keep(key, base, end);
     if (!keeps_records) return seal_file(key, end, std::move(done));

@@ -32,7 +32,7 @@ class ReplicaTable {
   /// Called with each segment that this node begins to follow, before the first append.
   using Prepare = std::function<void(storage::Segment& segment)>;
   void set_prepare(Prepare prepare) { prepare_ = std::move(prepare); }
-  /// Calls it again for all followed segments, since topic options have changed.
+  /// Calls the Prepare callback again for all followed segments, since topic options have changed.
   void prepare_all();
 
   /// What only the metadata knows about a segment's end (docs/internals/adr/0059).
@@ -51,7 +51,7 @@ class ReplicaTable {
 
   /// False if the message is of another type; then `reply` is unchanged.
   bool handle(const io::Message& message, io::Reply& reply);
-  /// Also for a part of a bundle.
+  /// Handles a REPLICATE, or one part of a bundle.
   void replicate(const peer::Replicate& request, const SharedBytes& body, ReplicateDone done);
 
   /// This node's replica; opened if necessary.

@@ -31,11 +31,11 @@ struct CopyOptions {
   SealedSegment segment;
   Epoch next_epoch;             ///< of the next segment
   std::vector<NodeId> sources;  ///< holders, the best first
-  std::uint64_t version = 0;    ///< of the metadata that names them
-  bool of_compaction = false;   ///< it is about to replace larger segments
-  bool replaces_own = false;    ///< the replica here is damaged. It stays unless the bucket proves to have all of it
-  /// Reads about limits::kRepairChunkBytes of a segment that has no intact holder. Empty: it has, or the bucket lacks
-  /// it.
+  std::uint64_t version = 0;    ///< of the metadata that names the sources
+  bool of_compaction = false;   ///< the segment comes from compaction, and is about to replace larger ones
+  bool replaces_own = false;    ///< the replica here is damaged; it stays unless the bucket has the whole segment
+  /// Reads about limits::kRepairChunkBytes of a segment that has no intact holder. Not set if the segment has an intact
+  /// holder, or is not in the bucket.
   std::function<void(Offset from, storage::BatchesDone)> read_bucket = {};
 };
 
@@ -48,14 +48,14 @@ class SegmentCopier {
     ReplicaTable& replicas;
     io::RateLimit& limit;
   };
-  /// All in `context` outlives the copier, or stop() comes first.
+  /// Everything in `context` outlives the copier, unless stop() is called first.
   SegmentCopier(Context context, CopyOptions options, io::Done done);
 
   void start() { flow_.start(run(std::move(done_))); }
   void stop() { flow_.cancel(); }
   /// The metadata version at the start.
   std::uint64_t version() const { return options_.version; }
-  /// Fetched from other nodes so far.
+  /// The bytes fetched so far, from other nodes or from the bucket.
   std::uint64_t bytes() const { return bytes_; }
 
  private:
@@ -76,7 +76,7 @@ class SegmentCopier {
   const CopyOptions options_;
   io::Done done_;
   std::size_t source_ = 0;
-  std::size_t damaged_sources_ = 0;  // of those before source_
+  std::size_t damaged_sources_ = 0;  // how many sources before source_ were damaged
   bool left_over_ = false;           // this node had records before this attempt
   std::uint64_t bytes_ = 0;
   io::RunningFlow flow_;

@@ -57,12 +57,13 @@ class SegmentFollower {
   void replicate(Epoch epoch, Offset first, std::uint64_t previous_hash, const storage::Batches& batches,
                  ReplicateDone done);
 
-  /// The leader has at least the records below `end`. Of its first message, that covers all that this replica had
-  /// acknowledged before a restart.
+  /// The leader has at least the records below `end`. In the leader's first message, `end` covers all that this replica
+  /// had acknowledged before a restart.
   void note_leader_end(Offset end) {
     if (!leader_end_ && !restarted_) leader_end_ = end;
   }
-  /// `follows_restart`: the segment is older than this process, which has just begun. Only the first fence's counts.
+  /// `follows_restart`: the segment is older than this process, which has just begun. Only the value given with the
+  /// first fence counts.
   void fence(Epoch epoch, FenceDone done, bool follows_restart = false);
 
   storage::Segment& segment() { return segment_; }
@@ -87,7 +88,7 @@ class SegmentFollower {
   std::deque<Waiting> waiting_;   // by end
   std::vector<Fencing> fencing_;  // wait until no write is pending
   std::optional<Offset> leader_end_;
-  std::optional<bool> restarted_;  // from the first fence on
+  std::optional<bool> restarted_;  // for FenceResponse::restarted; set by the first fence
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -10,7 +10,7 @@
 //
 // A leader with followers promises its own epoch before it sends or acknowledges anything. If a restarted node finds
 // that promise, it must not continue the segment. If it finds none, no follower has records from before the restart. A
-// lone replica may always continue.
+// lone replica needs no such promise to continue.
 //
 // There are no leases. confirm() asks a quorum whether this node still leads (docs/internals/adr/0003). Calls that come
 // while a round of requests is in flight share the next one.
@@ -43,16 +43,16 @@ class SegmentLeader {
 
   struct Replicas {
     Epoch epoch;
-    std::vector<NodeId> nodes;  ///< with this one
+    std::vector<NodeId> nodes;  ///< including this node
     NodeId self;
-    std::uint64_t version = 0;                  ///< of the metadata that names them
+    std::uint64_t version = 0;                  ///< of the metadata that names the replicas
     DurationHistogram* commit_times = nullptr;  ///< gets the time from each append to its quorum; may be null
     bool identical = false;                     ///< all replicas are known to have exactly the records of this one
     Bundler* bundler = nullptr;                 ///< may be null
   };
 
-  /// All outlive the leader, which alone appends to `segment`. Records that `segment` has already are committed once a
-  /// quorum has them; with one replica, at once.
+  /// `loop`, `transport` and `segment` outlive the leader, which alone appends to `segment`. Records that `segment` has
+  /// already are committed once a quorum has them; with one replica, at once.
   SegmentLeader(io::Loop& loop, io::Transport& transport, storage::Segment& segment, const Replicas& replicas);
   ~SegmentLeader();
   SegmentLeader(const SegmentLeader&) = delete;
@@ -103,7 +103,7 @@ class SegmentLeader {
   /// `lags` runs each time that lagging() was determined and is not empty.
   void watch_lagging(std::move_only_function<void()> lags) { lags_ = std::move(lags); }
 
-  /// The minimum size of a quorum, up to all replicas. One larger than a majority changes nothing for recovery.
+  /// The minimum size of a quorum, up to all replicas. A quorum larger than a majority changes nothing for recovery.
   void require_replicas(std::size_t min_replicas) { quorum_.require(min_replicas); }
 
   /// Refuses further appends. Earlier ones still complete.
@@ -155,7 +155,7 @@ class SegmentLeader {
   std::move_only_function<void()> moved_;
   std::move_only_function<void()> lags_;
   io::Timer timeout_;
-  io::TimePoint progress_;  // of the last acknowledgement, or when the oldest append began to wait
+  io::TimePoint progress_;  // time of the last acknowledgement, or when the oldest append began to wait
   io::Timer follower_timeout_;
   Offset timeout_at_;  // end() at the start of follower_timeout_
   std::vector<NodeId> lagging_;

@@ -50,7 +50,7 @@ void SegmentRecovery::give_up() {
   const auto counted = std::ranges::count_if(responses_, [this](const auto& entry) {
     return entry.first != options_.spare && counts(options_, entry.second);
   });
-  // A node that cannot make its own promise durable has a WAL that hangs: another one is to recover the segment.
+  // A node that cannot make its own promise durable has a WAL that hangs: another node is to recover the segment.
   const bool own = responses_.contains(options_.self);
   std::string reason = fmt::format("{} of {} replicas have answered the fence", counted, options_.replicas.size());
   if (!own) reason += ", this node's own has not";
@@ -67,8 +67,9 @@ io::Flow<> SegmentRecovery::recover() {
     const bool gone = std::ranges::find(options_.gone, node) != options_.gone.end();
     if (!gone) fences_.emplace_back().start(fence(node));
   }
-  // The fewest responses suffice only if no disk has forgotten what it had synced. A directory from a backup has, and
-  // does not know it. With the responses of all healthy followers, no record is lost with such a leader.
+  // The minimum of responses suffices only if no disk has lost what it had synced. A directory restored from a backup
+  // has lost records without knowing it. If the leader's directory was restored, the responses of all healthy followers
+  // make sure that no record is lost.
   co_await await_responses(options_.awaited);
   std::optional<DecidedEnd> decided;
   while (!(decided = decide_end(options_, responses_))) co_await progress_.next();
@@ -91,7 +92,7 @@ io::Flow<> SegmentRecovery::recover() {
     end = std::min(end, logged);
   }
 
-  // Only now, so that its response has no part in the decision.
+  // The spare is fenced only now, so that its response has no part in deciding the end.
   if (options_.spare && holders_of(end).size() < needed_holders(options_, responses_)) {
     code_probe<"a failover needs a spare node for its quorum">();
     fences_.emplace_back().start(fence(*options_.spare));
@@ -120,7 +121,7 @@ io::Flow<> SegmentRecovery::recover() {
 
 io::Flow<Result<Offset>> SegmentRecovery::end_without_copy(Error no_space) {
   co_await await_responses(options_.replicas);
-  // Its own fence responds once the part of the copy that has fitted is durable.
+  // This node's own fence responds once the part of the copy that has fitted is durable.
   WALRUS_CO_ASSIGN(const FenceResponse own, co_await io::completion<Result<FenceResponse>>(
                                                 [&](auto done) { send_fence(options_.self, std::move(done)); }));
   if (!may_end_at(options_, responses_, own.durable_end)) co_return fail(std::move(no_space));

@@ -8,8 +8,8 @@
 // copy, the segment ends where its replica does, provided that the later records were never acknowledged.
 //
 // Failure: a replica that does not respond is asked again, with a delay that doubles; there is no end without enough
-// responses. After kTimeout the attempt ends with kTimedOut. A new one asks every replica anew, so that it cannot hang
-// on a lost replica that had the most records. kPoisoned: this node's own replica is damaged, or its WAL hangs, so
+// responses. After kTimeout the attempt ends with kTimedOut. A new attempt asks every replica anew, so that it cannot
+// hang on a lost replica that had the most records. kPoisoned: this node's own replica is damaged, or its WAL hangs, so
 // another node must recover the segment. kFenced: a replica has met a higher epoch, so another recoverer has taken
 // over.
 //
@@ -34,12 +34,13 @@ struct RecoveryOptions {
   Offset base;
   Epoch seal_epoch;
   std::vector<NodeId> replicas;
-  NodeId self;                       ///< one of them
-  std::vector<NodeId> gone;          ///< replicas whose disks are lost permanently
-  bool lose_data = false;            ///< an operator has given up damaged records: damaged replicas count, too
-  std::uint64_t version = 0;         ///< of the metadata that named this recoverer
-  std::vector<NodeId> awaited;       ///< healthy followers: their responses are awaited briefly, even if not needed
-  std::optional<NodeId> spare = {};  ///< no replica, and no evidence of the end; it takes a copy if holders are too few
+  NodeId self;                  ///< one of `replicas`
+  std::vector<NodeId> gone;     ///< replicas whose disks are lost permanently
+  bool lose_data = false;       ///< an operator has given up damaged records: damaged replicas count, too
+  std::uint64_t version = 0;    ///< of the metadata that named this recoverer
+  std::vector<NodeId> awaited;  ///< healthy followers: their responses are awaited briefly, even if not needed
+  /// A node without a replica, which takes a copy if there are too few holders. It has no part in deciding the end.
+  std::optional<NodeId> spare = {};
 };
 
 struct RecoveredEnd {
@@ -58,7 +59,7 @@ class SegmentRecovery {
   using Done = std::move_only_function<void(Result<RecoveredEnd>)>;
   static constexpr io::Duration kTimeout = std::chrono::seconds(3);
 
-  /// All outlive the recovery, or stop() comes first.
+  /// `loop`, `transport` and `replicas` outlive the recovery, unless stop() is called first.
   SegmentRecovery(io::Loop& loop, io::Transport& transport, ReplicaTable& replicas, RecoveryOptions options, Done done);
 
   void start();
@@ -78,7 +79,7 @@ class SegmentRecovery {
   io::Flow<Status> copy_missing(DecidedEnd decided);
   /// Streams this node's records to fenced replicas that lack some.
   void stream_to_others(storage::Segment& segment, Offset end);
-  /// This node first.
+  /// The replicas that have all records below `end`, this node first.
   std::vector<NodeId> holders_of(Offset end) const;
   const FollowerLink* find_link(NodeId node) const;
   void give_up();

@@ -32,14 +32,14 @@ class SegmentVerifier {
   SegmentVerifier(io::Loop& loop, storage::ShardStore& store, io::RateLimit& limit, SealedSegment segment)
       : loop_(loop), store_(store), limit_(limit), segment_(segment), next_(segment.base) {}
 
-  // After an error, another call continues where that one has stopped.
+  // After an error, another call continues where the failed one stopped.
   io::Flow<Status> verify();
   /// Reads past all caches, and builds index().
   io::Flow<Status> verify_stored();
-  /// The same for the batches from this offset on, without the hash and the index.
+  /// As verify_stored(), for the batches from this offset on, without the hash and the index.
   io::Flow<Status> verify_stored_from(Offset from);
 
-  /// Verified so far.
+  /// The bytes verified so far.
   std::uint64_t bytes() const { return bytes_; }
   Offset verified_end() const { return next_; }
   const storage::SegmentIndex& index() const { return index_; }
