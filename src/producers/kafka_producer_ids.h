@@ -1,8 +1,8 @@
 // Assigns ids to Kafka's idempotent producers. They raise their own epochs, so the metadata need not know them.
 //
 // A committed empty command has an index that no other command has, and stands for kIdsOfACommand ids above
-// kFirstKafkaProducerId. So ids are unique in the cluster for ever, and nothing is stored. Ids of PRODUCER are indexes
-// themselves, far below.
+// kFirstKafkaProducerId. So ids are unique in the cluster for ever, and nothing is stored. The ids that the verb
+// PRODUCER assigns are plain Raft indexes, far below that.
 //
 // Each shard has an object of its own, which gives out the ids of its own commands. Failure: kUnavailable, and nobody
 // has the id. Loop thread only.
@@ -18,7 +18,7 @@
 
 namespace walrus::producers {
 
-/// The producer raises its epoch by itself, and may begin with any sequence.
+/// A Kafka producer raises its epoch by itself, and may begin with any sequence.
 constexpr bool is_kafka_producer(ProducerId id) { return id.value() >= kFirstKafkaProducerId; }
 
 class KafkaProducerIds {

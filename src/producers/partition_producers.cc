@@ -37,7 +37,7 @@ Status PartitionProducers::evict_if_full(const ProducerStamp& stamp) {
   const bool shard_full =
       handover_.kafka_producers() >= limits::kMaxShardKafkaProducers && kafka_producers_ >= limits::kMinKafkaProducers;
   if (!shard_full && kafka_producers_ < limits::kMaxKafkaProducers) return {};
-  // Its first batch may have been refused a moment ago. This one must not get ahead of it.
+  // The producer's first batch may have been refused a moment ago. A later batch must not overtake it.
   if (stamp.sequence != 0) return fail(ErrorCode::kUnknownProducer);
   if (!table_->forget_one_silent_since(loop_.turn_time() - limits::kKafkaProducerRetryTime)) {
     return fail(ErrorCode::kTooManyProducers, fmt::format("{} have written to the partition lately", kafka_producers_));
@@ -49,7 +49,7 @@ Status PartitionProducers::evict_if_full(const ProducerStamp& stamp) {
 void PartitionProducers::forget_silent(io::Duration life) {
   constexpr int kMaxAtOnce = 4'096;
   if (!table_) return;
-  // Near the bound of the shard, quiet partitions give up what busy ones need.
+  // Near the shard's limit, silent producers are forgotten sooner, to leave room for busy partitions.
   const bool scarce = handover_.kafka_producers() > limits::kMaxShardKafkaProducers / 4 * 3;
   if (scarce) life = std::min<io::Duration>(life, limits::kKafkaProducerRetryTime);
   for (int i = 0; i < kMaxAtOnce; ++i) {

@@ -1,10 +1,10 @@
 // Checks the batches of a partition's idempotent producers for the leader of the open segment. The metadata view has
-// the epochs of producers, but not of Kafka producers. Their last batches come from the previous leader
+// the epochs of producers, but not of Kafka producers. The producers' last batches come from the previous leader
 // (ProducerHandover) or from the partition (ProducerHistory), when the first batch of a producer comes.
 //
-// A Kafka producer is remembered for --producer-id-expiration-ms. When the partition or the shard has as many as it
-// may, one that has been silent for limits::kKafkaProducerRetryTime is evicted; if there is none, the new producer is
-// refused. Loop thread only.
+// A Kafka producer is remembered for --producer-id-expiration-ms. When the partition or the shard has reached its limit
+// of Kafka producers, one that has been silent for limits::kKafkaProducerRetryTime is evicted; if there is none, the
+// new producer is refused. Loop thread only.
 #pragma once
 
 #include <memory>
@@ -43,9 +43,9 @@ class PartitionProducers {
   void note(const ProducerStamp& stamp, std::uint32_t records, Offset first);
   /// Keeps the table for the next leader. REQUIRES: the segment was sealed with exactly the batches in the table.
   void hand_over(SegmentId segment);
-  /// Null until it is filled, and after hand_over().
+  /// Null until the table is filled, and after hand_over().
   ProducerTable* table() { return table_ ? &*table_ : nullptr; }
-  /// The same, and begins to fill it. kUnavailable until then.
+  /// Returns the table, and begins to fill it if necessary. kUnavailable until it is filled.
   Result<ProducerTable*> load();
   /// `loaded` runs when the table is filled, possibly within load() or check().
   void on_loaded(std::function<void()> loaded) { loaded_ = std::move(loaded); }
@@ -61,7 +61,7 @@ class PartitionProducers {
   Result<std::uint64_t> registration(const ProducerStamp& stamp) const;
   void read_history();
   void read_partition(const metadata::PartitionPtr& partition, std::optional<ProducerTable> known);
-  /// For a Kafka producer that the table lacks.
+  /// Makes room for a Kafka producer that is not in the table.
   Status evict_if_full(const ProducerStamp& stamp);
   /// Tells the shard's leaders how many Kafka producers the table has.
   void count_kafka_producers();

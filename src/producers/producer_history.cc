@@ -12,7 +12,8 @@ namespace walrus::producers {
 namespace {
 constexpr std::size_t kReadBytes = limits::kMiB;
 
-/// A batch has only the producer's timestamp, which may be anything. So it never shortens a producer's life by much.
+/// When the batch was written. A batch has only the producer's timestamp, which may be anything, so its age is capped:
+/// a wrong timestamp never makes the producer expire much earlier.
 io::TimePoint time_of(const storage::BatchHeader& batch, const io::Loop& loop) {
   constexpr std::int64_t kMaxMs = limits::kKafkaProducerRetryTime / std::chrono::milliseconds(1);
   const std::int64_t now_ms = loop.wall_ms();
@@ -54,7 +55,7 @@ void ProducerHistory::read(Done done, std::optional<ProducerTable> known) {
   const metadata::SegmentInfo& first = known ? partition_->last() : first_to_read(*metadata_.view(), *partition_);
   // No record is older than offset 0.
   metadata::Checkpoint from{.offset = first.base, .index = first.base == Offset(0) ? 0 : first.opened().value()};
-  // Compaction leaves the last batches of each producer recognizable, but only from there on.
+  // Compaction leaves the last batches of each producer recognizable, but only from `producers_from` on.
   const metadata::Checkpoint& kept = partition_->cleaning->producers_from;
   if (first.cleaned() && kept.offset > from.offset) from = kept;
   table_ = known ? *std::move(known) : ProducerTable(from.index);
@@ -101,7 +102,7 @@ void ProducerHistory::on_batches(Result<storage::Batches> batches) {
   }
 }
 
-/// Damage in the only replica of a sealed segment is permanent, so the window begins after it, as after a lost segment.
+/// Damage in all replicas of a sealed segment is permanent, so the window begins after it, as after a lost segment.
 Status ProducerHistory::skip_damaged(const Error& error) {
   const metadata::SegmentInfo* segment = partition_->holding(next_);
   if (error.code != ErrorCode::kCorrupt || !segment->sealed()) return fail(error);

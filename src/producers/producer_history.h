@@ -3,10 +3,10 @@
 //
 // Happy path: read() goes through this window from front to back, reads batch headers only, and passes the table to
 // `done`. The window begins with a whole segment, whose epoch is the table's horizon: a producer that wrote before it
-// got its producer epoch before it. It reaches back to the first segment with an unfinished transaction.
+// got its producer epoch before it. The window reaches back to the first segment with an unfinished transaction.
 //
 // Failure: the error of the failed read (kUnavailable if no holder responds); read() may then be called again. A lost
-// segment, or one whose only replica is damaged, ends the window. Loop thread only. Its callbacks keep it alive.
+// segment, or one whose replicas are all damaged, ends the window. Loop thread only. Its callbacks keep it alive.
 #pragma once
 
 #include <functional>

@@ -71,7 +71,7 @@ void ProducerTable::note(const ProducerStamp& stamp, std::uint32_t records, Offs
     horizon_ = std::max(horizon_, registered_.oldest().registered + 1);
     registered_.drop_oldest();
   }
-  if (kafka_producers() > limits::kMaxKafkaProducers) kafka_.drop_oldest();  // only while the partition is read
+  if (kafka_producers() > limits::kMaxKafkaProducers) kafka_.drop_oldest();  // happens only while the log is read
 }
 
 bool ProducerTable::forget_one_silent_since(io::TimePoint time) {
@@ -112,7 +112,7 @@ void ProducerTable::write(peer::ProducersReply& to, io::TimePoint now) const {
 }
 
 Result<ProducerTable> ProducerTable::read(const peer::ProducersReply& from, io::TimePoint now) {
-  constexpr std::uint64_t kLifeMs = INT32_MAX;  // the longest that can be set
+  constexpr std::uint64_t kLifeMs = INT32_MAX;  // the longest expiration time that can be set
   ProducerTable table(from.horizon());
   table.transactions_ = TransactionRanges::read(from);
   for (const peer::ProducerState& state : from.producers()) {

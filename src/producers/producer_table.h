@@ -9,9 +9,9 @@
 // has a horizon, a Raft index. Each dropped producer got its epoch before the horizon. A producer that is not in the
 // table may begin only if it got its epoch later; an earlier one has to ask for a new epoch.
 //
-// Kafka producers (kafka_producer_ids.h) are kept separately, and have no horizon. One that is not in the table may
-// begin with any sequence, as in Kafka, so it must stay there for as long as it may send a batch again. The table knows
-// when each wrote last; PartitionProducers decides who is forgotten, within limits::kMaxKafkaProducers.
+// Kafka producers (kafka_producer_ids.h) are kept separately, and have no horizon. A Kafka producer that is not in the
+// table may begin with any sequence, as in Kafka, so it must stay there for as long as it may send a batch again. The
+// table knows when each wrote last; PartitionProducers decides who is forgotten, within limits::kMaxKafkaProducers.
 //
 // Pure. One thread.
 #pragma once
@@ -56,7 +56,8 @@ class ProducerTable {
 
   TransactionRanges& transactions() { return transactions_; }
 
-  /// For another node, which has a different clock. read() returns kCorrupt if write() cannot have made the message.
+  /// Encodes the table for another node, which has a different clock. read() returns kCorrupt if write() cannot have
+  /// made the message.
   void write(peer::ProducersReply& to, io::TimePoint now) const;
   static Result<ProducerTable> read(const peer::ProducersReply& from, io::TimePoint now);
 
@@ -69,8 +70,8 @@ class ProducerTable {
   struct Producer {
     std::uint16_t epoch = 0;
     std::uint64_t registered = 0;
-    std::uint32_t next = 0;   // sequence
-    std::size_t written = 0;  // batches; the ring has the last of them
+    std::uint32_t next = 0;   // the sequence number that is expected next
+    std::size_t written = 0;  // number of batches; the ring has the last of them
     io::TimePoint last_time = {};
     std::array<Batch, limits::kProducerBatches> ring = {};
     const Batch& last() const { return ring[(written - 1) % ring.size()]; }

@@ -94,7 +94,7 @@ void AbortIndex::find(PartitionId partition, const storage::Batches& batches, me
 void AbortIndex::begin(const SearchPtr& search) {
   const metadata::ViewPtr view = metadata_.view();
   search->partition = view->find_partition(search->id);
-  // Their aborted ranges went with them.
+  // If the records were deleted or compacted, their aborted ranges are gone, too.
   if (!search->partition || search->first < search->partition->segments.first_uncleaned().base) {
     code_probe<"a committed read is overtaken by compaction">();
     return search->done(fail(ErrorCode::kUnavailable, "the records were deleted or compacted while they were read"));

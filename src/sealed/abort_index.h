@@ -19,14 +19,14 @@
 
 namespace walrus::sealed {
 
-/// Entries of one depth that the root collects before they move to a marker.
+/// The number of entries of one depth that the root collects before they move to a marker.
 inline constexpr std::size_t kAbortIndexFanout = 32;
 
 /// The entries of the root that the next abort marker is to store; mostly none.
 metadata::AbortEntries entries_to_store(const metadata::AbortEntries& root);
-/// As the appendix of a marker.
+/// Encodes the entries as the appendix of a marker.
 std::string encode_abort_entries(const metadata::AbortEntries& entries);
-/// Safe with any bytes. kCorrupt.
+/// Safe with any bytes. kCorrupt if they are malformed.
 Result<metadata::AbortEntries> decode_abort_entries(std::string_view appendix);
 
 class AbortIndex {

@@ -17,7 +17,7 @@
 namespace walrus::sealed {
 namespace {
 
-/// A request says how it is put to each kind of source.
+/// Each request type has a function for each kind of source: the local store, the bucket and another node.
 struct ReadRequest {
   using Value = storage::Batches;
   using Done = storage::BatchesDone;
@@ -78,7 +78,7 @@ struct SealedReader::Attempt {
   Sources sources;
   typename Request::Done done;
   std::size_t next = 0;
-  bool all_damaged = true;  // of the sources so far; another holder may have an intact replica
+  bool all_damaged = true;  // true of all sources asked so far; another holder may have an intact replica
 };
 
 template <class Request>

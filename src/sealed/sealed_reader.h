@@ -36,8 +36,8 @@ class SealedReader {
   void read_sealed(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment, Offset from,
                    std::size_t max_bytes, storage::BatchesDone done);
 
-  /// The same from this node's store only; kNotFound if this node does not hold the segment.
-  /// `uncached`: as storage::Segment::read_stored().
+  /// As read_sealed(), from this node's store only; kNotFound if this node does not hold the segment. `uncached`: as
+  /// storage::Segment::read_stored().
   void read_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from, std::size_t max_bytes,
                   storage::BatchesDone done, bool uncached = false);
 
@@ -59,7 +59,7 @@ class SealedReader {
   /// The first record of a sealed segment that is not older than `timestamp_ms`, or the segment's end.
   void find_time(const metadata::PartitionInfo& partition, const metadata::SegmentInfo& segment,
                  std::int64_t timestamp_ms, storage::OffsetDone done);
-  /// The same from this node's store only; kNotFound if this node does not hold the segment.
+  /// As find_time(), from this node's store only; kNotFound if this node does not hold the segment.
   void find_time_local(PartitionId partition, const metadata::SegmentInfo& segment, std::int64_t timestamp_ms,
                        storage::OffsetDone done);
 
@@ -77,7 +77,7 @@ class SealedReader {
   void ask_next(std::unique_ptr<Attempt<Request>> attempt);
   /// One batch of any segment. REQUIRES: the offset is not trimmed, and below the high watermark.
   void read_batch(const metadata::PartitionInfo& partition, Offset offset, storage::BatchesDone done);
-  /// This node's replica of a sealed segment. It is complete, or it is the only one and has the record at `from`.
+  /// This node's replica of a sealed segment. It is complete, or it is too short but has the record at `from`.
   Result<storage::Segment*> open_local(PartitionId partition, const metadata::SegmentInfo& segment, Offset from);
 
   storage::ShardStore& store_;

@@ -1,4 +1,4 @@
-// Where the records of a sealed segment can be had, in the order in which a node tries. Pure; any thread.
+// The sources of a sealed segment's records, in the order in which a node tries them. Pure; any thread.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -15,7 +15,7 @@ struct Source {
   enum Place : std::uint8_t { kThisNode, kSameRack, kOtherRack, kDownNode, kBucket };
 
   Place place = kBucket;
-  NodeId node = {};  ///< unless it is the bucket
+  NodeId node = {};  ///< not set for the bucket
 };
 using Sources = boost::container::small_vector<Source, limits::kMaxReplicas + 1>;
 

@@ -10,7 +10,8 @@
 namespace walrus::transactions {
 namespace {
 
-/// A client may learn of its Add a moment before this node does. Waiting so long is cheaper than a barrier.
+/// A client may learn that its partitions were added to the transaction a moment before this node does. Waiting this
+/// long for the view is cheaper than a barrier.
 constexpr auto kUsualViewLag = std::chrono::milliseconds(10);
 
 ChangeProposer::Change change_by(const Coordinator::Producer& producer,

@@ -20,7 +20,7 @@ class Coordinator {
   using Partitions = std::vector<PartitionId>;
   using Tickets = std::vector<Result<TransactionTicket>>;
 
-  /// All outlive it.
+  /// All arguments outlive the coordinator.
   Coordinator(io::Loop& loop, metadata::MetadataClient& metadata, ChangeProposer& proposer)
       : loop_(loop), metadata_(metadata), proposer_(proposer) {}
 
@@ -28,9 +28,9 @@ class Coordinator {
   /// transactional id counts.
   void init(const Producer& producer, bool resumes, std::uint32_t timeout_ms, const Origin& origin,
             ChangeProposer::Done done);
-  /// Completes once the producer's earlier transactions have their markers in these partitions. They had the same
-  /// epoch, so a leader that has not seen their end would put the next batch into them. kOverloaded if that takes too
-  /// long.
+  /// Completes once the producer's earlier transactions have their markers in these partitions. Those transactions had
+  /// the same epoch, so a leader that has not seen their end would put the next batch into them. kOverloaded if that
+  /// takes too long.
   void add_partitions(const Producer& producer, Partitions partitions, const Origin& origin, io::Done done);
   void add_group(const Producer& producer, std::string group, const Origin& origin, io::Done done);
   /// The outcome is durable when `done` runs; the markers follow. Without an origin the epoch is raised.
@@ -38,8 +38,8 @@ class Coordinator {
   /// For an operator: aborts the whole transaction, and fences its producer.
   void abort(const metadata::ListedTransaction& transaction, io::Done done);
 
-  /// Before batches are written: a ticket for each of their partitions, or kInvalidTransactionState if it is not in the
-  /// producer's open transaction. With `adds` (v2) missing ones are added.
+  /// Before batches are written: a ticket for each of their partitions, or kInvalidTransactionState for a partition
+  /// that is not in the producer's open transaction. With `adds` (v2) missing partitions are added.
   void admit(const Producer& producer, const Partitions& partitions, bool adds,
              std::move_only_function<void(Tickets)> done);
 

@@ -21,7 +21,7 @@ Participant::Participant(io::Loop& loop, metadata::MetadataClient& metadata, pro
   complete_ = !loading_;
   if (planted(PlantedBug::kLastStableIsGuessed)) loading_ = false;
   if (loading_) first_unstable_ = view->stable_base(*view->find_partition(log_.partition));
-  // Not at once: the table may have been loaded within an append.
+  // follow() is posted, not called, since the table may have been loaded within an append.
   producers_.on_loaded([this] {
     if (!complete_) loop_.post(guard_.wrap([this] { follow(); }));
   });
@@ -62,7 +62,7 @@ void Participant::follow_once() {
   }
   for (const ListedTransaction& transaction : listed_->listed) {
     if (transaction.open() || reported_.contains(transaction.key())) continue;
-    // After one has failed no other is appended, so the markers of a producer keep their order.
+    // After one marker has failed no other is appended, so the markers of a producer keep their order.
     code_probe<"a new leader writes the marker that the old one did not">(inherited &&
                                                                           ranges.closed(transaction) == nullptr);
     if (ranges.closed(transaction) == nullptr) complete_ = complete_ && append_marker(transaction);

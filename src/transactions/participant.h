@@ -2,7 +2,8 @@
 // the partition, and their outcome; the log says where they lie (producers/transaction_ranges.h).
 //
 // Happy path: check() lets a batch into its open transaction. When the view shows the outcome, follow() appends one
-// marker, and reports it to Raft once it is on a quorum. Nobody sends markers, so none can come late or get lost.
+// marker, and reports it to Raft once it is on a quorum. No coordinator sends markers, so a marker cannot come late or
+// get lost.
 //
 // The last stable offset is the first offset of the oldest transaction that is listed and not committed. So a commit is
 // visible before its marker, and an abort only when the metadata have its range. A leader that inherits transactions
@@ -32,7 +33,7 @@ class Participant {
     std::function<void()> last_stable_moved;
   };
 
-  /// All references outlive it.
+  /// All references outlive the participant.
   Participant(io::Loop& loop, metadata::MetadataClient& metadata, producers::PartitionProducers& producers,
               ChangeProposer& proposer, Log log);
 
@@ -63,14 +64,14 @@ class Participant {
   std::string_view oldest_unstable() const;
 
  private:
-  using Key = std::pair<ProducerId, std::uint64_t>;  // of a transaction
+  using Key = std::pair<ProducerId, std::uint64_t>;  // identifies a transaction: producer and serial number
 
   bool leads(const metadata::View& view) const;
   void follow_once();
   bool append_marker(const metadata::ListedTransaction& transaction);
   void report_markers();
   void report(const metadata::ListedTransaction& transaction, const producers::TransactionRanges::Closed& range);
-  /// Of a transaction that committed readers cannot pass yet.
+  /// The first offset of the transaction, if committed readers cannot pass it yet.
   std::optional<Offset> unstable_from(const metadata::ListedTransaction& transaction) const;
 
   io::Loop& loop_;
@@ -80,13 +81,13 @@ class Participant {
   const Log log_;
   metadata::PartitionTransactionsPtr listed_;  // as of the last follow(); may be null
   std::optional<Offset> first_unstable_;
-  bool loading_ = false;   // where inherited transactions lie
+  bool loading_ = false;   // the ranges of inherited transactions are being loaded
   bool complete_ = false;  // the last follow() has left nothing to retry
   bool following_ = false;
   std::map<Offset, Key> unreported_;  // markers that wait for a quorum
-  std::set<Key> reported_;            // whose Marked is in flight
+  std::set<Key> reported_;            // transactions whose Marked change is in flight
   std::optional<std::pair<Key, metadata::AbortEntries>>
-      storing_;  // the unfinished marker that has entries of the index
+      storing_;  // the unfinished marker that has entries of the abort index
   io::CallbackGuard guard_;
 };
 
