@@ -59,7 +59,7 @@ Connection::Taken Connection::take(std::string_view& input) {
           return Taken::kBlocked;
         }
         if (step.text.size() > limits::kMaxFrameBytes) session_.large_frame().on_taken();
-        // Its reply schedules the next turn.
+        // After a yield, the reply to this request schedules the next turn.
         if (std::exchange(yields_, false) && !input.empty()) return Taken::kBlocked;
         break;
     }
@@ -180,7 +180,8 @@ Status Connection::check(const protocol::Request& request) {
   return user_.guarded() ? authorize(*user_.authorizer(), *user_.caller(), request) : Status();
 }
 
-/// Closes the connection. An error reply would not be enough: the waiting READ would still advance its group.
+/// Closes the connection if a waiting read is no longer allowed. An error reply would not be enough: the waiting READ
+/// would still advance its group.
 void Connection::on_access_change() {
   const bool allowed = std::ranges::all_of(waiting_reads_, [this](const auto& entry) {
     const WaitingRead& read = entry.second;
@@ -261,7 +262,7 @@ void Connection::greet(const protocol::Hello& hello) {
 std::size_t Connection::charge_of(const protocol::Request& request, std::size_t bytes) const {
   if (protocol::is_write(request.verb)) return bytes;
   if (request.verb == Verb::kFetch) return request.get<protocol::FetchArguments>().bounds.bytes;
-  // Each gets one record in any case, however large.
+  // Each read gets at least one record, however large.
   const bool waits = request.verb == Verb::kRead && request.get<protocol::GroupArguments>().wait_ms > 0;
   if (waits) return std::max(limits::kFairClientBytes, last_reply_bytes_);
   const bool reads_group = request.verb == Verb::kRead || request.verb == Verb::kLease;

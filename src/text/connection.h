@@ -82,7 +82,7 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   void send(std::uint64_t slot, const Reply& reply);
   /// HELLO: what this connection may send from now on.
   void greet(const protocol::Hello& hello);
-  /// What the request may make us hold: its own payload, or its reply, which will be about as long as the last.
+  /// The memory that the request may take: its own payload, or its reply, which will be about as long as the last.
   std::size_t charge_of(const protocol::Request& request, std::size_t bytes) const;
 
   net::SessionGroup& group_;
@@ -93,7 +93,7 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   std::shared_ptr<ReplySink> self_;  // what the broker gets; owns the session, until on_closed()
   protocol::FrameDecoder decoder_;
   std::optional<protocol::Verb> verb_;                  // of the requests in flight
-  std::optional<protocol::Verb> next_verb_;             // of the request that is blocked by them
+  std::optional<protocol::Verb> next_verb_;             // of the request that waits for those in flight
   std::map<std::uint64_t, WaitingRead> waiting_reads_;  // by slot
   std::size_t last_reply_bytes_ = 0;
   bool yields_ = false;  // after a login or a denied request: serve other clients first
@@ -102,7 +102,7 @@ class Connection final : public ReplySink, public net::ClientProtocol {
   std::string unescaped_name_;
 };
 
-/// For connections whose requests go to `sink`. It outlives them, and so does `access`; without that everybody may do
+/// Makes connections whose requests go to `sink`. `sink` and `access` outlive them; without `access` everybody may do
 /// everything. `bare_json`: STATE and METRICS get their JSON without "OK " before it, as tools for the first Walrus
 /// need.
 net::MakeProtocol protocol_for(RequestSink& sink, access::AuthContext* access = nullptr, bool bare_json = false);

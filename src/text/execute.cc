@@ -64,7 +64,7 @@ void add_records(storage::BatchBuilder& to, broker::Broker& broker, const protoc
   }
 }
 
-/// Of EXPECT and MPUT.
+/// Builds the batch of an EXPECT or MPUT.
 broker::FinishedBatch batch_of(broker::Broker& broker, const protocol::Request& request, broker::Waiter waiter) {
   const std::int64_t now_ms = broker.loop().wall_ms();
   const auto options = request.get<protocol::WriteOptions>();
@@ -104,7 +104,7 @@ void fetch(broker::Broker& broker, std::string_view partition, protocol::FetchAr
                {.arguments = arguments, .on_wait = [to] { to.sink->park(to.slot); }, .done = std::move(done)});
 }
 
-/// Of READ.
+/// Builds the reply to a READ.
 Result<ReadReply> group_read_reply(protocol::ReadBounds bounds, const cursors::GroupResponse& response) {
   bounds.records = static_cast<std::uint32_t>(response.next - response.first);
   bounds.bytes = limits::kMaxPeerMessageBytes;  // the leader has applied the client's bound
@@ -215,7 +215,7 @@ void administer(broker::Broker& broker, const protocol::Request& request, const 
   accepted ? execute_topic_request(call, request, broker.topic_defaults(), to) : to.refuse(accepted.error());
 }
 
-/// All but the verbs about single records.
+/// Executes all verbs but GET and the writes, whose results go to the sink without a callback.
 void execute_with_callback(broker::Broker& broker, const protocol::Request& request, const ReplyTo& to) {
   switch (request.verb) {
     case Verb::kFetch:

@@ -21,14 +21,15 @@ constexpr AdminArea admin_area(protocol::Verb verb) {
   return is(kUsers, kSetUser, kDelUser, kRights, kGrant, kRevoke) ? AdminArea::kUsers : AdminArea::kNone;
 }
 
-/// Whether the request has to be executed by the shard of its partition. The others stay on that of their connection,
-/// which knows the client.
+/// Whether the request has to be executed by the shard of its partition. Other requests stay on the shard of their
+/// connection, which knows the client.
 constexpr bool needs_owner(protocol::Verb verb) {
   return verb != protocol::Verb::kProducer && verb != protocol::Verb::kState && verb != protocol::Verb::kCursors &&
          !moves_group(verb) && admin_area(verb) == AdminArea::kNone;
 }
 
-/// Any verb but HELLO, AUTH, METRICS and STATS. On the loop of `broker`, whose flush() has to follow.
+/// Executes any verb but HELLO, AUTH, METRICS, STATS, SCRUB, RESTORE, CHECKPOINT, MIRRORS and MIRROR. Call it on the
+/// loop of `broker`, and call broker.flush() afterwards.
 void execute(broker::Broker& broker, const protocol::Request& request, const std::shared_ptr<ReplySink>& sink,
              std::uint64_t slot);
 

@@ -12,7 +12,7 @@ namespace walrus::text {
 
 namespace {
 
-/// Headers that do not fit the text form are left out: a reader gets past every record.
+/// Headers that do not fit the text form are left out, so that no record blocks a reader.
 protocol::Record record_of(const storage::RecordView& view, bool nulls) {
   protocol::Record record{.position = protocol::RecordPosition{view.offset, view.timestamp_ms},
                           .key = view.key,

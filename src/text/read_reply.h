@@ -24,8 +24,8 @@ struct ReadReply {
   std::uint64_t records = 0;
 };
 
-/// The records of `read` from span.from on, within its bounds. Unless those allow gaps, the reply ends where an offset
-/// has no record. Without any record `next` is the end of the batches. kCorrupt when a batch is malformed.
+/// The records of `read` from span.from on, within its bounds. Unless the bounds allow gaps, the reply ends where an
+/// offset has no record. Without any record `next` is the end of the batches. kCorrupt when a batch is malformed.
 Result<ReadReply> read_reply(const ReadSpan& span, const leader::TailRead& read);
 
 /// The reply to LEASE: the same line; a [u32] before each record says how often it has been delivered. `nulls` as in

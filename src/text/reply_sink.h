@@ -28,7 +28,7 @@ struct Reply {
 class ReplySink : public broker::RecordSink {
  public:
   virtual void on_reply(std::uint64_t slot, const Reply& reply) = 0;
-  /// The request may wait for long; until its reply it needs hardly any memory.
+  /// Tells that the request in this slot may wait a long time; until its reply it needs hardly any memory.
   virtual void park(std::uint64_t) {}
   /// As flush(), when more replies may follow in this turn of the loop.
   virtual void flush_soon() { flush(); }

@@ -74,7 +74,7 @@ class CrossShardSink : public ReplySink, public std::enable_shared_from_this<Cro
     std::uint32_t pieces;  // of its body in pieces_
   };
   io::Loop& home_;
-  io::Loop& owner_;  // of the partition
+  io::Loop& owner_;  // the loop of the partition's shard
   bool flush_posted_ = false;
   std::shared_ptr<ReplySink> origin_;
   std::vector<Item> items_;
@@ -98,7 +98,7 @@ constexpr bool concerns_mirrors(protocol::Verb verb) {
   return verb == protocol::Verb::kMirrors || verb == protocol::Verb::kMirror;
 }
 
-/// The node's own view decides who may, since a scrub is wanted most when the cluster has no Raft leader.
+/// The node's own view decides who may start a scrub, since one is needed most when the cluster has no Raft leader.
 void start_scrub(const ScrubStarter& starter, const admin::Call& call, auto reply) {
   if (const Status allowed = call.authorize(action_of(protocol::Verb::kScrub)); !allowed) {
     return reply(fail(allowed.error()));

@@ -19,16 +19,16 @@ namespace walrus::text {
 using TopicFilter = std::function<bool(std::string_view topic)>;
 /// Serves METRICS: called on the shard's loop, and calls back there with the JSON.
 using MetricsSource = std::function<void(TopicFilter, std::move_only_function<void(Result<std::string>)> done)>;
-/// Serves STATS likewise, with what the client may see.
+/// Serves STATS, with what the client may see. It is called on the shard's loop, and calls back there.
 using StatsSource = std::function<void(access::Caller client, std::move_only_function<void(Result<std::string>)> done)>;
 
-/// Serves RESTORE likewise.
+/// Serves RESTORE. It is called on the shard's loop, and calls back there.
 using TopicRestorer = std::function<void(std::string topic, std::string new_name, std::int64_t at_ms,
                                          std::move_only_function<void(Result<std::string>)> done)>;
-/// Serves CHECKPOINT likewise.
+/// Serves CHECKPOINT. It is called on the shard's loop, and calls back there.
 using Checkpointer = std::function<void(io::Duration timeout, std::move_only_function<void(Result<std::string>)> done)>;
 
-/// Serves SCRUB likewise.
+/// Serves SCRUB. It is called on the shard's loop, and calls back there.
 using ScrubStarter = std::function<void(io::Task started)>;
 
 class Router : public RequestSink {
@@ -68,7 +68,7 @@ class Router : public RequestSink {
   MetricsSource metrics_;
   StatsSource stats_;           // empty: STATS is refused
   TopicRestorer restorer_;      // empty: the node has no bucket
-  Checkpointer checkpointer_;   // likewise
+  Checkpointer checkpointer_;   // empty: the node has no bucket
   ScrubStarter scrub_starter_;  // empty: SCRUB is refused
   admin::MirrorSources* mirror_sources_ = nullptr;
   std::vector<Crossing> crossings_;  // by shard

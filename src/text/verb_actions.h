@@ -19,7 +19,7 @@ Status authorize(const access::Authorizer& authorizer, access::Caller& caller, c
 /// What the request changes, for the audit log and without passwords: "DELETE logs". Empty if it is not audited.
 std::string change_of(const protocol::Request& request);
 
-/// These are audited although a shard executes them, not admin/.
+/// SEEK and FORGET are audited, although a shard executes them, not admin/.
 constexpr bool moves_group(protocol::Verb verb) {
   return verb == protocol::Verb::kSeek || verb == protocol::Verb::kForget;
 }

@@ -23,7 +23,7 @@ std::vector<std::string> items_of(std::string_view list) {
   return {items.begin(), items.end()};
 }
 
-/// The options that PROMOTE and VERIFY share, and the one switch that each has of its own.
+/// Parses the options that PROMOTE and VERIFY share, and the one switch in which they differ (`switch_name`).
 Status parse_selection(std::string_view text, std::uint64_t min_wait_ms, std::string_view switch_name,
                        admin::TopicSelection& selection, std::chrono::milliseconds& timeout, bool& is_on) {
   for (;;) {

@@ -71,7 +71,7 @@ Status parse_resource(std::string_view word, Acl& acl) {
                           word));
 }
 
-/// The arguments of a change are not understood.
+/// Refuses a change whose arguments are invalid, and audits the refusal.
 void reject(const admin::Call& call, const Error& error, TextDone done) {
   admin::audited(call, plain_ok(std::move(done)))(fail(error));
 }
