@@ -42,7 +42,7 @@ AcceptedSocket Socket::release() {
 }
 
 void Socket::start() {
-  Error ignored;  // a socket that refuses these works without them
+  Error ignored;  // a socket that refuses these options works without them
   socket_.set_option(asio::ip::tcp::no_delay(true), ignored);
   socket_.set_option(asio::socket_base::keep_alive(true), ignored);
   socket_.non_blocking(true, ignored);
@@ -166,7 +166,7 @@ int Socket::unacknowledged() const {
   return ::ioctl(descriptor_, SIOCOUTQ, &bytes) == 0 ? bytes : 0;
 }
 
-/// Should the descriptor belong to another connection by now, a reader hears too early that there is nothing for it.
+/// If another connection has reused the descriptor by now, a waiting read may get its empty response too early.
 bool Socket::other_side_has_ended() const { return io::has_hung_up(descriptor_); }
 
 }  // namespace walrus::net

@@ -40,12 +40,12 @@ class Socket {
   Socket(const Socket&) = delete;
   Socket& operator=(const Socket&) = delete;
 
-  /// Before anything else.
+  /// Must be called before any other method.
   void start();
   void close();
   /// Ends our direction; the other side sees the end of the stream.
   void shut_down();
-  /// For another loop, with its TLS. Nothing is awaited.
+  /// Gives up the socket and its TLS session, for another loop. No await_…() may be pending.
   AcceptedSocket release();
 
   /// On the accepting side: detects from the first bytes whether the other side uses TLS, and enables it if so.
@@ -56,12 +56,12 @@ class Socket {
     kTooShort,      ///< try again when the socket is readable
   };
   Opening open_as(const TlsPort& port);
-  /// From now on with TLS; `host` is whom a client wants to reach.
+  /// Enables TLS. On the client's side, `host` is the name or address that the server's certificate must have.
   void secure(const security::TlsContext& context, const std::string& host = {});
   bool secured() const { return tls_ != nullptr; }
   /// `done` runs once, with kNotAllowed when a certificate is at fault, else kUnavailable. It keeps the socket alive.
   void shake_hands(std::function<void(Status)> done);
-  /// Of the other side's certificate; empty without one.
+  /// The identity in the other side's certificate; empty without one.
   security::Owner other_owner() const { return tls_ ? tls_->other_owner() : security::Owner(); }
 
   /// If nothing can be read or written now, would_block(error) is true. After a read that does not fill `buffer`,
@@ -70,9 +70,9 @@ class Socket {
   /// `max_bytes` does not apply to TLS, which has its own limit.
   std::size_t write(std::span<const std::string_view> pieces, Error& error, std::size_t max_bytes = SIZE_MAX);
   static bool would_block(const Error& error) { return error && error == boost::asio::error::would_block; }
-  /// What an error of read() or write() was, for people.
+  /// Describes an error of read() or write() for people.
   std::string why(const Error& error) const;
-  /// The same, when it was a certificate; else empty.
+  /// Describes the error if a certificate caused it; otherwise empty.
   std::string distrust() const { return tls_ && tls_->untrusted() ? tls_->why() : std::string(); }
   /// Bytes of a write() that the socket did not accept: some of them may have left.
   std::size_t committed_bytes() const { return tls_ ? tls_->committed_bytes() : 0; }
@@ -109,7 +109,7 @@ class Socket {
   void acknowledge_now();
   /// Bytes that have come and were not read.
   bool has_unread_bytes() const;
-  /// Of the bytes written, those that the other side's machine has not confirmed: a close may lose them.
+  /// The number of written bytes that the other side's TCP has not acknowledged: a close may lose them.
   int unacknowledged() const;
   std::size_t written_bytes() const { return written_bytes_; }
   /// The other side's IP address, as canonical_address() spells it; empty when the connection is gone.

@@ -22,9 +22,9 @@
 
 namespace walrus::net {
 
-/// "host:port" or "[v6]:port" in its parts; kInvalidArgument when it is neither.
+/// Splits "host:port" or "[v6]:port" into its parts; kInvalidArgument when it is neither.
 Result<std::pair<std::string, std::uint16_t>> split_address(std::string_view host_port);
-/// The reverse; puts brackets round an IPv6 address.
+/// The reverse of split_address(); puts brackets round an IPv6 address.
 std::string join_address(std::string_view host, std::uint16_t port);
 
 /// A non-blocking connected socket; closed unless taken.
@@ -35,10 +35,10 @@ class AcceptedSocket {
       : tls(std::move(other.tls)), descriptor_(std::exchange(other.descriptor_, -1)) {}
   AcceptedSocket& operator=(AcceptedSocket&&) = delete;
   ~AcceptedSocket();
-  /// As a socket of another loop; on that loop's thread.
+  /// Turns the descriptor into a socket of `context`. Call it on the thread of that loop.
   boost::asio::ip::tcp::socket take(boost::asio::io_context& context) &&;
 
-  std::unique_ptr<security::TlsSession> tls;  ///< null until it has been agreed on
+  std::unique_ptr<security::TlsSession> tls;  ///< null unless the connection has set up TLS
 
  private:
   int descriptor_;

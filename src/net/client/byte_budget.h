@@ -1,5 +1,5 @@
-// A semaphore of bytes that the connections of one shard share, first come first served. A connection's own limit
-// would allow each of thousands to hold many MiB. One thread.
+// A semaphore of bytes that the connections of one shard share, first come first served. With only a limit
+// per connection, each of thousands could use many MiB. One thread.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +17,7 @@ class ByteBudget {
   explicit ByteBudget(std::size_t limit) : limit_(limit) {}
   virtual ~ByteBudget() = default;
 
-  /// False when the bytes do not fit, or others wait.
+  /// False when the bytes do not fit, or other reservations are waiting.
   bool try_reserve(std::size_t bytes);
   /// `granted` runs during a later release().
   void wait(std::size_t bytes, Granted granted) { waiters_.push_back({bytes, std::move(granted)}); }

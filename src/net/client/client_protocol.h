@@ -39,15 +39,15 @@ class ClientProtocol {
 
   virtual ~ClientProtocol() = default;
 
-  /// Once, before the first bytes of the client are presented.
+  /// Called once, before the first bytes of the client are presented.
   virtual void on_connected(const Introduction&) {}
   /// The client may do nothing before it has logged in.
   virtual bool must_log_in() const { return false; }
   /// Fills in the protocol, the user and the client id.
   virtual void describe(ConnectionInfo&) const {}
-  /// Users or ACLs have changed: what the client may no longer do must not go on.
+  /// Users or ACLs have changed: stops whatever the client is no longer allowed to do.
   virtual void on_access_change() {}
-  /// The connection has carried nothing for this long since the last sweep, and has no request in flight.
+  /// The connection has had no traffic since the last sweep (the argument is the interval), and no request in flight.
   virtual void on_idle(std::chrono::milliseconds) {}
 
   /// Consumes whole requests from the front of `input`. What is left is presented again, with the bytes that follow it.

@@ -14,11 +14,11 @@
 namespace walrus::net {
 namespace {
 
-/// Reads of one session before others have their turn.
+/// Max reads of one session before other sessions have their turn.
 constexpr int kClientReadsPerTurn = 4;
-/// Written to one session before others have their turn.
+/// Max bytes written to one session before other sessions have their turn.
 constexpr std::size_t kClientBytesPerTurn = 4 * limits::kMiB;
-/// More memory than this is freed as soon as it is empty.
+/// An input buffer larger than this is freed as soon as it is empty.
 constexpr std::size_t kKeptInputBytes = 2 * limits::kClientReadBytes;
 
 }  // namespace
@@ -223,7 +223,7 @@ void ClientSession::turn() {
   used_ = true;
   write_output();
   if (response_reservation_.used()) {
-    response_reservation_.release_if_done();  // others have their turn before the next FETCH
+    response_reservation_.release_if_done();  // other sessions have their turn before the next FETCH
   }
   if (blocked_ && open() && protocol_->may_resume()) {
     blocked_ = false;

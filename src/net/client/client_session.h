@@ -50,10 +50,10 @@ class SessionGroup;
 
 class ClientSession final : public std::enable_shared_from_this<ClientSession> {
  public:
-  /// `tls`: of the port; null when it has none. It outlives the session.
+  /// `tls` is the port's TLS context, or null if the port has none. It outlives the session.
   ClientSession(SessionGroup& group, boost::asio::ip::tcp::socket socket, const TlsPort* tls);
 
-  /// Before anything else.
+  /// Must be called before any other method.
   void set_protocol(std::unique_ptr<ClientProtocol> protocol) { protocol_ = std::move(protocol); }
 
   /// Starts reading.
@@ -83,19 +83,19 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   // For the protocol and the reservations.
   ResponseQueue& responses() { return responses_; }
   RecentTopics& recent_topics() { return recent_topics_; }
-  /// Tells the group what the session holds now. Each turn ends with that.
+  /// Reports the session's current memory use to the group. Each turn ends with this call.
   void report_memory();
   OutputQueue& output() { return output_; }
-  /// For each system call; see Socket::write().
+  /// Limits the bytes written by each system call; see Socket::write().
   void set_max_write_bytes(std::size_t bytes) { max_write_bytes_ = bytes; }
   /// Bytes that were read and that the protocol has not consumed: a partial frame, or frames that must wait.
   std::string_view held_input() const { return input_.view(); }
   void reserve_input(std::size_t bytes) { input_.reserve(bytes); }
-  /// Bytes held for this client, or that it may make us hold.
+  /// Bytes in memory for this client, plus those that its pending requests may need.
   std::size_t held_bytes() const { return responses_.held_bytes() + input_.view().size() + output_.size(); }
-  /// Whether the connection may have one more request in flight. `reads`: those in flight have large responses.
+  /// Whether the connection may have one more request in flight. `reads`: its pending requests have large responses.
   bool may_accept_request(bool reads) const { return (responses_.empty() && output_.empty()) || within_limits(reads); }
-  /// At the end of this turn of the loop there is something to write, or to go on with.
+  /// Has turn() called at the end of this turn of the loop, to write output or to resume blocked input.
   void schedule_turn() {
     if (!scheduled_ && !closed()) schedule();
   }
@@ -111,7 +111,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
     throttle_.charge_to(std::move(user), std::move(bytes_per_second));
   }
   ReadThrottle& throttle() { return throttle_; }
-  /// For an exempt connection that is not pausing. True if a pause begins, which the next request has to wait for.
+  /// For an exempt connection (see ReadThrottle) that is not pausing. True if a pause begins before the next request.
   bool enforce_quota(io::Duration at_most);
   std::string client_address() const { return socket_.other_address(); }
   /// From now on the client has reply_timeout() to read some of its responses.
@@ -159,7 +159,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   /// Ends our direction, and waits for the client to end its own. A close while the client is still sending would reset
   /// the connection, and with it the replies on their way.
   void linger();
-  /// There are requests, and all of them wait for something.
+  /// There are pending requests, all of them are parked, and no output is unsent.
   bool only_waits() const { return !responses_.empty() && responses_.in_flight() == 0 && output_.empty(); }
   /// The client is gone, and all its requests wait for records.
   bool abandoned() const;
@@ -182,21 +182,21 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   RecentTopics recent_topics_;
   std::uint64_t received_bytes_ = 0;
   std::atomic<Phase> phase_ = Phase::kOpen;  // other threads read it
-  bool undecided_ = false;                   // whether the connection has TLS
+  bool undecided_ = false;                   // not known yet whether the client uses TLS
   bool introduced_ = false;                  // the protocol knows who the client is
   std::optional<Error> refusal_;             // to be sent once undecided_ is false
   bool blocked_ = false;                     // input_ waits for responses or budget; nothing is read
   bool linger_at_end_ = false;
   bool scheduled_ = false;  // in the group's list for the next turn
-  bool used_ = false;       // since the last sweep
+  bool used_ = false;       // the session was active since the last sweep
   bool owes_outcomes_ = false;
   const std::uint64_t accepted_;     // sweep in which the connection came
   std::uint64_t last_read_;          // sweep of the last byte read
   std::uint64_t last_write_;         // sweep in which the client last read from a full socket, or lingering began
   int unacknowledged_ = 0;           // bytes in the socket, at the last sweep or stop check
-  int checks_without_progress_ = 0;  // at a stop, since the client last read something
-  std::size_t reported_held_ = 0;    // to the group
-  std::size_t reported_unsent_ = 0;  // to the group's ResponseBudget
+  int checks_without_progress_ = 0;  // stop checks since the client last read something
+  std::size_t reported_held_ = 0;    // last reported to the group
+  std::size_t reported_unsent_ = 0;  // last reported to the group's ResponseBudget
 };
 
 }  // namespace walrus::net

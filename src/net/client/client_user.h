@@ -40,7 +40,7 @@ class ClientUser {
 
  private:
   void apply_user_quota();
-  /// When the token expires, the session hears of it as of a change of ACLs.
+  /// Calls the session's on_access_change() when the token expires.
   void watch_expiry();
 
   access::AuthContext* auth_;

@@ -12,7 +12,7 @@
 
 namespace walrus::net {
 
-/// The topics that a connection has written or read last. Only its first requests of each second are looked at.
+/// The topics that a connection has written or read last. Only its first requests of each second are sampled.
 class RecentTopics {
  public:
   struct Use {

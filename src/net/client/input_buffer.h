@@ -35,7 +35,7 @@ class InputBuffer {
 
  private:
   std::string bytes_;
-  std::size_t taken_ = 0;  // never all of bytes_, unless both are empty
+  std::size_t taken_ = 0;  // consumed prefix; never all of bytes_, unless both are empty
 };
 
 }  // namespace walrus::net

@@ -19,7 +19,7 @@ bool LargeFrameReservation::reserve(std::size_t whole, bool awaits_replies) {
   // Two sessions that hold a reservation while they wait for a larger one could deadlock. The response to the previous
   // frame releases it, and the session tries again.
   if (bytes_ > 0) return false;
-  // A frame this large is a write, which begins only after the reads before it. It would block the budget that long.
+  // A frame this large is a write, which begins only after the reads before it. It would block the budget till then.
   if (awaits_replies) return false;
   if (group_.large_frames().try_reserve(whole)) {
     enter(whole);
@@ -37,7 +37,7 @@ bool LargeFrameReservation::on_granted(std::size_t bytes) {
   waiting_ = false;
   if (session_.closed()) return false;
   enter(bytes);
-  session_.schedule_turn();  // which reads on
+  session_.schedule_turn();  // the turn resumes reading
   return true;
 }
 

@@ -17,7 +17,7 @@ class LargeFrameReservation {
  public:
   LargeFrameReservation(SessionGroup& group, ClientSession& session) : group_(group), session_(session) {}
 
-  /// Whether the session may read on in a frame of `whole` bytes. False: it gets a turn when it may try again.
+  /// Whether the session may continue to read a frame of `whole` bytes. False: it gets a turn when it may try again.
   /// `awaits_replies`: requests before this one may wait for minutes, or have unsent responses.
   bool reserve(std::size_t whole, bool awaits_replies);
   /// The frame is a request whose response has `slot`.
@@ -27,7 +27,7 @@ class LargeFrameReservation {
   }
   /// The frame has been parsed, and has left the input buffer.
   void on_taken() { taken_ = true; }
-  /// The session reads on after it had to wait.
+  /// Restarts the frame's timeout when the session resumes reading after a wait.
   void restart_clock();
 
   /// Releases the reservation once the frame has been parsed and has its response.
@@ -43,10 +43,10 @@ class LargeFrameReservation {
   SessionGroup& group_;
   ClientSession& session_;
   std::size_t bytes_ = 0;
-  std::uint64_t since_ = 0;            // sweep in which it was reserved, or reading last went on
+  std::uint64_t since_ = 0;            // sweep in which the bytes were reserved, or reading last resumed
   bool taken_ = false;                 // the frame has been parsed
-  std::optional<std::uint64_t> slot_;  // of its response, while that is pending
-  bool waiting_ = false;               // for on_granted()
+  std::optional<std::uint64_t> slot_;  // slot of the frame's response, while that is pending
+  bool waiting_ = false;               // waits for on_granted()
 };
 
 }  // namespace walrus::net

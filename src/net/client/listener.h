@@ -19,7 +19,7 @@ class Listener {
   struct Shard {
     SessionGroup* sessions = nullptr;
     MakeProtocol make_protocol;
-    const TlsPort* tls = nullptr;  ///< null: connections have none
+    const TlsPort* tls = nullptr;  ///< null: connections have no TLS
   };
 
   Listener(std::unique_ptr<TcpAcceptor> acceptor, std::vector<Shard> shards, std::shared_ptr<ConnectionCount> count,

@@ -101,7 +101,7 @@ std::size_t OutputQueue::allocated_bytes() const {
 
 void OutputQueue::release() {
   if (!empty()) return;
-  std::string().swap(text_);  // assigning an empty one would keep the capacity
+  std::string().swap(text_);  // assigning an empty string would keep the capacity
   std::vector<Shared>().swap(shared_);
   std::vector<std::string_view>().swap(pieces_);
 }

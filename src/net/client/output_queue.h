@@ -21,7 +21,7 @@ namespace walrus::net {
 
 class OutputQueue {
  public:
-  /// Text is appended to what this returns, before the next call of anything else here.
+  /// The caller appends text to the returned string, before it calls any other method of the queue.
   std::string& text() {
     if (text_.size() >= kFullTextBytes) share_text();
     return text_;
@@ -60,8 +60,8 @@ class OutputQueue {
   std::uint64_t text_erased_ = 0;  // bytes of text that have left text_
   std::vector<Shared> shared_;     // dropped up to shared_dropped_
   std::size_t shared_dropped_ = 0;
-  std::size_t shared_bytes_ = 0;  // of those left
-  std::size_t front_sent_ = 0;    // of the first of them
+  std::size_t shared_bytes_ = 0;  // unsent bytes in shared_
+  std::size_t front_sent_ = 0;    // bytes already sent of the first remaining piece in shared_
   std::vector<std::string_view> pieces_;
 };
 

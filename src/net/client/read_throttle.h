@@ -21,8 +21,8 @@ class ReadThrottle {
   /// 0: no limit.
   ReadThrottle(boost::asio::io_context& context, std::uint64_t bytes_per_second);
 
-  /// From now on what is charged counts for a user, too, who may have other connections. `bytes_per_second` 0: no
-  /// limit.
+  /// From now on charges also count against the quota of `user`, who may have other connections. If `bytes_per_second`
+  /// returns 0, the user has no limit.
   void charge_to(std::shared_ptr<UserRate> user, std::function<std::uint64_t()> bytes_per_second);
 
   /// From now on the connection counts for its user, but pauses for the user's quota only through must_wait().
@@ -36,7 +36,7 @@ class ReadThrottle {
   bool charge(std::size_t bytes) { return (bytes_per_second_ != 0 || user_) && charge_limits(bytes); }
   /// The pause that would be due if `bytes` were charged now.
   io::Duration pause_after(std::size_t bytes) const;
-  /// True when a pause has to begin for what was charged so far. It lasts `at_most`.
+  /// True when a pause has to begin for what was charged so far. The pause is no longer than `at_most`.
   bool must_wait(io::Duration at_most);
   /// `resume` runs once, when the pause is over, unless cancel() comes first.
   void pause(std::function<void()> resume);
@@ -49,10 +49,10 @@ class ReadThrottle {
   boost::asio::io_context& context_;
   const std::uint64_t bytes_per_second_;
   io::RateLimit rate_;
-  std::shared_ptr<UserRate> user_;  // null: nobody's
+  std::shared_ptr<UserRate> user_;  // null: no user is charged
   std::function<std::uint64_t()> user_bytes_per_second_;
   bool exempt_ = false;
-  io::Duration wait_{};  // what the last charge asks for
+  io::Duration wait_{};  // the pause that the last charge requires
   std::unique_ptr<boost::asio::steady_timer> pause_;
 };
 

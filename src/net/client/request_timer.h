@@ -17,7 +17,7 @@ class RequestTimer {
 
   /// Without a loop nothing is measured.
   void use_clock_of(const io::Loop* loop) { loop_ = loop; }
-  /// For the requests that complete from now on; null: they are not measured.
+  /// Sets the histogram for the requests that complete from now on; null: they are not measured.
   void record_in(DurationHistogram* histogram) {
     if (histogram != histogram_) end_run();
     histogram_ = histogram;
@@ -49,8 +49,8 @@ class RequestTimer {
   const io::Loop* loop_ = nullptr;
   DurationHistogram* histogram_ = nullptr;
   io::TimePoint input_time_ = kUntimed;
-  io::TimePoint begun_ = kUntimed;  // of the run
-  std::uint64_t count_ = 0;         // its requests that have completed
+  io::TimePoint begun_ = kUntimed;  // start of the current run
+  std::uint64_t count_ = 0;         // completed requests of the current run
 };
 
 }  // namespace walrus::net

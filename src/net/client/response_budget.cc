@@ -16,7 +16,7 @@ bool ResponseBudget::fits_in(std::size_t bytes, std::size_t limit) const {
 bool ResponseBudget::try_reserve(std::size_t bytes, bool known_reader) {
   if (ByteBudget::try_reserve(bytes)) return true;
   ++conflicts_;
-  // The reserve is for when the waiters cannot go on. Otherwise they come first.
+  // Known readers use the reserve only while the budget is exhausted. Otherwise the waiters come first.
   if (!known_reader || !exhausted() || !fits_in(bytes, limit_ + kReaderReserveBytes)) return false;
   reserved_ += bytes;
   return true;

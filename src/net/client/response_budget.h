@@ -21,10 +21,10 @@
 namespace walrus::net {
 
 inline constexpr std::size_t kResponseBudgetBytes = 64 * limits::kMiB;
-/// In progress at a time: each MiB keeps the loop busy for about a millisecond. Two responses of the usual size fit,
-/// and small ones beside them.
+/// Max bytes of responses in progress: each MiB keeps the loop busy for about a millisecond. Two responses of the usual
+/// size fit, and small ones beside them.
 inline constexpr std::size_t kMaxInProgressBytes = 3 * limits::kMiB;
-/// Beyond the budget, for clients that are known to read.
+/// Extra bytes beyond the budget, for clients that are known to read.
 inline constexpr std::size_t kReaderReserveBytes = 16 * limits::kMiB;
 /// A client that was sent this much has read some of it: a socket's buffer holds less.
 inline constexpr std::size_t kKnownReaderBytes = 256 * limits::kKiB;
@@ -40,20 +40,20 @@ class ResponseBudget final : public ByteBudget {
 
   /// `known_reader`: the client has read all its responses so far, at least kKnownReaderBytes.
   bool try_reserve(std::size_t bytes, bool known_reader);
-  /// Bytes that were reserved while round() was `round`.
+  /// Releases bytes that were reserved while round() was `round`.
   void release(std::size_t bytes, std::uint64_t round);
   /// Rises whenever the responses in progress are found to be stalled.
   std::uint64_t round() const { return round_; }
   /// How often a response has not fitted into the budget at once.
   std::uint64_t conflicts() const { return conflicts_; }
-  /// The responses of one connection that its socket has not accepted.
+  /// Updates one connection's share of unsent(): the bytes of responses that its socket has not accepted.
   void change_unsent(std::size_t before, std::size_t now);
   /// To be called from time to time while has_waiters().
   void check_progress();
 
   bool below_low_watermark() const { return in_progress() + unsent_ <= limit_ / 4; }
   bool idle() const { return below_low_watermark() && !has_waiters(); }
-  /// Unsent responses leave too little for the next one.
+  /// Unsent responses leave too little budget for the next response.
   bool exhausted() const { return unsent_ >= limit_ || (has_waiters() && unsent_ + waiters_.front().bytes > limit_); }
   std::size_t unsent() const { return unsent_; }
 
@@ -64,12 +64,12 @@ class ResponseBudget final : public ByteBudget {
   void reset_if_no_waiters();
 
   const std::size_t max_in_progress_;
-  std::size_t allowed_;      // in progress at a time; grows while none finishes
-  std::size_t stalled_ = 0;  // reserved in earlier rounds
+  std::size_t allowed_;      // max bytes in progress at a time; grows while no response finishes
+  std::size_t stalled_ = 0;  // bytes reserved in earlier rounds
   std::size_t unsent_ = 0;
   std::uint64_t round_ = 0;
   std::uint64_t conflicts_ = 0;
-  bool progressed_ = false;  // since the last check
+  bool progressed_ = false;  // a response has finished since the last check
 };
 
 }  // namespace walrus::net

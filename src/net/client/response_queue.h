@@ -69,7 +69,7 @@ class ResponseQueue {
     bool completed = false;
     bool parked = false;
     bool refusable = false;
-    std::size_t charge = 0;  // until it completes; then the size of the payload
+    std::size_t charge = 0;  // bytes charged until the request completes; then the size of its kept response
     io::TimePoint begun = {};
     std::string payload;  // of a response that is kept
     std::vector<SharedBytes> body;

@@ -25,7 +25,7 @@ class ResponseReservation {
   bool reserve(std::uint32_t& max_bytes);
   void on_reply(std::size_t bytes) { last_reply_bytes_ = bytes; }
 
-  /// Once no FETCH is in flight any more.
+  /// Releases the reservation once no FETCH is in flight any more.
   void release_if_done();
   void release();
   /// A FETCH was submitted since the reservation was made.
@@ -44,8 +44,8 @@ class ResponseReservation {
   SessionGroup& group_;
   ClientSession& session_;
   std::size_t bytes_ = 0;
-  std::uint64_t round_ = 0;      // ResponseBudget::round() when it was reserved
-  std::uint64_t conflicts_ = 0;  // ResponseBudget::conflicts(), likewise
+  std::uint64_t round_ = 0;      // ResponseBudget::round() when the bytes were reserved
+  std::uint64_t conflicts_ = 0;  // ResponseBudget::conflicts() when the bytes were reserved
   bool used_ = false;
   bool awaits_budget_ = false;  // on_granted() will be called
   bool awaits_client_ = false;

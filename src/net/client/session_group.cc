@@ -14,11 +14,11 @@ using boost::system::error_code;
 
 namespace {
 
-/// Between checks of the sessions that wait for the response budget, or have responses to read.
+/// Interval between checks of the sessions that wait for the response budget, or have responses to read.
 constexpr auto kBudgetCheckInterval = std::chrono::milliseconds(10);
-/// After so many checks without a finished response, those in progress count as stalled.
+/// After this number of checks without a finished response, the responses in progress count as stalled.
 constexpr unsigned kChecksUntilStalled = 2;
-/// Sockets that one check asks whether their client has read its responses.
+/// Max sockets that one check examines to see whether their clients have read their responses.
 constexpr std::size_t kSocketsPerCheck = 256;
 
 /// Runs `task` after `delay`, unless the timer is cancelled before.

@@ -1,5 +1,5 @@
 // The client sessions of one shard, whatever their protocol, and what they share: the read buffer, the bounds, the list
-// of those that have something to write, the sweep for deadlines.
+// of sessions that have something to write, and the periodic sweep that checks their timeouts.
 //
 // Thread rule: the loop thread of `context`, except where a call says otherwise. The group outlives its sessions:
 // stop() first, destroy when it is done.
@@ -36,7 +36,7 @@ inline constexpr auto kStopCheckInterval = std::chrono::milliseconds(20);
 /// A client that reads nothing for this many checks is closed. Responses in the socket's buffer still reach it.
 inline constexpr int kMaxStopChecks = 12;
 
-/// Instead of limits::kStalledReplyTimeout, while the budget for responses is exhausted.
+/// Replaces limits::kStalledReplyTimeout while the budget for responses is exhausted.
 inline constexpr auto kExhaustedResponseTimeout = std::chrono::seconds(2);
 
 struct SessionOptions {
@@ -52,15 +52,15 @@ struct SessionOptions {
   std::chrono::milliseconds exhausted_response_timeout = kExhaustedResponseTimeout;
   std::chrono::milliseconds linger_timeout = limits::kLingerTimeout;
   std::chrono::milliseconds login_timeout = limits::kLoginTimeout;
-  UserRates* user_rates = nullptr;  ///< of all loops; outlives the group
-  const io::Loop* loop = nullptr;   ///< whose clock times the requests; null: they are not timed
+  UserRates* user_rates = nullptr;  ///< shared by all loops; outlives the group
+  const io::Loop* loop = nullptr;   ///< its clock times the requests; null: they are not timed
   std::shared_ptr<Counters> counters = std::make_shared<Counters>();  ///< of the loop; never null
 };
 
 /// Client connections of all shards together; any thread.
 struct ConnectionCount {
   std::atomic<std::size_t> open{0};
-  /// Shared by all counts of a node. It starts at the time of day, so that an id from before a restart names nobody.
+  /// Shared by all counts of a node. It starts from the wall clock, so that ids from before a restart are not reused.
   std::shared_ptr<std::atomic<std::uint64_t>> next_id = std::make_shared<std::atomic<std::uint64_t>>(1);
 };
 
@@ -71,8 +71,8 @@ class SessionGroup {
   SessionGroup(const SessionGroup&) = delete;
   SessionGroup& operator=(const SessionGroup&) = delete;
 
-  /// Takes a connection over; it has been counted in `count` already. With a `refusal` the client gets that and is
-  /// closed. `tls`: of its port, if that has any; it outlives the group.
+  /// Takes over a connection that `count` already includes. With a `refusal` the client gets that error and is closed.
+  /// `tls` is the port's TLS context, or null; it outlives the group.
   void adopt(boost::asio::ip::tcp::socket socket, const MakeProtocol& make_protocol, std::optional<Error> refusal = {},
              const TlsPort* tls = nullptr);
 
@@ -81,7 +81,7 @@ class SessionGroup {
   /// that those requests were not executed.
   void stop(std::chrono::milliseconds timeout, std::move_only_function<void()> stopped);
 
-  /// Of connections that begin from now on.
+  /// Sets the limits of connections that begin from now on.
   void set_limits(std::size_t max_frame_bytes, std::uint64_t bytes_per_second) {
     options_.max_frame_bytes = max_frame_bytes;
     options_.bytes_per_second = bytes_per_second;
@@ -91,11 +91,11 @@ class SessionGroup {
   void on_access_change();
 
   std::vector<ConnectionInfo> describe_sessions() const;
-  /// False when it has no such connection.
+  /// False when the group has no such connection.
   bool close_session(std::uint64_t id);
 
   std::size_t sessions() const { return sessions_.size(); }
-  /// Bytes that all sessions together hold or may be made to hold.
+  /// Bytes in memory for all sessions together, plus those that their pending requests may need.
   std::size_t held_bytes() const { return held_bytes_; }
   /// Memory that the sessions have allocated for buffers, used or not.
   std::size_t buffer_bytes() const;
@@ -146,7 +146,7 @@ class SessionGroup {
   std::size_t held_bytes_ = 0;
   std::uint64_t sweep_number_ = 0;
   bool sweeping_ = false;
-  std::deque<std::weak_ptr<ClientSession>> slow_readers_;  // must read their responses before they get more
+  std::deque<std::weak_ptr<ClientSession>> slow_readers_;  // clients that must read before they get more responses
   unsigned budget_checks_ = 0;
   bool budget_check_armed_ = false;
   boost::asio::steady_timer sweep_timer_;

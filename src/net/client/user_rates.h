@@ -17,7 +17,7 @@ namespace walrus::net {
 /// The traffic of one user. Any thread.
 class UserRate {
  public:
-  /// `bytes` were transferred. How long to wait before the next ones.
+  /// Records that `bytes` were transferred. Returns how long to wait before the next transfer.
   io::Duration charge(std::size_t bytes, std::uint64_t bytes_per_second, io::TimePoint now) {
     const std::int64_t cost = nanoseconds_for(bytes, bytes_per_second);
     const std::int64_t since = now.time_since_epoch().count();
@@ -42,7 +42,7 @@ class UserRate {
   std::atomic<std::int64_t> free_at_ = 0;
 };
 
-/// Finds the rate of a user; it lasts as long as one of the user's connections has it. Any thread.
+/// Finds the rate of a user; a rate lives as long as one of the user's connections refers to it. Any thread.
 class UserRates {
  public:
   std::shared_ptr<UserRate> of(const std::string& user) {

@@ -1,5 +1,5 @@
 // Finds the addresses of one node's name. Each lookup has a thread of its own, so that a name server which does not
-// answer for one name holds up neither other links nor the end of the process. Nothing is cached: a name may get
+// answer for one name delays neither other links nor the end of the process. Nothing is cached: a name may get
 // another address at any time.
 //
 // Loop thread only.

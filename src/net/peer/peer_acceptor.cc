@@ -200,7 +200,7 @@ Status PeerAcceptor::judge(const PeerClaim& claim) {
   if (options_.identity_check) {
     known = options_.identity_check(claim.identity.node_id, claim.identity.disk_id, claim.identity.metadata_level);
   }
-  // A guest may ask to replace a disk that was lost.
+  // A guest (a node that has not joined yet) may ask to replace a disk that was lost.
   const bool may_ask = claim.guest() && !known && known.error().code == ErrorCode::kUnavailable;
   if (!known && !may_ask) return known;
   return live_->admit(claim.identity.node_id, claim.identity.boot_id, loop_.now());

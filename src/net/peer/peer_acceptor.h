@@ -37,7 +37,7 @@ class LiveProcesses {
   struct Process {
     Uuid boot_id;
     std::size_t connections = 0;
-    Uuid rival;  // nil when there is none
+    Uuid rival;  // boot id of a second process with this node id; nil when there is none
     io::TimePoint rival_since{};
   };
   io::Duration conflict_limit_;

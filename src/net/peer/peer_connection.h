@@ -5,7 +5,7 @@
 //
 // Failure: the first error closes the connection, and `on_closed` gets the reason, once: broken by the other side, a
 // malformed frame, or for kPeerSilenceLimit neither a whole frame nor kPeerMinProgressBytes of one (a half-open
-// connection, a damaged length). A full queue is only an error of send(). It does not concern replies, whose senders
+// connection, a damaged length). A full queue is only an error of send(). Replies are queued anyway: their senders
 // have asked has_capacity() before, or have no choice.
 //
 // Loop thread only. No callback runs inside send(), or after close().
@@ -51,7 +51,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   /// Writes now what the socket takes. The rest, and any error, is left to the end of the turn.
   void flush();
   void close();
-  /// Closes and has `on_closed` run, soon.
+  /// Closes the connection and runs `on_closed`, both in a posted task.
   void abort(std::string why);
 
   bool is_open() const { return open_; }
@@ -95,11 +95,11 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
   io::AsioLoop& loop_;
   const std::shared_ptr<Socket> socket_;
   const PeerConnectionOptions options_;
-  std::shared_ptr<const Events> events_;  // shared with a call of one of them, which may close the connection
+  std::shared_ptr<const Events> events_;  // shared with a running callback, which may close the connection
   bool open_ = true;
 
-  std::vector<char> input_;      // frames up to its size
-  std::size_t input_begin_ = 0;  // of what is not parsed yet
+  std::vector<char> input_;      // read buffer, for the frames that fit into it
+  std::size_t input_begin_ = 0;  // start of the unparsed bytes
   std::size_t input_end_ = 0;
   std::shared_ptr<char[]> large_;  // a frame that does not fit: gathered here, and handed on without a copy
   std::size_t large_size_ = 0;
@@ -107,7 +107,7 @@ class PeerConnection : public std::enable_shared_from_this<PeerConnection> {
 
   std::deque<Outgoing> queue_;
   std::size_t queued_bytes_ = 0;
-  std::uint64_t written_ = 0;  // bytes, ever
+  std::uint64_t written_ = 0;  // bytes written since the connection began
   std::uint64_t end_ = 0;
   std::size_t front_sent_ = 0;  // bytes of the first frame in the queue that have left
   std::vector<std::string_view> gather_;

@@ -59,7 +59,7 @@ Result<PeerClaim> read_hello(const peer::Hello& hello) {
 Status check_claim(const PeerIdentity& self, const PeerClaim& claim) {
   const PeerIdentity& caller = claim.identity;
   if (caller.boot_id == self.boot_id) {
-    // One that waits to join may ask itself, and hears that it waits.
+    // A node that waits to join may call its own address; the reply then says that it is waiting.
     return claim.guest() ? Status{} : fail(ErrorCode::kConflict, kReachedItself);
   }
   if (!caller.cluster_id.is_nil() && !self.cluster_id.is_nil() && caller.cluster_id != self.cluster_id) {

@@ -13,7 +13,7 @@ namespace walrus::net {
 
 inline constexpr std::uint32_t kPeerFormatVersion = 1;
 inline constexpr std::uint32_t kOldestPeerFormatVersion = 1;
-/// Why a node refuses a connection of its own.
+/// The error detail with which a node refuses a connection from itself.
 inline constexpr const char* kReachedItself = "the node has reached itself";
 
 struct PeerIdentity {
@@ -22,7 +22,7 @@ struct PeerIdentity {
   Uuid disk_id;
   Uuid boot_id;  ///< of this process; tells a restart from a copied directory
   std::string peer_address;
-  std::uint32_t metadata_level = 1;  ///< the highest that its program knows
+  std::uint32_t metadata_level = 1;  ///< the highest level that the node's program knows
 };
 
 /// A hello with well-formed fields.
@@ -36,7 +36,7 @@ struct PeerClaim {
 };
 
 /// Checks a node against the metadata: kIdentityRefused when the node was removed, its disk was replaced, or it does
-/// not know the cluster's metadata level; kUnavailable when another disk of it is known here, perhaps not for long.
+/// not know the cluster's metadata level; kUnavailable when the metadata has another disk for it, for now.
 /// Called on the loop of the object that has the check.
 using IdentityCheck = std::function<Status(NodeId node, const Uuid& disk_id, std::uint32_t metadata_level)>;
 
@@ -55,7 +55,7 @@ Status check_hello_reply(const PeerIdentity& self, NodeId expected_node, const p
 /// True when the reply comes from a member of another cluster than ours.
 bool foreign_cluster(const PeerIdentity& self, const peer::HelloReply& reply);
 
-/// 16 bytes, big-endian; empty for nil. The reverse gives nil for anything else than 16 bytes.
+/// 16 bytes, big-endian; empty for nil. The reverse gives nil for anything other than 16 bytes.
 std::string uuid_field(const Uuid& id);
 Uuid uuid_of_field(std::string_view bytes);
 

@@ -200,7 +200,7 @@ void PeerLink::on_hello_reply(const io::Message& message) {
   const PeerRefusal refusal{address_, verdict.error(), identity && !foreign, foreign};
   const bool perhaps_later = refused_by_them && verdict.error().code == ErrorCode::kUnavailable;
   if (context_.on_refused && !perhaps_later) context_.on_refused(refusal);
-  // A guest learns why it is refused. All others are told that the node cannot be reached.
+  // The calls of a joining node fail with the reason for its refusal. All other calls fail with kUnavailable.
   const bool guest = node_ == NodeId();
   give_up(identity && guest && !foreign ? verdict.error() : Error{ErrorCode::kUnavailable, verdict.error().message()});
 }
@@ -241,7 +241,7 @@ void PeerLink::on_timeout(std::uint64_t call_id) {
 
 void PeerLink::finish(std::uint64_t call_id, Result<io::Message> result) {
   const auto found = calls_.find(call_id);
-  if (found == calls_.end()) return;  // it timed out before
+  if (found == calls_.end()) return;  // the call has already timed out
   Call call = std::move(found->second);
   calls_.erase(found);
   call.reply(std::move(result));

@@ -93,7 +93,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   void on_ready();
   void on_reply(std::uint64_t call_id, io::Message message);
   void on_timeout(std::uint64_t call_id);
-  /// Back to idle, with a pause; everything in flight fails.
+  /// Returns to kIdle and delays the next attempt to connect; everything in flight fails.
   void give_up(const Error& why);
   void log_failure();
   void fail_calls(const Error& unsent_error);
@@ -103,9 +103,9 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   const NodeId node_;
   std::string address_;
   State state_ = State::kIdle;
-  std::uint64_t attempt_ = 0;  // of connecting; identifies late events of an earlier one
+  std::uint64_t attempt_ = 0;  // number of the attempt to connect; identifies late events of an earlier one
   std::shared_ptr<boost::asio::ip::tcp::socket> dialing_;
-  std::shared_ptr<Socket> connecting_;  // with a connection, and without a hello
+  std::shared_ptr<Socket> connecting_;  // connected, but the hello is not sent yet
   NameLookup lookup_;
   std::shared_ptr<PeerConnection> connection_;
   io::Timer connect_timer_;
@@ -113,7 +113,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   io::Duration pause_{};
   std::string last_failure_;
   std::optional<io::TimePoint> failing_since_;
-  std::optional<io::TimePoint> logged_at_;  // of these failures
+  std::optional<io::TimePoint> logged_at_;  // when the current run of failures was last logged
 
   std::deque<Waiting> waiting_;
   std::size_t waiting_bytes_ = 0;
@@ -121,7 +121,7 @@ class PeerLink : public std::enable_shared_from_this<PeerLink> {
   std::uint64_t next_call_ = 1;
 };
 
-/// An ErrorReply as the message that it travels in, and back.
+/// Convert an error to an ERROR_REPLY message, and such a message back to its error.
 io::Message error_message(const Error& error);
 Result<io::Message> result_of_reply(io::Message message);
 

@@ -28,7 +28,7 @@ void send_reply(const std::weak_ptr<PeerConnection>& weak, std::uint64_t call_id
                 Result<io::Message> result) {
   const auto connection = weak.lock();
   if (!connection || !connection->is_open()) return;
-  // The queue is full of replies to a node that reads much at once. It can ask for this one again.
+  // The queue is full of replies to a node that reads much at once. That node can repeat this call.
   if (result && !result->body.empty() && !consumes_records(type) && !connection->has_capacity(result->body.size())) {
     result = fail(ErrorCode::kOutcomeUnknown, "queue to the node is full");
   }
@@ -87,7 +87,7 @@ void PeerTransport::set_address(NodeId node, const std::string& host_port) {
 
 void PeerTransport::forget(NodeId node) {
   std::erase_if(inbound_, [&](const std::shared_ptr<Inbound>& inbound) {
-    // A guest may be its successor, which has another disk and asks to join.
+    // A guest with this node id may be the node's replacement, which has another disk and asks to join.
     if (inbound->claim.guest() || inbound->claim.identity.node_id != node) return false;
     inbound->connection->close();
     context_.loop.post([inbound] { inbound->closed(); });

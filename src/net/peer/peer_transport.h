@@ -57,7 +57,7 @@ class PeerTransport final : public io::Transport {
 
   void hang_up(NodeId node, const std::string& why) override;
 
-  /// The node has become part of a cluster; before any connection but a guest's is possible.
+  /// Called when the node has become part of a cluster. Until then it can connect only as a guest, to ask to join.
   void set_cluster_id(const Uuid& cluster_id);
 
   /// Takes over a connection whose hello was accepted. `closed` runs on this loop when it ends.
@@ -81,7 +81,7 @@ class PeerTransport final : public io::Transport {
   PeerLinkContext context_;
   io::Transport::Handler handler_;
   std::unordered_map<NodeId, std::shared_ptr<PeerLink>> links_;
-  std::set<std::shared_ptr<PeerLink>> guests_;  // of call_address()
+  std::set<std::shared_ptr<PeerLink>> guests_;  // the links of call_address()
   std::set<std::shared_ptr<Inbound>> inbound_;
   bool stopped_ = false;
 };
