@@ -9,7 +9,7 @@ namespace walrus {
 
 namespace {
 
-/// The reason for which the process ends is logged at every level, also with the log off.
+/// The reason why the process ends is logged at every log level, even with the log off.
 void log_last_line(std::string_view line) {
   log::write(log::Level::kError, line);
   log::flush();

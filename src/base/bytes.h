@@ -130,7 +130,7 @@ inline bool take_long_varint(std::string_view& from, std::int64_t& value) {
   }
   return false;
 }
-/// The same, with a fast path for one-byte varints, which most varints in a record are.
+/// Like take_long_varint(), with a fast path for one-byte varints, which most varints in a record are.
 inline bool take_varint(std::string_view& from, std::int64_t& value) {
   if (from.empty() || (from.front() & 0x80) != 0) return take_long_varint(from, value);
   value = unzigzag(static_cast<unsigned char>(from.front()));

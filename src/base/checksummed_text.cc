@@ -28,7 +28,7 @@ std::string number_file(std::string_view name, std::uint64_t number) {
 }
 
 std::optional<std::uint64_t> parse_number_file(std::string_view name, std::string_view file) {
-  const std::string_view rest = file.substr(file.find('\n') + 1);  // all of it, without a newline
+  const std::string_view rest = file.substr(file.find('\n') + 1);  // the whole file, if it has no newline
   std::uint64_t number = 0;
   std::from_chars(rest.data(), rest.data() + rest.size(), number);
   if (number_file(name, number) != file) return std::nullopt;

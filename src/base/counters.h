@@ -49,7 +49,7 @@ struct ErrorKind {
 /// Records that a work queue has given up.
 struct DeadLetterCount {
   std::uint64_t all = 0;
-  std::uint64_t dropped = 0;  ///< those for which it had no dead-letter topic
+  std::uint64_t dropped = 0;  ///< records for which the queue had no dead-letter topic
 };
 
 struct Counters {
@@ -65,9 +65,9 @@ struct Counters {
   std::map<ErrorKind, std::uint64_t> errors = {};
   std::uint64_t segments_sealed = 0;
 
-  // By the name of a partition. operator+=() leaves these out.
+  // The next two maps are keyed by partition name. operator+=() leaves them out.
   std::unordered_map<std::string, Traffic, NameHash, std::equal_to<>> by_partition = {};
-  std::map<std::pair<std::string, std::string>, DeadLetterCount> dead_letters = {};  ///< and of a work queue
+  std::map<std::pair<std::string, std::string>, DeadLetterCount> dead_letters = {};  ///< by partition and queue
   std::uint64_t generation = 1;                                                      ///< take() raises it
 
   DurationHistogram& durations(FrontEnd protocol, RequestClass kind) {

@@ -20,7 +20,7 @@ std::uint32_t crc32c(std::string_view bytes, std::uint32_t crc) {
 }
 
 std::uint32_t crc32c_combine(std::uint32_t first, std::uint32_t second, std::uint64_t second_bytes) {
-  // Polynomials modulo that of the CRC, with x^0 in the highest bit.
+  // Multiplies two polynomials modulo the CRC's polynomial, with x^0 in the highest bit.
   const auto multiply = [](std::uint32_t a, std::uint32_t b) {
     constexpr std::uint32_t kPolynomial = 0x82f63b78;
     std::uint32_t product = 0;

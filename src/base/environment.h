@@ -6,9 +6,9 @@
 
 namespace walrus {
 
-/// Without quotes, blanks and line ends around it.
+/// Returns `text` without the quotes, blanks and line ends around it.
 std::string without_quotes(std::string_view text);
-/// The value of an environment variable, likewise; empty if it is not set.
+/// The value of an environment variable, trimmed by without_quotes(); empty if it is not set.
 std::string environment_value(const char* name);
 
 }  // namespace walrus

@@ -1,4 +1,4 @@
-// Counts durations in fixed buckets, as Prometheus's histograms do. One thread.
+// A histogram of durations with fixed bucket bounds, as in Prometheus. One thread.
 #pragma once
 
 #include <array>

@@ -43,7 +43,7 @@ std::shared_ptr<spdlog::logger>& logger() {
   return *instance;
 }
 
-/// Null: the lines go to logger(). Earlier ones are kept, since other threads may be calling them.
+/// Null: the lines go to logger(). Earlier redirections are kept, since other threads may be calling them.
 struct Redirection {
   Sink sink;
   const Redirection* earlier = nullptr;

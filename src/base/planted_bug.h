@@ -34,7 +34,7 @@ enum class PlantedBug {
   kTimeoutAbortsNothing,     ///< the transaction of a producer that has died stays open
   kRollToFullNode,           ///< a leader whose disk is full rolls, although no other node has space
   kShortFileIsTrusted,       ///< an open segment is not compared with its synced length
-  kDoubtHasNoBound,          ///< after a loss of promises all later segments are suspect, too
+  kDoubtHasNoBound,          ///< after a replica has lost promises, all its later segments are suspect, too
   kRaftTailIsAlwaysTorn,     ///< a Raft log that ends before its witness counts as cut by a crash
   kMemberKeepsItsId,         ///< a member that has lost its log joins again under its old Raft id
   kReplicaSkipsRestartWait,  ///< a restarted replica counts for the end of a segment at once

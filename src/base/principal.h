@@ -8,15 +8,15 @@
 namespace walrus {
 
 struct Principal {
-  /// Longer names are cut. No ACL has one of this length, so a name that was cut matches none.
+  /// Longer names are cut. No ACL has a name of this length, so a name that was cut matches none.
   static constexpr std::size_t kMaxNameBytes = 1'025;
   static constexpr std::size_t kMaxGroups = 16;
 
   std::string user = {};
-  std::string address = {};              ///< without the port
-  std::string subject = {};              ///< of the certificate that names the user
-  bool by_password = false;              ///< so it is one of the cluster's users, and can be deleted
-  std::vector<std::string> groups = {};  ///< of its token, as many as fit; as in Access::Client
+  std::string address = {};  ///< without the port
+  std::string subject = {};  ///< of the certificate that names the user
+  bool by_password = false;  ///< logged in by password, so the user is one of the cluster's, and can be deleted
+  std::vector<std::string> groups = {};  ///< the groups of the client's token, as many as fit; as in Access::Client
 
   friend bool operator==(const Principal&, const Principal&) = default;
 };

@@ -13,17 +13,17 @@
 
 namespace walrus {
 
-/// For so long a roll, a failover, a write or a thread may be slow before that is a problem.
+/// How long a roll, a failover, a write or a thread may be slow before that counts as a problem.
 inline constexpr auto kProblemAfter = std::chrono::seconds(5);
 
 /// The numbers are sent between nodes.
 enum class ProblemKind : std::uint8_t {
   kUnwritable,
   kUnreadable,
-  kBadReplica,  ///< damaged, failed or lagging, while clients are served by others
+  kBadReplica,  ///< damaged, failed or lagging, while other replicas serve the clients
   kDiskFull,
   kDiskFailing,
-  kDamagedFile,  ///< other than a segment's
+  kDamagedFile,  ///< a file other than a segment's
   kRaftSuspended,
   kNotResponding,
 };
@@ -54,20 +54,20 @@ struct Problem {
   std::string text() const;
 };
 
-/// Problems with the same kind and cause are one.
+/// A list in which problems with the same kind and cause are merged.
 class Problems {
  public:
-  /// Further causes are counted with the last one of their kind.
+  /// Causes beyond this limit are merged into the last entry of their kind.
   static constexpr std::size_t kMaxCausesOfKind = 8;
 
   void add(const Problem& problem);
   void add(const Problems& more);
   void add(ProblemKind kind, std::string_view partition, std::string_view cause, std::string_view advice);
-  /// The counts stay.
+  /// Removes the partition names that `may_see` rejects. The counts stay.
   void keep_names_if(const std::function<bool(std::string_view partition)>& may_see);
 
   const std::vector<Problem>& list() const { return list_; }
-  /// The partitions with this kind of problem; of a kind that concerns none, its causes.
+  /// The number of partitions with this kind of problem or, if it concerns no partition, the number of its causes.
   std::uint64_t count(ProblemKind kind) const;
 
  private:

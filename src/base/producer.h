@@ -15,7 +15,7 @@ using ProducerId = StrongId<struct ProducerIdTag>;
 inline constexpr std::uint32_t kSequences = 0x8000'0000;
 inline constexpr std::uint16_t kMaxProducerEpoch = 0x7fff;
 
-/// Ids of Kafka producers: each Raft index stands for kIdsOfACommand of them, far above those of PRODUCER.
+/// Ids of Kafka producers: each Raft index stands for kIdsOfACommand of them, far above the verb PRODUCER's ids.
 inline constexpr std::uint64_t kFirstKafkaProducerId = 1ULL << 62;
 inline constexpr std::uint64_t kIdsOfACommand = 1024;
 constexpr ProducerId kafka_producer_id(std::uint64_t raft_index, std::uint64_t number) {

@@ -18,8 +18,8 @@ struct ClosedStreams {
   bool error = false;
 };
 
-/// Opens /dev/null in place of those that are closed, and returns which were. Reads of such an input fail (EBADF), what
-/// is written to such an output is discarded.
+/// Opens /dev/null in place of each closed stream, and returns which were closed. Reads of such an input fail (EBADF);
+/// what is written to such an output is discarded.
 ClosedStreams open_closed_streams();
 
 /// Formats onto stderr. When that cannot be written (a full disk, a closed pipe) the text is lost and the program

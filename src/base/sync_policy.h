@@ -31,7 +31,7 @@ struct SyncPolicy {
   friend bool operator==(const SyncPolicy&, const SyncPolicy&) = default;
 };
 
-/// The names above. kInvalidArgument for anything else.
+/// Parses the policy names above. kInvalidArgument for anything else.
 Result<SyncPolicy> parse_sync_policy(std::string_view text);
 std::string to_string(SyncPolicy policy);
 

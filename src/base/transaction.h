@@ -19,7 +19,7 @@ struct Watermarks {
   std::uint64_t aborts_version = 0;  ///< metadata of this version have all aborted transactions below last_stable
 
   Offset readable_end(Isolation isolation) const { return isolation == Isolation::kReadCommitted ? last_stable : high; }
-  /// All three only grow, so of two reports the higher values hold.
+  /// All three fields only grow, so the higher value of two reports is the current one.
   void raise_to(const Watermarks& other) {
     high = std::max(high, other.high);
     last_stable = std::max(last_stable, other.last_stable);
