@@ -28,7 +28,7 @@ class FrameDecoder {
     kNeedMore,       ///< nothing whole in the input; what is left of it must be presented again
     kFrame,          ///< `text` is a frame's text
     kInvalidLength,  ///< reply "ERR invalid frame length" and continue
-    kMustClose,      ///< the same, then close; all further input is ignored
+    kMustClose,      ///< reply "ERR invalid frame length", then close; all further input is ignored
   };
   struct Step {
     Event event = Event::kNeedMore;
@@ -38,7 +38,7 @@ class FrameDecoder {
   /// Frames of up to `max_frame_bytes` of text are accepted.
   explicit FrameDecoder(std::size_t max_frame_bytes = limits::kMaxFrameBytes);
 
-  /// From the next frame on.
+  /// Applies from the next frame on.
   void set_max_frame_bytes(std::size_t max_frame_bytes) { max_frame_bytes_ = max_frame_bytes; }
   std::size_t max_frame_bytes() const { return max_frame_bytes_; }
 

@@ -13,7 +13,7 @@
 
 namespace walrus::protocol {
 
-/// Of the option `wait`.
+/// Max value of the option `wait`.
 inline constexpr std::uint64_t kMaxWaitMs = std::chrono::milliseconds(limits::kMaxReadWait).count();
 
 /// `<offset>`, `earliest`, `latest` or `@<timestamp in milliseconds>`.
@@ -56,7 +56,7 @@ Result<FetchArguments> parse_fetch_arguments(std::string_view text);
 /// READ, COMMIT, SEEK and FORGET.
 struct GroupArguments {
   Position position = {};  ///< COMMIT (an offset) and SEEK
-  ReadBounds bounds = {};  ///< READ, as the members below
+  ReadBounds bounds = {};  ///< READ only, like the members below
   std::uint32_t wait_ms = 0;
   bool advance = true;  ///< commit=auto: the group's position advances past what is read
 

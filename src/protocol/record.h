@@ -33,7 +33,7 @@ struct RecordHeader {
 inline constexpr std::size_t kMaxHeaderNameBytes = 65'535;
 inline constexpr std::size_t kMaxHeaders = 65'535;
 
-/// In the position of a record to which a client gives its own timestamp.
+/// The offset in the position of a record to which a client gives its own timestamp.
 inline constexpr Offset kNoOffset{UINT64_MAX};
 
 /// The offset and timestamp of a stored record.
@@ -43,7 +43,7 @@ struct RecordPosition {
   friend bool operator==(const RecordPosition&, const RecordPosition&) = default;
 };
 
-/// Views into the frame that holds it.
+/// A record, as views into the frame that contains it.
 struct Record {
   std::optional<RecordPosition> position = {};
   std::optional<std::string_view> key = {};

@@ -19,7 +19,7 @@ Result<Request> parse_topic(Verb verb, std::string_view rest);
 
 /// "<topic> [name=value …]".
 Result<Request> parse_register(Verb verb, std::string_view rest);
-/// The same with at least one option.
+/// "<topic> name=value …": like parse_register(), but with at least one option.
 Result<Request> parse_alter(Verb verb, std::string_view rest);
 /// "<topic> <offset>".
 Result<Request> parse_trim(Verb verb, std::string_view rest);

@@ -122,7 +122,7 @@ struct Token {
 
 /// Arguments of HELLO.
 struct Hello {
-  std::uint64_t max_frame_bytes = 0;  ///< that the client asks for on this connection; 0: no change
+  std::uint64_t max_frame_bytes = 0;  ///< the limit that the client asks for on this connection; 0: no change
   std::optional<bool> nulls = {};     ///< whether records say that their value is null; nothing: no change
   friend bool operator==(const Hello&, const Hello&) = default;
 };

@@ -16,7 +16,8 @@ namespace walrus::protocol {
 /// kInvalidArgument when the text is not a position.
 Result<std::string> normalize_position(std::string_view text);
 
-/// The same for a time, whose @ may be left out: milliseconds since 1970. "latest" is after all times.
+/// Parses a time as normalize_position() does, but the @ may be left out. Returns milliseconds since 1970. "latest" is
+/// after all times.
 Result<std::int64_t> parse_typed_time(std::string_view text);
 
 }  // namespace walrus::protocol
