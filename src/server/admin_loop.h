@@ -19,13 +19,13 @@ namespace walrus::server {
 
 class AdminLoop {
  public:
-  /// What it asks of the node. All of them run on `loop`.
+  /// What the admin loop needs from the node. The functions run on `loop`.
   struct NodeSide {
     io::Loop& loop;
     io::Transport& transport;
     std::function<void(std::move_only_function<void(stats::NodeMetrics)> done)> metrics;
     std::function<std::string(http::Probe)> fault;
-    bool status_only = false;  ///< status_only.h
+    bool status_only = false;  ///< see status_only.h
   };
 
   /// `loop` is not running yet. It outlives the loops of the shards, which post to it.

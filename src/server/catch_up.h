@@ -1,9 +1,9 @@
 // Tells when a node that has started has all its replicas again, so that a rolling restart can take the next one.
 //
-// That is so when no segment lacks a replica that this node could hold, and no leader has lately shown one of its
-// replicas of an open segment to be behind. From then on it stays so: a later loss of another node must not make this
-// one unready. Nor must another node's damage: a segment of which no intact replica is left does not count. Node loop
-// only.
+// The node has caught up when no segment lacks a replica that it could store, and no leader has lately shown one of its
+// replicas of an open segment to be behind. From then on it stays caught up: a later loss of another node must not make
+// this one unready. Nor must another node's damage: a segment of which no intact replica is left does not count. Node
+// loop only.
 #pragma once
 
 #include "io/loop.h"

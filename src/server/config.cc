@@ -97,7 +97,7 @@ Result<CommandLine> parse_arguments(std::vector<std::string> arguments) {
       ->needs(restore);
   app.add_flag("--drill", line.drill, "rehearse the restore: this cluster never writes to the bucket")->needs(restore);
   try {
-    std::ranges::reverse(arguments);  // as CLI11 wants a vector
+    std::ranges::reverse(arguments);  // CLI11 wants the arguments in reverse order
     app.parse(std::move(arguments));
   } catch (const CLI::Success& success) {
     std::ostringstream text;
@@ -129,8 +129,8 @@ std::string unquoted(const std::string& text) {
   return quoted ? value.substr(1, value.size() - 2) : value;
 }
 
-/// A variable overrides the file. But the image's defaults do not, or a port for 127.0.0.1 would be open to all; and
-/// an empty one, as a template leaves it for a missing value, does not turn off what protects the node.
+/// A variable overrides the file. The image's defaults do not, or a port meant for 127.0.0.1 would be open to all. An
+/// empty variable, as a template leaves it for a missing value, may not override a setting that protects the node.
 Result<GivenSettings> read_environment(const Environment& environment, const GivenSettings& file,
                                        const GivenSettings& flags) {
   const std::string image_defaults = ' ' + environment(kImageDefaultsVariable).value_or("") + ' ';

@@ -27,7 +27,7 @@
 
 namespace walrus::server {
 
-/// It contains a password, so it is not a regular setting: it has no flag, and is never printed.
+/// This variable contains a password, so it is not a regular setting: it has no flag, and is never printed.
 inline constexpr const char* kAdminUserVariable = "WALRUS_ADMIN_USER";
 
 enum class TlsClients : std::uint8_t {
@@ -46,7 +46,7 @@ struct Origin {
 /// Values by the name of a listener, in the order in which they were given.
 using ByListener = std::vector<std::pair<std::string, std::string>>;
 
-/// Of --restore-from. They are only flags, so that no file or variable restores a wiped node by mistake.
+/// The options of --restore-from. They are only flags, so that no file or variable restores a wiped node by mistake.
 struct RestoreFlags {
   std::int64_t at_ms = INT64_MAX;
   std::uint64_t timeline = 0;
@@ -101,7 +101,7 @@ struct Config {
   std::uint16_t kafka_port = 0;  ///< 0: none
   std::string kafka_advertise;   ///< host or host:port; empty: kafka_host
   ByListener kafka_listeners;    ///< host:port; see kafka_listeners.h
-  ByListener kafka_advertised;   ///< likewise
+  ByListener kafka_advertised;   ///< host:port; see kafka_listeners.h
   ByListener kafka_protocols;
   std::uint32_t kafka_max_message_bytes = limits::kMessageBytes;
   std::uint32_t max_transaction_timeout_ms = limits::kMaxTransactionTimeout.count();
@@ -110,8 +110,8 @@ struct Config {
   bool kafka_placeholder_replicas = false;
   std::string tls_certificate;  ///< empty: no TLS
   std::string tls_key;          ///< empty: in the file of the certificate
-  std::string tls_ca;           ///< of the nodes' certificates
-  std::string tls_client_ca;    ///< of clients' certificates; empty: none are requested
+  std::string tls_ca;           ///< the CA of the nodes' certificates
+  std::string tls_client_ca;    ///< the CA of clients' certificates; empty: none are requested
   TlsClients tls_clients = TlsClients::kRequired;
   bool tls_nodes_optional = false;
   std::string admin_user_file;

@@ -44,7 +44,7 @@ std::string losses_of(const metadata::View& view, const metadata::PartitionInfo&
 }
 
 /// The segments with files or with batches in a WAL that the metadata has never had. If there are any, the WALs are
-/// emptied into the files, since the next start would bring back what is moved.
+/// replayed into the files first; otherwise the next start would recreate the files that set_aside() moves.
 Result<std::vector<storage::SegmentKey>> find_unknown_segments(io::Disk& disk, const std::string& directory,
                                                                const metadata::View& view) {
   WALRUS_ASSIGN(const storage::Inspection found, storage::inspect(disk, directory, {}));
@@ -73,7 +73,7 @@ Result<bool> read_content(io::Disk& disk, const std::string& directory, storage:
   return transactional;
 }
 
-/// Not of partitions with compaction or transactions: their files are not understood without the lost entries.
+/// Skips partitions with compaction or transactions: their files cannot be interpreted without the lost Raft entries.
 Result<std::map<PartitionId, metadata::SegmentContents>> find_later_segments(io::Disk& disk,
                                                                              const std::string& directory,
                                                                              const metadata::View& view) {
@@ -109,8 +109,8 @@ Result<bool> has_transactions_or_compaction(io::Disk& disk, const std::string& d
   return false;
 }
 
-/// A line for each segment that the metadata still does not know. Its partition will give the segment's id again, so
-/// its file goes to quarantine/. The id of an unknown partition is never given again, so that file stays.
+/// A line for each segment that the metadata still does not know. Its partition will reuse the segment's id, so
+/// its file goes to quarantine/. The id of an unknown partition is never reused, so that file stays.
 Result<std::string> set_aside(io::Disk& disk, const std::string& directory, const metadata::View& view,
                               const std::vector<storage::SegmentKey>& unknown, const storage::Inspection& found) {
   std::string text;

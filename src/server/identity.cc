@@ -40,7 +40,7 @@ Result<bool> holds_data(io::Disk& disk, const std::string& directory) {
   return std::ranges::any_of(partitions, [](const std::string& name) { return name != "lost+found"; });
 }
 
-/// The node runs without one, for example on a full disk, and the next start tries again.
+/// If the copy cannot be stored, for example on a full disk, the node runs without it and the next start tries again.
 void store_copy(io::Disk& disk, const std::string& directory, const std::string& text) {
   const std::string path = storage::layout::identity_copy(directory);
   if (disk.read_file(path) == text) return;
@@ -49,7 +49,7 @@ void store_copy(io::Disk& disk, const std::string& directory, const std::string&
   if (!stored) log::warn("the identity has no second copy: {}", stored.error().message());
 }
 
-/// What is left of an emptied directory must not speak for the new disk.
+/// Witness files that are left in an emptied directory describe the old disk, and must not apply to the new one.
 Status remove_witnesses(io::Disk& disk, const std::string& directory) {
   const std::string witnesses = storage::layout::witness_directory(directory);
   const auto names = disk.list(witnesses);

@@ -95,8 +95,8 @@ Status apply_only_advertised(const Config& config, KafkaListener& listener) {
       "--kafka-advertise {}://…: --kafka-port requires TLS; a port without it is one of --kafka-listeners", name));
 }
 
-/// Kafka's maps name listeners that a node does not have. Beside a listener without a protocol, such a name is taken
-/// for a misspelt one: that listener would be less secure than it was meant to be.
+/// A protocol map from Kafka may name listeners that this node does not have. But if some listener has no protocol,
+/// such a name counts as misspelt: that listener would be less secure than it was meant to be.
 Status check_unused_protocols(const Config& config, const std::vector<KafkaListener>& listeners) {
   const auto lacking = std::ranges::find_if(listeners, [&](const KafkaListener& listener) {
     const bool by_advertised = config.kafka_listeners.empty() && config.kafka_advertised.size() == 1;

@@ -25,7 +25,7 @@ struct KafkaListener {
   bool needs_login = false;
 };
 
-// Each adds one value of its setting.
+// Each of these functions adds one value of its setting to `config`.
 Status add_kafka_listener(Config& config, const std::string& value);
 Status add_kafka_advertised(Config& config, const std::string& value);
 Status add_kafka_protocol(Config& config, const std::string& value);

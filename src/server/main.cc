@@ -75,7 +75,7 @@ std::vector<std::string> variable_names() {
 }  // namespace
 
 /// jemalloc's defaults, which MALLOC_CONF overrides. A batch of Kafka's default size, 16 KiB, is a "large" allocation
-/// to it. These keep enough of them in each thread's cache, and without a page of padding each.
+/// to jemalloc. These options keep enough such allocations in each thread's cache, without a page of padding each.
 extern "C" {
 const char* malloc_conf = "cache_oblivious:false,tcache_nslots_large:200";
 }

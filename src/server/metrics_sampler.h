@@ -13,8 +13,8 @@ namespace walrus::server {
 
 class MetricsSampler {
  public:
-  /// All of them outlive it, and the transport has stopped before it is destroyed. `stored_partitions`: as many as the
-  /// data directory names.
+  /// The references outlive the sampler, and the transport has stopped before the sampler is destroyed.
+  /// `stored_partitions` is the number of partitions in the data directory's metadata.
   MetricsSampler(io::Loop& loop, io::PosixDisk& disk, io::Transport& transport, const ThreadContext& context,
                  std::size_t stored_partitions)
       : loop_(loop), disk_(disk), transport_(transport), context_(context), stored_partitions_(stored_partitions) {}

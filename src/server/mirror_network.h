@@ -19,7 +19,7 @@ namespace walrus::server {
 
 class MirrorNetwork final : public mirror::Network {
  public:
-  /// `loop` outlives it, and it outlives its links.
+  /// `loop` outlives this object, which outlives its links.
   MirrorNetwork(io::AsioLoop& loop, NodeId self, std::string directory)
       : loop_(loop), self_(self), directory_(std::move(directory)) {}
 
@@ -38,7 +38,7 @@ class MirrorNetwork final : public mirror::Network {
   const NodeId self_;
   const std::string directory_;
   std::map<std::string, std::shared_ptr<const security::TlsContext>>
-      tls_;                         // by a hash of the files; making one is slow
+      tls_;                         // by a hash of the files; making a context is slow
   std::size_t received_bytes_ = 0;  // of incomplete responses
   MirrorTokens tokens_{loop_};
 };

@@ -11,7 +11,7 @@
 namespace walrus::server {
 namespace {
 
-/// Each connection to a source that is silent may leave a callback, until the provider has responded.
+/// Bounds the callbacks that wait for the provider's response: each connection to a silent source may leave one behind.
 constexpr std::size_t kMaxWaitingLogins = 1'024;
 
 oidc::ClientLogin client_of(const mirror::Credentials& credentials) {

@@ -21,7 +21,7 @@ class MirrorTokens {
  public:
   using Done = std::move_only_function<void(Result<std::string>)>;
 
-  /// `loop` outlives it. Its destruction interrupts the requests, and waits for their threads.
+  /// `loop` outlives this object. The destructor interrupts the requests, and waits for their threads.
   explicit MirrorTokens(io::Loop& loop) : loop_(loop) {}
 
   void get(const mirror::Credentials& credentials, Done done);
@@ -31,7 +31,7 @@ class MirrorTokens {
   struct Entry {
     std::string token;
     io::TimePoint used_until{};
-    std::vector<Done> waiting;  // for `request`
+    std::vector<Done> waiting;  // callbacks that wait for `request`
     std::jthread request;
   };
 

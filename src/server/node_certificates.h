@@ -67,14 +67,14 @@ class NodeCertificates {
 
   const Config& config_;
   std::unique_ptr<net::TlsPort> clients_;
-  std::unique_ptr<net::TlsPort> tls_only_;  // the same, whatever --tls-clients says of clients without TLS
+  std::unique_ptr<net::TlsPort> tls_only_;  // like clients_, but requires TLS whatever --tls-clients says
   std::unique_ptr<net::TlsPort> admin_;
   std::unique_ptr<net::TlsPort> called_by_nodes_;
   std::unique_ptr<net::TlsPort> calls_nodes_;
   std::map<std::string, Fault> faults_;  // of the certificate in use
-  std::string in_use_;                   // fingerprint of the files
-  std::string last_seen_;                // likewise
-  std::string refused_;                  // likewise; was logged
+  std::string in_use_;                   // fingerprint of the files in use
+  std::string last_seen_;                // fingerprint of the files at the last poll
+  std::string refused_;                  // fingerprint of the files whose refusal was logged
   io::Timer next_poll_;
 };
 

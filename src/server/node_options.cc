@@ -9,7 +9,7 @@
 namespace walrus::server {
 namespace {
 
-/// A rename keeps it, and no program that copies files can. 0 if the file system has none.
+/// A rename keeps a file's birth time, but no program that copies files can. 0 if the file system records none.
 std::int64_t birth_time_ns(const std::string& path) {
   struct statx status{};
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_BTIME, &status) != 0 || (status.stx_mask & STATX_BTIME) == 0) return 0;

@@ -18,7 +18,7 @@ struct ProcessLimits {
 /// content of /proc/self/cgroup, and `root` is where the groups are mounted. A quota of 1.5 processors counts as 2.
 ProcessLimits cgroup_limits(const std::string& membership, const std::string& root);
 
-/// Those of this process, with its affinity mask.
+/// The limits of this process, from its control groups and its CPU affinity mask.
 ProcessLimits own_limits();
 
 /// The settings whose defaults depend on the limits.

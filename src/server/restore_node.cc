@@ -15,7 +15,7 @@ namespace walrus::server {
 namespace {
 
 Status fill_directory(io::Disk& disk, const std::string& directory, const Config& config) {
-  io::AsioLoop source("restore");  // of time and random numbers
+  io::AsioLoop source("restore");  // provides the time and random numbers
   const backup::RestoreOptions options{.choice = {.at_ms = config.restore->at_ms, .timeline = config.restore->timeline},
                                        .location = config.bucket.location,
                                        .drill = config.restore->drill,

@@ -1,6 +1,6 @@
 // walrusd --restore-from: fills an empty node directory from a checkpoint (backup/format/restore.h). The directory is
-// built under another name, so an interrupted restore leaves it empty. One that the same flags have filled is left as
-// it is, since a supervisor restarts the node with them. Blocking.
+// built under another name, so an interrupted restore leaves it empty. A directory that the same flags have filled
+// is left as it is, since a supervisor restarts the node with them. Blocking.
 #pragma once
 
 #include "base/result.h"

@@ -60,7 +60,7 @@ void Server::run(std::function<Result<Config>()> read_again) {
   loop_.run();
 }
 
-// While it runs.
+// While the node runs.
 
 void Server::on_cluster_id(const Uuid& cluster_id) {
   identity_.cluster_id = cluster_id;
@@ -115,7 +115,7 @@ void Server::exit_refused(const std::string& reason) {
 }
 
 void Server::check_join_addresses() {
-  // A restarted node does not join again. But if an address belongs to another cluster, it or the directory is wrong.
+  // A restarted node does not join again. But another cluster at an address means a wrong address or directory.
   if (identity_.cluster_id.is_nil()) return;
   for (const std::string& address : config_.join) {
     if (address == peer_address_) continue;
@@ -162,7 +162,7 @@ void Server::warn_of_listeners(const metadata::View& view) {
 void Server::remind_until_ready() {
   reminder_ = loop_.after(kReminderInterval, [this] {
     if (ready_logged_) return;
-    notify_systemd("READY=1\nSTATUS=waits for other nodes");  // whoever starts this node may start those next
+    notify_systemd("READY=1\nSTATUS=waits for other nodes");  // whoever starts this node may start the others next
     if (!identity_.cluster_id.is_nil() && repeated_warnings_.due("no leader", loop_.now())) {
       log::warn("no Raft leader is known yet; a majority of the voters must be up");
     }

@@ -108,14 +108,14 @@ class Server {
   std::unique_ptr<net::TcpAcceptor> peer_port_;
   std::unique_ptr<net::TcpAcceptor> client_port_;
   std::unique_ptr<NodeSecurity> security_;
-  std::vector<std::unique_ptr<net::TcpAcceptor>> kafka_acceptors_;  // of each listener
+  std::vector<std::unique_ptr<net::TcpAcceptor>> kafka_acceptors_;  // one for each listener
   std::unique_ptr<net::TcpAcceptor> admin_port_;                    // null unless --admin-port is given
   std::unique_ptr<net::PeerTransport> transport_;
   std::unique_ptr<object_store::BucketThreads> bucket_;  // null without --bucket
   std::unique_ptr<node::Node> node_;
   metadata::MetadataClient::Subscription readiness_;
-  std::unique_ptr<CatchUp> catch_up_;      // from when the node is ready
-  std::unique_ptr<FirstUser> first_user_;  // null unless --admin-user-file is given
+  std::unique_ptr<CatchUp> catch_up_;      // null until the node is ready
+  std::unique_ptr<FirstUser> first_user_;  // null unless the configuration names an administrator
   std::shared_ptr<net::ConnectionCount> connections_ = std::make_shared<net::ConnectionCount>();
   std::map<std::string, std::string> foreign_join_;  ///< address → reason of the refusal, for check_foreign_join()
   std::set<std::string> reported_founders_;          ///< addresses that check_foreign_join() has logged
@@ -132,7 +132,7 @@ class Server {
   bool ready_logged_ = false;
   bool serves_kafka_ = false;
   bool admin_stopped_ = false;
-  bool status_only_ = false;  // status_only.h
+  bool status_only_ = false;  // see status_only.h
   io::Timer reminder_;
   io::RunningFlow stop_;
 };

@@ -73,7 +73,7 @@ Status Server::bind_ports() {
 }
 
 /// A node without users whose configuration names an administrator denies access until that user is created. So does
-/// one whose users cannot be read.
+/// a node whose users cannot be read.
 access::AtStart Server::access_at_start(const metadata::View* stored) const {
   return {.stored = stored != nullptr ? stored->access() : std::make_shared<const metadata::Access>(),
           .awaits_user = stored != nullptr && security_->first_user() && stored->partition_count() == 0,

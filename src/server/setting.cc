@@ -133,7 +133,7 @@ std::vector<Setting> kafka_settings() {
   };
 }
 
-/// From a second up to `max_ms`.
+/// Accepts a time from one second up to `max_ms`.
 Assign retention_time(std::chrono::milliseconds metadata::RetentionTimes::* member, std::uint64_t max_ms,
                       bool may_be_forever = false) {
   return [=](Config& config, const std::string& text) -> Status {

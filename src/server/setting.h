@@ -30,7 +30,7 @@ const std::vector<Setting>& settings();
 /// if it copied any.
 bool note_changed_settings(std::vector<Origin>& in_force, const std::vector<Origin>& now);
 
-/// For this process.
+/// The defaults that fit the processor and memory limits of this process.
 const SizedDefaults& sized_defaults();
 
 }  // namespace walrus::server

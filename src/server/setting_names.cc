@@ -55,7 +55,7 @@ std::optional<std::string> meant_variable(const std::string& name) {
   const std::string variable = as_variable(name);
   if (variable.size() == name.size()) return std::nullopt;  // without the prefix: another program's
   std::vector<Names> known = known_names();
-  known.push_back({"admin-user", kAdminUserVariable});  // which is no setting, so that a file has no password
+  known.push_back({"admin-user", kAdminUserVariable});  // not a setting, so that no file contains a password
   const auto meant = nearest_name(variable, known);
   if (!meant || meant->variable == name) return std::nullopt;
   return meant->variable;

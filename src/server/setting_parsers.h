@@ -37,11 +37,11 @@ Assign number(Member Config::* member, std::uint64_t min_value,
 }
 
 Assign port(std::uint16_t Config::* member);
-/// Up to a day.
+/// Accepts up to a day.
 Assign milliseconds(std::chrono::milliseconds Config::* member, std::uint64_t min_value);
-/// Up to a year.
+/// Accepts up to a year.
 Assign seconds(std::chrono::seconds Config::* member);
-/// Kafka writes -1 for no limit.
+/// Accepts a limit. Both 0 and Kafka's -1 mean no limit.
 Assign bound(std::uint64_t Config::* member);
 Assign text(std::string Config::* member, bool may_be_empty = false);
 /// A host's name or address; `port` is the flag where its port belongs.

@@ -52,7 +52,7 @@ Result<std::unique_ptr<ShardThread>> ShardThread::open(ThreadContext& context, s
   return self;
 }
 
-/// What stands between a client and the shard: connections and logins.
+/// Builds the parts between a client and the shard: connections and logins.
 void ShardThread::open_client_side(ThreadContext& context) {
   const Config& config = context.config;
   access_ =
@@ -109,7 +109,7 @@ void ShardThread::close_clients(io::TimePoint deadline, io::Task done) {
   sessions_->stop(std::max(left, 2 * limits::kGoodbyeTime), std::move(done));
 }
 
-/// The last responses to other nodes may hold records that those nodes have consumed on behalf of their clients.
+/// The last responses to other nodes may contain records that those nodes have consumed on behalf of their clients.
 io::Flow<> ShardThread::drain_peers(io::Task done) {
   transport_->mark_replies();
   const io::TimePoint deadline = loop_.now() + limits::kDrainTimeout;

@@ -38,7 +38,7 @@ struct ThreadContext {
   std::shared_ptr<net::ConnectionCount> connections;
   NodeSecurity& security;
   access::AtStart access_at_start;
-  // Any thread may call these, and any may run `done`.
+  // Any thread may call these functions, and `done` may run on any thread.
   std::function<void(std::move_only_function<void(stats::NodeMetrics)> done)> metrics;
   std::function<void(access::Caller client, TextDone done)> stats;  ///< builds the reply to STATS
   std::function<void(const net::PeerRefusal&)> on_refused;

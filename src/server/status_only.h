@@ -1,7 +1,7 @@
 // Keeps an upgrade from making a monitoring port writable. Versions without the HTTP API served only /healthz and
 // /metrics on the admin port, so operators may have opened it to others, for example through a tunnel to loopback.
 //
-// A directory that such a version ran last gets the file `http_status_only`, before the node registers its new metadata
+// A directory last used by such a version gets the file `http_status_only`, before the node registers its new metadata
 // level. While the file exists, --http-api auto means status. Blocking; any one thread.
 #pragma once
 

@@ -6,7 +6,7 @@
 
 namespace walrus::server {
 
-/// Lists it, and writes, reads and deletes a small object. A drill only lists. OK without a bucket.
+/// Lists the bucket, and writes, reads and deletes a small object. A drill only lists. OK without a bucket.
 Status try_bucket(const Config& config);
 
 }  // namespace walrus::server

@@ -57,13 +57,14 @@ std::string from_ascii(std::string_view ascii) {
 /// the library would reject or misread (`level = info`, `data-dir = 1_0`) keeps its meaning.
 struct Prepared {
   std::string toml;
-  std::map<std::size_t, std::vector<std::string>> plain;   // values by line
-  std::map<std::size_t, std::vector<std::string>> former;  // of lines whose escapes are TOML's
+  std::map<std::size_t, std::vector<std::string>> plain;  // values by line
+  // Values as version 0.1 read them, for lines with TOML's escapes.
+  std::map<std::size_t, std::vector<std::string>> former;
 };
 
 Result<Prepared> prepare(std::string_view text) {
   Prepared prepared;
-  std::set<std::string, std::less<>> names;  // of the section
+  std::set<std::string, std::less<>> names;  // the names seen in the current section
   for (std::size_t number = 1; !text.empty(); ++number) {
     std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));

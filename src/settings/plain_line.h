@@ -15,10 +15,10 @@ struct PlainLine {
   std::vector<std::string> values;  ///< one, or those of an array
 };
 
-/// None when `line` is something else.
+/// Nullopt when `line` does not have this form.
 std::optional<PlainLine> parse_plain_line(std::string_view line);
 
-/// Empty, or a comment.
+/// True if the line is empty or only a comment.
 bool is_blank_line(std::string_view line);
 
 }  // namespace walrus::settings
