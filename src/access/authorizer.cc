@@ -23,7 +23,7 @@ std::string describe(Operation operation, Resource resource, std::string_view na
   return fmt::format("{} {} {}", word_for(operation), word_for(resource), name.substr(0, limits::kMaxTopicNameBytes));
 }
 
-/// For a refusal. Empty unless the only DENY is that of a group which the token does not list.
+/// A hint to append to a refusal. Empty unless the only DENY is that of a group which the token does not list.
 std::string note_on_groups(const metadata::AccessPtr& access, const Caller& caller, Operation operation,
                            Resource resource, std::string_view name) {
   metadata::Access::Client client = caller.client();
@@ -120,7 +120,7 @@ bool Authorizer::has_password(const Caller& caller) const {
 
 bool Authorizer::names_local_user(const TokenUser& user) const {
   if (access_->users.contains(user.name)) return true;
-  // Earlier versions have let users have such names.
+  // Earlier versions allowed user names that begin with the prefix of groups.
   for (auto local = access_->users.lower_bound(metadata::kGroupPrefix);
        local != access_->users.end() && local->first.starts_with(metadata::kGroupPrefix); ++local) {
     if (std::ranges::binary_search(user.groups, local->first)) return true;
@@ -229,7 +229,7 @@ Status Authorizer::check_topic(Caller& caller, Operation operation, std::string_
 bool Authorizer::may_use_topic(Caller& caller, Operation operation, std::string_view name) const {
   const auto topic = metadata::topic_of_partition_name(name);
   if (!topic) return may(caller, operation, Resource::kTopic, name);
-  // Topics from earlier versions may have such a name. The error does not reveal whether one exists.
+  // A topic from an earlier version may be named like a partition. The error does not reveal whether one exists.
   const metadata::PartitionPtr partition = metadata_.view()->find_partition(name);
   const auto [granted, other] = partition && partition->index == 0 ? std::pair(name, *topic) : std::pair(*topic, name);
   return !denies(caller, operation, other) && may(caller, operation, Resource::kTopic, granted);

@@ -21,10 +21,10 @@ namespace walrus::access {
 
 /// What a node knows of users at its start.
 struct AtStart {
-  metadata::AccessPtr stored = {};  ///< from its data directory; used until it has the cluster's
+  metadata::AccessPtr stored = {};  ///< users and ACLs from the data directory; used until the cluster's arrive
   bool awaits_user = false;         ///< until the cluster has its first user, nobody may do anything here
   bool requires_login = false;      ///< a client without a login may do nothing, regardless of ACLs
-  bool is_damaged = false;          ///< its users cannot be read, and `stored` allows nothing
+  bool is_damaged = false;          ///< the stored users cannot be read, and `stored` allows nothing
 };
 
 class Authorizer {
@@ -52,7 +52,7 @@ class Authorizer {
   /// All ACLs that the action needs. `topic` may be the name of a partition.
   Status check(Caller& caller, Action action, std::string_view topic = {}, std::string_view group = {}) const;
 
-  /// metadata::kAny: every topic.
+  /// With the name metadata::kAny, asks whether the client may see every topic.
   bool may_see_topic(Caller& caller, std::string_view name) const;
   /// As in Kafka's ListGroups, `describe cluster` shows all groups.
   bool may_see_group(Caller& caller, std::string_view name) const;
@@ -62,7 +62,7 @@ class Authorizer {
   /// Like needs_authentication(), but regardless of ACLs: its password is gone, its token has expired, or the node
   /// requires a login.
   bool lacks_login(const Caller& caller) const;
-  /// Whether the user of a valid token may log in. kLoginFailed if it would get the rights of another.
+  /// Whether the user of a valid token may log in. kLoginFailed if it would get the rights of another user.
   Status check_token_user(const TokenUser& user) const;
   /// The quota of the client's user on this node; 0: no limit.
   std::uint64_t bytes_per_second(const Caller& caller) const;
@@ -84,9 +84,9 @@ class Authorizer {
 
   metadata::MetadataClient& metadata_;
   const io::Loop* const clock_;
-  const metadata::AccessPtr nobody_;  // while the first user is awaited
+  const metadata::AccessPtr nobody_;  // allows nothing; used while the first user is awaited
   const bool requires_login_;
-  const bool was_damaged_;  // at the start
+  const bool was_damaged_;  // AtStart::is_damaged
   metadata::AccessPtr access_;
   std::set<std::string, std::less<>> anonymous_hosts_;  // of access_
   std::function<void()> changed_;
@@ -95,7 +95,7 @@ class Authorizer {
   metadata::MetadataClient::Subscription changes_;
 };
 
-/// "write"
+/// The word for an operation or a resource, such as "write" or "topic".
 std::string_view word_for(metadata::Operation operation);
 std::string_view word_for(metadata::Resource resource);
 

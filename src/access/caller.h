@@ -17,9 +17,9 @@ struct Caller {
   std::string subject = {};  ///< of the certificate that names the user
   /// SCRAM stored key of the password used to log in. If that changes, the connection loses all permissions.
   std::string stored_key = {};
-  TokenUserPtr token = {};  ///< with which it has logged in. When that expires, the connection loses all permissions
+  TokenUserPtr token = {};  ///< the token of the login, if any. When it expires, the connection loses all permissions
   bool encrypted = false;
-  bool needs_login = false;                      ///< its listener requires one, regardless of ACLs
+  bool needs_login = false;                      ///< the client's listener requires a login, regardless of ACLs
   std::vector<std::string> groups_to_keep = {};  ///< see Principal::groups; as of the login
 
   bool logged_in() const { return user != metadata::kAnonymous; }

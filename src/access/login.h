@@ -27,7 +27,7 @@
 
 namespace walrus::access {
 
-/// Of all shards of a node; any thread.
+/// Counts the logins of all shards of a node. Any thread.
 struct LoginCounters {
   std::atomic<std::uint64_t> succeeded = 0;
   std::atomic<std::uint64_t> failed = 0;
@@ -66,7 +66,7 @@ class Login : public std::enable_shared_from_this<Login> {
   struct Response {
     std::string message;
     bool last = false;             ///< the client has logged in
-    std::int64_t lifetime_ms = 0;  ///< after which it has to log in again; 0: never
+    std::int64_t lifetime_ms = 0;  ///< after this time the client has to log in again; 0: never
   };
   using Done = std::move_only_function<void(Result<Response>)>;
 
@@ -80,11 +80,11 @@ class Login : public std::enable_shared_from_this<Login> {
   bool in_flight() const { return plain_ || hash_ || bearer_; }
 
   bool takes_tokens() const { return authenticator_.provider != nullptr; }
-  /// Of a frame from a client that has to log in.
+  /// Max size of a frame from a client that has to log in.
   std::size_t max_message_bytes() const {
     return limits::kMaxUnauthenticatedFrameBytes + (takes_tokens() ? limits::kMaxOidcTokenBytes : 0);
   }
-  /// In place of on_message(), after OAUTHBEARER was chosen: one step, also for a token that is refused.
+  /// Replaces on_message() after OAUTHBEARER was chosen. The login takes one step, even if the token is refused.
   void on_token(BearerMessage message, Done done);
   /// Logs in a browser that comes back from the provider. REQUIRES: takes_tokens().
   void on_sign_in(IdentityProvider::SignIn sign_in, Done done);
@@ -94,7 +94,7 @@ class Login : public std::enable_shared_from_this<Login> {
  private:
   void on_plain(std::string_view message, Done done);
   void on_bearer(std::string_view message, Done done);
-  /// For the provider, to end the login on this loop. `acts_as`: as in BearerMessage.
+  /// Returns the callback for the provider, which ends the login on this loop. `acts_as`: as in BearerMessage.
   IdentityProvider::Done when_checked(std::string acts_as, Done done);
   void on_scram(std::string_view message, Done done);
   /// What the client's password is checked against.
@@ -102,9 +102,9 @@ class Login : public std::enable_shared_from_this<Login> {
   /// Runs `check` when it is the client's turn.
   void in_turn(const std::string& user, std::move_only_function<void(Done)> check, Done done);
   void end(const std::string& user, Result<std::string> last, Done done);
-  /// `wrong`, unless the cluster may have another password than the one that was checked.
+  /// Returns `wrong`, unless the cluster may have another password than the one that was checked.
   Error refusal(const std::string& user, const Error& wrong) const;
-  /// Null when the user has none.
+  /// Null when the user has no credential for `hash`.
   const security::ScramCredential* find_credential(security::ScramHash hash, const std::string& user) const;
   std::string suspect_name(const std::string& user) const;
 
@@ -115,9 +115,9 @@ class Login : public std::enable_shared_from_this<Login> {
   std::optional<Error> refused_token_;  // until the client has acknowledged the refusal
   std::optional<security::ScramHash> hash_;
   std::optional<security::ScramServer> scram_;
-  security::ScramHash selected_hash_ = {};  // of select_credential()'s result
-  std::string stored_key_;                  // likewise; empty for an unknown user
-  Status current_;                          // an error if the users were not yet the cluster's
+  security::ScramHash selected_hash_ = {};  // hash of select_credential()'s result
+  std::string stored_key_;                  // stored key of that credential; empty for an unknown user
+  Status current_;                          // an error if the cluster's users were not loaded when it was selected
   io::Timer turn_;
 };
 

@@ -24,7 +24,7 @@ Result<std::string> sasl_name(std::string_view written) {
 
 }  // namespace
 
-// "n,[a=NAME],", each KEY=VALUE after the byte 1, and that byte twice.
+// The message is "n,[a=NAME],", then each KEY=VALUE preceded by the byte 0x01, then that byte twice.
 Result<BearerMessage> parse_bearer_message(std::string_view message) {
   constexpr std::string_view kEnd = "\1\1";
   constexpr std::string_view kAuth = "auth=";

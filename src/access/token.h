@@ -12,17 +12,17 @@
 
 namespace walrus::access {
 
-/// Whom a valid token names.
+/// The user that a valid token names.
 struct TokenUser {
   std::string name;                      ///< with --oidc-user-prefix
-  std::string claim = {};                ///< without it
+  std::string claim = {};                ///< the value of the JWT claim: the name without the prefix
   std::vector<std::string> groups = {};  ///< as in metadata::Access::Client
   std::int64_t expires_ms = 0;           ///< since the Unix epoch
 };
 using TokenUserPtr = std::shared_ptr<const TokenUser>;
 
 /// Any thread. `done` runs on any thread, perhaps before the call returns. kLoginFailed says what is wrong with the
-/// token, and has nothing of it. After any other error the same token may be valid later.
+/// token, and quotes no part of it. After any other error the same token may be valid later.
 class IdentityProvider {
  public:
   using Done = std::move_only_function<void(Result<TokenUser>)>;
@@ -34,7 +34,7 @@ class IdentityProvider {
   };
 
   virtual ~IdentityProvider() = default;
-  /// `address`: of the client. Addresses take turns.
+  /// `address` is the client's. The checks of different addresses take turns.
   virtual void check(const std::string& address, std::string token, Done done) = 0;
   virtual void sign_in(const std::string& address, SignIn sign_in, Done done) = 0;
   /// Where the console sends a browser, which adds its own parameters. kUnsupported without single sign-on.

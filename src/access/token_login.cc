@@ -15,14 +15,14 @@
 namespace walrus::access {
 namespace {
 
-constexpr std::int64_t kMaxLifetimeMs = 86'400'000;  // clients overflow at the lifetime of a token for centuries
+constexpr std::int64_t kMaxLifetimeMs = 86'400'000;  // a token valid for centuries would overflow in clients
 
-/// For Principal::groups: all of them if they fit, since an ACL may name any later. Otherwise the mark of unknown
-/// groups, then those that ACLs of topics name, then others.
+/// Chooses the groups for Principal::groups: all if they fit, since an ACL may name any of them later. Otherwise
+/// metadata::kUnknownGroups, then the groups that ACLs of topics name, then others.
 std::vector<std::string> groups_to_store(const metadata::Access& access, const TokenUser& user) {
   std::vector<std::string> groups = user.groups;
   std::erase_if(groups,
-                [](const std::string& group) { return group.size() >= Principal::kMaxNameBytes; });  // in no ACL
+                [](const std::string& group) { return group.size() >= Principal::kMaxNameBytes; });  // fits no ACL
   if (groups.size() <= Principal::kMaxGroups) return groups;
   std::set<std::string> stored = {std::string(metadata::kUnknownGroups)};
   const auto store = [&stored](const std::string& group) {

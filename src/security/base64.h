@@ -10,7 +10,7 @@ namespace walrus::security {
 std::string to_base64(std::string_view bytes);
 /// Nullopt unless all of `text` is base64.
 std::optional<std::string> from_base64(std::string_view text);
-/// The same for the alphabet of URLs, with or without padding.
+/// Like from_base64(), for the URL-safe alphabet, with or without padding.
 std::optional<std::string> from_base64url(std::string_view text);
 
 }  // namespace walrus::security

@@ -41,8 +41,8 @@ struct SeparateTrust {
   Trust clients;
   std::string warning;  ///< set if more CAs can sign a node's certificate than the operator probably expects
 };
-/// A file with an issuing CA and the CAs above it means that issuing CA, unless `own`, this node's chain, is signed
-/// further up. kInvalidArgument when one CA would sign both nodes and clients. `of_clients` may be empty.
+/// If a file has an issuing CA and the CAs above it, only the issuing CA is trusted, unless `own`, this node's chain,
+/// is signed further up. kInvalidArgument when one CA would sign both nodes and clients. `of_clients` may be empty.
 Result<SeparateTrust> separate_trust(const Certificates& of_nodes, const Certificates& of_clients,
                                      const Certificates& own);
 

@@ -8,7 +8,7 @@ namespace walrus::security {
 
 std::string sha256(std::string_view bytes);
 std::string hmac_sha256(std::string_view key, std::string_view bytes);
-/// Only a checksum. Empty where OpenSSL's configuration forbids it.
+/// For use as a checksum only. Empty where OpenSSL's configuration forbids MD5.
 std::string md5(std::string_view bytes);
 
 }  // namespace walrus::security

@@ -1,6 +1,6 @@
-// A thread for the slow steps of logins. Clients' addresses take turns, so that one does not hold up the others.
+// A thread for the slow steps of logins. Clients' addresses take turns, so that no address delays the others.
 //
-// Failure: kOverloaded at either bound. Any thread.
+// Failure: kOverloaded when `max_jobs` wait in all, or `max_address_jobs` for the address. Any thread.
 #pragma once
 
 #include <condition_variable>
@@ -26,7 +26,7 @@ class FairWorker {
   FairWorker& operator=(const FairWorker&) = delete;
 
   Status post(const std::string& address, Job job);
-  /// Waits for the running job. No other one runs.
+  /// Waits for the running job. The waiting jobs never run.
   void stop();
 
  private:
@@ -37,7 +37,7 @@ class FairWorker {
   const std::size_t max_address_jobs_;
   std::mutex mutex_;
   std::condition_variable work_;
-  std::map<std::string, std::deque<Job>> waiting_;  // by address; none is empty
+  std::map<std::string, std::deque<Job>> waiting_;  // by address; no queue is empty
   std::size_t waiting_jobs_ = 0;
   std::string last_address_;
   bool stopping_ = false;

@@ -33,7 +33,7 @@ Status PasswordChecker::check(const std::string& address, ScramHash hash, ScramC
   }
   return worker_.post(address, [this, hash, presented, credential = std::move(credential),
                                 password = std::move(password), done = std::move(done)]() mutable {
-    // It may have been verified while this check waited.
+    // The password may have been verified while this check waited.
     const bool correct = is_known(credential, presented) || knows_password(hash, credential, password);
     if (correct) remember(credential, presented);
     done(correct);

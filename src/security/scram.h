@@ -26,14 +26,14 @@ std::optional<ScramHash> scram_hash(std::string_view mechanism);
 /// Lasts milliseconds, by design.
 ScramCredential make_credential(ScramHash hash, std::string_view password, std::string_view salt,
                                 std::uint32_t iterations);
-/// With a random salt and the usual iterations.
+/// Like make_credential(), with a random salt and the default number of iterations.
 ScramCredential new_credential(ScramHash hash, std::string_view password);
-/// From a password that the client has already salted, which is the slow part.
+/// Makes a credential from a password that the client has already salted, which is the slow part.
 ScramCredential credential_of(ScramHash hash, std::string_view salted_password, std::string_view salt,
                               std::uint32_t iterations);
 /// As slow as make_credential().
 bool knows_password(ScramHash hash, const ScramCredential& credential, std::string_view password);
-/// For an unknown user, to hide which users exist: a name always gets the same salt, and no password matches.
+/// A fake credential that hides which users exist: a name always gets the same salt, and no password matches.
 ScramCredential decoy_credential(ScramHash hash, std::string_view secret, std::string_view user,
                                  std::uint32_t iterations);
 /// Whether the lengths are those of the hash, and the iterations within the bounds (limits.h).
@@ -83,8 +83,8 @@ class ScramServer {
   ScramHash hash_;
   std::string user_;
   std::string nonce_;
-  std::string binding_;      // what the client's last message repeats of its first
-  std::string client_bare_;  // the client's first message without that
+  std::string binding_;      // the GS2 header of the client's first message, which its last repeats
+  std::string client_bare_;  // the client's first message without that header
   std::string server_first_;
   ScramCredential credential_;
 };

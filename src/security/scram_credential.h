@@ -6,7 +6,7 @@
 
 namespace walrus::security {
 
-/// With the numbers of Kafka's protocol.
+/// The values are those of Kafka's protocol.
 enum class ScramHash : std::uint8_t { kSha256 = 1, kSha512 = 2 };
 inline constexpr ScramHash kScramHashes[] = {ScramHash::kSha256, ScramHash::kSha512};
 

@@ -73,7 +73,7 @@ Status TlsContext::use_key(const std::string& path) {
   const KeyPtr key(PEM_read_bio_PrivateKey(file.get(), nullptr, no_pass_phrase, &locked));
   if (locked) return refuse_file(path, "has a pass phrase; openssl pkey removes it");
   if (!key) return refuse_file(path, "has no private key in it");
-  // One that belongs to another certificate is refused here, or by the check that follows.
+  // A key that belongs to another certificate is refused here, or by the check that follows.
   if (SSL_CTX_use_PrivateKey(context_, key.get()) != 1) {
     return refuse_file(path, "is not the key of the certificate: " + take_openssl_error());
   }

@@ -20,7 +20,7 @@ namespace walrus::security {
 
 enum class OtherSide : std::uint8_t {
   kUnknown,  ///< needs no certificate
-  kMayShow,  ///< needs none, but one that it presents must be valid
+  kMayShow,  ///< needs no certificate, but one that it presents must be valid
   kMustShow,
 };
 

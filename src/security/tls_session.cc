@@ -25,7 +25,7 @@ namespace {
 
 constexpr std::size_t kRecordBytes = 16 << 10;  // max plaintext of one TLS record
 constexpr std::size_t kMaxEncryptBytes = 4 * kRecordBytes;
-/// Above this, the other side asks for more of TLS's own messages (alerts, handshakes) than it reads.
+/// More unsent bytes than this mean that the other side provokes TLS messages (alerts, handshakes) and does not read.
 constexpr std::size_t kMaxUnsentBytes = 4 * kMaxEncryptBytes;
 
 /// Explains an alert that the peer sent about our certificate; null for other reasons.
@@ -296,7 +296,7 @@ Owner TlsSession::other_owner() const {
   if (!owner.name.empty()) return owner;
   std::vector<std::string> names = alternative_names(certificate);
   if (!names.empty()) owner.name = std::move(names.front());
-  // Without a name its client would be ANONYMOUS, whom no DENY can tell from others. A name with '=' is never used.
+  // A nameless client would be ANONYMOUS, whom no DENY can tell from others. A name with '=' is never used.
   if (owner.subject.empty() && (owner.name.empty() || owner.name.contains('='))) {
     owner.subject = "SHA256=" + fingerprint_of(certificate);
   }

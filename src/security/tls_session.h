@@ -92,7 +92,7 @@ class TlsSession {
   int socket_error_ = 0;        // errno of the last read
   std::size_t receivable_ = 0;  // bytes that this call may still receive
   bool awaits_bytes_ = false;   // the last call has used all that had come
-  bool ended_ = false;          // the socket has no more
+  bool ended_ = false;          // the socket has reached the end of its stream
   bool broken_ = false;
   bool untrusted_ = false;
   std::string certificate_fault_;  // what is wrong with the peer's certificate
