@@ -17,9 +17,9 @@ namespace {
 
 constexpr std::size_t kWindowBytes = 64 * limits::kKiB;
 constexpr std::size_t kSetupBytes = 1 * limits::kKiB;  // fixed cost of a batch in the budget
-constexpr std::int64_t kMaxHeaders = 65'535;           // as many as the text protocol can show
-constexpr std::int64_t kMaxHeaderName = 65'535;        // bytes, likewise
-constexpr std::size_t kMaxReasons = 16;                // of a batch's invalid records
+constexpr std::int64_t kMaxHeaders = 65'535;           // the most that the text protocol can show
+constexpr std::int64_t kMaxHeaderName = 65'535;        // bytes; the longest that the text protocol can show
+constexpr std::size_t kMaxReasons = 16;                // invalid records of a batch that get a reason
 
 std::unexpected<Error> malformed(const char* what) { return fail(ErrorCode::kCorrupt, fmt::format("batch: {}", what)); }
 std::unexpected<Error> forbidden(const char* what) { return fail(ErrorCode::kInvalidArgument, what); }
@@ -66,7 +66,7 @@ class RecordBytes {
     return here_.empty();
   }
 
-  /// Why there are no more bytes, if that is not the end.
+  /// The error that has ended the bytes early; OK if there was none.
   const Status& status() const { return status_; }
 
  private:
@@ -115,8 +115,7 @@ class RecordWalk {
   }
 
  private:
-  /// Notes an invalid record; the walk goes on. As with Kafka, the batch's error is that of a timestamp if there is
-  /// one.
+  /// Notes an invalid record; the walk goes on. As in Kafka, a timestamp error takes precedence as the batch's error.
   void refuse(std::uint32_t index, ErrorCode code, auto reason) {
     const bool first_time = code == ErrorCode::kInvalidTimestamp && !refusal_ && refusal_.error().code != code;
     if (refusal_ || first_time) refusal_ = fail(code, reason());
@@ -190,7 +189,7 @@ class RecordWalk {
     });
   }
 
-  /// Skips a length and so many bytes. A length of -1 means null.
+  /// Skips a length and the bytes that it counts. A length of -1 means null.
   bool skip_sized(std::int64_t& length) {
     if (!bytes_.take(length) || length < -1) return false;
     if (length <= 0) return true;
@@ -203,10 +202,10 @@ class RecordWalk {
   RecordBytes bytes_;
   InvalidRecords* const invalid_;      // may be null
   std::uint64_t content_ = 0;          // bytes of the current record's key, value and headers
-  const char* broken_rule_ = nullptr;  // by the current record
+  const char* broken_rule_ = nullptr;  // the rule that the current record breaks, if any
   std::int64_t latest_ms_ = 0;
   std::int64_t last_delta_ = -1;
-  Status refusal_;  // for the invalid records so far
+  Status refusal_;  // the batch's error for the invalid records so far
   std::vector<InvalidRecords::Record> listed_;
 };
 
@@ -232,7 +231,7 @@ Status check_size(const BatchHeader& header) {
 
 /// Refuses what the library of a codec reads, but Java's consumers do not.
 Status check_framing(Codec codec, std::string_view frame) {
-  // An lz4 frame begins with four bytes that name it, then its flags. Snappy's framing has a version behind its name.
+  // An lz4 frame begins with a 4-byte magic number, then its flags. Snappy's framing has a version after its magic.
   constexpr char kIndependentBlocks = 0x20;
   constexpr char kDictionary = 0x01;
   constexpr std::string_view kSnappyName{"\x82SNAPPY\0", 8};

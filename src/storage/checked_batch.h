@@ -23,20 +23,22 @@ struct BatchRules {
   std::size_t max_record_bytes = limits::kMaxRecordBytes;             ///< key, value and headers of one record together
   bool needs_keys = false;                                            ///< the topic is compacted
   std::int64_t latest_ms = std::numeric_limits<std::int64_t>::max();  ///< no record may have a later timestamp
-  std::int64_t earliest_ms = std::numeric_limits<std::int64_t>::min();  ///< nor an earlier one, except -1 (none)
+  /// No record may have an earlier timestamp, except -1 (none).
+  std::int64_t earliest_ms = std::numeric_limits<std::int64_t>::min();
   std::size_t max_compressed_record_bytes =
-      limits::kMaxRecordBytes;                      ///< of a record of a compressed batch, decompressed
+      limits::kMaxRecordBytes;                      ///< limit for a record of a compressed batch, once decompressed
   std::optional<std::int64_t> append_time_ms = {};  ///< replaces the producer's timestamps (LogAppendTime)
-  bool from_log = false;  ///< of another cluster: it has offsets and perhaps that log's time, and may lack records
+  /// The batch is from another cluster's log: it has offsets, perhaps that log's append time, and may lack records.
+  bool from_log = false;
 };
 
 /// The records for which a batch was refused, though it is well-formed. Its other records can be sent again.
 struct InvalidRecords {
   struct Record {
     std::uint32_t index = 0;  ///< in the batch
-    std::string reason = {};  ///< of the first few only
+    std::string reason = {};  ///< set only for the first few invalid records
   };
-  std::size_t max_count = 0;  ///< later ones are not listed
+  std::size_t max_count = 0;  ///< how many records are listed at most
   std::vector<Record> listed = {};
 };
 
@@ -45,10 +47,12 @@ class CheckedBatch {
   /// `bytes` must be one batch as a producer sends it, with the base offset 0. kCorrupt for a wrong CRC or shape.
   /// kTooLarge for too many records or bytes, also once decompressed. kInvalidArgument for what a client must not
   /// write: a control batch, a record without a key where one is needed, headers that text clients could not read,
-  /// framing that some consumers cannot. kInvalidTimestamp for one out of bounds. kUnsupported for an unknown codec.
+  /// framing that some consumers cannot read. kInvalidTimestamp for a timestamp out of bounds. kUnsupported for an
+  /// unknown codec.
   static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules);
-  /// The same, and subtracts the bytes processed (as received, plus decompressed) from `budget`. When that runs out, it
-  /// is 0 afterwards and the error is kOverloaded. If the error is about single records, `invalid` lists them.
+  /// As check() above, and subtracts the bytes processed (as received, plus decompressed) from `budget`. If the budget
+  /// runs out, it is 0 afterwards and the error is kOverloaded. If the error is about single records, `invalid` lists
+  /// them.
   static Result<CheckedBatch> check(std::string_view bytes, const BatchRules& rules, std::uint64_t& budget,
                                     InvalidRecords* invalid = nullptr);
 

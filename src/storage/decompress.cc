@@ -180,7 +180,7 @@ class SnappyDecompressor final : public Decompressor {
   std::unique_ptr<char[]> chunk_;  // decompressed
   std::size_t capacity_ = 0;       // of chunk_
   std::size_t size_ = 0;
-  std::size_t at_ = 0;  // what has been read of it
+  std::size_t at_ = 0;  // bytes of chunk_ that have been read
 };
 
 }  // namespace

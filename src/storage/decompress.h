@@ -20,7 +20,7 @@ class Decompressor {
   /// How many gzip or lz4 frames are accepted. Some clients read only the first: Java's for lz4, librdkafka for gzip.
   enum class Frames : std::uint8_t { kAny, kOne };
 
-  /// `compressed` must outlive it. kUnsupported for a codec that is not in the list above.
+  /// `compressed` must outlive the decompressor. kUnsupported for a codec that is not in the list above.
   static Result<std::unique_ptr<Decompressor>> open(Codec codec, std::string_view compressed, Frames frames);
   virtual ~Decompressor() = default;
   Decompressor(const Decompressor&) = delete;

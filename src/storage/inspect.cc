@@ -78,7 +78,7 @@ class Inspector {
     return {};
   }
 
-  /// Batches that are still in a WAL need not be in their file yet, but those before them must.
+  /// Batches that are still in a WAL need not be in their segment file yet, but all earlier batches must be.
   void find_short_segments() {
     for (const auto& [key, synced] : lengths_.table()) {
       const std::uint64_t needed = logged_.contains(key) ? std::min(synced, logged_.at(key)) : synced;
@@ -226,8 +226,8 @@ class Inspector {
   Inspection result_;
   PromiseTable promises_;
   NodeLengths lengths_{disk_, directory_};
-  std::map<SegmentKey, std::uint64_t> logged_;     // a WAL changes their files from this position on
-  std::map<SegmentKey, std::uint64_t> torn_from_;  // where a run may begin that a crash has interrupted
+  std::map<SegmentKey, std::uint64_t> logged_;     // by segment: a WAL changes its file from this position on
+  std::map<SegmentKey, std::uint64_t> torn_from_;  // by segment: where a torn run of WAL bypass writes may begin
 };
 
 }  // namespace

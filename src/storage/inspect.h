@@ -38,8 +38,8 @@ struct SegmentInspection {
 struct LogInspection {
   std::uint64_t shard = 0;
   std::uint64_t files = 0;   ///< slots, spare ones included
-  std::uint64_t bytes = 0;   ///< of all of them
-  std::uint64_t groups = 0;  ///< that the next start would replay
+  std::uint64_t bytes = 0;   ///< of all these files
+  std::uint64_t groups = 0;  ///< WAL groups that the next start would replay
   std::uint64_t batches = 0;
   std::uint64_t torn_bytes = 0;
   bool unsynced = false;  ///< written with a weaker policy: a power cut may have lost acknowledged records
@@ -59,12 +59,11 @@ struct Inspection {
   std::vector<LogInspection> logs;           ///< by shard
   std::map<SegmentKey, Offset> logged_ends;  ///< end of a segment's last batch in the WALs
   PromisesInspection promises;
-  std::vector<std::string> damage;  ///< of the other files (small_files.h)
-  std::vector<std::string>
-      short_segments;                    ///< a sentence for each unsealed one whose file has lost its end, or is gone
-  std::vector<std::string> quarantined;  ///< names in quarantine/
-  std::vector<std::string> unknown;      ///< paths of files that are not the engine's
-  std::uint64_t bytes_read = 0;          ///< of segment files
+  std::vector<std::string> damage;          ///< of the other files (small_files.h)
+  std::vector<std::string> short_segments;  ///< a sentence for each unsealed segment whose file is too short or gone
+  std::vector<std::string> quarantined;     ///< names in quarantine/
+  std::vector<std::string> unknown;         ///< paths of files that are not the engine's
+  std::uint64_t bytes_read = 0;             ///< of segment files
 
   bool damaged() const;
   /// The end of this segment after the next start, from its file and the WALs; `base` when it has no batch.

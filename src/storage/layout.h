@@ -4,13 +4,13 @@
 //   promises_lost_at                         which segments may have lost a promise (node/lost_promises.h)
 //   lengths, shard_<k>/lengths               synced bytes of unsealed segments (docs/internals/format/lengths.md)
 //   witness/shard_<k>, witness/raft          how far the logs must reach (docs/internals/format/witness.md)
-//   identity, witness/identity               who the node is, twice (docs/internals/format/identity.md)
+//   identity, witness/identity               the node's identity, in two copies (docs/internals/format/identity.md)
 //   scrubbed                                 when the last scrub was finished (node/node_scrub.h)
 //   shard_<k>/wal/<slot>.wal, checkpoint     write-ahead log of one shard (docs/internals/format/wal.md)
 //   topics/<partition>/<segment>.log         the batches of a segment (docs/internals/format/segment.md)
 //   topics/<partition>/<segment>.idx         its sparse index (docs/internals/format/index.md)
 //   topics/<partition>/<segment>.suspect     what is damaged in the segment, if anything is
-//   shard_<k>/wal/probe, topics/probe_<k>    for a moment, to try a disk that has failed
+//   shard_<k>/wal/probe, topics/probe_<k>    temporary files that test a disk after it has failed
 //   damaged/<partition>-<segment>.log        empty; the scrub has found that replica damaged (damage_marks.h)
 //   quarantine/                              damaged data that recovery has taken out of use
 #pragma once
@@ -53,7 +53,7 @@ std::string segment_suspect(const std::string& node, SegmentKey key);
 
 std::string quarantine_directory(const std::string& node);
 
-/// One beside the shard's WAL, and one among the segments.
+/// The two files that test a failed disk: one beside the shard's WAL, and one among the segments.
 std::array<std::string, 2> probe_files(const std::string& node, std::uint64_t shard);
 
 /// The number in a name; nothing when the name has another form.

@@ -45,7 +45,7 @@ Result<OfflineReader> OfflineReader::open_partition(io::Disk& disk, const std::s
 }
 
 void OfflineReader::add_file(const SegmentInspection& segment) {
-  // A power cut may leave holes in a file. Then all that the WAL has of the segment is taken from there.
+  // A power cut may leave holes in a file. If the file is damaged, all of the segment's batches in the WAL are used.
   segments_[segment.key] = {.file_size = segment.bytes,
                             .file_bytes = segment.bytes,
                             .file_end = segment.damage.empty() ? segment.end : Offset()};

@@ -1,5 +1,5 @@
-// Reads the batches of a directory as the next start would have them, and changes nothing: those of the segment files,
-// and those that only the write-ahead logs have yet. The latter are held in memory, as the node held them.
+// Reads the batches of a directory as the next start would see them, and changes nothing. That includes batches that
+// are only in the write-ahead logs so far; the reader keeps these in memory, as the node did.
 //
 // Damage does not end a read: it continues with the next whole batch. REQUIRES: no process has the directory open.
 // Blocking; any one thread.
@@ -30,10 +30,10 @@ class OfflineReader {
   std::vector<SegmentKey> segments() const;
   /// After open_partition(): the segments of the other partitions that have a file, or batches in a WAL.
   std::vector<SegmentKey> other_segments() const { return {others_.begin(), others_.end()}; }
-  /// Visits the segment's batches in order, their CRCs checked. An error of `visit` ends it.
+  /// Visits the segment's batches in order, their CRCs checked. An error from `visit` ends the read.
   using Visit = std::function<Status(const SharedBytes& batch)>;
   Status read(SegmentKey key, const Visit& visit);
-  /// The same for one file of batches by itself, such as one in quarantine/. Returns a sentence for each damage.
+  /// As read(), for a single file of batches, such as one in quarantine/. Returns a sentence for each damaged part.
   static Result<std::vector<std::string>> read_loose_file(io::Disk& disk, const std::string& path, const Visit& visit);
   /// What was found damaged so far; a sentence for each.
   const std::vector<std::string>& damage() const { return damage_; }

@@ -27,7 +27,7 @@ enum class LoopWrites : std::uint8_t {
 class Volume;
 
 struct EngineOptions {
-  SyncPolicy sync;                                       ///< also of every segment without a policy of its own
+  SyncPolicy sync;                                       ///< of the WAL, and of each segment without its own policy
   std::uint64_t wal_file_bytes = limits::kWalFileBytes;  ///< a multiple of limits::kDirectAlignment
   std::size_t wal_writes_in_flight = limits::kWalWritesInFlight;
   std::size_t wal_small_write = limits::kWalSmallWrite;  ///< bytes; see limits.h
@@ -41,9 +41,9 @@ struct EngineOptions {
   std::uint64_t wal_kept_bytes = 16 * limits::kDirectAlignment;  ///< WAL space reserved for Segment::set_vital()
   LoopWrites loop_writes = LoopWrites::kNone;
   bool fenced = true;  ///< leaders fence segments; otherwise lost promises do not matter
-  /// After a loss of promises or of groups of a WAL: whether the segment was opened later, and so has lost nothing.
+  /// After a loss of promises or of WAL groups: whether the segment was opened later, and so has lost nothing.
   std::function<bool(SegmentKey)> is_newer_than_loss = [](SegmentKey) { return false; };
-  /// The segment's end is recorded elsewhere, and the replica is checked against that.
+  /// Whether the segment's end is recorded elsewhere, so that the replica is checked against that record.
   std::function<bool(SegmentKey)> has_recorded_end = [](SegmentKey) { return false; };
   std::size_t segment_write_bytes = limits::kSegmentWriteBytes;
   std::size_t segment_direct_bytes = limits::kSegmentDirectBytes;  ///< SIZE_MAX: all writes use the page cache
@@ -57,12 +57,12 @@ struct EngineOptions {
   /// About how many segment files may be open at a time. A segment keeps its file open from a write to the next sync;
   /// near this bound syncs come sooner.
   std::size_t max_segment_files = SIZE_MAX;
-  /// Shared by all shards of a directory (volume.h). Null: they write until the file system refuses.
+  /// Shared by all shards of a directory (volume.h). If null, the shards write until the file system refuses.
   std::shared_ptr<Volume> volume;
   DurationHistogram* wal_write_times = nullptr;  ///< may be null; outlives the store
   /// Runs deep inside the store, for each write or sync that the disk refuses. It must not call the store.
   std::function<void(const Error&)> on_write_error = [](const Error&) {};
-  /// Likewise, when a segment's file turns out to be damaged, missing or unreadable.
+  /// Runs deep inside the store when a segment's file is damaged, missing or unreadable. It must not call the store.
   std::function<void(SegmentKey)> on_read_error = [](SegmentKey) {};
 
   /// A planted bug for the tests that must find it: a batch counts as durable when its write is issued.

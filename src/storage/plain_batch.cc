@@ -9,7 +9,7 @@
 
 namespace walrus::storage {
 
-/// Owns the bytes, and their part of the budget.
+/// Owns the bytes of a decompressed batch, and their share of the budget.
 class DecompressedBatch {
  public:
   DecompressedBatch(std::string bytes, const DecompressionBudget& budget)
@@ -26,7 +26,7 @@ class DecompressedBatch {
   }
 
  private:
-  /// Always allowed: a reader gets this many bytes of uncompressed batches without any budget.
+  /// A batch up to this size always fits: a reader gets this many bytes of uncompressed batches without any budget.
   static constexpr std::size_t kSmall = limits::kGroupReadBytes;
 
   const std::string bytes_;

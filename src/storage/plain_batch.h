@@ -13,8 +13,8 @@
 
 namespace walrus::storage {
 
-/// Bounds the memory of all decompressed batches of a shard. A batch releases its share with the last SharedBytes of
-/// it, on any thread, also after the budget is gone. Loop thread only.
+/// Bounds the memory of all decompressed batches of a shard. A batch releases its share when its last SharedBytes is
+/// destroyed, on any thread, even after the budget is gone. Loop thread only.
 class DecompressionBudget {
  public:
   explicit DecompressionBudget(std::size_t max_bytes = limits::kMaxDecompressedBytes) : max_bytes_(max_bytes) {}
@@ -26,12 +26,12 @@ class DecompressionBudget {
   std::size_t max_bytes_;
 };
 
-/// The same records as a plain batch: the batch itself when it is one already, without a copy. It covers the same
-/// offsets. A control batch becomes one without a record. kOverloaded when the budget is used up; small batches are
-/// decompressed all the same. Otherwise it fails as Decompressor does. The CRC of `batch` must have been checked.
+/// Returns the records of `batch` as a plain batch that covers the same offsets; a batch that is plain already is not
+/// copied. A control batch becomes a batch without records. kOverloaded when the budget is used up, though small
+/// batches are always decompressed. Other errors are those of Decompressor. The CRC of `batch` must have been checked.
 Result<SharedBytes> plain(const SharedBytes& batch, DecompressionBudget& budget);
 
-/// The same for each of them: returns fewer when the budget runs out, but at least one.
+/// Calls plain() for each batch. Returns fewer batches when the budget runs out, but at least one.
 Result<Batches> plain(Batches batches, DecompressionBudget& budget);
 
 }  // namespace walrus::storage

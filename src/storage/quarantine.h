@@ -13,8 +13,8 @@ namespace walrus::storage {
 /// The caller syncs the partition's directory.
 Result<std::string> quarantine_segment_file(io::Disk& disk, const std::string& directory, SegmentKey key);
 
-/// The same for a directory that is not open, so that the segment's number can be used again: its index goes, too.
-/// Durable when it returns. REQUIRES: recover() has emptied the WALs.
+/// As quarantine_segment_file(), for a directory that is not open. Also removes the index, so that the segment's number
+/// can be used again. Durable when it returns. REQUIRES: recover() has emptied the WALs.
 Result<std::string> quarantine_segment(io::Disk& disk, const std::string& directory, SegmentKey key);
 
 /// As ShardStore::quarantine_batches().

@@ -52,7 +52,7 @@ char* store_sized(char* to, std::string_view bytes) {
   return store_bytes(store_varint(to, static_cast<std::int64_t>(bytes.size())), bytes);
 }
 
-/// Takes a length and so many bytes off the front of `from`. A length of -1 means null: then `present` is false.
+/// Takes a length and that many bytes off the front of `from`. A length of -1 means null: then `present` is false.
 bool take_sized(std::string_view& from, std::string_view& bytes, bool& present) {
   std::int64_t length = 0;
   if (!take_varint(from, length)) return false;
@@ -170,7 +170,8 @@ Result<BatchHeader> check_batch(std::string_view bytes) {
   return header;
 }
 
-/// Up to this size a copy costs less than a new buffer for the builder, whose old one another thread has to free.
+/// Up to this size, copying a batch costs less than handing over the builder's buffer: the builder would need a new
+/// one, and another thread would have to free the old one.
 constexpr std::size_t kLargestCopied = 4 * limits::kKiB;
 
 BatchBuilder::BatchBuilder() = default;
@@ -191,7 +192,7 @@ void BatchBuilder::set_producer(const ProducerStamp& stamp) {
   if (buffer_.empty()) buffer_.reserve(std::max(last_size_, kBatchHeaderBytes + bytes));
   const std::size_t used = buffer_.empty() ? kBatchHeaderBytes : buffer_.size();
   const std::size_t size = used + bytes;
-  // Not the callback's own argument: libstdc++ 12 passes the rounded-up capacity there.
+  // The callback ignores its size argument: libstdc++ 12 passes the rounded-up capacity there.
   buffer_.resize_and_overwrite(size, [size](char*, std::size_t) { return size; });
   return buffer_.data() + used;
 }

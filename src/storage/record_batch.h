@@ -66,11 +66,11 @@ struct BatchHeader {
   Offset end_offset() const { return base_offset + last_offset_delta + 1; }
   /// kNone to kZstd; other values are possible in a batch from another program.
   Codec codec() const { return static_cast<Codec>(attributes & kCodecBits); }
-  /// All records have the batch's max timestamp, which a node has set; those of their producer do not count.
+  /// All records have the batch's max timestamp, which a node has set; the producer's timestamps do not count.
   bool log_append_time() const { return (attributes & kLogAppendTimeBit) != 0; }
   /// Part of a transaction, which may have been aborted.
   bool transactional() const { return (attributes & kTransactionalBit) != 0; }
-  /// Its record ends a transaction, and is not for readers.
+  /// The batch's record ends a transaction, and is not for readers.
   bool control() const { return (attributes & kControlBit) != 0; }
 };
 
@@ -83,7 +83,7 @@ Result<BatchHeader> parse_batch_header(std::string_view bytes);
 /// Whether `bytes` are as long as the length at their front says. Checks nothing else.
 bool has_stated_length(std::string_view bytes);
 
-/// REQUIRES: `batch` has a whole header, which ends with that number.
+/// REQUIRES: `batch` has a whole header. The record count is its last field.
 inline std::uint32_t record_count(std::string_view batch) {
   return load_big<std::uint32_t>(batch.data() + kBatchHeaderBytes - sizeof(std::uint32_t));
 }
@@ -99,14 +99,14 @@ class BatchBuilder {
  public:
   BatchBuilder();
   void add(std::string_view value, std::int64_t timestamp_ms);
-  /// Without a value it is null.
+  /// Without a `value` the record's value is null.
   void add(std::optional<std::string_view> key, std::optional<std::string_view> value,
            std::span<const RecordHeader> headers, std::int64_t timestamp_ms);
-  /// A record of another batch, with all that it has but its offset.
+  /// Copies a record of another batch, except for its offset.
   void add(const RecordView& record);
   /// The next `count` offsets have no record.
   void leave_out(std::uint32_t count);
-  /// For the next batch to be finished. Without it the batch has no producer (-1).
+  /// Sets the producer of the next batch to be finished. By default a batch has no producer (-1).
   void set_producer(std::int64_t id, std::int16_t epoch, std::int32_t base_sequence);
   void set_producer(const ProducerStamp& stamp);
   std::uint32_t records() const { return records_; }
@@ -118,7 +118,7 @@ class BatchBuilder {
   /// Completes the header and returns the batch; the builder is empty then. The next batch uses the memory of `next`,
   /// whose content is dropped. REQUIRES: !empty().
   std::string finish(Offset base, std::string next = {});
-  /// The same as shared bytes. A small batch is copied, and the builder keeps its memory.
+  /// As finish(), but returns shared bytes. A small batch is copied, and the builder keeps its memory.
   SharedBytes finish_shared(Offset base);
   /// If the next batch needs new memory, it reserves this many bytes.
   void expect(std::size_t bytes) { last_size_ = bytes; }
@@ -156,9 +156,9 @@ class BatchBuilder {
 /// Sets the base offset of a finished batch in place; the CRC does not cover it.
 void set_base_offset(std::string& batch, Offset base);
 
-/// The records of a plain batch in [first, next), as a batch that covers just these offsets; the batch itself when it
-/// does. Its producer and attributes are left out. kCorrupt when the batch is damaged or has no such offset;
-/// kUnsupported when it is compressed.
+/// Returns the records of a plain batch in [first, next), as a batch that covers just these offsets and has no producer
+/// or attributes. If `batch` has no other offsets, it is returned as it is. kCorrupt when the batch is damaged or has
+/// no such offset; kUnsupported when it is compressed.
 Result<SharedBytes> cut(const SharedBytes& batch, Offset first, Offset next);
 
 /// Reads the records of a plain batch (plain_batch.h) from front to back. Their offsets grow, but some may be missing.

@@ -8,12 +8,12 @@
 
 namespace walrus::storage {
 
-/// As Segment::find_time(), which names only the first offset of a compressed batch. `budget` must live until `done`.
-/// Loop thread only.
+/// As Segment::find_time(), but gives the exact offset in a compressed batch too, not its first offset. `budget` must
+/// live until `done` runs. Loop thread only.
 void find_record(Segment& segment, std::int64_t timestamp_ms, Offset limit, DecompressionBudget& budget,
                  OffsetDone done);
 
-/// The first record of the batch at or after the time; `first` if there is none, which a wrong header can bring about.
+/// The batch's first record at or after the time; `first` if there is none, which can happen if the header is wrong.
 Result<Offset> find_in_batch(const SharedBytes& batch, std::int64_t timestamp_ms, Offset first,
                              DecompressionBudget& budget);
 

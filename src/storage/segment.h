@@ -48,12 +48,12 @@ struct TimeRange {
   friend bool operator==(const TimeRange&, const TimeRange&) = default;
 };
 
-/// Whether an error of opening or reading a segment is due to its file, not to the moment.
+/// Whether an error of opening or reading a segment is a fault of its file, and not a transient condition.
 inline bool is_fault_of_file(const Error& error) {
   return error.code == ErrorCode::kCorrupt || error.code == ErrorCode::kIo;
 }
 
-/// What a batch takes space for. On a full disk that decides how far it may go into the reserve (volume.h).
+/// What a batch needs disk space for. On a full disk this decides how much of the reserve it may use (volume.h).
 enum class SpaceUse : std::uint8_t { kRecords, kFailover, kMarkers, kCompaction };
 
 class SegmentIndex;
@@ -85,15 +85,15 @@ class Segment {
   /// while there is no space. Nothing is appended on an error.
   virtual Status append(SharedBytes batch) = 0;
 
-  /// For later appends. Without it they have the engine's policy. Batches of transactions are always synced: a commit
-  /// must not outlive its records.
+  /// Sets the sync policy of later appends; the default is the engine's. Batches of transactions are always synced: a
+  /// commit must not outlive its records.
   virtual void set_sync(SyncPolicy) {}
 
   /// Marks later appends as vital: they record what may be deleted, and so free space. On a full disk they are written
   /// before everything that waits for space, into reserved WAL space (EngineOptions::wal_kept_bytes), and they do not
   /// wait for segment files.
   virtual void set_vital() {}
-  /// For later appends. Without it they are kRecords, except the markers of transactions.
+  /// Sets the SpaceUse of later appends. The default is kRecords; the markers of transactions are an exception.
   virtual void set_space_use(SpaceUse) {}
 
   /// `changed` runs each time durable_end() has moved, and once when the segment fails. It replaces the previous
@@ -109,13 +109,13 @@ class Segment {
   virtual void read_stored(Offset from, Offset limit, std::size_t max_bytes, BatchesDone done) {
     read(from, limit, max_bytes, std::move(done));
   }
-  /// Blocking. Writes batches that the segment has already over their damaged bytes in its file; durable when it
-  /// returns. REQUIRES: they are the same batches, and `position` is that of the first.
+  /// Blocking. Overwrites damaged bytes in the segment's file with good copies of the batches; durable when it returns.
+  /// REQUIRES: the batches equal those that were appended, and `position` is that of the first.
   virtual Status overwrite(std::uint64_t /*position*/, const Batches& /*batches*/) {
     return fail(ErrorCode::kUnsupported);
   }
-  /// Blocking. Checks the index file, and replaces a damaged one. `rebuilt` has noted the batches from base() on.
-  /// Returns what was damaged; empty when nothing was.
+  /// Blocking. Checks the index file, and replaces it if it is damaged. `rebuilt` is a new index of the batches from
+  /// base() on. Returns what was damaged; empty when nothing was.
   virtual Result<std::string> mend_index(const SegmentIndex& /*rebuilt*/) { return {}; }
 
   /// Finds the first record in [base, limit) with this timestamp or a later one, or `limit`. Of a compressed batch it
@@ -125,10 +125,10 @@ class Segment {
   /// Hash of the content from base() to end(). Equal hashes at equal offsets mean equal content (content_hash.h). Costs
   /// no read, also after a restart.
   virtual std::uint64_t hash() const = 0;
-  /// The same up to durable_end(), which is below end() while writes are in flight, or when one has failed.
+  /// The hash up to durable_end(), which is below end() while writes are in flight, or when a write has failed.
   std::uint64_t durable_hash() const { return hash_at(durable_end()).value_or(hash()); }
-  /// The same up to `offset`, if that is known without a read: at base(), at durable_end(), and at the end of each
-  /// batch that is not in the segment file yet.
+  /// The hash up to `offset`, if it is known without a read: at base(), at durable_end(), and at the end of each batch
+  /// that is not in the segment file yet.
   virtual std::optional<std::uint64_t> hash_at(Offset offset) const = 0;
 
   /// The highest epoch that this replica has promised; Epoch(0) when there is none. When a promise may have been lost
@@ -141,8 +141,8 @@ class Segment {
   virtual void promise(Epoch epoch, io::Done done) = 0;
 
   /// Drops the batches from offset `end` on; kInvalidArgument when no batch ends there. Takes effect at once, also for
-  /// batches in flight, and is durable when `done` runs. Until then all of the dropped batches, or the first of them,
-  /// may be there again after a power cut. A sealed segment is open again. May block for a read of one index interval.
+  /// batches in flight, and is durable when `done` runs. Until then a power cut may bring back all of the dropped
+  /// batches, or a prefix of them. A sealed segment is open again. May block for a read of one index interval.
   virtual void truncate(Offset end, io::Done done) = 0;
 
   /// The segment accepts no more appends. Its file is written and its index completed in the background.

@@ -126,7 +126,8 @@ class LocalShardStore final : public ShardStore, private WalListener {
     return context_->disk.sync_directory(layout::topics_directory(context_->directory));
   }
 
-  /// The file is moved first. If only the WAL had the removal, and the segment was reused, recovery would delete it.
+  /// The file is moved before the removal is logged. Otherwise, if the segment was reused, recovery would delete the
+  /// file.
   Status set_aside(SegmentKey key, Offset base) override {
     if (closing_) return fail(ErrorCode::kShuttingDown);
     // If the WAL admits the entry now, append() also accepts it later in this turn of the loop.
@@ -143,7 +144,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   Status discard(SegmentKey key) override {
-    if (closing_) return fail(ErrorCode::kShuttingDown);  // a full WAL does not matter: this makes space
+    if (closing_) return fail(ErrorCode::kShuttingDown);  // allowed with a full WAL, since it frees space
     const Status removed = context_->disk.remove(layout::segment_log(context_->directory, key));
     if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
     if (removed) context_->files.needs_sync(layout::topic_directory(context_->directory, key.partition));
@@ -234,9 +235,9 @@ class LocalShardStore final : public ShardStore, private WalListener {
     return segment ? segment->remove_files() : SegmentFile(context_, key, Offset()).remove();
   }
 
-  /// With this entry recovery neither restores the segment's batches from the WAL, nor adds those of a new replica to
-  /// files whose removal was not durable. If the WAL has no space, higher modules remove the segment again at the next
-  /// start.
+  /// Logs the removal, so that recovery neither restores the segment's batches from the WAL, nor adds a new replica's
+  /// batches to files whose removal was not durable. If the WAL has no space, higher modules remove the segment again
+  /// at the next start.
   void log_removal(SegmentKey key, std::shared_ptr<LocalSegment> segment, Epoch promised = {}) {
     const Status logged =
         bypass_.append({segment, wal::EntryKind::kRemove, key, Offset(), promised.value(), SharedBytes()});

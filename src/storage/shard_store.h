@@ -23,8 +23,8 @@
 
 namespace walrus::storage {
 
-/// EngineOptions::max_segment_files for each of `shards` shards. It is a quarter of what the process may open, since a
-/// segment has up to three files open while it is written, and the process needs others.
+/// EngineOptions::max_segment_files for each of `shards` shards. Together they get a quarter of the process's limit of
+/// open files: a segment has up to three open while it is written, and the process needs other files too.
 inline std::size_t share_of_open_files(const io::Disk& disk, std::size_t shards) {
   return disk.max_open_files() / (4 * shards);
 }
@@ -55,7 +55,7 @@ class ShardStore {
 
   /// Every segment of the partition that this store has open, or that has or must have a file in the node's directory.
   virtual Result<std::vector<SegmentKey>> list(PartitionId partition);
-  /// A lost part of a WAL may have held records of this unsealed segment, even if list() does not have it.
+  /// Whether a lost part of a WAL may have had records of this unsealed segment, even if list() does not have it.
   virtual bool may_have_lost(SegmentKey /*key*/) const { return false; }
   /// Deletes the directory of a partition whose segments were all removed. Durable when it returns. Can be repeated.
   virtual Status remove_topic(PartitionId /*partition*/) { return {}; }
@@ -80,27 +80,28 @@ class ShardStore {
   virtual bool writable() const = 0;
   virtual void when_writable(io::Task task) = 0;
 
-  // For whoever watches the disk, after EngineOptions::on_write_error.
-  /// Appends get this error, and their segments stay usable, until it is called with OK.
+  // For the caller that monitors the disk's health, after EngineOptions::on_write_error has run.
+  /// Appends fail with this error, and their segments stay usable, until refuse_appends() is called with OK.
   virtual void refuse_appends(Status /*error*/) {}
-  /// Tries again what waits for the disk. Returns why it has waited; OK when nothing does.
+  /// Retries the writes that wait for the disk. Returns the error that made them wait; OK when none waits.
   virtual Status retry_writes() { return {}; }
   /// When the oldest write of the WAL that is in flight was started.
   virtual std::optional<io::TimePoint> writing_since() const { return std::nullopt; }
 
-  /// Reads what a recovery would need of the WAL. After damage (is_fault_of_file()) its files are replaced, and nothing
-  /// is lost. The flow ends before close().
+  /// Reads and checks the part of the WAL that a recovery would need. After damage (is_fault_of_file()) the WAL's files
+  /// are replaced, and nothing is lost. The flow must end before close().
   virtual io::Flow<Status> check_wal(io::RateLimit& limit);
   /// Blocking. Writes anew, from memory, the shard's files that only a start reads (small_files.h).
   virtual Status rewrite_small_files() { return {}; }
-  /// When `done` runs, the witness (wal/witness.h) names all that is durable now, and not only what was a second ago.
+  /// Updates the witness (wal/witness.h) without its usual delay of a second. When `done` runs, the witness covers all
+  /// that is durable now.
   virtual void flush_witness(io::Task done) { done(); }
 
   /// From now on large batches are written once (segment/wal_bypass.h). Versions before metadata level 6 cannot recover
   /// such a WAL.
   virtual void enable_wal_bypass() {}
 
-  /// EngineOptions::loop_writes, from now on.
+  /// Changes EngineOptions::loop_writes for later writes.
   virtual void set_loop_writes(LoopWrites /*writes*/) {}
 
   /// From now on appends that there is no space for fail instead of waiting. For callers that wait for their appends
@@ -123,7 +124,7 @@ struct RecoveryReport {
   bool promises_lost = false;
   /// A WAL has lost groups, now or at an earlier start. Segments that were open then are opened as damaged.
   bool records_lost = false;
-  /// The file of a segment is shorter than it was when it was synced, or gone. That may be one that was deleted.
+  /// A segment's file is shorter than it was when it was synced, or gone. The segment may be one that was deleted.
   bool has_short_segment = false;
   /// A WAL was written with a weaker policy than `always`, and not closed: acknowledged records may be lost.
   bool weaker_fsync = false;

@@ -1,4 +1,4 @@
-// The batches that transactions add to a partition, and those that they take out of it. A marker is Kafka's control
+// Transaction markers, and filters that hide aborted or undecided batches from readers. A marker is Kafka's control
 // batch (docs/internals/format/record_batch.md). Pure; any thread.
 #pragma once
 
@@ -27,7 +27,7 @@ std::string marker_batch(const Marker& marker, std::int64_t timestamp_ms);
 /// Safe with any bytes. kCorrupt unless the batch is a marker. The appendix is a view into `batch`.
 Result<Marker> parse_marker(std::string_view batch);
 
-/// Whether one of them is a marker or belongs to a transaction.
+/// Whether any of the batches is a marker or belongs to a transaction.
 bool any_transactional(const Batches& batches);
 /// Removes the batches from `limit` on.
 void drop_from(Offset limit, Batches& batches);

@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::uint64_t kClaimBytes = 8 * limits::kMiB;
 constexpr std::uint64_t kClaimInodes = 1'024;
-/// Shards may claim at the same moment: each takes only a part of what is left.
+/// Shards may claim disk space at the same moment, so each takes at most this fraction of what is left.
 constexpr std::uint64_t kClaimShares = limits::kMaxShards;
 
 std::uint64_t without(std::uint64_t all, std::uint64_t part) { return all - std::min(all, part); }
@@ -33,7 +33,7 @@ Volume::Measured Volume::measure() const {
     const auto space = disk_.space(directory);
     if (!space) continue;
     const std::uint64_t inodes = std::min(fullest.space.free_inodes, space->free_inodes);
-    // Two looks at one volume differ a little, and then the first directory is named.
+    // Two measurements of one volume differ a little. Errors should name the first directory all the same.
     const bool other_volume = space->size_bytes != fullest.space.size_bytes;
     if (space->free_bytes < fullest.space.free_bytes) fullest = {*space, other_volume ? &directory : fullest.directory};
     fullest.space.free_inodes = inodes;
@@ -103,7 +103,7 @@ Status SpaceClaim::renew(Space owes, Space needed, SpaceUse use) {
   }
   settle(owes);
   WALRUS_ASSIGN(const Space left, volume_->left_after(needed, use));
-  // Writers would take what another use has claimed ahead.
+  // Only records claim space in advance: writers would use up what another use had claimed from the reserve.
   Space more;
   if (use == SpaceUse::kRecords) {
     more = {std::min(kClaimBytes, left.bytes / kClaimShares), std::min(kClaimInodes, left.inodes / kClaimShares)};

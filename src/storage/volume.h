@@ -1,9 +1,10 @@
 // Keeps the shards of one node or store from filling their volume to the last byte or inode (docs/internals/adr/0023).
 //
 // A record is acknowledged once the write-ahead log has it, and needs as much space again for its segment file. A start
-// writes all such records out before it does anything else. So a shard claims that space before it accepts a record.
+// writes all such records out before it does anything else. So a shard claims (sets aside) that disk space before it
+// accepts a record.
 //
-// A reserve stays free for the work that must go on when writers are refused. Each use of space stops at its own depth:
+// A reserve stays free for work that must go on when writers are refused. Each use of space has its own limit:
 //
 //   records      at the reserve. While topics are compacted, one cleaned segment earlier
 //   failovers    halfway between the reserve and Raft's share of it
@@ -40,20 +41,21 @@ class Volume {
 
   /// 0: a share of the volume (limits::kMaxDefaultReserveBytes).
   void set_reserve(std::uint64_t bytes) { reserve_ = bytes; }
-  /// Makes this the volume of a node, whose next Raft snapshot has up to so many bytes.
+  /// Marks this as the volume of a node, and keeps space for its next Raft snapshot of up to `snapshot_bytes`.
   void keep_space_for_raft(std::uint64_t snapshot_bytes);
   void keep_space_for_compaction(bool keep) { keeps_space_ = keep; }
-  /// The file system refuses writes of a shard for lack of space, or takes them again. Until then records find no
-  /// space, whatever the file system says that it has.
+  /// A shard reports that the file system refuses its writes for lack of space, or accepts them again. While any shard
+  /// is refused, records get no space, whatever free space the file system reports.
   void note_refusal(bool refuses) { refusing_shards_ += refuses ? 1 : -1; }
 
-  /// As the file system tells it; unlimited if it cannot. If `topics` is on another volume: of the fuller one.
+  /// Size and free space as the file system reports them; unlimited if it cannot. If `topics` is on another volume, the
+  /// fuller volume counts.
   io::DiskSpace space() const { return measure().space; }
   /// The free bytes at which writers are refused.
   std::uint64_t reserve() const { return kept_from(SpaceUse::kRecords, space().size_bytes).bytes; }
-  /// What is free, not claimed by a shard, and not kept from this use.
+  /// The free space that no shard has claimed, minus the part of the reserve that `use` must leave.
   Space available(SpaceUse use = SpaceUse::kRecords) const { return available_in(space(), use); }
-  /// What is available beyond `needed`; or kDiskFull, with the directory and what is lacking.
+  /// The space that stays available after taking `needed`; or kDiskFull, with the directory and what is lacking.
   Result<Space> left_after(Space needed, SpaceUse use = SpaceUse::kRecords) const;
 
  private:
@@ -77,22 +79,23 @@ class Volume {
   std::atomic<bool> keeps_space_ = false;
 };
 
-/// The part of one shard. It claims some megabytes at a time, so that few appends ask the file system. Loop thread
-/// only.
+/// The disk space that one shard has claimed on the volume. It claims some megabytes at a time, so that few appends
+/// have to query the file system. Loop thread only.
 class SpaceClaim {
  public:
-  /// Without a volume every claim succeeds.
+  /// Without a volume every request for space succeeds.
   explicit SpaceClaim(std::shared_ptr<Volume> volume) : volume_(std::move(volume)) {}
 
-  /// Uses a part of the existing claim; false when too little is left.
+  /// Uses a part of the space that is claimed already; false when too little is left.
   bool take(Space needed) {
     if (!left_.covers(needed)) return false;
     left_ = {left_.bytes - needed.bytes, left_.inodes - needed.inodes};
     return true;
   }
-  /// Claims what the shard `owes` for earlier records, `needed`, and some more. kDiskFull when `needed` does not fit.
+  /// Claims the space that the shard `owes` to earlier records, plus `needed`, plus some for later appends. kDiskFull
+  /// when `needed` does not fit.
   Status renew(Space owes, Space needed, SpaceUse use = SpaceUse::kRecords);
-  /// Releases all but what the shard `owes`.
+  /// Releases all claimed space except what the shard `owes` to earlier records.
   void settle(Space owes);
 
  private:

@@ -1,10 +1,10 @@
 // How many bytes of each unsealed segment were synced in its file (docs/internals/format/lengths.md). A file that is
 // shorter, or missing, has lost records. For sealed segments the metadata or the catalog knows the end.
 //
-// As with promises, three places hold them, each newer than the one before: the node's file, which only recovery
-// writes; a shard's file with its changes since then; the shard's WAL. A length of 0 removes the entry.
+// As with promises, the lengths are in three places, each newer than the one before: the node's file, which only
+// recovery writes; a shard's file with its changes since then; the shard's WAL. A length of 0 removes the entry.
 //
-// A table that is missing or outdated only says less, so a full disk stops nothing here. Blocking; any thread.
+// A missing or outdated table only detects fewer losses, so a full disk stops nothing here. Blocking; any thread.
 #pragma once
 
 #include <cstdint>

@@ -1,5 +1,5 @@
 // The lengths of a node's unsealed segments (length_table.h) as its files and WALs have them: for recovery, which
-// gathers them into one file, and for inspect(). All of it may be killed anywhere and run again.
+// gathers them into one file, and for inspect(). Every step may be killed anywhere and run again.
 //
 // Blocking; any one thread.
 #pragma once
@@ -17,16 +17,16 @@ namespace walrus::storage {
 
 class NodeLengths {
  public:
-  /// Both outlive the object.
+  /// `disk` and `directory` outlive the object.
   NodeLengths(io::Disk& disk, const std::string& directory) : disk_(disk), directory_(directory) {}
 
   /// A damaged file is skipped, and named in `damage`.
   Status load(std::span<const std::uint64_t> shards, std::vector<std::string>& damage);
-  /// Adds what an entry of a WAL says, once it is replayed.
+  /// Applies a WAL entry to the lengths, once the entry is replayed.
   void note(const wal::EntryView& entry);
   const LengthTable& table() const { return table_; }
 
-  /// Whether the file of a segment lacks some of its length, or cannot be opened.
+  /// Whether the file of any segment is shorter than its recorded length, or cannot be opened.
   bool any_file_is_short() const;
 
   /// Writes the node's file, and removes that of the shard. REQUIRES: what was replayed is synced.

@@ -12,7 +12,7 @@ ShardLengths::ShardLengths(io::Disk& disk, const std::string& node_directory, st
       shard_path_(layout::shard_lengths(node_directory, shard)),
       is_first_shard_(shard == 0) {}
 
-/// A damaged file is an error here, since recovery has removed all of them.
+/// A damaged file is an error here, since recovery has removed all damaged files.
 Status ShardLengths::open() {
   WALRUS_ASSIGN(const LengthTable of_node, read_lengths(disk_, node_path_));
   node_.assign(of_node.begin(), of_node.end());

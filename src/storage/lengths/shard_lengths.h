@@ -23,14 +23,14 @@ class ShardLengths {
   /// The segments of the partition that have a length.
   std::vector<SegmentKey> list(PartitionId partition) const;
 
-  /// The file is synced up to here.
+  /// The segment's file is synced up to `bytes`.
   void raise(SegmentKey key, std::uint64_t bytes);
-  /// The file was cut there. 0: it was sealed or removed.
+  /// The segment's file was cut to `bytes`. 0: the segment was sealed or removed.
   void lower(SegmentKey key, std::uint64_t bytes);
 
   /// Does nothing if nothing has changed. REQUIRES: the names of the segment files are durable.
   void save();
-  /// For files that may be damaged or gone. Shard 0 also writes the node's. REQUIRES: as for save().
+  /// Rewrites the shard's file, which may be damaged or gone. Shard 0 also writes the node's. REQUIRES: as for save().
   void rewrite();
 
  private:
@@ -41,7 +41,7 @@ class ShardLengths {
   const std::string node_path_;
   const std::string shard_path_;
   const bool is_first_shard_;
-  std::vector<std::pair<SegmentKey, std::uint64_t>> node_;  // sorted; each shard has all of it, so it is no map
+  std::vector<std::pair<SegmentKey, std::uint64_t>> node_;  // sorted; no map, since each shard has a full copy
   LengthTable changed_;
   bool unsaved_ = false;
 };

@@ -75,7 +75,7 @@ void NodePromises::promise(SegmentKey key, Epoch epoch) {
 }
 
 void NodePromises::note(SegmentKey key, Epoch epoch) {
-  // Epochs are versions of the metadata, as are the times of creation, so a partition may be as new as the highest
+  // Epochs and the creation times of partitions are both metadata versions, so a partition may be as new as the highest
   // epoch.
   youngest_ = std::max({youngest_, PartitionId(created_at(key.partition)), PartitionId(epoch.value())});
 }
@@ -87,7 +87,7 @@ void NodePromises::remove(SegmentKey key) {
 
 Status NodePromises::save() {
   if (losing_ || losing_records_) {
-    // The bound of an earlier loss does not hold for this one.
+    // The bound that was stored for an earlier loss does not apply to this loss.
     const Status removed = disk_.remove(layout::promises_lost_at(directory_));
     if (!removed && removed.error().code != ErrorCode::kNotFound) return removed;
     if (removed) WALRUS_TRY(disk_.sync_directory(directory_));

@@ -2,11 +2,11 @@
 // file.
 //
 // Happy path: load() reads the files. Recovery adds the entries of a shard's WAL. save() and drop_shard() run before
-// that WAL is emptied. All of it may be killed anywhere and run again: a shard's file is deleted only when the node's
+// that WAL is emptied. Every step may be killed anywhere and run again: a shard's file is deleted only when the node's
 // file has its content, and before the shard's WAL is emptied.
 //
-// Failure: a file that cannot be read is moved to quarantine/, and its promises count as lost. So do those of a file
-// that a shard's witness names, and that is missing or another one.
+// Failure: a file that cannot be read is moved to quarantine/, and its promises count as lost. They also count as lost
+// if a shard's witness names a file that is missing, or whose CRC is not the one in the witness.
 //
 // Blocking; any one thread.
 #pragma once
@@ -27,7 +27,7 @@ class NodePromises {
  public:
   NodePromises(io::Disk& disk, const std::string& directory, RecoveryReport& report);
 
-  /// `witnessed`: by shard.
+  /// `witnessed`: what each shard's witness says about the files of promises.
   Status load(const std::map<std::uint64_t, wal::PromiseFiles>& witnessed);
 
   void promise(SegmentKey key, Epoch epoch);

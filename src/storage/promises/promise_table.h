@@ -1,13 +1,13 @@
 // The promises of this node's replicas, by segment: the highest epoch at which a replica has acknowledged a fence
 // request (docs/internals/format/promises.md).
 //
-// Three places hold promises, each newer than the one before: the node's file `promises`, which only recovery writes; a
-// shard's file of the same name, with the changes in the shard since then; the shard's WAL. They are read in this
-// order. An entry with epoch 0 says that the segment was removed, and its promise with it.
+// Promises are stored in three places, each newer than the one before: the node's file `promises`, which only recovery
+// writes; a shard's file of the same name, with the changes in the shard since then; the shard's WAL. They are read in
+// this order. An entry with epoch 0 says that the segment was removed, and its promise with it.
 //
-// When one of these places was damaged, promises may be lost. That is not the same as none: look_up() says that a
-// promise may be lost for every segment that could have had one, unless something newer is known of it. The node's file
-// also remembers that a WAL has lost records, since those may be of segments that have no file to mark.
+// When one of these places was damaged, promises may be lost. A lost promise is not the same as no promise: look_up()
+// reports a possible loss for every segment that could have had one, unless the segment has a newer entry. The node's
+// file also remembers that a WAL has lost records, since their segments may have no file to mark as suspect.
 //
 // A plain value; one thread.
 #pragma once
@@ -28,16 +28,16 @@ class PromiseTable {
  public:
   struct Promise {
     Epoch epoch;
-    bool lost = false;  ///< there may have been a higher one
+    bool lost = false;  ///< a higher promise may have been lost
   };
   Promise look_up(SegmentKey key) const;
 
-  /// A lower epoch than the one that is there changes nothing.
+  /// Does nothing if the segment has a higher epoch already.
   void promise(SegmentKey key, Epoch epoch);
   void remove(SegmentKey key) { entries_[key] = Epoch(); }
   /// Drops the entry, so that an older table counts for the segment.
   void forget(SegmentKey key) { entries_.erase(key); }
-  /// Promises of all partitions that were created no later than this one are lost, except those in the table.
+  /// Records the loss of the promises of all partitions created no later than `through`, except those in the table.
   void lose(PartitionId through) { lost_through_ = std::max(lost_through_.value_or(through), through); }
   bool has_lost() const { return lost_through_.has_value(); }
   std::optional<PartitionId> lost_through() const { return lost_through_; }

@@ -24,7 +24,7 @@ ShardPromises::ShardPromises(io::Disk& disk, std::string node_directory, std::ui
       shard_path_(layout::shard_promises(node_directory, shard)),
       is_first_shard_(shard == 0) {}
 
-/// A damaged file is an error here, since recovery has replaced all of them.
+/// A damaged file is an error here, since recovery has replaced all damaged files.
 Status ShardPromises::open() {
   WALRUS_ASSIGN(files_.node_crc, read_table(disk_, node_path_, node_));
   WALRUS_ASSIGN(const auto shard_crc, read_table(disk_, shard_path_, changed_));

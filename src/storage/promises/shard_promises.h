@@ -38,7 +38,7 @@ class ShardPromises {
   Status before_release(std::uint64_t below);
 
   const wal::PromiseFiles& files() const { return files_; }
-  /// Blocking. For files that may be damaged or gone. Shard 0 also writes the node's.
+  /// Blocking. Writes the shard's file anew, in case it is damaged or gone. Shard 0 also writes the node's.
   Status rewrite();
 
  private:
@@ -48,7 +48,7 @@ class ShardPromises {
   const bool is_first_shard_;
   wal::PromiseFiles files_;
   PromiseTable node_;                           // the node's file
-  PromiseTable changed_;                        // changes since recovery has written it
+  PromiseTable changed_;                        // changes since recovery wrote the node's file
   std::optional<std::uint64_t> first_unsaved_;  // first WAL file with a change that the shard's file lacks
 };
 

@@ -44,7 +44,8 @@ Status shrink_wal(io::Disk& disk, const std::string& directory, std::uint64_t sh
   return {};
 }
 
-/// The node's file of promises is intact and another one than the witnesses name, and no shard has one.
+/// Whether a recovery seems to have merged the files of promises: the node's file is intact but not the one that the
+/// witnesses name, and no shard has a file.
 bool promises_look_gathered(io::Disk& disk, const std::string& directory,
                             const std::map<std::uint64_t, wal::PromiseFiles>& witnessed) {
   const std::string bytes = disk.read_file(layout::node_promises(directory)).value_or("");
@@ -56,9 +57,9 @@ bool promises_look_gathered(io::Disk& disk, const std::string& directory,
 
 /// What the shards' witnesses say of the files of promises. A damaged witness is reported with its WAL.
 ///
-/// An older program that refuses the metadata has run its recovery by then, and left the witnesses as they were. That
-/// shows in two files at once, which one fault would not change: the node's promises, and those of a shard or its
-/// checkpoint. Then the witnesses say nothing.
+/// An older version that refuses to start on the metadata has run its recovery first, without updating the witnesses.
+/// That changes two files, which a single fault would not: the node's promises, and a shard's promises or checkpoint.
+/// In that case the witnesses are ignored.
 std::map<std::uint64_t, wal::PromiseFiles> witnessed_promise_files(io::Disk& disk, const std::string& directory,
                                                                    const std::vector<std::uint64_t>& shards) {
   std::map<std::uint64_t, wal::PromiseFiles> witnessed;
@@ -137,7 +138,7 @@ Status WalRecovery::run() {
   if (survey.witness || !survey.damage.empty()) {
     WALRUS_TRY(wal::write_witness(disk_, directory_, shard_, {.checkpoint = checkpoint}));
   }
-  // Only now: until the WAL counts as empty a second run needs all of it.
+  // The files are quarantined last: until the WAL counts as empty, a second run needs all of it.
   return plan.damage.empty() && refused_.empty() ? Status() : quarantine(survey);
 }
 
@@ -224,8 +225,8 @@ Status WalRecovery::limit_memory() {
   return {};
 }
 
-/// The WAL has no entry of their files' removal. Either a crash or a full disk has prevented it, or the disk has lost
-/// the files, and then these may be the last copies of the records.
+/// Saves the batches of segments whose files are gone, though the WAL records no removal. Either a crash or a full disk
+/// has prevented that entry, or the disk has lost the files; then these may be the last copies of the records.
 Status WalRecovery::keep_orphaned_batches(const wal::Survey& survey, const wal::Plan& plan) {
   std::map<SegmentKey, Batches> gathered;
   std::size_t bytes = 0;
@@ -299,7 +300,7 @@ Status WalRecovery::mark_others_suspect() {
   WALRUS_ASSIGN(const auto keys, list_segments(disk_, directory_));
   for (const SegmentKey key : keys) {
     if (segments_.contains(key)) continue;
-    // This is the catalog of an embedded store, which is in the first shard's WAL only.
+    // Partition 0 is the catalog of an embedded store, which is in the first shard's WAL only.
     if (key.partition == PartitionId() && shard_ != 0) continue;
     WALRUS_TRY(SegmentReplay(disk_, directory_, key, Offset()).suspect_loss(report_));
   }
@@ -339,7 +340,8 @@ Result<RecoveryReport> recover(io::Disk& disk, const std::string& directory) {
     WALRUS_TRY(shrink_wals());
     return step();
   };
-  if (promises.losing()) WALRUS_TRY(with_space([&] { return promises.save(); }));  // while the witnesses prove it
+  // Saves the loss while the witnesses still prove it.
+  if (promises.losing()) WALRUS_TRY(with_space([&] { return promises.save(); }));
   WALRUS_TRY(forget_promise_files(disk, directory, shards));
   for (const std::uint64_t shard : shards) {
     WALRUS_TRY(with_space([&] { return WalRecovery(disk, directory, shard, promises, lengths, report).run(); }));

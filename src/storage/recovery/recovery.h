@@ -47,7 +47,7 @@
 
 namespace walrus::storage {
 
-/// The shards that have a WAL, or the witness of one.
+/// The shards that have a WAL or a WAL's witness.
 Result<std::vector<std::uint64_t>> list_wals(io::Disk& disk, const std::string& directory);
 
 class SegmentReplay {
@@ -55,19 +55,19 @@ class SegmentReplay {
   SegmentReplay(io::Disk& disk, const std::string& directory, SegmentKey key, Offset base);
 
   /// Adds a batch of the WAL that belongs at `position`. It is written once enough batches are gathered. kCorrupt when
-  /// batches before it are missing, unless groups of the WAL are lost that can have held them.
+  /// earlier batches are missing, unless they may have been in lost groups of the WAL.
   Status add(std::uint64_t position, std::string_view batch, bool lost_groups);
   Status write_gathered();
   /// The file must be whole up to `position`, and may have a torn end after that. kCorrupt when it is shorter.
   Status add_reference(std::uint64_t position, bool lost_groups);
-  /// Drops the batches from `position` on. False when the file ends before it: then batches are missing all the same.
+  /// Drops the batches from `position` on. False when the file ends before `position`, so that batches are missing.
   Result<bool> truncate(std::uint64_t position, bool lost_groups);
   std::size_t gathered() const { return gathered_.size(); }
   /// Deletes the files: the WAL says that the segment was removed here.
   Status remove();
   /// Checks, indexes and syncs the file. `lost_groups`: the WAL has lost groups that may have held more of the segment.
   /// `unsynced`: a torn end after the last batch replayed is no damage, since it was perhaps not synced.
-  /// With `to_sync`, a file whose index needs no change may be added to it instead of being synced.
+  /// If `to_sync` is given and the index needs no change, the file's path may be added there instead of being synced.
   Status finish(bool lost_groups, bool unsynced, RecoveryReport& report, std::vector<std::string>* to_sync);
   /// Cuts the torn end of a file that the WAL has no entries of.
   Status cut_unsynced(RecoveryReport& report);
@@ -91,14 +91,14 @@ class SegmentReplay {
 
   bool size_known_ = false;
   bool orphaned_ = false;
-  bool was_empty_ = false;   // or missing, before the replay
+  bool was_empty_ = false;   // the file was empty or missing before the replay
   bool referenced_ = false;  // a run that bypassed the WAL may follow end_
   std::uint64_t size_ = 0;   // of the file, gathered batches included
   bool replayed_ = false;    // the file is to be checked, from first_ on
   std::uint64_t first_ = 0;  // the lowest position replayed since the last reference
   std::uint64_t end_ = 0;    // the end of the last batch replayed or referenced
   bool truncated_ = false;
-  bool written_ = false;           // by write_gathered()
+  bool written_ = false;           // write_gathered() has written to the file
   std::string gathered_;           // batches to be written, one after the other
   std::uint64_t gathered_at_ = 0;  // their position in the file
 };

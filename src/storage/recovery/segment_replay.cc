@@ -23,7 +23,7 @@ Status remove_if_there(io::Disk& disk, const std::string& path) {
   return removed;
 }
 
-/// For bytes that only the page cache may have; see SegmentReplay::write_gathered().
+/// Rewrites bytes that may be only in the page cache; see SegmentReplay::write_gathered().
 Status write_again(io::File& file, std::uint64_t from, std::uint64_t to) {
   std::string bytes;
   for (; from < to; from += bytes.size()) {
@@ -55,7 +55,7 @@ Status SegmentReplay::find_size(std::uint64_t position, bool lost_groups) {
 
 Status SegmentReplay::add(std::uint64_t position, std::string_view batch, bool lost_groups) {
   WALRUS_TRY(find_size(position, lost_groups));
-  if (position == 0) orphaned_ = false;  // refilled; the WAL had no space for the entry of the removal
+  if (position == 0) orphaned_ = false;  // a new replica: the WAL had no space to log the old one's removal
   if (orphaned_) return {};
   if (position > size_ && (!lost_groups || position - size_ > kLargestHole)) {
     return fail(ErrorCode::kCorrupt, fmt::format("{}: the log has a batch for position {}, but the file ends at {}",
@@ -111,7 +111,7 @@ Result<bool> SegmentReplay::truncate(std::uint64_t position, bool lost_groups) {
   if (position == 0) orphaned_ = false;
   if (orphaned_) return true;
   WALRUS_TRY(write_gathered());
-  // No entry of the index may outlive the batch that it names.
+  // No index entry may outlive the batch that it points to.
   WALRUS_TRY(remove_if_there(disk_, layout::segment_index(directory_, key_)));
   code_probe<"recovery repeats the cut of a segment">();
   truncated_ = true;

@@ -52,7 +52,7 @@ CachedRead::CachedRead(std::shared_ptr<SegmentFile> segment, Offset from, Offset
       max_bytes_(std::min(max_bytes, limits::kSegmentReadBytes)),
       done_(std::move(done)) {}
 
-/// Finds or begins to load the chunks of this read, or `ahead` also those of the next one.
+/// Finds or begins to load the chunks of this read; with `ahead`, also the chunks of the next read.
 std::vector<ReadCache::ChunkPtr> CachedRead::request_chunks(bool ahead) {
   std::vector<ReadCache::ChunkPtr> chunks;
   if (content_id_ != segment_->content_id_) return chunks;

@@ -1,8 +1,8 @@
-// One read of a segment file through the shard's ReadCache. It loads the chunks that it lacks, and the next ones for a
-// reader that reads in order. So that reader's next batches are read and checked while it works on these.
+// One read of a segment file through the shard's ReadCache. It loads the chunks that the cache lacks. For a sequential
+// reader it also reads ahead, so that the next batches are read and checked while the reader works on these.
 //
 // What the cache cannot serve goes to a SegmentRead: the end of the file, small reads, and reads that find the cache
-// full. So does a chunk that cannot be loaded, and the SegmentRead reports why. Loop thread only.
+// full. A read also goes there if its chunk cannot be loaded, and the SegmentRead reports why. Loop thread only.
 #pragma once
 
 #include <memory>

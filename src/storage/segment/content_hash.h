@@ -15,7 +15,7 @@ constexpr std::uint64_t mix_bits(std::uint64_t value) {
   return value ^ (value >> 33);
 }
 
-/// The hash of the content with `batch`; `before`: without it, which is 0 at the base of a segment.
+/// Returns the hash of the content with `batch`. `before` is the hash without it, and 0 at the base of a segment.
 constexpr std::uint64_t extend_hash(std::uint64_t before, const BatchHeader& batch) {
   const std::uint64_t with_offset = mix_bits(before + batch.base_offset.value() + 1);
   return mix_bits(with_offset ^ (static_cast<std::uint64_t>(batch.crc) << 32 | batch.size));

@@ -13,8 +13,8 @@ FileCache::FilePtr FileCache::find(const std::string& path) {
   return found->second->file;
 }
 
-// Checks a few files only, however many are held: those move to the front, so that the next call checks others. Where
-// one file in eight is free, each call closes one on average.
+// Checks only a few files. Those in use move to the front, so that the next call checks others. If one file in eight is
+// unused, each call closes one on average.
 void FileCache::close_unused() {
   constexpr int kMaxChecks = 8;
   for (int checked = 0;
@@ -75,7 +75,7 @@ Result<bool> FileCache::sync_directories(std::size_t max_count) {
   for (; !unsynced_.empty() && max_count > 0; --max_count) {
     const std::string& directory = *unsynced_.begin();
     const Status synced = disk_.sync_directory(directory);
-    // Its files are gone as well. Each of their segments notices that at its next sync.
+    // If the directory is gone, so are its files. Each of their segments notices that at its next sync.
     if (!synced && synced.error().code == ErrorCode::kNotFound) log::error("{} is gone", directory);
     if (!synced && synced.error().code != ErrorCode::kNotFound) return fail(synced.error());
     unsynced_.erase(unsynced_.begin());

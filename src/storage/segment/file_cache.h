@@ -1,6 +1,6 @@
 // Keeps segment files open for their next use, so that ten thousand segments work with a few hundred descriptors. The
-// least recently used file that nobody holds is closed first. A file is held while it is used, and from a write to the
-// next sync. It then stays open, even beyond the capacity.
+// least recently used file that is not in use is closed first. A file is in use while somebody has its pointer, as from
+// a write to the next sync. It then stays open, even beyond the capacity.
 //
 // The cache also knows the directories that have to be synced, since names in them were created or removed. Loop thread
 // only.
@@ -26,26 +26,26 @@ class FileCache {
 
   /// The file at `path`, for reading and writing; kNotFound when there is none.
   Result<FilePtr> open(const std::string& path);
-  /// The same, but creates the file and its directory if needed. needs_sync() is then called for the directory and its
+  /// As open(), but creates the file and its directory if needed. needs_sync() is then called for the directory and its
   /// parent.
   Result<FilePtr> open_or_create(const std::string& directory, const std::string& path);
-  /// Closes the handle once nobody holds it.
+  /// Closes the file once it is not in use any more.
   void forget(const std::string& path);
 
   void needs_sync(const std::string& directory) { unsynced_.insert(directory); }
   /// Blocking. Makes all names durable. On an error the other directories remain to be synced. A directory that another
   /// program has removed is no error.
   Status sync_directories();
-  /// The same for at most `max_count` directories. True when all names are durable.
+  /// Syncs at most `max_count` of the directories. True when all names are durable.
   Result<bool> sync_directories(std::size_t max_count);
-  /// The same for one directory. One that is gone is an error.
+  /// Syncs one directory, if it needs that. Here a directory that is gone is an error.
   Status sync_directory(const std::string& directory);
   const std::set<std::string>& unsynced_directories() const { return unsynced_; }
   void on_directories_synced() { unsynced_.clear(); }
   /// The directory was removed.
   void forget_directory(const std::string& directory) { unsynced_.erase(directory); }
 
-  /// So many files are open that those with unsynced writes should be synced soon, to be closed.
+  /// `max_open` files are open: those with unsynced writes should be synced soon, so that they can be closed.
   bool at_limit() const { return by_path_.size() >= max_open_; }
 
  private:

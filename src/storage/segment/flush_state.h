@@ -19,17 +19,17 @@ struct FlushState {
 
   LogMarks log_marks;
   std::uint64_t write_goal = 0;      ///< position up to which the segment is to be written to its file
-  std::uint64_t sync_goal = 0;       ///< and synced
-  std::uint64_t unwritten = 0;       ///< bytes of it in SegmentFlusher::unwritten_bytes_
-  std::uint64_t run_end = 0;         ///< of the last run that bypasses the WAL (wal_bypass.h)
+  std::uint64_t sync_goal = 0;       ///< position up to which it is to be synced
+  std::uint64_t unwritten = 0;       ///< its share of SegmentFlusher::unwritten_bytes_
+  std::uint64_t run_end = 0;         ///< end of the last run that bypasses the WAL (wal_bypass.h)
   std::uint64_t reference_file = 0;  ///< the WAL file with the segment's last durable reference; 0: none
-  std::uint64_t last_wal_file = 0;   ///< with a durable batch of the segment; 0: none in this process
+  std::uint64_t last_wal_file = 0;   ///< the last WAL file with a durable batch of it; 0: none in this process
   Work writing = Work::kIdle;
   Work syncing = Work::kIdle;
-  /// Its entry in the list of the segments with unwritten batches.
+  /// The segment's entry in the flusher's list of segments with unwritten batches.
   std::optional<std::list<std::shared_ptr<LocalSegment>>::iterator> waiting;
   bool forgotten = false;  ///< the segment was removed: nothing more is done for it
-  bool owes_file = false;  ///< it has accepted a batch, and its file is not made yet
+  bool owes_file = false;  ///< the segment has accepted a batch, and its file is not created yet
 
   /// The segment now ends at `position`.
   void on_cut(std::uint64_t position) {

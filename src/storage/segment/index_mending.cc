@@ -12,7 +12,7 @@ Result<std::string> IndexMending::read_from_disk() {
   return disk.read_file(segment_.index_path_);
 }
 
-/// The entries are in memory, and the next sync writes them to a new file.
+/// Only removes a damaged file: the entries are in memory, and the next sync writes them to a new file.
 Status IndexMending::mend_unfinished() {
   const auto bytes = read_from_disk();
   if (!bytes && !is_fault_of_file(bytes.error())) return {};

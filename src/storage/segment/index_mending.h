@@ -1,5 +1,5 @@
-// Checks the index file of a segment, and replaces a damaged one. No record depends on it, but without it each read
-// walks the segment from its beginning. Blocking; loop thread only.
+// Checks the index file of a segment, and replaces it if it is damaged. No record depends on the index, but without it
+// each read walks the segment from its beginning. Blocking; loop thread only.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ class IndexMending {
 
   /// For a segment whose index has no footer yet. A crash may have torn such a file, so its damage is not reported.
   Status mend_unfinished();
-  /// Returns what was damaged; empty when nothing was. `rebuilt` has noted all batches of the segment.
+  /// Returns what was damaged; empty when nothing was. `rebuilt` is a new index of all batches of the segment.
   Result<std::string> mend_complete(const SegmentIndex& rebuilt);
 
  private:

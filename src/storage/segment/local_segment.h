@@ -35,7 +35,7 @@ class WalBypass;
 
 class LocalSegment final : public Segment, public std::enable_shared_from_this<LocalSegment> {
  public:
-  /// All outlive the segment's last call. Completions that may come later check context->gone.
+  /// `bypass` and `flusher` outlive the segment's last call. Completions that may come later check context->gone.
   LocalSegment(std::shared_ptr<SegmentContext> context, WalBypass& bypass, SegmentFlusher& flusher, SegmentKey key,
                Offset base);
 
@@ -79,12 +79,12 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   /// The callback of the oldest promise() or truncate() that has not completed yet.
   io::Done take_callback();
   bool has_callbacks() const { return !callbacks_.empty(); }
-  /// The WAL may hold entries of the segment.
+  /// The WAL may have entries of the segment.
   bool logged() const { return logged_; }
   /// The segment accepts no more appends, and durable_end() never moves again.
   void poison(Error error);
   void notify();
-  /// Several entries of one write may concern the segment; its watcher is to run once. True for the first of them.
+  /// True for the first WAL entry of a write that concerns the segment, so that the watcher runs once for all of them.
   bool claim_notify() { return watcher_.claim(); }
   void notify_claimed() {
     watcher_.taken();
@@ -120,8 +120,8 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   bool file_failed() const { return file_->failed(); }
   bool wants_footer() const;
   void write_footer(io::Done done);
-  /// The file is to be cut before anything else is written to it. That is due once the WAL has the cut and no sync is
-  /// in flight.
+  /// The file is to be cut before anything else is written to it. The cut is due once it is durable in the WAL and no
+  /// sync is in flight.
   bool cutting() const { return cuts_.of_file().has_value(); }
   bool cut_due() const { return cutting() && cuts_.durable() && flush_state_.syncing != FlushState::Work::kRunning; }
   bool cut_unsynced() const { return file_->cut_unsynced(); }
@@ -149,8 +149,8 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   const SegmentKey key_;
   const Offset base_;
 
-  // The fields that each append and its completion use are together: with thousands of segments in turn none of them is
-  // in the processor's cache.
+  // The fields that each append and its completion use are adjacent: when thousands of segments are written in turn,
+  // none of them is in the CPU cache.
   SegmentEnd end_;
   OffsetPosition durable_;
   Epoch promised_;
@@ -164,12 +164,12 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   bool vital_ = false;  // set_vital()
   SpaceUse space_use_ = SpaceUse::kRecords;
   bool damaged_ = false;
-  Offset transactional_end_;  // of the last transactional batch: up to there only the WAL makes records durable
+  Offset transactional_end_;  // end of the last transactional batch; up to there, only the WAL makes records durable
   Offset weak_durable_end_;   // end of the records that count as durable by the segment's policy, weaker than the WAL's
   std::int64_t first_ms_ = 0;
   SegmentCuts cuts_;
   Status status_;                    // why the segment accepts no appends
-  std::optional<Error> closed_;      // why it accepts no calls at all
+  std::optional<Error> closed_;      // why the segment accepts no calls at all
   std::vector<io::Done> callbacks_;  // of promise() and truncate(), in the order of the WAL
 };
 

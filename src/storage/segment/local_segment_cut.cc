@@ -1,6 +1,6 @@
 // Cutting off the end of a segment. For callers truncate() takes effect at once. Then the WAL makes the cut durable,
 // and only then is the file cut, between two writes, when no sync is in flight. The WAL comes first so that batches
-// which were cut off do not come back, and so that no batch in the WAL lacks those before it.
+// which were cut off do not come back, and so that a replay finds no gap before a batch of the WAL.
 #include <fmt/core.h>
 
 #include <algorithm>
@@ -52,7 +52,7 @@ void LocalSegment::drop_after(const SegmentEnd& cut) {
 }
 
 void LocalSegment::on_truncated() {
-  flush_state_.log_marks.cut(cuts_.take_durable());  // the WAL files hold nothing any more that was cut off
+  flush_state_.log_marks.cut(cuts_.take_durable());  // the WAL files are not needed for what was cut off
 }
 
 }  // namespace walrus::storage

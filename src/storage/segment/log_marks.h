@@ -28,7 +28,7 @@ class LogMarks {
   void cut(std::uint64_t position) {
     for (Mark& mark : marks_) mark.end = std::min(mark.end, position);
   }
-  /// Some data is in this WAL file or in an older one.
+  /// Whether the segment has unsynced data in this WAL file or in an older one.
   bool any_up_to(std::uint64_t file) const { return !marks_.empty() && marks_.front().file <= file; }
 
  private:

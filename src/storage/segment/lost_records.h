@@ -1,4 +1,4 @@
-// Whether an unsealed segment whose file looks sound may lack records all the same. Loop thread only.
+// Decides whether an unsealed segment may lack records although its file looks intact. Loop thread only.
 #pragma once
 
 #include <fmt/core.h>
@@ -18,7 +18,7 @@ inline bool was_open_at_loss(const SegmentContext& context, SegmentKey key) {
          !options.has_recorded_end(key);
 }
 
-/// Why records after `end`, which is that of the segment's file, are or may be missing; empty if none is.
+/// Says why records after `end`, the end of the segment's file, are or may be missing; empty if none is.
 inline std::string find_lost_records(const SegmentContext& context, SegmentKey key, OffsetPosition end) {
   const std::uint64_t synced = context.lengths.of(key);
   if (end.position < synced && !context.options.has_recorded_end(key)) {

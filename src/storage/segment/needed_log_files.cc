@@ -48,7 +48,7 @@ void NeededLogFiles::release() {
   }
   const std::uint64_t needed = first();
   if (needed <= released_below_ || pause_.armed()) return;
-  // A few at a time, since the loop has other work: thousands of partitions may be new.
+  // Directories are synced a few at a time, since the loop has other work: thousands of partitions may be new.
   const auto synced = context_->files.sync_directories(limits::kDirectorySyncsAtOnce);
   if (synced && !*synced) {
     pause_ = context_->loop.after(limits::kDirectorySyncPause, [this] { release(); });

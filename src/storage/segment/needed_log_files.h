@@ -24,14 +24,14 @@ class NeededLogFiles {
 
   /// The segments to sync so that the files below `below` are not needed any more.
   std::vector<SegmentPtr> segments_in(std::uint64_t below);
-  /// How many complete files to keep while segments gather more data. The more segments share the WAL, the more, so
-  /// that each sync is worth its cost.
+  /// How many complete WAL files to keep while segments gather more data. The number grows with the segments that share
+  /// the WAL, so that each sync is worth its cost.
   std::uint64_t worth_keeping() const;
 
   /// Releases the WAL files that are not needed, after the names of new segment files are durable.
   void release();
-  /// Makes durable what else only the WAL files below `number` hold: names of segment files, their lengths, and
-  /// promises.
+  /// Makes durable the other state that only the WAL files below `number` have: the names of segment files, their
+  /// lengths, and promises.
   Status before_release(std::uint64_t number);
 
   /// The oldest file that a segment needs, or may still need.
@@ -41,8 +41,8 @@ class NeededLogFiles {
 
  private:
   struct File {
-    std::size_t segments = 0;         ///< that have unsynced data in this file
-    std::vector<SegmentPtr> to_sync;  ///< that have had data in it, and were not returned by segments_in() since
+    std::size_t segments = 0;         ///< how many segments have unsynced data in this file
+    std::vector<SegmentPtr> to_sync;  ///< segments with data in it that segments_in() has yet to hand out
   };
 
   const std::shared_ptr<SegmentContext> context_;

@@ -1,9 +1,9 @@
 // The chunks of segment files that a shard has read ahead, or has read a moment ago (docs/internals/adr/0037).
 // CachedRead fills and uses it.
 //
-// The oldest chunk is evicted first. One that was read ahead is reserved for its reader for a moment: with more readers
-// than fit, some get no read-ahead, instead of all evicting each other's. Every chunk expires after a few seconds, so
-// an idle shard holds none. Loop thread only.
+// The oldest chunk is evicted first. A chunk that was read ahead is reserved for its reader for a moment: with more
+// readers than fit, some get no read-ahead, instead of all evicting each other's chunks. Every chunk expires after a
+// few seconds, so the cache of an idle shard is empty. Loop thread only.
 #pragma once
 
 #include <cstddef>
@@ -42,18 +42,18 @@ class ReadCache {
 
   ReadCache(io::Loop& loop, std::size_t capacity) : loop_(loop), capacity_(capacity) {}
 
-  /// A file takes a new one when it is cut, so that its old chunks are never found again.
+  /// A file takes a new content id when it is cut, so that its old chunks are never found again.
   std::uint64_t new_content_id() { return ++last_content_id_; }
   ChunkPtr find(Key key) const;
   /// A chunk for the caller to load. Null when there is no space for it. REQUIRES: find() finds none.
   ChunkPtr add(Key key, std::size_t bytes, bool ahead);
-  /// Runs `start` now, or when earlier loads have ended: a write of the WAL waits for all that the disk was given
-  /// before it. end_load() must follow.
+  /// Runs `start` now, or when earlier loads have ended. Loads are limited because a WAL write waits for all I/O that
+  /// was issued before it. end_load() must follow.
   void begin_load(std::size_t bytes, io::Task start);
   void end_load(std::size_t bytes);
-  /// Runs it in a moment: a response should be on its way before the loop works on the next one.
+  /// Runs `read_ahead` after a short delay: a response should be on its way before the loop reads for the next one.
   void defer(io::Task read_ahead);
-  /// Waiters and deferred tasks never run.
+  /// Drops all chunks. Waiters and deferred tasks never run.
   void clear();
 
   ReadMode& mode() { return mode_; }

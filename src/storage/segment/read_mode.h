@@ -14,8 +14,8 @@ namespace walrus::storage {
 
 class ReadMode {
  public:
-  static constexpr std::uint64_t kWindowBytes = 32 * limits::kMiB;    ///< read between two decisions
-  static constexpr auto kSlowWindow = std::chrono::milliseconds(80);  ///< of waiting for the disk: 400 MiB/s
+  static constexpr std::uint64_t kWindowBytes = 32 * limits::kMiB;    ///< bytes read between two decisions
+  static constexpr auto kSlowWindow = std::chrono::milliseconds(80);  ///< disk time of a slow window: 400 MiB/s
 
   bool direct() const { return direct_; }
 
@@ -40,8 +40,8 @@ class ReadMode {
   bool direct_ = true;
   std::size_t in_flight_ = 0;
   io::TimePoint busy_since_;
-  io::Duration busy_ = {};   // with a read in flight, in this window
-  std::uint64_t bytes_ = 0;  // likewise
+  io::Duration busy_ = {};   // time with a read in flight, in this window
+  std::uint64_t bytes_ = 0;  // bytes read in this window
 };
 
 }  // namespace walrus::storage

@@ -26,7 +26,7 @@ class SegmentCuts {
     in_log_.erase(in_log_.begin());
     return position;
   }
-  /// A cut that the WAL does not have yet removes what is at `position`.
+  /// Whether a cut that is not durable in the WAL yet removes the byte at `position`.
   bool cover(std::uint64_t position) const {
     return std::ranges::any_of(in_log_, [position](std::uint64_t cut) { return position >= cut; });
   }
@@ -35,7 +35,7 @@ class SegmentCuts {
   const std::optional<OffsetPosition>& of_file() const { return file_; }
   /// The WAL has all cuts, so the file may be cut.
   bool durable() const { return in_log_.empty(); }
-  /// REQUIRES: the file is to be cut, and may be.
+  /// REQUIRES: the file is to be cut, and all cuts are durable.
   OffsetPosition take_for_file() {
     WALRUS_ASSERT(file_ && durable());
     return *std::exchange(file_, std::nullopt);

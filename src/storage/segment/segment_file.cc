@@ -120,7 +120,7 @@ void SegmentFile::complete_later(Status status, io::Done done) {
   });
 }
 
-/// Only an empty segment may get a new file: any other would begin with a hole.
+/// Only an empty segment may get a new file: for any other segment the file would begin with a hole.
 Result<FileCache::FilePtr> SegmentFile::open_for_writing() {
   if (written_.position > 0) return context_->files.open(data_path_);
   return context_->files.open_or_create(layout::topic_directory(context_->directory, key_.partition), data_path_);
@@ -223,7 +223,7 @@ Error SegmentFile::missing_file() const {
   return {ErrorCode::kNotFound, data_path_ + " is gone: another program has removed it"};
 }
 
-/// Without its latest entries the next start only has to check more batches, so a failure is logged and forgotten.
+/// Without the latest index entries the next start only has to check more batches, so a failure is only logged.
 void SegmentFile::save_index(io::Done done) {
   const auto& entries = index_.entries();
   std::size_t to = entries.size();

@@ -6,9 +6,9 @@
 // write. cut() drops the end of the file.
 //
 // Failure: after a failed write or sync nothing is written to the file any more, because nobody knows what the kernel
-// still holds of it. The same goes for a sync that finds the file's name gone (kNotFound). Only a write that finds no
-// space can be retried. A read that meets damaged bytes fails with kCorrupt, file and position; the batches before and
-// after them stay readable.
+// still has of it. That also applies after a sync that finds the file's name gone (kNotFound). Only a write that finds
+// no space can be retried. A read that meets damaged bytes fails with kCorrupt, file and position; the batches before
+// and after them stay readable.
 //
 // Loop thread only. Completions do nothing once the shard's store is gone.
 #pragma once
@@ -32,7 +32,7 @@
 
 namespace walrus::storage {
 
-/// What the segments of a shard share. Completions hold it, and do nothing once the shard's store is `gone`.
+/// What the segments of a shard share. Completions keep it alive, and do nothing once the shard's store is `gone`.
 struct SegmentContext {
   io::Disk& disk;
   io::Loop& loop;
@@ -147,7 +147,7 @@ class SegmentFile : public std::enable_shared_from_this<SegmentFile> {
   OffsetPosition written_;
   OffsetPosition synced_;
   FileCache::FilePtr dirty_;          // the open file while it holds writes that are not synced
-  std::shared_ptr<io::File> direct_;  // the same file, opened for writes that bypass the page cache
+  std::shared_ptr<io::File> direct_;  // the data file again, opened to bypass the page cache
   bool appending_ = false;
   bool name_synced_ = false;
   bool cut_unsynced_ = false;

@@ -39,7 +39,7 @@ Status SegmentFile::cut(OffsetPosition to) {
   return status;
 }
 
-/// The index is deleted first: no entry may outlive the batch that it names.
+/// The index file is deleted first: no entry may outlive the batch that it points to.
 Status SegmentFile::cut_files(OffsetPosition to) {
   context_->lengths.lower(key_, to.position);
   WALRUS_TRY(load_index_now());

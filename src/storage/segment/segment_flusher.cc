@@ -13,18 +13,18 @@ namespace {
 
 /// A segment occupies whole blocks for its two files and their directory.
 constexpr std::uint64_t kSegmentBlocksBytes = 3 * limits::kDirectAlignment;
-/// For its file and the directory. An index is made only while there is space.
+/// Inodes for a segment's file and its directory. An index file is created only while there is space.
 constexpr std::uint64_t kSegmentInodes = 2;
-/// With so much on its way to the WAL, writers want throughput: a slow flusher would only make the WAL grow.
+/// With this many bytes on their way to the WAL, writers want throughput: a slow flusher would only make the WAL grow.
 constexpr std::uint64_t kBulkBytes = 256 * limits::kKiB;
-/// So many get small writes, which cost the disk little, and share system calls if they go together.
+/// With this many segments waiting, each write is small and cheap, and writes that go together share system calls.
 constexpr std::size_t kManyWaitingSegments = 512;
-/// For so many segments that wait, one more is flushed at a time.
+/// For each this many queued writes and syncs, one more flush may be in flight.
 constexpr std::size_t kQueuedPerFlush = 128;
 constexpr auto kSealedDelay = std::chrono::seconds(2);
 constexpr auto kSealedPause = std::chrono::milliseconds(20);
 
-/// Little of it is missing in its file, and nothing else is to be done there.
+/// The segment's file lacks at most one index interval, and has no other write, sync or cut pending.
 bool lacks_little(LocalSegment& segment) {
   const FlushState& state = segment.flush_state();
   if (state.forgotten || state.writing == FlushState::Work::kRunning || state.syncing != FlushState::Work::kIdle) {
@@ -63,7 +63,7 @@ void SegmentFlusher::on_truncated(const SegmentPtr& segment, std::uint64_t file)
   want_sync(segment);
 }
 
-/// Writes one segment: each batch that exceeds the bound causes one more to be written.
+/// Starts the write of the segment that has waited longest. Each batch beyond max_unwritten_bytes starts one more.
 void SegmentFlusher::write_oldest() {
   while (!waiting_.empty()) {
     const SegmentPtr segment = std::move(waiting_.front());
@@ -156,8 +156,8 @@ void SegmentFlusher::enqueue_sync(const SegmentPtr& segment) {
   to_sync_.push_back(segment);
 }
 
-/// A write of the WAL waits for all that the disk was given before it. So segment files get little at a time, as long
-/// as that keeps up and nobody waits for them.
+/// A WAL write waits for all I/O that was issued before it. So few segment flushes run at a time, as long as they keep
+/// up and nobody waits for them.
 std::size_t SegmentFlusher::flushes_at_once() const {
   const bool awaited = held_bytes_ > 0 || !when_flushed_.empty() || context_->files.at_limit();
   const bool lags = unwritten_bytes_ > 2 * context_->options.max_unwritten_bytes ||
@@ -169,7 +169,7 @@ std::size_t SegmentFlusher::flushes_at_once() const {
 
 void SegmentFlusher::run() {
   const auto may_write = [this] {
-    // Files can be closed after a sync, while writes open more.
+    // At the limit of open files, syncs go first: a sync lets a file be closed, while writes open more.
     const bool files_to_come = syncing_ > 0 || !to_sync_.empty();
     return writing_ < flushes_at_once() && !(files_to_come && context_->files.at_limit());
   };
@@ -242,7 +242,7 @@ void SegmentFlusher::on_synced(const SegmentPtr& segment, Status status) {
     // A full disk is as bad here as any other failure: the written data may be gone.
     const bool is_gone = status.error().code == ErrorCode::kNotFound;
     fail(segment, is_gone ? status.error() : Error{ErrorCode::kIo, status.error().message()});
-    // The file is gone, and the WAL's part of its content would not bring it back. on_written() does the same.
+    // The file is gone, and the WAL has too little of it to restore it. on_written() also releases the WAL then.
     if (is_gone) release_wal_of(segment);
     return finish_sync(segment);
   }
@@ -266,7 +266,7 @@ void SegmentFlusher::fail(const SegmentPtr& segment, const Error& error) {
   if (segment->flush_state().forgotten) return;
   if (flush_result_) flush_result_ = walrus::fail(error);
   if (error.code == ErrorCode::kIo || error.code == ErrorCode::kDiskFull) context_->options.on_write_error(error);
-  // There will be space, or file descriptors, again; and nothing was written.
+  // A lack of space or of file descriptors is temporary, and nothing was written. Other errors poison the segment.
   if (error.code != ErrorCode::kDiskFull && error.code != ErrorCode::kOverloaded) {
     no_longer_unwritten(*segment, segment->flush_state().unwritten);  // it will never be written
     segment->poison(error);
@@ -281,8 +281,8 @@ void SegmentFlusher::fail(const SegmentPtr& segment, const Error& error) {
   if (was_behind && caught_up_) caught_up_();
 }
 
-/// Releases the WAL's copy of data that is synced in the segment's file. A cut that is not done or not synced needs the
-/// WAL in any case.
+/// Releases the WAL's copy of data that is synced in the segment's file. While a cut is not done or not synced, the WAL
+/// is still needed.
 void SegmentFlusher::drop_synced_marks(LocalSegment& segment) {
   if (segment.cutting() || segment.cut_unsynced()) return;
   log_files_.drop(segment, segment.synced().position);
@@ -331,7 +331,7 @@ Status SegmentFlusher::admit(LocalSegment& segment, std::uint64_t bytes, SpaceUs
 }
 
 Status SegmentFlusher::retry() {
-  if (stalled_.empty() && writing_ == 0 && to_write_.empty()) no_space_.reset();  // those segments were removed
+  if (stalled_.empty() && writing_ == 0 && to_write_.empty()) no_space_.reset();  // the stalled segments were removed
   if (!no_space_) return {};
   const Error error = *no_space_;
   if (context_->loop.now() >= next_attempt_) {
@@ -341,8 +341,8 @@ Status SegmentFlusher::retry() {
   return walrus::fail(error);
 }
 
-/// Saves two syncs for each of thousands of segments. What fails here is written again in the usual way, which reports
-/// it.
+/// Writes the segments that lack little, and syncs them together: that saves two syncs for each of thousands of
+/// segments. What fails here is written again in the usual way, which reports the error.
 void SegmentFlusher::flush_small_together() {
   std::vector<SegmentPtr> small;
   std::ranges::copy_if(waiting_, std::back_inserter(small), [](const SegmentPtr& one) { return lacks_little(*one); });
@@ -368,7 +368,7 @@ void SegmentFlusher::flush_small_together() {
     segment->on_synced_together();
     segment->flush_state().writing = FlushState::Work::kIdle;
     log_files_.drop(*segment, segment->synced().position);
-    enqueue_sync(segment);  // for the footer of a sealed one
+    enqueue_sync(segment);  // for the footer of a sealed segment
   }
   std::erase_if(to_write_, [](const SegmentPtr& one) { return one->flush_state().writing == FlushState::Work::kIdle; });
 }

@@ -38,7 +38,7 @@ class SegmentFlusher {
   void on_durable(const SegmentPtr& segment, std::uint64_t file, std::uint64_t bytes);
   /// A cut of this segment has become durable in WAL file number `file`.
   void on_truncated(const SegmentPtr& segment, std::uint64_t file);
-  /// This many bytes of those given to on_durable() are written, or need not be written any more.
+  /// These `bytes`, given to on_durable() earlier, are written now, or need not be written any more.
   void no_longer_unwritten(LocalSegment& segment, std::uint64_t bytes);
   /// The WAL adds nothing more to this file.
   void on_file_complete(std::uint64_t file);
@@ -47,7 +47,7 @@ class SegmentFlusher {
   /// Writes, or writes and syncs, what is durable of the segment now.
   void want_write(const SegmentPtr& segment);
   void want_sync(const SegmentPtr& segment);
-  /// want_sync(), but later and at a slow pace if many are sealed at once: a failover needs the disk for the WAL.
+  /// As want_sync(), but delayed and paced if many segments are sealed at once: a failover needs the disk for the WAL.
   void on_sealed(const SegmentPtr& segment);
   /// The segment was removed: nothing more is done for it. WAL files with its data are kept until release_wal_of(),
   /// which is called once the WAL has the removal. Otherwise a power cut could leave only the second half of the
@@ -58,9 +58,9 @@ class SegmentFlusher {
   // For WalBypass.
   /// Writes and syncs the segment up to position `end`. REQUIRES: its last reference is in an open WAL file.
   void write_run(const SegmentPtr& segment, std::uint64_t end);
-  /// A run would not wait long.
+  /// Whether a new run would be written without a long wait.
   bool takes_runs() const { return !no_space_ && to_write_.size() + to_sync_.size() <= limits::kWalBypassMaxFlushes; }
-  /// Held batches count towards the bound of unwritten ones.
+  /// Batches that WalBypass holds back count towards the limit of unwritten bytes.
   void on_held(std::uint64_t bytes) { held_bytes_ += bytes; }
   void no_longer_held(std::uint64_t bytes);
   /// `progress` runs each time a write or sync was queued or has ended.
@@ -69,10 +69,10 @@ class SegmentFlusher {
   /// Refuses an append, with kOverloaded or kDiskFull, while too much data waits for segment files, and when the
   /// volume has no space for these `bytes`.
   Status admit(LocalSegment& segment, std::uint64_t bytes, SpaceUse use);
-  /// Writes again what has found no space. Why that was; OK when nothing waits for space.
+  /// Retries the writes that have found no space. Returns their error; OK when nothing waits for space.
   Status retry();
-  /// True while so much data waits for segment files that callers should wait as well. False when the disk is full, so
-  /// that callers get the error from admit().
+  /// True while more than half of max_unwritten_stalled_bytes waits for segment files; callers should then wait too.
+  /// False when the disk is full, so that callers get the error from admit().
   bool behind() const {
     return !no_space_ && unwritten_bytes_ + held_bytes_ > context_->options.max_unwritten_stalled_bytes / 2;
   }
@@ -102,7 +102,7 @@ class SegmentFlusher {
   void flush_small_together();
   /// Disk space that the accepted records will still need.
   Space owed_space() const;
-  /// The segment's file is made, or never will be.
+  /// The segment's file has been created, or never will be.
   void owes_no_file(LocalSegment& segment);
   void finish_flush_all();
 
@@ -112,9 +112,9 @@ class SegmentFlusher {
   NeededLogFiles log_files_;
   std::deque<SegmentPtr> to_write_;
   std::deque<SegmentPtr> to_sync_;
-  std::deque<SegmentPtr> sealed_;  // wait for sealed_pause_
+  std::deque<SegmentPtr> sealed_;  // sealed segments whose sync waits for sealed_pause_
   io::Timer sealed_pause_;
-  std::list<SegmentPtr> waiting_;  // those with unwritten batches; the one that has waited longest is the first
+  std::list<SegmentPtr> waiting_;  // segments with unwritten batches, the longest waiting first
   std::size_t writing_ = 0;        // writes in flight
   std::size_t syncing_ = 0;        // syncs in flight
   std::uint64_t unwritten_bytes_ = 0;
@@ -124,7 +124,7 @@ class SegmentFlusher {
   io::Task progress_;
   std::optional<Error> no_space_;    // the error of a write, until one succeeds
   std::vector<SegmentPtr> stalled_;  // segments whose write found no space
-  io::TimePoint next_attempt_{};     // they are not written before this time
+  io::TimePoint next_attempt_{};     // stalled_ is not retried before this time
   std::vector<io::Done> when_flushed_;
   Status flush_result_;  // for when_flushed_
 };

@@ -55,15 +55,15 @@ class SegmentIndex {
   IndexEntry last_before(std::uint64_t position) const;
   /// Position of the first entry after `offset`; UINT64_MAX when there is none.
   std::uint64_t position_after(Offset offset) const;
-  /// The unit of the read cache. A chunk begins at the first entry from each multiple of this size on.
+  /// The size of a chunk, the unit of the read cache. A chunk begins at the first entry at or after a multiple of it.
   std::size_t chunk_bytes() const { return 4 * interval_bytes_; }
-  /// Nothing for the last chunk, which may still grow.
+  /// The chunk that contains `offset`. Nothing for the last chunk, which may still grow.
   std::optional<ChunkRange> chunk_with(Offset offset) const;
   /// Drops the entries from this position on.
   void cut(std::uint64_t position);
 
   const std::vector<IndexEntry>& entries() const { return entries_; }
-  /// Of all batches so far.
+  /// The latest timestamp and the hash of all batches so far.
   std::int64_t max_timestamp_ms() const { return max_timestamp_ms_; }
   std::uint64_t hash() const { return hash_; }
 
@@ -77,10 +77,10 @@ class SegmentIndex {
   /// there is one.
   std::optional<IndexFooter> decode(std::string_view bytes);
 
-  /// What decode() would skip or refuse first in `bytes`; empty when nothing.
+  /// Describes the first damage that decode() would skip or refuse in `bytes`; empty when there is none.
   std::string find_damage(std::string_view bytes) const;
 
-  static constexpr std::size_t kItemBytes = 40;  ///< header, entries and footer alike
+  static constexpr std::size_t kItemBytes = 40;  ///< size of the header, of an entry and of the footer
 
  private:
   struct Numbers {

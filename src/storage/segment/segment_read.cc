@@ -30,7 +30,7 @@ void SegmentRead::start() {
   location_ = segment_->locate(from_);
   end_ = segment_->written_.position;
   if (location_.position >= end_) return finish(damaged("the file ends before its last offset"));
-  // Otherwise the batch is somewhere in the next interval of the index.
+  // Unless the read begins at a known batch, its first batch is somewhere in the next interval of the index.
   sequential_ = location_.offset == from_;
   const std::size_t walk = sequential_ ? 0 : segment_->context_->options.index_interval_bytes;
   read_piece(walk + max_bytes_);

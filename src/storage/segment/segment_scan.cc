@@ -33,7 +33,7 @@ class Piece {
     }
     return std::string_view(bytes_).substr(position - start_);
   }
-  /// at() has failed at one.
+  /// Whether at() has failed at a bad sector.
   bool met_bad_sector() const { return met_bad_sector_; }
 
  private:
@@ -118,7 +118,7 @@ Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosi
     }
     WALRUS_ASSIGN(const std::string_view bytes, readable);
     if (bytes.size() < kBatchHeaderBytes) break;
-    // This may go through the whole file, so it goes from one byte that could be the magic to the next.
+    // The search may cover the whole file, so it jumps from one possible magic byte to the next.
     const std::size_t magic = bytes.find('\2', kMagicAt);
     const std::size_t skipped = (magic == std::string_view::npos ? bytes.size() : magic) - kMagicAt;
     if (skipped > 0) {

@@ -20,7 +20,7 @@ struct OffsetPosition {
 struct ScanEnd {
   OffsetPosition end;       ///< of the last undamaged batch
   std::string damage;       ///< why the scan has stopped before `size`; empty when it has not
-  bool unreadable = false;  ///< the damage is a bad sector, and so no torn write
+  bool unreadable = false;  ///< the damage is a bad sector, not a torn write
 };
 
 /// The offset that a segment file begins with; 0 when it does not begin with a batch.
@@ -31,7 +31,7 @@ using BatchVisitor = std::function<void(const BatchHeader& batch, std::uint64_t 
 /// Walks from `from` to `size`, or to the first bytes that are not the expected batch.
 Result<ScanEnd> scan_batches(io::File& file, OffsetPosition from, std::uint64_t size, const BatchVisitor& visit);
 
-/// The next undamaged batch after `damaged` that has no offset before it; nothing when there is none.
+/// The next undamaged batch after `damaged` whose base offset is not below `damaged.offset`; nothing if there is none.
 Result<std::optional<OffsetPosition>> find_next_batch(io::File& file, OffsetPosition damaged, std::uint64_t size);
 
 }  // namespace walrus::storage

@@ -51,7 +51,7 @@ void SegmentTail::drop_before(std::uint64_t position) {
   while (written_ < batches_.size() && batches_[written_].begin.location.position < position) {
     batches_[written_++].bytes = {};
   }
-  // Only once at least half has gone: so moving the rest costs each batch a constant amount.
+  // Erases only when at least half of the batches are written, so that moving the rest costs amortized constant time.
   if (written_ * 2 < batches_.size()) return;
   batches_.erase(batches_.begin(), batches_.begin() + static_cast<std::ptrdiff_t>(written_));
   written_ = 0;

@@ -20,7 +20,7 @@ class SegmentTail {
   Batches read(Offset from, Offset limit, std::size_t max_bytes) const;
   /// The next batches to write to the file: those between two positions, up to about kSegmentReadBytes.
   Batches next_to_write(std::uint64_t from, std::uint64_t to) const;
-  /// Where the batch begins whose first offset this is; null when there is none.
+  /// Where the batch with this base offset begins; null when there is no such batch.
   const SegmentEnd* find(Offset offset) const;
 
   /// Everything before `position` is durable and in the file.

@@ -1,5 +1,5 @@
-// The callback that watches a segment's durable end. It may replace or remove itself while it runs, and may remove the
-// segment: the caller keeps that alive. Loop thread only.
+// The callback that watches a segment's durable end. While it runs it may replace or remove itself, and may remove the
+// segment, so the caller keeps the segment alive. Loop thread only.
 #pragma once
 
 #include <functional>
@@ -21,7 +21,7 @@ class SegmentWatcher {
     }
   }
 
-  /// False when it runs already: it has to run once more, after it has returned.
+  /// False when the callback is running already: it then has to run once more, after it has returned.
   bool run() {
     if (!changed_) return true;
     if (std::exchange(running_, true)) return false;
@@ -31,13 +31,13 @@ class SegmentWatcher {
     return true;
   }
 
-  /// Several events may ask for one run. True for the first of them, until taken().
+  /// Several events may share one run of the callback. True for the first event since taken().
   bool claim() { return !std::exchange(claimed_, true); }
   void taken() { claimed_ = false; }
 
  private:
   Callback changed_;
-  std::optional<Callback> next_;  // set while the present one runs
+  std::optional<Callback> next_;  // set while the current callback runs
   bool running_ = false;
   bool claimed_ = false;
 };

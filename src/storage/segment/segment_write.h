@@ -19,7 +19,7 @@
 
 namespace walrus::storage {
 
-/// Buffers of finished writes, for the next ones. Loop thread only.
+/// Buffers of finished writes, kept for later writes. Loop thread only.
 class WriteBuffers {
  public:
   AlignedBuffer take();

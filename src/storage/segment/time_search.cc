@@ -19,7 +19,7 @@ Result<Offset> first_in_batch(std::string_view batch, std::int64_t timestamp_ms)
     const auto record = reader.next();
     if (!record && record.error().code == ErrorCode::kUnsupported) return reader.header().base_offset;
     if (!record) return fail(record.error());
-    if (!*record) return reader.header().base_offset;  // its header says that there is one: the batch is from elsewhere
+    if (!*record) return reader.header().base_offset;  // the header is wrong: a foreign batch
     if ((*record)->timestamp_ms >= timestamp_ms) return (*record)->offset;
   }
 }

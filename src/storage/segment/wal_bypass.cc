@@ -58,7 +58,8 @@ void WalBypass::advance(Held& held) {
   const auto segment = held.batches.front().segment;
   if (!segment->status()) return fall_back(held);
   while (held.batches.front().end_position() <= segment->synced().position) {
-    if (!segment->sync_name()) return fall_back(held);  // reported when the WAL is to release the batches
+    // The error is reported when the WAL tries to release the batches.
+    if (!segment->sync_name()) return fall_back(held);
     WalEntry reference = take_first(held);
     reference.kind = wal::EntryKind::kReference;
     reference.position = reference.end_position();

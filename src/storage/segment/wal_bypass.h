@@ -2,13 +2,13 @@
 // pass through here on their way to the WAL, and keep their order.
 //
 // Happy path: a large batch is held back, and so are the segment's batches after it. They make a run:
-//   1. A reference to the position before the run becomes durable in the WAL, unless the current WAL file has one of
-//      this segment already. It tells recovery that the segment's file may have a torn end.
+//   1. A reference to the position before the run becomes durable in the WAL, unless the current WAL file has a
+//      reference for this segment already. It tells recovery that the segment's file may have a torn end.
 //   2. The flusher writes the run to the segment's file and syncs it. The WAL keeps the reference until then.
 //   3. The WAL gets a reference in place of each batch. The batch is durable when its reference is.
 //
-// Fallback: held batches can enter the WAL at any time, even while they are written to the file. They do when they are
-// too few bytes for a run, when an entry of another kind follows, and when the flusher is busy or finds no space.
+// Fallback: held-back batches can enter the WAL at any time, even while they are written to the file. They do so if
+// they are too small for a run, if an entry of another kind follows, or if the flusher is busy or finds no space.
 //
 // Loop thread only.
 #pragma once
@@ -33,22 +33,22 @@ class WalBypass {
   Status append(WalEntry entry);
   /// A reference of this segment has become durable in WAL file number `file`.
   void on_reference(LocalSegment& segment, std::uint64_t file);
-  /// Something has happened that held batches may wait for. They are looked at in a later task of the loop.
+  /// Something has happened that held-back batches may wait for. They are checked in a later task of the loop.
   void wake();
 
-  /// The segment is cut or removed. Recovery may repeat that, so the WAL must have all that follows: until the next
-  /// start, neither this segment nor one of the partition with a lower id bypasses it.
+  /// The segment is cut or removed. Recovery may repeat that, so the WAL must have all later batches: until the next
+  /// start, neither this segment nor a segment of the partition with a lower id bypasses the WAL.
   void exclude(SegmentKey key);
   /// The partition was deleted.
   void forget(PartitionId partition) { highest_excluded_.erase(partition); }
-  /// Hands all held batches to the WAL.
+  /// Hands all held-back batches to the WAL.
   void fall_back_all();
 
  private:
   /// The batches of one segment that the WAL has no entry for yet.
   struct Held {
     std::deque<WalEntry> batches;
-    bool awaits_reference = false;  ///< of step 1
+    bool awaits_reference = false;  ///< the reference of step 1 is not durable yet
 
     std::uint64_t bytes() const { return batches.back().end_position() - batches.front().position; }
   };

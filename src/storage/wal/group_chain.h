@@ -20,8 +20,8 @@ class GroupChain {
   std::uint64_t log_id() const { return log_id_; }
   std::uint64_t next_group() const { return next_group_; }
 
-  /// Makes the group in `buffer` the next one: completes its header, and the buffer with it. `durable`: the last group
-  /// that is known to be durable.
+  /// Appends the group in `buffer` to the chain: completes `header`, and writes it to the buffer. `durable`: the last
+  /// group that is known to be durable.
   void append(char* buffer, wal::GroupHeader& header, std::uint64_t file, WalFiles::FirstLive first_live,
               std::uint64_t durable) {
     header.previous_crc = last_crc_;
@@ -41,7 +41,7 @@ class GroupChain {
     last_crc_ = header.crc;
   }
 
-  /// The groups from this one on do not count; the next one says so.
+  /// The groups from `group` on are void; the next group records that.
   void fail_from(std::uint64_t group) {
     if (void_from_ == 0) void_from_ = group;
     restart_issued_ = false;

@@ -10,11 +10,11 @@ namespace walrus::storage {
 
 class HangWatch {
  public:
-  /// `waited_for`: the disk has pending work, and somebody waits for it. `on_hang` runs when it hangs.
+  /// `waited_for` tells whether the disk has pending work that somebody waits for. `on_hang` runs when the disk hangs.
   HangWatch(io::Loop& loop, std::move_only_function<bool()> waited_for, io::Task on_hang);
 
   bool hangs() const { return hangs_; }
-  /// The idle disk has got work, or has completed some.
+  /// Restarts the timeout: the disk has completed some work, or has got work after being idle.
   void on_progress() { last_progress_ = loop_.turn_time(); }
   /// The disk does not hang, or it is worth waiting for it again.
   void clear() { hangs_ = false; }

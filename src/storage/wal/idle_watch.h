@@ -14,7 +14,7 @@ namespace walrus::storage {
 
 class IdleWatch {
  public:
-  /// What tells whether the WAL is idle, and whether it has space for a mark.
+  /// The parts of the WAL that tell whether it is idle, and whether it has space for a mark.
   struct Wal {
     const PendingEntries& pending;
     const WriteWindow& window;
@@ -22,7 +22,7 @@ class IdleWatch {
   };
   IdleWatch(io::Loop& loop, Wal wal, io::Duration quiet_delay, io::Task write_mark, io::Task on_quiet);
 
-  /// Whether the disk lacks a group that says what is known now: which groups are durable, and which files needed.
+  /// Sets whether a mark is needed: no group on the disk says yet which groups are durable and which files are needed.
   void set_unmarked(bool unmarked) { unmarked_ = unmarked; }
   /// The WAL is idle: a mark follows if one is needed.
   void mark_later() {

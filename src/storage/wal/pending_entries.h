@@ -17,7 +17,7 @@ class PendingEntries {
   explicit PendingEntries(const EngineOptions& options) : options_(options) {}
 
   bool empty() const { return entries_.empty(); }
-  /// Their size in the WAL.
+  /// The size that the entries will have in the WAL.
   std::uint64_t bytes() const { return bytes_; }
   /// The next entry is one that frees space on a full disk (Segment::set_vital()).
   bool begins_with_vital() const { return !entries_.empty() && entries_.front().vital; }
@@ -34,7 +34,7 @@ class PendingEntries {
     std::size_t entries = 0;
     std::size_t bytes = 0;
   };
-  /// What fits into one group.
+  /// The entries at the front that fit into one group.
   Run next_run(bool only_vital) const;
   /// Moves a run to a group without entries, and copies its batches to the group's buffer: the only copy that the WAL
   /// makes of them.

@@ -18,7 +18,7 @@ class StalledWrites {
   /// `write` starts the write of a group of the window once more.
   StalledWrites(io::Loop& loop, WriteWindow& window, std::move_only_function<void(const WalGroupPtr&)> write);
 
-  /// The error of the last of these writes; nothing when there are none.
+  /// The error of the last stalled write; nothing when no write is stalled.
   const std::optional<Error>& error() const { return error_; }
   void add(WalGroup& group, Error error);
   /// A group was written, or has failed.

@@ -26,7 +26,7 @@ class SyncRounds {
   /// `on_end` runs after each round, when the groups that it covered need no sync any more, or have failed.
   SyncRounds(io::Loop& loop, WriteWindow& window, io::Task on_end);
 
-  /// What the disk has for certain.
+  /// The last group that is known to be synced.
   const WriteWindow::Point& synced() const { return synced_; }
   /// Why the WAL accepts no more entries.
   const std::optional<Error>& failure() const { return failure_; }
@@ -55,8 +55,8 @@ class SyncRounds {
   WriteWindow::Point synced_;
   std::vector<std::shared_ptr<io::File>> unsynced_;  // files with groups that no round covers
   std::size_t files_left_ = 0;                       // of the round in flight
-  WriteWindow::Point covered_;                       // by that round
-  bool start_again_ = false;                         // once it has ended
+  WriteWindow::Point covered_;                       // the last group that this round covers
+  bool start_again_ = false;                         // another round follows when this one has ended
   io::Timer timer_;
   io::TimePoint due_{};  // of timer_
   std::optional<Error> failure_;

@@ -1,7 +1,7 @@
 // Reads the files of a WAL that is in use, as far as a recovery would replay them. A quiet WAL keeps its files for
 // months, and nothing else reads them before a crash.
 //
-// Damage found here loses nothing: each entry is also in memory or in its segment's file. The WAL leaves its files.
+// Damage found here loses nothing: each entry is also in memory or in its segment's file. The WAL moves to new files.
 //
 // Loop thread only.
 #pragma once
@@ -12,8 +12,8 @@
 
 namespace walrus::storage {
 
-/// kCorrupt or kIo with file and position, once no recovery needs that file any more; on a full or failing disk, after
-/// a minute. The arguments outlive the flow.
+/// On damage, returns kCorrupt or kIo with file and position once no recovery needs that file any more, or after a
+/// minute on a full or failing disk. The arguments outlive the flow.
 io::Flow<Status> check_live_wal(io::Loop& loop, io::Disk& disk, WalWriter& wal, io::RateLimit& limit);
 
 }  // namespace walrus::storage

@@ -1,8 +1,8 @@
 // Decides when the files of a WAL are replaced, so that the records of deleted segments leave them. Otherwise a quiet
 // WAL would keep them for months.
 //
-// That happens `delay` after a deletion, but only once in limits::kWalErasePauseFactor times as long: new files have to
-// be filled with zeros. A deletion of records that were written before the last time causes nothing. Loop thread only.
+// The files are replaced `delay` after a deletion, but at most once in `delay` * limits::kWalErasePauseFactor, since
+// new files must be filled with zeros. Deleting records from before the last replacement starts none. Loop thread only.
 #pragma once
 
 #include <algorithm>

@@ -12,10 +12,10 @@ namespace {
 
 alignas(limits::kDirectAlignment) constinit char zeros[limits::kWalPrewriteStepBytes] = {};
 
-/// Of a file that replaces the current one on a full volume: space for the entries that delete segments.
+/// Min size of a file that replaces the current one on a full volume: space for the entries that delete segments.
 constexpr std::uint64_t kMinReplacementBytes = 256 * limits::kKiB;
 
-/// Of zeros, while enough are ahead: a group waits for all that the disk was given before it.
+/// The size of a write of zeros while enough space is ready. It is small because groups wait for all earlier I/O.
 constexpr std::uint64_t kGentleStepBytes = 256 * limits::kKiB;
 
 constexpr std::uint64_t round_up(std::uint64_t bytes) {
@@ -102,7 +102,8 @@ bool WalFiles::make_ready(std::size_t bytes, std::uint64_t group) {
   return true;
 }
 
-/// A large group has records, whose space was claimed.
+/// Whether a small group goes to the next file since the volume is full. A large group has records, for which disk
+/// space was set aside.
 bool WalFiles::ends_on_full_volume(std::size_t bytes) const {
   return current_->position + bytes > current_->prewritten && current_->prewritten >= kMinReplacementBytes &&
          bytes <= kMinReplacementBytes / 4 && volume_ && volume_->available().bytes < bytes;
@@ -172,7 +173,7 @@ void WalFiles::announced(std::uint64_t first_live_file) {
       discard(slot);
     } else {
       slot->position = 0;
-      // Before files with less space: those have to grow first, and perhaps cannot.
+      // It goes before spare files with less space: those would have to grow first, and perhaps cannot.
       const auto smaller = [&](const SlotPtr& other) { return other->prewritten < slot->prewritten; };
       spare_.insert(std::ranges::find_if(spare_, smaller), slot);
     }
@@ -203,7 +204,7 @@ Status WalFiles::status() const {
 void WalFiles::retry() {
   if (!blocked_ || loop_.now() < next_attempt_) return;
   work();
-  // No file has to grow now, so the old error says nothing any more.
+  // No file has to grow now, so the old error does not apply any more.
   if (!extending_ && wanted_ == 0 && loop_.now() >= next_attempt_) blocked_.reset();
 }
 
@@ -237,8 +238,8 @@ WalFiles::SlotPtr WalFiles::next_to_extend() {
   return worth_extending(*spare_.front(), spare_target()) ? spare_.front() : nullptr;
 }
 
-/// Each step costs the disk a flush, and groups that are written meanwhile wait for it. So steps grow with the file,
-/// unless a group waits for the space.
+/// Each write of zeros costs the disk a flush, and groups that are written meanwhile wait for it. So the min step grows
+/// with the file, unless a group waits for the space.
 bool WalFiles::worth_extending(const Slot& slot, std::uint64_t target) const {
   if (slot.prewritten >= target) return false;
   const std::uint64_t step =
@@ -296,7 +297,7 @@ void WalFiles::extend(const SlotPtr& slot) {
   if (wanted_ == 0 && available_bytes() >= limits::kWalPrewriteAheadBytes / 2) {
     bytes = std::min(bytes, kGentleStepBytes);
   }
-  // On a volume that is nearly full the WAL grows only by what a group waits for, or to see whether it can again.
+  // On a nearly full volume the WAL grows only by what a waiting group needs, or to test whether there is space again.
   if (volume_ && volume_->available().bytes < bytes) {
     const bool replaces = current_ && current_->replaced && slot != current_ && slot->prewritten == 0;
     const std::uint64_t unasked = replaces ? kMinReplacementBytes : blocked_ ? limits::kDirectAlignment : 0;

@@ -9,8 +9,8 @@
 // are spare again, or deleted when there are enough: kWalBusySpareFiles while the WAL moves on, wal_spare_files once it
 // has begun no new file for EngineOptions::wal_quiet_delay.
 //
-// On a full volume the WAL still gets small entries: promises, removals, markers. For them it leaves a file where its
-// zeros end, so that it goes round in the files that it has and does not grow into the reserve.
+// On a full volume the WAL still gets small entries: promises, removals, markers. For them it moves to the next file
+// where the current file's zeros end, so that it cycles through its existing files and does not grow into the reserve.
 //
 // Failure: when no space can be made (ENOSPC, or the file cannot be created) take() returns nothing, and status() says
 // why. retry() checks for space again. While a group waits for space, `ready` also runs every kStorageRetryInterval.
@@ -40,7 +40,7 @@ class WalFiles {
     std::shared_ptr<io::File> file;
     std::uint64_t number = 0;  ///< of this use of the file
     std::uint64_t position = 0;
-    std::uint64_t file_bytes = 0;  ///< that were written before, as zeros or groups
+    std::uint64_t file_bytes = 0;  ///< bytes of the file that were written before, as zeros or groups
   };
   struct FirstLive {
     std::uint64_t file = 0;
@@ -57,13 +57,13 @@ class WalFiles {
 
   /// The location for group number `group` of `bytes`; nothing while no space is ready for it.
   std::optional<Location> take(std::size_t bytes, std::uint64_t group);
-  /// A write to file `number` has failed. No group goes into the current file any more, and the files from this one on
+  /// A write to file `number` has failed. No group goes into the current file any more, and the files from `number` on
   /// are not reused, since other writes to them may still be in flight.
   void abandon_from(std::uint64_t number);
 
-  /// No file that has been used is used again. The current one is left as soon as a new one has space.
+  /// No file that has been used is used again. The WAL moves on from the current file as soon as a new one has space.
   void replace_all();
-  /// The next group would do that.
+  /// After replace_all(): a new file has space, so the next group would go there.
   bool can_leave_current() const {
     return current_ && current_->replaced && !spare_.empty() && spare_.front()->prewritten > 0;
   }
@@ -80,16 +80,17 @@ class WalFiles {
     std::uint64_t number = 0;
     std::uint64_t end = 0;  ///< of the groups that take() has placed
   };
-  /// A recovery might still replay the file with this number.
+  /// Whether a recovery might still replay the file with this number.
   bool holds(std::uint64_t number) const;
-  /// By number. Without those that a failed write has left with a hole, or that are being replaced.
+  /// The live files, by number. Omits files that a failed write has left with a hole, and files that are being
+  /// replaced.
   std::vector<LiveFile> live_files() const;
-  /// By number; all that a recovery needs.
+  /// All files that a recovery needs, by number.
   std::vector<wal::Witness::File> files_in_use() const;
 
   /// Why no more space can be made; OK when it can.
   Status status() const;
-  /// Two attempts in a row have failed with an error of the disk, which no waiting cures.
+  /// Two attempts in a row to make space have failed with an I/O error, which waiting does not cure.
   bool disk_fails() const { return disk_errors_ >= 2; }
   /// Checks for space again, but not more often than kStorageRetryInterval.
   void retry();
@@ -146,12 +147,12 @@ class WalFiles {
 
   SlotPtr current_;
   std::deque<SlotPtr> live_;     // full, by number; their data is needed
-  std::deque<SlotPtr> retired_;  // not needed, but no durable group says so yet
-  std::deque<SlotPtr> spare_;    // for the next uses, the ones with the most space written first
+  std::deque<SlotPtr> retired_;  // not needed, but no durable group records that yet
+  std::deque<SlotPtr> spare_;    // for later use; the files with the most prewritten space first
   std::uint64_t next_number_ = 1;
   std::uint64_t next_slot_ = 1;
   std::uint64_t wanted_ = 0;      // size of the group that take() had no space for; 0 when there is none
-  bool wanted_in_spare_ = false;  // it does not fit into the current file
+  bool wanted_in_spare_ = false;  // that group does not fit into the current file
   bool extending_ = false;        // a write of zeros is in flight
   std::optional<Error> blocked_;  // why the last attempt to make space has failed
   unsigned disk_errors_ = 0;      // attempts in a row that have failed with kIo

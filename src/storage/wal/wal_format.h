@@ -27,9 +27,9 @@ inline constexpr std::size_t kGroupHeaderBytes = 80;
 inline constexpr std::size_t kEntryHeaderBytes = 40;
 inline constexpr std::size_t kBlockBytes = limits::kDirectAlignment;
 
-/// The first group after a failed write: the groups from `void_from` up to this one were never acknowledged.
+/// Marks the first group after a failed write. Earlier groups from `void_from` on were never acknowledged.
 inline constexpr std::uint16_t kFlagRestart = 1;
-/// A promise is in this group or in an earlier one of the WAL: if groups are lost, promises may be.
+/// This group or an earlier group of the WAL has a promise: if groups are lost, promises may be lost too.
 inline constexpr std::uint16_t kFlagPromises = 2;
 
 struct GroupHeader {
@@ -63,7 +63,7 @@ enum class EntryKind : std::uint8_t {
 struct EntryHeader {
   SegmentKey key;
   Offset base;                 ///< of the segment
-  std::uint64_t position = 0;  ///< of the batch in the segment file; or what the kind says
+  std::uint64_t position = 0;  ///< of the batch in the segment file; for other kinds see EntryKind
   std::uint32_t length = 0;    ///< of the batch, which follows
   EntryKind kind = EntryKind::kBatch;
 };

@@ -20,7 +20,7 @@ namespace walrus::storage {
 class LocalSegment;
 class WalWriter;
 
-/// What is logged. Holds its segment, so that completions find it even when it was removed meanwhile.
+/// One entry of the WAL. It keeps its segment alive, so that completions find the segment even after its removal.
 struct WalEntry {
   std::shared_ptr<LocalSegment> segment;
   wal::EntryKind kind = wal::EntryKind::kBatch;
@@ -29,7 +29,7 @@ struct WalEntry {
   std::uint64_t position = 0;
   SharedBytes batch;
   SyncPolicy sync = {};
-  /// That the batch covers, with or without a record. A reference has those of the batch that it stands for, if any.
+  /// How many offsets the batch covers, with or without a record. For a reference: those of its batch, if it has one.
   std::uint32_t offsets = 0;
   bool vital = false;  ///< Segment::set_vital()
 
@@ -57,7 +57,7 @@ struct WalGroup {
   std::optional<Error> failure;
   /// The WAL's policy is weaker than that of an entry: the group is acknowledged only after a sync.
   bool must_sync = false;
-  /// The shortest interval that an entry asks for.
+  /// The shortest sync interval that any of the entries asks for.
   std::optional<std::chrono::milliseconds> sync_within;
 };
 using WalGroupPtr = std::shared_ptr<WalGroup>;

@@ -47,7 +47,7 @@ class Planner {
   }
 
  private:
-  /// Groups [from, to) were never acknowledged: their write has failed, or an earlier one.
+  /// Groups [from, to) were never acknowledged: their own write or an earlier write has failed.
   struct Void {
     std::uint64_t from;
     std::uint64_t to;
@@ -125,7 +125,7 @@ class Planner {
   Plan plan_;
   std::vector<Void> voids_;
   std::uint64_t expected_ = 1;  // number of the next group of the WAL
-  std::uint64_t claimed_ = 0;   // the highest group that the witness or a surviving one says was durable
+  std::uint64_t claimed_ = 0;   // the highest group that the witness or a surviving group says was durable
   std::uint32_t last_crc_ = 0;
   bool chained_ = false;  // last_crc_ is that of group expected_ - 1, or of the one before a restart
   bool ended_ = false;    // at a torn write

@@ -14,7 +14,7 @@
 namespace walrus::storage::wal {
 namespace {
 
-/// A window over a file that moves forward, so that a 64 MiB file is read in large pieces and held in small ones.
+/// A window that moves forward over a file, so that a 64 MiB file is read in large pieces but is never all in memory.
 class Window {
  public:
   Window(std::unique_ptr<io::File> file, std::uint64_t size) : file_(std::move(file)), size_(size) {}
@@ -53,7 +53,7 @@ class Window {
   }
 
   static constexpr std::size_t kChunkBytes = 1 * limits::kMiB;
-  /// With more, the disk fails as a whole. It may work again, so nothing is given up.
+  /// With more bad blocks the whole disk counts as failing. It may recover, so the read fails and no data is given up.
   static constexpr std::size_t kMaxBadBlocks = 64;
   std::set<std::uint64_t> bad_blocks_;
   std::unique_ptr<io::File> file_;
@@ -66,9 +66,9 @@ struct OpenSlot {
   Survey::File file;
   std::unique_ptr<Window> window;
   std::uint64_t id = 0;                    // the number in its name
-  std::vector<std::uint64_t> unreadable;   // positions at which a group may begin that a bad block hides
-  std::optional<GroupLocation> cut_group;  // it goes on past the end of the file
-  std::uint64_t first_file = 0;            // file number of its first group; 0 when that is not undamaged
+  std::vector<std::uint64_t> unreadable;   // positions where a bad block may hide the start of a group
+  std::optional<GroupLocation> cut_group;  // a group that extends past the end of the file
+  std::uint64_t first_file = 0;            // file number of its first group; 0 if that is damaged or missing
   bool stale = false;                      // begins with a group that the checkpoint says is not needed
 };
 
@@ -76,9 +76,9 @@ bool belongs(const GroupHeader& header, const Checkpoint& checkpoint) {
   return (checkpoint.log_id == 0 || header.log_id == checkpoint.log_id) && header.file >= checkpoint.first_file;
 }
 
-/// The undamaged group at `position`, if there is one, of this use of the file or a later one. After the first group
-/// only those count that belong to the WAL: a client's records may look like a header in each block, whose group would
-/// reach to the end of the file.
+/// The undamaged group at `position`, if there is one, of this use of the file or a later use. Past position 0, only
+/// headers that belong to this WAL count: a client's records could imitate a header in each block, each with a group
+/// that reaches to the end of the file.
 Result<std::optional<GroupHeader>> group_at(OpenSlot& slot, std::uint64_t position, const Checkpoint& checkpoint) {
   WALRUS_ASSIGN(const std::string_view block, slot.window->at(position, kBlockBytes));
   const auto header = peek_group(block);
@@ -134,8 +134,8 @@ Result<std::vector<GroupLocation>> survey_slot(OpenSlot& slot, const Checkpoint&
   return groups;
 }
 
-/// In place of a lost checkpoint, the witness's copy counts without its log id: an older program may have opened the
-/// WAL since.
+/// If the checkpoint is lost, the witness's copy is used without its log id: an older version may have opened the WAL
+/// since.
 Result<Checkpoint> read_checkpoint(io::Disk& disk, const std::string& directory, const std::optional<Witness>& witness,
                                    std::vector<std::string>& damage) {
   const std::string path = layout::wal_checkpoint(directory);
@@ -181,7 +181,7 @@ Result<Survey> survey_from(io::Disk& disk, const std::string& directory, const C
   result.checkpoint = checkpoint;
   result.witness = witness;
   WALRUS_ASSIGN(auto slots, open_slots(disk, directory, result.checkpoint));
-  // The latest first: they tell which older files are no longer needed. Files with an unknown number come before them.
+  // Newest files first: they tell which older files are no longer needed. Files with an unknown number precede them.
   std::ranges::sort(slots, [](const OpenSlot& a, const OpenSlot& b) {
     const auto rank = [](const OpenSlot& slot) {
       return slot.first_file == 0 ? std::numeric_limits<std::uint64_t>::max() : slot.first_file;
@@ -212,7 +212,7 @@ Result<Survey> survey_from(io::Disk& disk, const std::string& directory, const C
   return result;
 }
 
-/// The checkpoint may be from before the start that wrote the witness: nothing that it covers is newer than that.
+/// Whether the checkpoint may predate the start that wrote the witness: none of the groups that it covers is newer.
 bool may_be_older_than(const Witness& witness, const Survey& found) {
   const auto is_newer = [&](const GroupLocation& group) {
     return group.header.group >= witness.checkpoint.first_group;
@@ -229,7 +229,7 @@ Result<Survey> survey(io::Disk& disk, const std::string& directory, const std::o
   WALRUS_ASSIGN(Survey found, survey_from(disk, directory, checkpoint, witness));
   found.damage = std::move(damage);
   if (!witness || !may_be_older_than(*witness, found)) return found;
-  // A start writes its checkpoint before its witness. So an equal one with another log id may be the newer of the two.
+  // A start writes its checkpoint before its witness, so an equal checkpoint with another log id may be the newer one.
   WALRUS_ASSIGN(Survey witnessed, survey_from(disk, directory, witness->checkpoint, witness));
   if (checkpoint.first_group == witness->checkpoint.first_group && witnessed.groups.empty()) return found;
   witnessed.damage.push_back(layout::wal_checkpoint(directory) + ": it is outdated; its copy in the witness counts");

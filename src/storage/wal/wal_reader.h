@@ -4,11 +4,11 @@
 // survey() reads the live files and lists every undamaged group in them. plan() decides from the headers alone:
 //   - Groups follow one another by number and by the CRC chain. A restart group voids the groups since the failed
 //     write.
-//   - A group is missing, and no surviving one says that it was durable: the WAL ends there. A crash has interrupted
+//   - A group is missing, and no surviving group says that it was durable: the WAL ends there. A crash has interrupted
 //     the write, which was never acknowledged. Later groups were being written as well, and are cut.
-//   - A group is missing, though a surviving one says that it was durable: this is damage. It is reported, and the WAL
-//     continues with the next group. The shard's witness (witness.h) may say so, too.
-//   - The place of the next group cannot be seen, since its file is missing, short or unreadable there: damage as well.
+//   - A group is missing, though a surviving group or the shard's witness (witness.h) says that it was durable: this is
+//     damage. It is reported, and the WAL continues with the next group.
+//   - The file is missing, short or unreadable where the next group would be: this is damage as well.
 // replay() reads the chosen groups once more and passes their entries on, in order.
 //
 // Nothing is written. Blocking; any thread.
@@ -38,7 +38,7 @@ struct Survey {
     std::uint64_t number = 0;  ///< 0: holds no group of this WAL
     std::uint64_t size = 0;
   };
-  /// A range of a live file in which a group may have begun.
+  /// A missing or unreadable range of a live file, in which a group may have begun.
   struct Hole {
     std::uint64_t file = 0;
     std::uint64_t from = 0;
@@ -75,7 +75,7 @@ struct Plan {
 };
 
 Result<Survey> survey(io::Disk& disk, const std::string& directory, const std::optional<Witness>& witness = {});
-/// With the shard's witness. `node`: the directory of the node or store.
+/// As survey(), with the shard's witness. `node`: the directory of the node or store.
 Result<Survey> survey_shard(io::Disk& disk, const std::string& node, std::uint64_t shard);
 /// In wal_plan.cc. Pure.
 Plan plan(const Survey& survey);

@@ -131,7 +131,7 @@ std::optional<io::TimePoint> WalWriter::writing_since() const {
 
 bool WalWriter::writable() const {
   if (stalled_.error() || !files_.status()) return true;  // so that the caller gets the error from admit()
-  // The loop's next turn begins after that write: what comes until then makes the next one.
+  // The loop's next turn begins after its own write; all records that arrive until then share the next write.
   if (loop_is_writing_ && loop_writes_ == LoopWrites::kSmall) return false;
   return hang_.hangs() || (window_.has_capacity_beyond(pending_.bytes()) && !waits_for_file_);
 }
@@ -174,7 +174,7 @@ Status WalWriter::close(std::uint64_t number) {
   return {};
 }
 
-/// The next group says so, and when nothing else is written a mark does.
+/// The next group records the release. If nothing else is written, a mark (an empty group) does.
 void WalWriter::release_below(std::uint64_t number) {
   files_.release_below(number);
   idle_.set_unmarked(true);
@@ -206,7 +206,7 @@ void WalWriter::post_start() {
   }));
 }
 
-/// Starts what can start, then runs the tasks that wait for a free slot, or for the end of all writes.
+/// Starts the writes that can start, then runs the tasks that wait for writable(), or for the end of all writes.
 void WalWriter::start_writes() {
   while (!stalled_.error() && window_.may_start(pending_.bytes()) && !pending_.empty() && start_write()) {
   }
@@ -254,7 +254,7 @@ void WalWriter::issue(const WalGroupPtr& group, const WalFiles::Location& locati
   group->file = location.file;
   group->position = location.position;
   group->issued = loop_.turn_time();
-  // Until another group calls this one durable. A mark needs none.
+  // The WAL stays unmarked until a later group calls this group durable. A mark itself needs no mark.
   idle_.set_unmarked(group->header.entries > 0 && options_.sync.always());
   if (window_.writes() == 0) hang_.on_progress();
   window_.add(group);
@@ -347,7 +347,7 @@ void WalWriter::deliver(const WalGroupPtr& group) {
   window_.reuse(group);
 }
 
-/// The groups after a failed one may be on the disk or not: none of them counts, and the next group says so.
+/// The groups after a failed group may be on the disk or not. None of them counts, and the next group records that.
 void WalWriter::fail_from_front() {
   const WalGroup& first = *window_.groups().front();
   const Error error = *first.failure;
@@ -357,7 +357,7 @@ void WalWriter::fail_from_front() {
 
   std::vector<WalEntry> failed;
   for (const WalGroupPtr& group : window_.abandon_all()) {
-    // With that planted bug the listener was already told that they are durable.
+    // With test_only_ack_before_sync the listener was already told that the entries are durable.
     if (!options_.test_only_ack_before_sync) std::ranges::move(group->entries, std::back_inserter(failed));
     group->entries.clear();
   }

@@ -1,19 +1,21 @@
 // The writing side of a shard's write-ahead log: group commit over everything that is queued.
 //
 // Happy path: append() queues an entry. At the end of the loop's turn (in a posted task, so that everything appended in
-// one turn joins) a write starts if a slot is free. It takes what is queued, up to wal_max_write_bytes, as one group.
-// The last slots are for large writes: a device that is given many small ones at once takes longer for each, and they
-// would have been one. When the write and all before it are done, the listener gets on_durable(), and the next write
-// starts. So group commit needs no timer. Where LoopWrites says so, and the disk is fast, a small group is written on
-// the loop's own thread (io::File::async_write_alone()). After the last write idle_watch.h takes over.
+// one turn joins) a write starts, if the limit of writes in flight allows. It takes what is queued, up to
+// wal_max_write_bytes, as one group. Small writes have a lower limit: a device that is given many at once takes longer
+// for each, and they could have been one write. When the write and all before it are done, the listener gets
+// on_durable(), and the next write starts. So group commit needs no timer. Where LoopWrites says so, and the disk is
+// fast, a small group is written on the loop's own thread (io::File::async_write_alone()). After the last write
+// idle_watch.h takes over.
 //
 // Its parts, in the order in which an entry meets them: PendingEntries (the queue), WalFiles (space on the disk),
 // GroupChain (headers), WriteWindow (writes in flight); StalledWrites when the disk is full, SyncRounds with a policy
 // that is weaker than `always` (sync_policy.h). WitnessWriter records how far the WAL has got.
 //
-// With a weaker policy a group is acknowledged when the kernel has it, unless something in it asks for more. Files are
-// synced in rounds, when one is due and, with `interval`, when a file is to be reused (with `never` the checkpoint says
-// so). Groups call durable only what was really synced, so that what a power cut loses is a torn tail, not damage.
+// With a weaker policy a group is acknowledged when the kernel has it, unless one of its entries asks for more. Files
+// are synced in rounds: when a sync is due and, with `interval`, before a file is reused (with `never` a new checkpoint
+// releases the file). A group's header calls only synced groups durable, so what a power cut loses is a torn tail, not
+// damage.
 //
 // Order: writes end in any order; on_durable() comes in the order of append(), each entry once.
 //
@@ -54,9 +56,9 @@ namespace walrus::storage {
 class WalListener {
  public:
   virtual ~WalListener() = default;
-  /// A power cut can no longer lose these; they are in file number `file`.
+  /// A power cut can no longer lose these entries; they are in file number `file`.
   virtual void on_durable(std::vector<WalEntry>& entries, std::uint64_t file) = 0;
-  /// Whether these are on the disk is unknown; the next recovery drops them, but keeps a run that was synced.
+  /// Whether these entries are on the disk is unknown. The next recovery drops them, but keeps a run that was synced.
   virtual void on_failed(std::vector<WalEntry>& entries, const Error& error) = 0;
   /// No group will be added to file number `file`; all its groups have been reported.
   virtual void on_file_complete(std::uint64_t file) = 0;
@@ -80,18 +82,18 @@ class WalWriter {
   /// Queues an entry that admit() has accepted, now or earlier, or a reference for it.
   void append(WalEntry&& entry);
 
-  /// Checks for space again. Why the WAL accepts no entries so far; OK when it does.
+  /// Checks for space again. Returns why the WAL accepts no entries so far; OK when it accepts them.
   Status retry();
   /// When the oldest write that is in flight was started.
   std::optional<io::TimePoint> writing_since() const;
 
   /// A write could start at once; or the disk hangs, and waiting for it makes no sense.
   bool writable() const;
-  /// At least the bytes of entries that are queued or being written.
+  /// An upper bound for the bytes of the entries that are queued or being written.
   std::uint64_t in_flight_bytes() const { return pending_.bytes() + window_.bytes(); }
   void when_writable(io::Task task);
 
-  /// From the next write on.
+  /// Applies from the next write on.
   void set_loop_writes(LoopWrites writes) { loop_writes_ = writes; }
 
   /// Every entry in files below `number` is safe in synced segment files.
@@ -101,7 +103,7 @@ class WalWriter {
   /// The number after that of the last file used.
   std::uint64_t end_file() const { return files_.next_number(); }
 
-  /// A segment was deleted whose last batch went to this file, or to one of an earlier process (0); see wal_eraser.h.
+  /// A segment was deleted. Its last batch went to `file`; 0 means a file of an earlier process. See wal_eraser.h.
   void erase_later(std::uint64_t file) {
     if (file >= erased_below_) eraser_.on_deletion();
   }
@@ -167,7 +169,7 @@ class WalWriter {
   enum class Phase : std::uint8_t {
     kOpen,
     kNoWaiting,  ///< entries that there is no space for fail
-    kDraining,   ///< and no entry is added
+    kDraining,   ///< as kNoWaiting, and no entry is added
   };
   Phase phase_ = Phase::kOpen;
   std::uint64_t last_file_ = 0;  // of the last group reported to the listener

@@ -1,5 +1,5 @@
 // What the witness of a shard says (docs/internals/format/witness.md). It names only what was durable already, so a
-// crash cannot make it accuse a sound WAL. Blocking; any thread.
+// crash cannot make an intact WAL look damaged. Blocking; any thread.
 #pragma once
 
 #include <cstddef>
@@ -24,20 +24,20 @@ struct PromiseFiles {
 };
 
 struct Witness {
-  /// More than a WAL has in use.
+  /// More files than a WAL ever has in use.
   static constexpr std::size_t kMaxFiles = 128;
   struct File {
     std::uint64_t slot = 0;
     std::uint64_t number = 0;
-    std::uint64_t bytes = 0;  ///< it has at least so many
+    std::uint64_t bytes = 0;  ///< the file has at least this size
   };
 
   Checkpoint checkpoint;            ///< a second copy
-  std::uint64_t durable_group = 0;  ///< the last one with entries
+  std::uint64_t durable_group = 0;  ///< the last durable group with entries
   PromiseFiles promises = {};
-  std::vector<File> files = {};  ///< those in use
+  std::vector<File> files = {};  ///< the WAL files in use
 
-  /// The log was opened last by the process that wrote this witness, not by an older program that knows none.
+  /// Whether the process that wrote this witness opened the WAL last, and not an older version that has no witnesses.
   bool describes(const Checkpoint& stored) const { return stored.log_id == 0 || stored.log_id == checkpoint.log_id; }
 };
 

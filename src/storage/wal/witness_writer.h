@@ -1,9 +1,9 @@
 // Keeps the witness of a running shard (witness.h) up to date. No acknowledgement waits for it.
 //
-// It is written at once when the WAL goes into another file or comes near the size that the witness names, and within
-// a second of any other change. An idle WAL writes nothing.
+// The witness is written at once when the WAL moves to another file or comes near the size that the witness names, and
+// within a second of any other change. An idle WAL writes nothing.
 //
-// Failure: a witness that cannot be written only says less. That is logged once.
+// Failure: a witness that cannot be written only detects fewer losses. The failure is logged once.
 //
 // Loop thread only.
 #pragma once
@@ -28,17 +28,17 @@ class WitnessWriter {
   const wal::Checkpoint& checkpoint() const { return witness_.checkpoint; }
   /// This checkpoint is durable.
   void on_checkpoint(const wal::Checkpoint& checkpoint);
-  /// A group is about to be written there.
+  /// A group is about to be written at `location`.
   void on_placed(const WalFiles::Location& location);
   /// The WAL has acknowledged this group, which has entries.
   void on_written(std::uint64_t group);
   void set_promise_files(const wal::PromiseFiles& files);
 
-  /// Blocking, when the WAL is opened or closed. Does nothing while another write is in flight.
+  /// Blocking; for opening and closing the WAL. Does nothing while another write is in flight.
   void write_now();
   /// Writes at once what would have been written within a second. `done` runs when that write has ended.
   void flush(io::Task done);
-  /// Blocking. For a file that may be damaged or gone.
+  /// Blocking. Writes the file anew, in case it is damaged or gone.
   void write_anew();
 
  private:
@@ -54,7 +54,7 @@ class WitnessWriter {
   wal::Witness witness_;
   bool writing_ = false;
   bool write_again_ = false;       // when the write in flight is done
-  std::vector<io::Task> flushes_;  // they wait for the next write
+  std::vector<io::Task> flushes_;  // callbacks of flush() that wait for the next write
   bool warned_ = false;
   io::Timer timer_;
 };

@@ -6,8 +6,8 @@ namespace walrus::storage {
 
 WriteWindow::~WriteWindow() { abandon_all(); }
 
-/// Writes that carry little cost the disk as much as others, and clients that wait for each response have nothing to
-/// add meanwhile: a small write starts beside another only when it carries as much.
+/// A small write costs the disk as much as a larger one, and clients that wait for each response have nothing to add
+/// meanwhile. So a small write starts beside another only if it is at least as large as the last one.
 bool WriteWindow::may_start(std::uint64_t pending_bytes) const {
   if (writes_ >= options_.wal_writes_in_flight || groups_.size() >= limits::kWalMaxGroups) return false;
   if (writes_ == 0 || groups_.empty() || pending_bytes >= options_.wal_small_write) return true;
@@ -24,7 +24,7 @@ WalGroupPtr WriteWindow::unused_group() {
 void WriteWindow::reuse(const WalGroupPtr& group) {
   file_taken_.reset();
   group->entries.clear();
-  // Memory for one very large batch is not kept, nor are all groups that have waited for one slow write.
+  // The buffer of a very large batch is not kept, nor is every group that has piled up behind one slow write.
   if (group->buffer.capacity() > 2 * options_.wal_max_write_bytes) group->buffer = {};
   if (unused_.size() < 2 * options_.wal_writes_in_flight) unused_.push_back(group);
 }

@@ -37,7 +37,7 @@ class WriteWindow {
 
   /// A write of this many pending bytes may start now.
   bool may_start(std::uint64_t pending_bytes) const;
-  /// More could be written at once than the pending bytes, which make as many full writes as they can.
+  /// Whether another write could start after the pending bytes, counting only the full-size writes that they make.
   bool has_capacity_beyond(std::uint64_t pending_bytes) const {
     return writes_ + pending_bytes / options_.wal_max_write_bytes < options_.wal_writes_in_flight &&
            groups_.size() < limits::kWalMaxGroups;
@@ -57,7 +57,7 @@ class WriteWindow {
     --writes_;
   }
 
-  /// The front one, which is done. It counts for oldest_file() until it is given to reuse().
+  /// Takes out the first group, which is done. It counts for oldest_file() until it is given to reuse().
   WalGroupPtr take_front() {
     WalGroupPtr group = std::move(groups_.front());
     groups_.pop_front();
@@ -67,7 +67,7 @@ class WriteWindow {
     return group;
   }
   void reuse(const WalGroupPtr& group);
-  /// Takes all out. Those that are still being written keep their memory, but nobody waits for them.
+  /// Takes out all groups. Those that are still being written keep their memory, but nobody waits for them.
   std::deque<WalGroupPtr> abandon_all();
 
   /// A group, and the first file that was needed when it was written.
@@ -89,8 +89,8 @@ class WriteWindow {
  private:
   const EngineOptions& options_;
   std::deque<WalGroupPtr> groups_;
-  std::size_t writes_ = 0;           // of groups_, those that are not done
-  std::vector<WalGroupPtr> unused_;  // for their memory
+  std::size_t writes_ = 0;           // groups in groups_ that are not done
+  std::vector<WalGroupPtr> unused_;  // finished groups, kept for their memory
   Point last_taken_;
   std::optional<std::uint64_t> file_taken_;  // from take_front() to reuse()
 };
