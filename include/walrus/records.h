@@ -56,10 +56,10 @@ class Records {
 
     const embedded::ReadBatches* records_ = nullptr;  // null: at the end
     std::size_t next_batch_ = 0;
-    std::string_view rest_;   // of the batch
-    std::uint64_t left_ = 0;  // records in it
+    std::string_view rest_;   // the unread bytes of the current batch
+    std::uint64_t left_ = 0;  // records left in the current batch
     std::int64_t batch_time_ms_ = 0;
-    bool log_append_time_ = false;  // all have the batch's time
+    bool log_append_time_ = false;  // all records have the batch's time
     RecordView record_;
   };
 

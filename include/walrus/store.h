@@ -14,9 +14,9 @@
 // settings, trims and cursors are as durable as records are.
 //
 // Threads: every method may be called from any thread at any time, except the destructors. Calls block; appends that
-// arrive while the disk is writing share the next write, so many threads are as cheap as one. Threads of the store: one
-// for each shard (and a few more where io_uring is refused). Any number of stores may be open in a process; they share
-// nothing but the allocator and the diagnostic log (set_log()).
+// arrive while the disk is writing share the next write, which makes many threads as cheap as one. Threads of the
+// store: one for each shard (and a few more where io_uring is refused). Any number of stores may be open in a process;
+// they share nothing but the allocator and the diagnostic log (set_log()).
 //
 // fork(): a store belongs to the process that opened it. In a child each call fails at once with kClosed and says so;
 // topics() is empty and Cursor::position() 0. Handles may be destroyed there. The parent is not affected.
@@ -52,7 +52,7 @@ struct Opener;
 
 namespace walrus::store {
 
-/// Max size of one append() or append_batch(): keys, values, headers and about 20 bytes for each record.
+/// Max size of one append() or append_batch(): keys, values and headers, plus 32 bytes per record and 10 per header.
 inline constexpr std::size_t kMaxBatchBytes = std::size_t{16} << 20;
 inline constexpr std::size_t kMaxNameBytes = 249;  ///< of topics and cursors
 
@@ -77,7 +77,7 @@ struct TopicStats {
 /// Runs once, normally on a thread of the store. There it must be quick and must not wait for the store: a call that
 /// would do so aborts the program with a message. For an error that is known at once (the store is closed, the topic
 /// removed, the batch empty or too large, earlier records were lost) it runs on the caller's thread before
-/// append_async() returns. So do not call that while holding a lock that the callback acquires.
+/// append_async() returns. So do not call append_async() while holding a lock that the callback acquires.
 using AppendDone = std::move_only_function<void(Result<std::uint64_t>)>;
 
 /// A named position in a topic that survives restarts. Copies, and cursors of the same name, share one position: each
@@ -86,14 +86,14 @@ class Cursor {
  public:
   /// Returns the next record and advances; empty at the end of the topic. Skips records deleted by retention or trim.
   Result<std::optional<OwnedRecord>> next();
-  /// The same without advancing.
+  /// As next(), without advancing.
   Result<std::optional<OwnedRecord>> peek();
-  /// The next records, up to about `max_bytes` but at least one when there is one. If they reach `persist_every`, the
-  /// position after them is written once, before they are returned.
+  /// The next records, up to about `max_bytes` but at least one when there is one. If they bring the cursor
+  /// `persist_every` records past its written position, the new position is written once, before they are returned.
   Result<Records> next_batch(std::size_t max_bytes);
 
   std::uint64_t position() const;
-  /// Written to disk before it returns. kOutOfRange outside of [start, end] of the topic.
+  /// Moves the cursor, and writes its position to disk before it returns. kOutOfRange outside the topic's [start, end].
   Status seek(std::uint64_t offset);
   /// Writes the position to disk now.
   Status commit();
@@ -122,8 +122,8 @@ class Topic {
   /// Like append(), it waits while Options::staging_bytes is used up; inside a `done` it fails with kUnavailable
   /// instead.
   void append_async(std::span<const Record> records, AppendDone done);
-  /// The same, and never waits: kUnavailable while the staging memory is full. After an error nothing is appended, and
-  /// `done` does not run.
+  /// As append_async(), but never waits: kUnavailable while the staging memory is full. After an error nothing is
+  /// appended, and `done` does not run.
   Status try_append(std::span<const Record> records, AppendDone done);
 
   /// Whole records from `offset` on, up to about `max_bytes` but at least one when there is one; empty at the end.
@@ -144,7 +144,7 @@ class Topic {
   /// Makes everything before `offset` (or the end, if that is less) unreadable, and frees the disk space of the
   /// segments that hold nothing else. Durable when it returns.
   Status trim(std::uint64_t offset);
-  /// Durable when it returns. Applied at once and from then on.
+  /// The retention is durable when the call returns. It is applied at once and from then on.
   Status set_retention(const Retention& retention);
   Result<Retention> retention() const;
 
@@ -172,7 +172,7 @@ class Store {
   /// kNotFound when there is none.
   Result<Topic> find_topic(std::string_view name) const;
   std::vector<std::string> topics() const;  ///< sorted
-  /// Also deletes its records and cursors; the disk space is free when it returns.
+  /// Removes the topic with its records and cursors; the disk space is free when it returns.
   Status remove_topic(std::string_view name);
 
   /// Everything appended before the call, by any thread under any Fsync, is on the disk when it returns.
@@ -192,9 +192,9 @@ class Store {
 
 enum class LogLevel : std::uint8_t { kInfo, kWarning, kError };
 
-/// From now on the log lines of all stores and clients of the process go to `take`, and not to stderr; an empty one
-/// sends them there again. It runs on any thread, on several at a time, and must neither throw nor call a store. It is
-/// never destroyed.
+/// From now on the log lines of all stores and clients of the process go to `take`, and not to stderr; an empty `take`
+/// sends them to stderr again. `take` runs on any thread, on several at a time, and must neither throw nor call a
+/// store. It is never destroyed.
 void set_log(std::function<void(LogLevel level, std::string_view line)> take);
 
 }  // namespace walrus::store

@@ -9,7 +9,7 @@ namespace walrus::embedded {
 namespace {
 
 using namespace std::chrono_literals;
-constexpr auto kRightAfter = 50us;     ///< a thread that appends again within this time does nothing else
+constexpr auto kRightAfter = 50us;     ///< a thread that appends again within this time has no other work
 constexpr auto kLongestAwake = 300us;  ///< a thread sleeps when the disk takes longer
 constexpr int kChecksPerClock = 64;
 

@@ -24,7 +24,7 @@ class AdaptiveWait {
   bool stay_awake(const OneShotEvent& event, Clock::time_point began) const;
 
   std::atomic<std::uint32_t> waiting_{0};
-  // Used by the thread that came when no other waited, until it leaves.
+  // Used only by the thread that began to wait when no other thread waited, until it returns.
   AdaptiveChoice awake_;
   Clock::time_point last_done_{};
   Clock::duration usual_{};

@@ -64,7 +64,7 @@ Status Catalog::apply_record(const catalog::SegmentOpened& record) {
     }
     segments.back().newest_ms = record.previous_newest_ms;
   }
-  // Records from the base on were lost. New ones get their offsets, and no cursor may skip those.
+  // If a cursor is past the base, records were lost. New records get their offsets, and no cursor may skip those.
   for (auto& [name, position] : topic->second.cursors) position = std::min(position, record.base);
   segments.push_back({record.segment, record.base, 0});
   return {};

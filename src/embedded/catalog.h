@@ -41,7 +41,7 @@ class Catalog {
   bool began() const { return began_; }
 
   bool names(PartitionId topic, SegmentId segment) const;
-  /// The topic's id was given, and the topic is gone.
+  /// The topic's id was assigned once, and the topic is gone.
   bool has_removed(PartitionId topic) const { return topic < next_topic_ && !topics_.contains(topic); }
   /// The segment was removed with its topic, or the topic's start has moved past it. Only such a segment is deleted.
   bool has_removed(PartitionId topic, SegmentId segment) const;

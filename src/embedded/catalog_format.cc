@@ -11,7 +11,7 @@
 namespace walrus::embedded::catalog {
 namespace {
 
-// A number is never reused.
+// The number of a kind is never reused.
 enum class Kind : std::uint8_t {
   kSnapshotBegins = 1,
   kTopicCreated = 2,

@@ -21,7 +21,7 @@ SharedBytes make_batch(Offset base, std::int64_t now_ms, std::span<const catalog
 }
 
 /// The catalog is always synced. It may use the space reserved for a full disk, since nothing is deleted before the
-/// catalog has recorded it.
+/// catalog has recorded the deletion.
 void configure(storage::Segment& segment) {
   segment.set_sync({});
   segment.set_vital();
@@ -55,7 +55,7 @@ void CatalogLog::start(io::Done done) {
     if (segment_ != nullptr && key == segment_->key()) continue;
     const Status removed = store_.remove(key);
     if (removed) continue;
-    // The next segment would get the number of an empty one, while a replaced one only takes space.
+    // An empty segment must go, since the next segment would get its number. A replaced segment only takes space.
     if (segment_ == nullptr || key > segment_->key()) return done(removed);
     log::warn("catalog: {}", removed.error().message());
   }
@@ -119,7 +119,7 @@ bool CatalogLog::wants_new_segment() const {
 void CatalogLog::pump() {
   if (waiting_.empty() || next_segment_ != nullptr) return;
   if (wants_new_segment()) {
-    // A snapshot holds durable changes only, so it waits until all are.
+    // A snapshot has only durable changes, so it waits until no change is in flight.
     if (in_flight_.empty()) begin_segment();
     return;
   }
@@ -175,7 +175,7 @@ void CatalogLog::begin_segment() {
   configure(*next);
   if (const Status appended = next->append(make_batch(Offset(), loop_.wall_ms(), catalog_.snapshot())); !appended) {
     (void)store_.remove(next->key());
-    if (segment_ != nullptr && segment_->status()) {  // the old one continues for a while
+    if (segment_ != nullptr && segment_->status()) {  // the old segment stays in use for a while
       grown_at_ = 2 * segment_->bytes();
       return schedule();
     }

@@ -28,15 +28,15 @@ inline constexpr PartitionId kCatalogTopic{0};
 
 class CatalogLog {
  public:
-  /// A segment is replaced when it has grown to `segment_bytes`, or later.
+  /// The catalog's segment is replaced once it has grown to `segment_bytes`, or later.
   CatalogLog(io::Loop& loop, storage::ShardStore& store, std::uint64_t segment_bytes);
 
-  /// Call it once, before all others. It only reads. Without a stored catalog, catalog() has not begun.
+  /// Call it once, before all other methods. It only reads. Without a stored catalog, catalog().began() is false.
   void load(io::Done done);
   /// Call it once the loaded catalog is accepted, before append(). Deletes the catalog's empty and replaced segments,
   /// and begins the catalog of a new store.
   void start(io::Done done);
-  /// All or none of `records`. `done` runs when they are durable, and part of catalog().
+  /// Appends all of `records` or none. `done` runs when they are durable, and part of catalog().
   void append(std::vector<catalog::Record> records, io::Done done);
   const Catalog& catalog() const { return catalog_; }
   /// When the catalog that load() found was changed last, by the wall clock of that time.
@@ -74,7 +74,7 @@ class CatalogLog {
   std::int64_t changed_ms_ = 0;
   storage::Segment* segment_ = nullptr;
   storage::Segment* next_segment_ = nullptr;  // its snapshot is being written
-  std::uint64_t grown_at_;                    // bytes from which a new segment is worth it
+  std::uint64_t grown_at_;                    // the size from which the segment is replaced
   std::vector<Change> waiting_;
   std::deque<Written> in_flight_;
   bool scheduled_ = false;

@@ -78,7 +78,7 @@ Status CursorState::move_to(Engine& engine, Offset to) {
   return {};
 }
 
-/// The call lasts for the whole function: close() writes the position after it, and no record is returned later.
+/// The Engine::Call spans the whole function, so close() writes the position after the last record returned.
 Result<std::optional<store::OwnedRecord>> CursorState::next(Engine& engine, Step step) {
   const Engine::Call call(engine);
   if (!call) return fail(ErrorCode::kShuttingDown);

@@ -32,12 +32,12 @@ class CursorState {
   Offset position() const;
   Status seek(Engine& engine, Offset to);
   Status commit(Engine& engine);
-  /// Removes it from the catalog, too. Other handles get kNotFound from then on.
+  /// Removes the cursor, also from the catalog. Other handles get kNotFound from then on.
   Status remove(Engine& engine);
 
   const std::string& name() const { return name_; }
   PartitionId topic() const { return topic_.id; }
-  /// The position as a catalog record; nothing when the catalog has it.
+  /// The position as a catalog record; nothing when the catalog has this position already.
   std::optional<catalog::Record> unwritten();
 
  private:

@@ -60,7 +60,7 @@ class Engine : public std::enable_shared_from_this<Engine> {
   Status remove_topic(std::string_view name);
 
   Result<std::shared_ptr<const ReadBatches>> read(Topic& topic, Offset from, std::size_t max_bytes);
-  /// The same without waiting; `done` runs on the topic's loop.
+  /// As read() above, without waiting; `done` runs on the topic's loop.
   void read(Topic& topic, Offset from, std::size_t max_bytes,
             std::move_only_function<void(Result<std::shared_ptr<const ReadBatches>>)> done);
   Result<TopicNumbers> numbers(Topic& topic);

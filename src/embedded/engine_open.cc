@@ -144,7 +144,7 @@ Result<Catalog> Engine::load_catalog() {
   Shard& first = *shards_.front();
   WALRUS_TRY(first.call_on_loop<void>([this](auto done) { catalog_->load(std::move(done)); }));
   WALRUS_ASSIGN(Catalog catalog, first.call_on_loop<Catalog>([this](auto done) { done(catalog_->catalog()); }));
-  // Recovery cuts a damaged file at its first bad batch, which the check before it has skipped.
+  // Checks again: recovery cuts a damaged file at its first bad batch, while check_stored_catalog() has read past it.
   WALRUS_ASSIGN(const auto keys, storage::list_segments(*disk_, directory_));
   WALRUS_TRY(check_segments_are_known(catalog, keys, directory_));
   WALRUS_TRY(first.call_on_loop<void>([this](auto done) { catalog_->start(std::move(done)); }));
@@ -156,7 +156,7 @@ Status Engine::open_topics(const Catalog& catalog) {
   for (const auto& [id, known] : catalog.topics()) {
     topics_.emplace(known.name, std::make_shared<Topic>(known.name, id, shard_of(id)));
   }
-  // The wall clock showed changed_ms() at the last change of the catalog. If that is later than now, it was ahead then.
+  // changed_ms() is the wall time of the catalog's last change. If it is later than now, the clock was ahead then.
   WALRUS_ASSIGN(const std::int64_t known_ms, shards_.front()->call_on_loop<std::int64_t>([this](auto done) {
     done(std::min(catalog_->changed_ms(), shards_.front()->loop().wall_ms()));
   }));
@@ -174,7 +174,7 @@ Status Engine::open_topics(const Catalog& catalog) {
 }
 
 /// Under a weaker policy records that a cursor has read may be lost, while its position never is. Such a cursor rewinds
-/// to the end of the topic. The catalog has that before the first append, so that the cursor skips no new record.
+/// to the end of the topic. The catalog records that before the first append, so that the cursor skips no new record.
 Status Engine::open_cursors(const Catalog& catalog) {
   std::vector<catalog::Record> moved;
   for (const auto& [name, topic] : topics_) {

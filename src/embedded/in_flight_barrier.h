@@ -1,5 +1,5 @@
-// Runs a task when all operations that had begun before have ended. Later ones do not delay it: under a steady load
-// some operation is always in flight. Loop thread only.
+// Runs a task when all operations that began before it have ended. Later operations do not delay the task, since under
+// a steady load some operation is always in flight. Loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -35,7 +35,7 @@ class InFlightBarrier {
     }
   }
 
-  /// Runs `task` once all that has begun has ended; at once when it has.
+  /// Runs `task` once all operations begun so far have ended; at once if none is in flight.
   void when_ended(io::Task task) {
     if (spans_.size() == 1 && spans_.front().open == 0) return task();
     spans_.back().then.push_back(std::move(task));

@@ -1,7 +1,7 @@
 // An event that happens once. Any number of threads may wait for it, and one system call wakes them all. For tens of
-// threads that takes about as long as a write to a fast disk, and is worth it: the threads that wake first have added
-// their next record by then, and it goes with the next write. No thread takes a lock on its way, since that would make
-// them go one after the other.
+// threads the wake-up takes about as long as a write to a fast disk. That time is not wasted: the threads that wake
+// first add their next record meanwhile, and it joins the next write. No waking thread takes a lock, which would
+// serialize them.
 //
 // Whatever happened before set() is visible after wait(). Any thread.
 #pragma once
@@ -22,7 +22,7 @@ class OneShotEvent {
     std::uint32_t state = state_.load(std::memory_order_acquire);
     if (state == kSet) return;
     while (state != kSet) {
-      // Says that a thread waits. Without that, set() needs no system call.
+      // kAwaited tells set() that a thread waits. Without a waiter, set() needs no system call.
       if (state == kNotSet && !state_.compare_exchange_weak(state, kAwaited, std::memory_order_acquire)) continue;
       ::syscall(SYS_futex, &state_, FUTEX_WAIT_PRIVATE, kAwaited, nullptr, nullptr, 0);
       state = state_.load(std::memory_order_acquire);
@@ -36,7 +36,7 @@ class OneShotEvent {
     ::syscall(SYS_futex, &state_, FUTEX_WAKE_PRIVATE, INT_MAX, nullptr, nullptr, 0);
   }
 
-  /// For another use. REQUIRES: no thread is in wait() or set().
+  /// Prepares the event for another use. REQUIRES: no thread is in wait() or set().
   void reset() { state_.store(kNotSet, std::memory_order_relaxed); }
 
  private:

@@ -1,4 +1,4 @@
-// For a thread that checks something in a loop instead of sleeping: gives way to the other thread of the same core.
+// For spin loops: yields the core to its other hardware thread for a moment.
 #pragma once
 
 namespace walrus::embedded {

@@ -38,7 +38,7 @@ store::ErrorCode code_of(ErrorCode code) {
 
 store::Error to_public(Error error) {
   const store::ErrorCode code = code_of(error.code);
-  // When the public code says less than the engine's, its text is added.
+  // When the public code is less specific than the engine's, the text of the engine's code is added.
   const bool vague = code == store::ErrorCode::kIo && error.code != ErrorCode::kIo;
   return {code, vague ? error.message() : std::move(error.detail)};
 }

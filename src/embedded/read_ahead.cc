@@ -23,7 +23,7 @@ store::Result<store::Records> ReadAhead::next() {
   const bool requested_ahead = next_chunk_.has_value();
   if (!requested_ahead) request_next();
   Result<Chunk> chunk = std::exchange(next_chunk_, std::nullopt)->wait();
-  if (requested_ahead && chunk && (*chunk)->batches.empty()) {  // the topic ended there at that time
+  if (requested_ahead && chunk && (*chunk)->batches.empty()) {  // the read-ahead met the end; more may have come since
     request_next();
     chunk = std::exchange(next_chunk_, std::nullopt)->wait();
   }

@@ -88,7 +88,7 @@ Records::Iterator& Records::Iterator::operator++() {
   return *this;
 }
 
-/// They follow the value in its batch.
+/// A record's headers follow its value in the batch.
 Headers Records::headers(const RecordView& record) const {
   if (!batches_) return {};
   const auto base_of = [](const SharedBytes& batch) { return load_big<std::uint64_t>(batch.view().data()); };

@@ -12,11 +12,11 @@ namespace walrus::embedded {
 /// What retention has to know of one segment.
 struct SegmentUsage {
   Offset base;
-  std::uint64_t bytes = 0;   ///< that no failed write can lose
+  std::uint64_t bytes = 0;   ///< counts only bytes that no failed write can lose
   std::uint64_t age_ms = 0;  ///< of its last record
 };
 
-/// True when retention by time removes a segment whose last record is that old.
+/// Whether retention by time removes a segment whose last record is `age_ms` old.
 bool is_expired(std::uint64_t age_ms, const catalog::Retention& retention);
 
 /// Where a topic begins once retention has removed whole segments from the front. Limits by bytes and by records keep

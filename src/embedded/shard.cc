@@ -90,7 +90,7 @@ void Shard::wake(Staging::WakeLoop when) {
   if (when == Staging::WakeLoop::kSoon) loop_.post([this] { take_soon(); });
 }
 
-/// No thread waits for these records, so more may gather first.
+/// No thread waits for the staged records, so more may gather before they are taken.
 void Shard::take_soon() {
   if (soon_.armed()) return;
   soon_ = loop_.after(limits::kLazyHandoverDelay, [this] { take_when_writable(); });
@@ -125,8 +125,8 @@ Status Shard::sync() {
   });
 }
 
-/// Makes everything in the WAL durable by way of a promise: a promise is synced whatever the policy, and the WAL is
-/// written in order. The segment that makes it has no other use, and no file.
+/// Makes everything in the WAL durable by logging a promise: a promise is synced whatever the policy, and the WAL is
+/// written in order. The promise is that of a dummy segment, which has no other use and no file.
 void Shard::sync_wal(io::Done done) {
   const storage::SegmentKey key{kCatalogTopic, SegmentId(UINT64_MAX - options_.number)};
   const auto marker = store_->open_segment(key, Offset());
@@ -143,7 +143,7 @@ Status Shard::close() {
   return call_on_loop<void>([this](auto done) {
     take_now();
     context_->rounds.when_ended([this, done = std::move(done)]() mutable {
-      // This may run while topics are told of a failed write. The others must be told too before the store is closed.
+      // This may run while topics learn of a failed write. The post lets the rest learn of it before the close.
       loop_.post([this, done = std::move(done)]() mutable {
         store_->close([done = std::move(done)](Status status) mutable { done(std::move(status)); });
       });

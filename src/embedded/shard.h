@@ -74,7 +74,7 @@ class Shard {
     if (!topic.all_readable()) take_now();
     topic.when_appended(std::move(task));
   }
-  /// After stop(), before the disk goes.
+  /// Call it after stop(), before the disk is destroyed.
   void destroy_store();
 
  private:

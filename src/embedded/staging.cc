@@ -161,7 +161,7 @@ RoundPtr Staging::take() {
 
 void Staging::release(std::span<const StagedBatchPtr> batches) {
   const std::unique_lock lock = spin_lock(mutex_);
-  for (const StagedBatchPtr& batch : batches) bytes_ -= batch->bytes;  // without their topic, which may be gone
+  for (const StagedBatchPtr& batch : batches) bytes_ -= batch->bytes;  // does not touch the topic, which may be gone
   if (waiting_for_space_ > 0 && bytes_ < capacity_) space_freed_.notify_all();
 }
 

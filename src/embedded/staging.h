@@ -53,7 +53,7 @@ struct StagedBatch {
   std::shared_ptr<TopicLog> topic;
   struct TopicStaging* staging = nullptr;  ///< while `topic` is set
   Offset base;
-  std::uint64_t generation = 0;  ///< the topic's when staged; the batch fails if that has changed
+  std::uint64_t generation = 0;  ///< the topic's generation when staged; the batch fails if that has changed
   Round* round = nullptr;
   storage::BatchBuilder builder;  ///< reused together with the round
   SharedBytes finished;           ///< the encoded batch, until the WAL has accepted it

@@ -57,7 +57,7 @@ std::vector<embedded::NewRecord> copies_of(std::span<const Record> records) {
   return copies;
 }
 
-/// Destroys the engine with its last handle. Not in the child of a fork(): the engine's threads do not exist there.
+/// Destroys the engine with its last handle, except in the child of a fork(), where the engine's threads do not exist.
 struct EngineDeleter {
   std::shared_ptr<embedded::Engine> engine;
   ForkGuard process{};

@@ -14,7 +14,8 @@ namespace walrus::embedded {
 
 struct StoreEnvironment {
   std::unique_ptr<io::Disk> disk{};
-  storage::EngineOptions storage{};  ///< except `sync`, which comes from store::Options
+  /// The engine overwrites `sync`, `loop_writes`, `fenced`, `max_segment_files` and `volume`.
+  storage::EngineOptions storage{};
   std::uint64_t catalog_segment_bytes = limits::kCatalogSegmentBytes;
 };
 

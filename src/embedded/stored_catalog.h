@@ -19,14 +19,14 @@
 
 namespace walrus::embedded {
 
-/// Nothing if the directory has none, as that of a node.
+/// Nothing if the directory has no catalog; a node's directory, for example, has none.
 Result<std::optional<Catalog>> read_stored_catalog(storage::OfflineReader& reader);
 
 /// kCorrupt unless the catalog names each segment of a topic, or records its removal.
 Status check_segments_are_known(const Catalog& catalog, std::span<const storage::SegmentKey> segments,
                                 const std::string& directory);
 
-/// The same for the files and the write-ahead logs of a store, before recovery changes them.
+/// Runs check_segments_are_known() on the files and write-ahead logs of a store, before recovery changes them.
 Status check_stored_catalog(io::Disk& disk, const std::string& directory);
 
 /// For a kCorrupt of the catalog: adds what the user can do. Other errors stay as they are.

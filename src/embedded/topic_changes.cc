@@ -101,8 +101,8 @@ io::Flow<Status> TopicLog::roll() {
 
 io::Flow<Status> TopicLog::open_next_segment() {
   Segment next{.id = SegmentId(last_segment().id.value() + 1), .base = next_after(safe_end())};
-  // Before the catalog has it, since this can fail (no descriptor is left, say), and the catalog accepts each id only
-  // once. No file is created yet.
+  // The segment is opened before the catalog has it: opening can fail (no descriptor is left, say), and the catalog
+  // accepts each id only once. No file is created yet.
   const auto opened = context_.store.open_segment({id_, next.id}, next.base);
   if (!opened) co_return fail(opened.error());
   next.stored = *opened;
@@ -119,7 +119,7 @@ io::Flow<Status> TopicLog::open_next_segment() {
 
 // Trims
 
-/// How many segments at the front hold nothing from this offset on. Never the open one.
+/// How many segments at the front have no record at or after `offset`. The open segment never counts.
 std::size_t TopicLog::segments_before(Offset offset) const {
   std::size_t count = 0;
   while (count + 1 < segments_.size() && segments_[count + 1].base <= offset) ++count;
@@ -210,7 +210,7 @@ io::Flow<> TopicLog::apply_retention(io::Done done) {
   done(std::move(applied));
 }
 
-/// Only retention by time ends the open segment: by bytes or records, as much may be wanted as it holds.
+/// Only retention by time ends the open segment: a limit by bytes or records may need all that the segment has.
 bool TopicLog::open_segment_expired() const {
   const Segment& open = segments_.back();
   return open.stored->end() != open.base && is_expired(age_ms(open), retention_) && held_.empty();
@@ -232,9 +232,9 @@ std::uint64_t TopicLog::age_ms(const Segment& segment) const {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(age.count(), 0));
 }
 
-/// Ages of the segments that earlier openings have left. Only the wall clock can tell how long the store was closed,
-/// and a wrong one must not delete anything: the time since the last opening counts from the next opening on, when the
-/// catalog has confirmed it.
+/// Estimates the ages of the segments from earlier runs. Only the wall clock can tell how long the store was closed,
+/// and a wrong clock must not delete anything. So that time counts only from the next opening on, when the catalog has
+/// confirmed it.
 void TopicLog::estimate_ages(const Catalog::Topic& known) {
   std::vector<std::int64_t> times_ms;
   times_ms.reserve(known.segments.size());
@@ -245,14 +245,14 @@ void TopicLog::estimate_ages(const Catalog::Topic& known) {
   }
 }
 
-/// One timer, and only while something can become too old; the first append into an empty topic calls again.
+/// Arms the retention timer, only while a segment can expire. The first append to an empty topic calls this again.
 void TopicLog::watch_clock() {
   clock_.cancel();
   if (retention_.time_ms == 0 || !usable()) return;
   const Segment& oldest = segments_.front();
   const bool empty = segments_.size() == 1 && oldest.stored->end() == oldest.base;
   if (empty) return;
-  // A bound may be longer than any clock counts.
+  // The retention time may be too long for a timer.
   const std::uint64_t bound = std::min<std::uint64_t>(retention_.time_ms, kLongestWatchMs);
   const std::uint64_t wait = bound - std::min(age_ms(oldest), bound);
   clock_ = context_.loop.after(std::chrono::milliseconds(wait + 1), [this] { start_retention([](const Status&) {}); });

@@ -10,7 +10,7 @@
 
 namespace walrus::embedded {
 
-/// At the end of the loop's turn, for all batches of the turn under one lock.
+/// Frees the batch's staging capacity at the end of the loop's turn, for all batches of the turn under one lock.
 void TopicContext::release(StagedBatchPtr batch) {
   taken.push_back(std::move(batch));
   if (taken.size() > 1) return;
@@ -140,7 +140,7 @@ void TopicLog::append_held() {
   Segment& last = last_segment();
   while (!held_.empty() && !must_roll()) {
     StagedBatch& staged = *held_.front();
-    // It is already encoded if the WAL's queue was full at the last attempt.
+    // The batch is already encoded if the WAL's queue was full at the last attempt.
     if (staged.finished.empty()) {
       WALRUS_ASSERT(staged.base == last.stored->end());
       staged.finished = staged.builder.finish_shared(staged.base);
@@ -191,7 +191,7 @@ void TopicLog::on_changed() {
     context_.finished(*batch, {});
   }
   if (const Status status = open.status(); !status) {
-    open.watch({});  // once: later batches go to the next segment
+    open.watch({});  // the failure is handled once: later batches go to the next segment
     fail_all({ErrorCode::kIo, status.error().detail});
   }
   if (changing_.in_flight() && all_durable()) can_proceed_.send();
@@ -228,7 +228,7 @@ void TopicLog::read(Offset from, std::size_t max_bytes, storage::BatchesDone don
   const Offset end = visible_end();
   if (from < start_ || from > end) return done(out_of_range(from));
   if (from == end) return done(storage::Batches{});
-  // The last segment that begins at or before it.
+  // Finds the last segment that begins at or before `from`.
   const auto next = std::ranges::upper_bound(segments_, from, {}, &Segment::base);
   const auto index = static_cast<std::size_t>(next - segments_.begin()) - 1;
   const Segment& segment = segments_[index];

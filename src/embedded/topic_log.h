@@ -81,11 +81,11 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
   void take(StagedBatchPtr batch);
   /// Every record whose append() has returned can be read.
   bool all_readable() const { return staging.unawaited_end.load() <= visible_end(); }
-  /// Runs `task` once that holds for all batches taken so far, or they have failed.
+  /// Runs `task` once the batches taken so far are readable in that sense, or have failed.
   void when_appended(io::Task task);
   /// Whole batches from the one that holds `from`, up to about `max_bytes`; none at the end.
   void read(Offset from, std::size_t max_bytes, storage::BatchesDone done);
-  /// kTopicNotFound once the topic is removed, as from all other calls.
+  /// kTopicNotFound once the topic is removed, as with all other calls.
   Result<TopicNumbers> numbers() const;
   /// After the last record that can be read; nothing when damage hides it.
   std::optional<Offset> known_end() const;
@@ -109,7 +109,7 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
     storage::Segment* stored = nullptr;  // null: could not be opened
     std::int64_t newest_ms = 0;          // when its last record was appended, by the wall clock, for the catalog
     std::string damage{};
-    io::TimePoint newest_at{};  // the same for retention: the wall clock may be set at any time
+    io::TimePoint newest_at{};  // that moment by the steady clock, for retention: the wall clock may jump
   };
   struct InFlight {
     Offset end;
@@ -118,8 +118,8 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
   /// A change of the segments that has not begun yet.
   struct Change {
     io::Flow<> flow;
-    /// It ends the open segment: it begins once that is durable, and no more is appended until then. Others overtake it
-    /// meanwhile: on a full disk a trim may have to free the space that the WAL waits for.
+    /// The change ends the open segment. It begins once that segment is durable, and appends wait until then. Other
+    /// changes overtake it meanwhile: on a full disk a trim may have to free the space that the WAL waits for.
     bool rolls = false;
   };
 
@@ -131,7 +131,7 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
   /// Describes the gap between a segment and the next one.
   std::string missing_after(std::size_t segment) const;
   Offset visible_end() const;
-  /// What the open segment keeps if it fails.
+  /// The end of the records that the open segment keeps if it fails.
   Offset safe_end() const {
     const storage::Segment& open = *segments_.back().stored;
     return open.status() ? open.durable_end() : open.logged_end();
@@ -187,7 +187,7 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
   std::vector<Segment> segments_;  // never empty once open; the last one is appended to
   std::deque<StagedBatchPtr> held_;
   std::deque<InFlight> in_flight_;
-  std::optional<Error> unusable_;  // its end is not known: nothing can be appended
+  std::optional<Error> unusable_;  // set if the topic's end is unknown: nothing can be appended
   bool awaiting_slot_ = false;
   bool removed_ = false;
   std::vector<io::Task> when_appended_;
@@ -196,7 +196,7 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
   std::deque<Change> changes_;
   bool rolling_ = false;      // set by roll() alone
   io::Signal can_proceed_;    // for changing_: there is another change, or everything appended is durable
-  io::RunningFlow changing_;  // execute_changes(): the only one that changes segments_
+  io::RunningFlow changing_;  // execute_changes(): the only flow that changes segments_
 };
 
 }  // namespace walrus::embedded
