@@ -16,17 +16,17 @@ std::string encode_checkpoint(const metadata::StoredCheckpoint& checkpoint);
 Result<metadata::StoredCheckpoint> decode_checkpoint(std::string_view bytes);
 io::Flow<Result<metadata::StoredCheckpoint>> read_checkpoint(object_store::Bucket& bucket, CheckpointName name);
 
-/// All that have objects.
+/// The uploads of the snapshot's segments that have objects.
 std::vector<const metadata::Upload*> uploads_in(const metadata::Snapshot& snapshot);
 
 struct TimelineListing {
-  std::vector<Timeline> ancestors = {};          ///< oldest first; the last one is its parent
+  std::vector<Timeline> ancestors = {};          ///< oldest first; the last one is the parent
   std::vector<CheckpointName> checkpoints = {};  ///< oldest first
-  /// Its history includes the parent's checkpoints up to this Raft index. Nothing: its marker does not say.
+  /// The timeline includes its parent's checkpoints up to this Raft index. Nothing if its marker does not say.
   std::optional<std::uint64_t> shared = {};
-  /// From this time on it may have had records that its parent lacks. INT64_MAX: its marker does not say.
+  /// From this time on the timeline may have had records that its parent lacks. INT64_MAX if its marker does not say.
   std::int64_t began_ms = INT64_MAX;
-  /// It was restored from a partial checkpoint, so it may lack records of any ancestor.
+  /// The timeline was restored from a partial checkpoint, so it may lack records of any ancestor.
   bool from_partial = false;
 };
 /// Fills in all but `checkpoints`. Safe with any text.
@@ -36,13 +36,13 @@ using Catalog = std::map<Timeline, TimelineListing>;
 io::Flow<Result<std::vector<CheckpointName>>> list_checkpoints(object_store::Bucket& bucket, Timeline timeline);
 io::Flow<Result<Catalog>> read_catalog(object_store::Bucket& bucket);
 
-/// See TimelineListing.
+/// How a timeline began. The fields are those of TimelineListing.
 struct Origin {
   std::uint64_t shared = 0;
   std::int64_t began_ms = 0;
   bool from_partial = false;
 };
-/// Writes a hold into each timeline that is `needed`, and then the marker of the one that follows `before`.
+/// Writes a hold into each timeline in `needed`, and then the marker of `timeline`, which follows that of `before`.
 io::Flow<Status> create_timeline(object_store::Bucket& bucket, Timeline timeline, metadata::BackupState before,
                                  Origin origin, std::set<Timeline> needed);
 

@@ -19,7 +19,7 @@ class BucketCheck {
 
   io::Flow<Result<CheckReport>> run() {
     WALRUS_CO_ASSIGN(const Catalog catalog, co_await read_catalog(bucket_));
-    WALRUS_CO_TRY(co_await list_all());  // after the checkpoints, so that it has their objects
+    WALRUS_CO_TRY(co_await list_all());  // after the checkpoints, so that the listing has their objects
     for (const auto& [timeline, listing] : catalog) {
       const std::uint64_t before = report_.checkpoints;
       for (const CheckpointName& name : listing.checkpoints | std::views::reverse) {
@@ -66,7 +66,7 @@ class BucketCheck {
     if (!faults.empty()) {
       const auto still_there = co_await bucket_.get(name.key(), 0, 1);
       if (!still_there && still_there.error().code == ErrorCode::kNotFound) {
-        co_return Status();  // it has expired meanwhile
+        co_return Status();  // the checkpoint has expired meanwhile
       }
     }
     ++report_.checkpoints;

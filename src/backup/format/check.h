@@ -1,5 +1,5 @@
-// Proves a bucket without a cluster: each checkpoint gives valid metadata, and all records that it names are there and
-// intact. It changes nothing, and may run while a cluster writes.
+// Verifies a bucket without a cluster: each checkpoint gives valid metadata, and all records that it names are there
+// and intact. The check changes nothing, and may run while a cluster writes.
 #pragma once
 
 #include <string>
@@ -10,17 +10,17 @@
 namespace walrus::backup {
 
 struct CheckOptions {
-  bool newest_only = false;  ///< of each timeline
+  bool newest_only = false;  ///< only the newest checkpoint of each timeline
   bool quick = false;        ///< records are not read: their objects only have to exist
 };
 
 struct CheckReport {
   std::uint64_t checkpoints = 0;
-  std::uint64_t objects = 0;  ///< that they need
+  std::uint64_t objects = 0;  ///< objects that the checkpoints need
   std::uint64_t bytes_read = 0;
   std::uint64_t unneeded = 0;             ///< objects of uploads that are in flight, or that wait for the sweep
   std::vector<std::string> unknown = {};  ///< the first keys that Walrus has not written, and never deletes
-  std::vector<std::string> faults = {};   ///< the first ones
+  std::vector<std::string> faults = {};   ///< the first faults found
 };
 
 /// Fails if the bucket cannot be read; what is wrong with its content is in the report.

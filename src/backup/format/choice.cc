@@ -35,13 +35,14 @@ io::Flow<Status> derive_origin(object_store::Bucket& bucket, TimelineListing& li
   co_return Status();
 }
 
-using Candidates = std::map<Timeline, std::vector<CheckpointName>>;  // their checkpoints up to the time
+using Candidates = std::map<Timeline, std::vector<CheckpointName>>;  // each timeline's checkpoints up to at_ms
 
 bool has_complete(const std::vector<CheckpointName>& names) {
   return std::ranges::any_of(names, &CheckpointName::complete);
 }
 
-/// Versions without claims let two clusters write to one timeline. In one history the passed time never falls.
+/// Versions of Walrus without claims let two clusters write to one timeline. That shows in `passed_ms`, which never
+/// falls within one history.
 Result<CheckpointName> newest_of(const std::vector<CheckpointName>& names, std::int64_t at_ms) {
   if (std::ranges::is_sorted(names, {}, &CheckpointName::passed_ms)) return names.back();
   if (const auto named = std::ranges::find(names, at_ms, &CheckpointName::time_ms); named != names.end()) return *named;
@@ -76,7 +77,7 @@ io::Flow<Result<Catalog>> read_histories(object_store::Bucket& bucket) {
     const auto parent = catalog.find(listing.ancestors.back());
     if (parent == catalog.end() || parent->second.checkpoints.empty() || listing.checkpoints.empty()) continue;
     const std::vector<CheckpointName>& theirs = parent->second.checkpoints;
-    listing.from_partial = !std::ranges::all_of(theirs, &CheckpointName::complete);  // until there is a proof
+    listing.from_partial = !std::ranges::all_of(theirs, &CheckpointName::complete);  // unless derive_origin() knows
     const Status derived = co_await derive_origin(bucket, listing, theirs.back());
     if (!derived && derived.error().code == ErrorCode::kUnavailable) co_return fail(derived.error());
   }
@@ -113,7 +114,7 @@ Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& c
   }
   Candidates left;
   for (const auto& each : all) {
-    // A later checkpoint shows that it was a history of its own at that time, too.
+    // Test the timeline's last checkpoint: even one after `at_ms` shows that it was a separate history at that time.
     const CheckpointName& last = catalog.at(each.first).checkpoints.back();
     const bool superseded = std::ranges::any_of(
         all, [&](const auto& other) { return has_complete(other.second) && includes(catalog, other.first, last); });
@@ -121,7 +122,7 @@ Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& c
   }
   if (left.size() == 1) {
     const CheckpointName newest = left.begin()->second.back();
-    // Those that had parted by then, but had no checkpoint of their own yet.
+    // Add the timelines that had diverged by `at_ms`, but had no checkpoint of their own yet.
     for (const auto& [timeline, listing] : catalog) {
       if (choice.timeline != 0 || all.contains(timeline) || listing.checkpoints.empty()) continue;
       if (listing.began_ms <= choice.at_ms && !includes(catalog, timeline, newest)) left.try_emplace(timeline);

@@ -1,4 +1,5 @@
-// Chooses the checkpoint of a restore. It chooses only if all others are in its past; otherwise the operator has to.
+// Chooses the checkpoint of a restore, but only if all other candidates are in its past. Otherwise the operator has to
+// choose.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +9,7 @@
 namespace walrus::backup {
 
 /// The catalog, with `shared` and `from_partial` for each timeline. Where an earlier version has written the marker,
-/// they are derived from the checkpoints; without a proof, the timeline includes no more than is certain.
+/// they are derived from the checkpoints. If those prove nothing, the timeline includes only what is certain.
 io::Flow<Result<Catalog>> read_histories(object_store::Bucket& bucket);
 
 /// The history of `timeline` is known to include this checkpoint of an ancestor.
@@ -18,8 +19,8 @@ struct Choice {
   std::int64_t at_ms = INT64_MAX;
   Timeline timeline = 0;  ///< 0: the one that continues all others
 };
-/// The newest one that was written at or before the time. kInvalidArgument, with the candidates, if histories are
-/// unrelated or had parted by then, or if the newest timeline has only partial checkpoints or began from one.
+/// The newest checkpoint written at or before `at_ms`. kInvalidArgument, with the candidates, if histories are
+/// unrelated or had diverged by then, or if the newest timeline has only partial checkpoints or began from one.
 Result<CheckpointName> choose_checkpoint(const Catalog& catalog, const Choice& choice);
 
 }  // namespace walrus::backup

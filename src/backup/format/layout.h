@@ -10,7 +10,7 @@
 
 namespace walrus::backup {
 
-/// A random number. A cluster writes and deletes only below its own.
+/// A random number that names a timeline. A cluster writes and deletes only below its own timeline.
 using Timeline = std::uint64_t;
 
 inline const std::string kMarkers = "timelines/";
@@ -35,14 +35,14 @@ struct CheckpointName {
   static std::optional<CheckpointName> parse(std::string_view key);
 };
 
-/// Its content is kClaimText.
+/// The key of a timeline's claim. The object's content is kClaimText.
 struct ClaimName {
   Timeline timeline = 0;
   std::uint64_t number = 0;
   std::uint64_t token = 0;
 
   std::string key() const;
-  /// Also of the file that an interrupted write leaves in a directory.
+  /// Also accepts the ".new" file that an interrupted write leaves in a directory.
   static std::optional<ClaimName> parse(std::string_view key);
 };
 inline constexpr std::string_view kClaimText = "walrus claim 1\n";
@@ -54,17 +54,17 @@ struct DataName {
   Timeline timeline = 0;
   std::uint64_t partition = 0;
   std::uint64_t segment = 0;
-  std::uint64_t version = 0;  ///< of the view in which the upload began
+  std::uint64_t version = 0;  ///< the version of the view in which the upload began
   std::uint64_t nonce = 0;
   std::uint64_t number = 0;  ///< 0: the index
 
   static DataName index_of(const metadata::Upload& upload);
-  /// Of the objects that the upload has for itself.
+  /// The folder of the upload's own objects, as opposed to shared ones.
   static std::string folder_of(const metadata::Upload& upload);
   bool shared() const { return partition == kShared; }
   std::string folder() const;
   std::string key() const;
-  /// Also of the file that an interrupted write leaves in a directory.
+  /// Also accepts the ".new" file that an interrupted write leaves in a directory.
   static std::optional<DataName> parse(std::string_view key);
 };
 

@@ -18,7 +18,8 @@ Result<metadata::Snapshot> restored_cluster(const metadata::StoredCheckpoint& ch
   node.set_level(metadata::kKnownLevel);
   node.set_incarnation(state.version() + metadata::kSkippedIndexes);
   state.set_version(node.incarnation() + 1);
-  // The old nodes are refused. Kafka's topic ids, which have the first half, stay for clients that are running.
+  // A new cluster id shuts the old nodes out. Its first half is kept, because Kafka's topic ids contain it and must
+  // stay the same for running clients.
   state.set_cluster_id(
       metadata::uuid_bytes(Uuid(metadata::uuid_from_bytes(state.cluster_id()).high(), options.random)));
   for (metadata::Snapshot::Topic& partition : *state.mutable_topics()) {

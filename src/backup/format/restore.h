@@ -1,7 +1,7 @@
 // Makes the metadata of a new cluster of one node from a checkpoint. It downloads no record.
 //
-// It writes its holds, and then reads the checkpoint again; a sweep deletes checkpoints, and then looks for holds. So
-// if the old cluster still runs, one of the two sees the other.
+// A restore writes its holds, and then reads the checkpoint again; a sweep deletes checkpoints, and then looks for
+// holds. So if the old cluster still runs, one of the two sees the other.
 #pragma once
 
 #include <string>
@@ -31,7 +31,7 @@ struct Restored {
   CheckpointName name;
   metadata::Snapshot state;  ///< for metadata::found_cluster()
   std::int64_t recovery_point_ms = 0;
-  std::vector<std::string> behind = {};  ///< partitions that end earlier
+  std::vector<std::string> behind = {};  ///< partitions that end before the recovery point
 };
 io::Flow<Result<Restored>> restore_cluster(object_store::Bucket& bucket, RestoreOptions options);
 

@@ -33,7 +33,7 @@ Result<Snapshot> settled(const metadata::StoredCheckpoint& checkpoint) {
     metadata::Command command;
     auto& change = *command.mutable_change_transactions()->add_changes();
     *change.mutable_producer() = id.producer();
-    change.mutable_abort()->set_serial(id.serial());  // no effect unless it is open
+    change.mutable_abort()->set_serial(id.serial());  // no effect unless the transaction is open
     WALRUS_TRY(state.apply(state.version() + 1, command));
   }
   Snapshot snapshot;
@@ -122,7 +122,7 @@ void fit_consumer_group(Snapshot::ConsumerGroup& group, const PartitionsById& pa
   }
 }
 
-/// The segment at which it began may have been empty, or trimmed.
+/// Points the transaction at segments that still exist: the one at which it began may have been empty, or trimmed.
 void fit_transaction(Snapshot::Transaction& transaction, const PartitionsById& partitions) {
   for (int i = 0; i < transaction.partitions_size(); ++i) {
     const auto& segments = partitions.at(transaction.partitions(i))->segments();

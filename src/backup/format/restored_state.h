@@ -8,7 +8,7 @@
 
 namespace walrus::backup {
 
-/// `now_ms` makes Kafka's leader epochs higher than those of earlier restores. kCorrupt.
+/// `now_ms` makes Kafka's leader epochs higher than those of earlier restores. kCorrupt for an invalid checkpoint.
 Result<metadata::Snapshot> restored_state(const metadata::StoredCheckpoint& checkpoint, std::int64_t now_ms);
 
 }  // namespace walrus::backup

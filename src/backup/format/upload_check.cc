@@ -40,7 +40,7 @@ io::Flow<Status> UploadCheck::check(const metadata::Snapshot& state, std::vector
       }
     }
   }
-  // Those that share an object follow each other.
+  // Segments that share an object have the same nonce, so this makes them adjacent.
   std::ranges::sort(segments, {}, [](const Segment& each) { return each.segment->upload().nonce(); });
   for (std::size_t first = 0; first < segments.size(); first += kReadsAtOnce) {
     WALRUS_CO_TRY(

@@ -16,7 +16,7 @@ namespace walrus::backup {
 
 class UploadCheck {
  public:
-  /// All keys of uploads in the bucket; true once a checkpoint needs it.
+  /// All keys of uploads in the bucket. A key's value is true once a checkpoint needs that object.
   using Objects = std::map<std::string, bool>;
 
   UploadCheck(object_store::Bucket& bucket, Objects& objects, bool reads_records)
@@ -24,7 +24,7 @@ class UploadCheck {
 
   /// Adds a fault for each segment of the state whose upload is damaged, unless an earlier state had that upload.
   io::Flow<Status> check(const metadata::Snapshot& state, std::vector<std::string>& faults);
-  /// Of records.
+  /// Counts only the bytes of records.
   std::uint64_t bytes_read() const { return bytes_read_; }
 
  private:

@@ -34,19 +34,19 @@ inline bool is_damage(const Error& error) {
          error.code == ErrorCode::kUnsupported;
 }
 
-/// kCorrupt for other bytes.
+/// kCorrupt if the size or the checksum differs from the extent's.
 io::Flow<Result<SharedBytes>> download(object_store::Bucket& bucket, Extent extent);
 
-/// The same for bytes that were read from there.
+/// The check of download(), for bytes that were already read from the extent.
 Status check_extent(const Extent& extent, std::string_view bytes);
 
 struct Block {
   Offset end;
   std::int64_t latest_ms = INT64_MIN;
-  std::uint64_t hash = 0;     ///< of the segment up to `end`
-  std::uint64_t version = 0;  ///< these three name its object, which an earlier upload may have written
+  std::uint64_t hash = 0;     ///< the hash of the segment up to `end`
+  std::uint64_t version = 0;  ///< with `nonce` and `number`: names the object, perhaps of an earlier upload
   std::uint64_t nonce = 0;
-  std::uint32_t number = 0;  ///< 0: it is in the shared object that has the index
+  std::uint32_t number = 0;  ///< 0: the block is in the shared object that has the index
   std::uint32_t position = 0;
   std::uint32_t size = 0;
   std::uint32_t crc = 0;
@@ -65,16 +65,16 @@ class UploadIndex {
   Block operator[](std::size_t i) const;
   /// The first block that ends after the offset; size() if none does.
   std::size_t find(Offset offset) const;
-  /// Of all objects of the upload, with the index itself.
+  /// The keys of all objects of the upload, including that of the index.
   std::set<std::string> keys(const metadata::Upload& upload) const;
 
  private:
   SharedBytes bytes_;
 };
 
-/// kCorrupt unless it is an index that reaches the upload's end.
+/// kCorrupt unless the object is an index that reaches the upload's end.
 io::Flow<Result<UploadIndex>> download_index(object_store::Bucket& bucket, metadata::Upload upload);
-/// The same for the bytes of Extent::index_of().
+/// Like download_index(), for bytes that were already read from Extent::index_of().
 Result<UploadIndex> read_index(const metadata::Upload& upload, SharedBytes bytes);
 
 /// The block's batches with records in [from, limit), up to about `max_bytes`. kCorrupt unless they are consecutive and

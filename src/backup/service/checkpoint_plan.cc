@@ -29,7 +29,7 @@ std::optional<Offset> cut_of(const metadata::Snapshot::Segment& open, const meta
   if (segment == nullptr || segment->lost()) return Offset(open.base());  // trimmed, or given up
   const auto reported = cuts.find({partition.id, Epoch(open.epoch())});
   if (reported != cuts.end()) return segment->sealed() ? std::min(reported->second, segment->end) : reported->second;
-  // Its leader is gone. Without transactions a later end is as good.
+  // No cut was reported, as when the leader is gone. Without transactions a later end is as good as the cut.
   const bool any_end = !has_transactions(now, partition.id) || segment->end == segment->base;
   return segment->sealed() && any_end ? std::optional(segment->end) : std::nullopt;
 }
@@ -46,7 +46,7 @@ bool update_partition(metadata::Snapshot::Topic& frozen, const metadata::Partiti
     const metadata::SegmentInfo* const segment = latest_of(now, partition, SegmentId(each.id()));
     if (segment == nullptr) continue;  // trimmed
     if (segment->upload) *each.mutable_upload() = *segment->upload;
-    if (each.evicted()) each.set_hash(segment->hash);  // a recall may have corrected it, and that of the upload
+    if (each.evicted()) each.set_hash(segment->hash);  // a recall may have corrected this hash and the upload's
     if (segment->lost() && &each != &open) each.clear_replicas();
     const Offset end = &each == &open ? cut.value_or(Offset(UINT64_MAX)) : segment->end;
     if (gap || segment->lost() || end <= std::max(start, segment->base) || segment->uploaded_end() >= end) continue;
@@ -90,7 +90,7 @@ std::expected<void, PartitionId> fall_back(metadata::StoredCheckpoint& checkpoin
     const bool is_tied = std::max(each.settled(), state.budget_since()) >= last_complete.state().version();
     if (is_tied && torn.contains(PartitionId(each.partition()))) return std::unexpected(PartitionId(each.partition()));
   }
-  std::map<std::uint64_t, Range*> ranges;  // those of a checkpoint are in the order of its partitions
+  std::map<std::uint64_t, Range*> ranges;  // a checkpoint's ranges are in the order of its partitions
   for (int i = 0; i < checkpoint.ranges_size(); ++i) {
     Range& range = *checkpoint.mutable_ranges(i);
     if (!torn.contains(PartitionId(range.partition()))) continue;

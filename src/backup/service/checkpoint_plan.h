@@ -10,8 +10,9 @@ namespace walrus::backup {
 
 struct CheckpointProgress {
   std::size_t behind = 0;   ///< partitions that the bucket does not have up to their cut
-  std::size_t hopeful = 0;  ///< of those, how many can still get there
-  /// Those of them that have transactions or are compacted. An earlier end would tear a transaction, or lose old keys.
+  std::size_t hopeful = 0;  ///< partitions among `behind` that can still reach their cut
+  /// The partitions among `behind` that have transactions or are compacted. An earlier end would tear a transaction, or
+  /// lose old keys.
   std::set<PartitionId> torn = {};
   PartitionId example = {};
 };
@@ -19,9 +20,9 @@ struct CheckpointProgress {
 /// Sets the ranges and uploads of `checkpoint` from `now`. Its state is that of Backup::frozen.
 CheckpointProgress update_checkpoint(metadata::StoredCheckpoint& checkpoint, const metadata::View& now);
 
-/// Gives the `torn` partitions what the last complete checkpoint had of them; nothing if it is empty, or lacks them.
-/// Fails with a partition in which a transaction has been committed or finished since: the others would show a part of
-/// it.
+/// Gives the `torn` partitions what `last_complete` had of them; no records if it is empty or lacks them. Fails with a
+/// torn partition in which a transaction has been committed or finished since, because the other partitions would show
+/// only a part of that transaction.
 std::expected<void, PartitionId> fall_back(metadata::StoredCheckpoint& checkpoint, const std::set<PartitionId>& torn,
                                            const metadata::StoredCheckpoint& last_complete);
 

@@ -18,10 +18,11 @@ constexpr auto kProgressPoll = std::chrono::milliseconds(100);
 constexpr auto kCutTimeout = std::chrono::seconds(5);
 constexpr auto kMinUploadTimeout = std::chrono::seconds(60);
 constexpr int kPollPauseFactor = 10;
-/// Until so many claims, a copy from before the upgrade may still turn up. Later only the sweep looks for one.
+/// Until the timeline has had this many claims, each checkpoint first looks for checkpoints written by a copy of this
+/// cluster from before the upgrade. Later only the sweep looks for them.
 constexpr std::uint64_t kClaimsWithListing = 1'000;
 
-/// Only one thread at a time uses it: the flow, or the work that the flow waits for.
+/// Only one thread at a time uses the checkpoint: the flow's, or that of the work that the flow waits for.
 using CheckpointPtr = std::shared_ptr<metadata::StoredCheckpoint>;
 
 std::string name_of(const Context& context, PartitionId id) {
@@ -29,7 +30,7 @@ std::string name_of(const Context& context, PartitionId id) {
   return partition ? partition->name : fmt::format("the deleted partition {}", id);
 }
 
-/// Until the bucket has all that the checkpoint needs, or waiting longer would not help.
+/// Waits until the bucket has all that the checkpoint needs, or until waiting longer would not help.
 io::Flow<Result<CheckpointProgress>> await_uploads(const Context& context, metadata::Version version,
                                                    CheckpointPtr checkpoint) {
   const io::TimePoint began = context.loop.now();
@@ -51,7 +52,8 @@ io::Flow<Result<CheckpointProgress>> await_uploads(const Context& context, metad
   }
 }
 
-/// No sweep deletes the last complete checkpoint, nor what it needs, before a later complete one has expired this one.
+/// Lets the `torn` partitions fall back to the last complete checkpoint. That is safe: no sweep deletes it, or what it
+/// needs, before a later complete checkpoint has expired the one that is written here.
 io::Flow<Status> mend_torn(const Context& context, CheckpointPtr checkpoint, std::set<PartitionId> torn) {
   WALRUS_CO_ASSIGN(auto names, co_await list_checkpoints(context.bucket, checkpoint->state().backup().timeline()));
   std::erase_if(names, [&](const CheckpointName& name) {
@@ -77,9 +79,9 @@ io::Flow<Status> complete_checkpoint(const Context& context, metadata::Version v
   if (!progress.torn.empty()) WALRUS_CO_TRY(co_await mend_torn(context, checkpoint, progress.torn));
   metadata::BackupState& state = *checkpoint->mutable_state()->mutable_backup();
   state.clear_staged();
-  // So the checkpoints of a timeline are of one history.
+  // The claim ensures that all checkpoints of a timeline belong to one history.
   WALRUS_CO_TRY(co_await claim_timeline(context, state.timeline(), context.metadata.view()->version()));
-  // Otherwise a node that loses its last second would go on in silence, with less than its bucket has.
+  // Otherwise a node that loses its last second of writes would not notice, and go on with less than the bucket has.
   if (context.flush_witnesses) co_await context.flush_witnesses();
   const CheckpointName name{.timeline = state.timeline(),
                             .version = version,

@@ -9,7 +9,7 @@
 
 namespace walrus::backup {
 
-/// `passed`: at most the time since the checkpoint with the index `previous` began.
+/// `passed` must not exceed the time since the checkpoint with the Raft index `previous` began.
 io::Flow<Status> take_checkpoint(const Context& context, metadata::Version previous, io::Duration passed);
 
 }  // namespace walrus::backup

@@ -12,7 +12,7 @@ namespace {
 constexpr int kMaxClaimSteps = 8;
 
 /// kFenced if one of the `names` is foreign even to a view that is newer than their listing. A cluster commits in Raft
-/// before it writes to the bucket, so no object of its own is, whichever node wrote it and however late.
+/// before it writes to the bucket, so its own objects never look foreign, whichever node wrote them and however late.
 template <class Name>
 io::Flow<Status> expect_own(const Context& context, Timeline timeline, std::vector<Name> names,
                             bool (*is_foreign)(const Name&, const metadata::BackupState&)) {
@@ -27,7 +27,7 @@ io::Flow<Status> expect_own(const Context& context, Timeline timeline, std::vect
   }
 }
 
-/// Lower numbers are of this cluster, or of one that has lost against it.
+/// A claim with a lower number is this cluster's, or that of a cluster that has lost against this one.
 bool is_foreign_claim(const ClaimName& name, const metadata::BackupState& state) {
   const metadata::BackupState::Claim& own = state.claim();
   return name.number > own.number() || (name.number == own.number() && name.token != own.token());
@@ -54,7 +54,7 @@ io::Flow<Status> confirm(const Context& context, ClaimName own) {
   metadata::ChangeBackup change;
   change.set_confirm_claim(own.token);
   WALRUS_CO_TRY(co_await context.propose(change));
-  (void)co_await context.bucket.remove(std::move(older));  // or the next claim does
+  (void)co_await context.bucket.remove(std::move(older));  // on failure the next claim removes them
   co_return Status();
 }
 

@@ -2,8 +2,8 @@
 // token. It is committed in Raft, written to the bucket, and confirmed if a listing then shows no rival. So of two
 // clusters that began from the same disks at most one confirms a claim of its own.
 //
-// Failure: kFenced when the timeline has another writer; the cluster has to leave it. kConflict when it has left.
-// Any number of these flows may run at once, on any nodes. Loop thread only.
+// Failure: kFenced when the timeline has another writer; the cluster has to leave it. kConflict when the cluster has
+// already left the timeline. Any number of these flows may run at once, on any nodes. Loop thread only.
 #pragma once
 
 #include <vector>
@@ -20,10 +20,10 @@ io::Flow<Status> claim_timeline(const Context& context, Timeline timeline, metad
 /// kFenced if the bucket has a rival's claim. It writes nothing, so a rival does not learn of this cluster.
 io::Flow<Status> expect_own_claims(const Context& context, Timeline timeline);
 
-/// Versions before that level write no claims, so only their checkpoints show them. kFenced if this cluster cannot have
-/// begun one of `listed`.
+/// Versions before metadata::kClaimLevel write no claims, so only their checkpoints reveal them as rivals. kFenced if
+/// one of `listed` cannot have been begun by this cluster.
 io::Flow<Status> expect_own_checkpoints(const Context& context, Timeline timeline, std::vector<CheckpointName> listed);
-/// The same for all checkpoints of the timeline.
+/// Lists all checkpoints of the timeline, and checks them as above.
 io::Flow<Status> expect_own_checkpoints(const Context& context, Timeline timeline);
 
 }  // namespace walrus::backup

@@ -13,7 +13,8 @@ constexpr std::size_t kIndexShare = 8;
 constexpr std::size_t kMaxWindowBlocks = 16;
 constexpr std::size_t kMaxWindows = 4'096;
 
-/// kCorrupt would let some readers skip the segment, although the bucket may be repaired.
+/// Turns every error into kUnavailable. kCorrupt would let some readers skip the segment, although the bucket may be
+/// repaired.
 template <class T>
 Result<T> retriable(Result<T> result) {
   return result ? std::move(result) : fail(ErrorCode::kUnavailable, result.error().detail);

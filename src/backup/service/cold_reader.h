@@ -40,7 +40,8 @@ class ColdReader : public sealed::ColdSource {
   storage::DecompressionBudget& budget_;
   DownloadCache indexes_;
   DownloadCache blocks_;
-  std::map<std::pair<PartitionId, Offset>, std::size_t> windows_;  // in blocks, by where each reader continues
+  // How many blocks to read ahead, by the offset at which each reader continues.
+  std::map<std::pair<PartitionId, Offset>, std::size_t> windows_;
 };
 
 }  // namespace walrus::backup

@@ -1,4 +1,4 @@
-// What the parts of this module have on one loop (docs/internals/paths/backup.md).
+// What the parts of this module share on one loop (docs/internals/paths/backup.md).
 #pragma once
 
 #include <atomic>
@@ -18,12 +18,12 @@ struct Options {
   std::string location;
   io::Duration interval;
   io::Duration keep;
-  std::uint64_t bytes_per_second = 0;  ///< of one shard's uploads; 0: no limit
-  std::size_t cache_bytes = 0;         ///< of one shard
+  std::uint64_t bytes_per_second = 0;  ///< the limit on one shard's uploads; 0: none
+  std::size_t cache_bytes = 0;         ///< the size of one shard's download cache
   std::int64_t directory_born_ns = 0;  ///< the birth time of the node's directory; 0: not known
 };
 
-/// Of a node. Any thread.
+/// The counters of one node. Any thread.
 struct BucketCounters {
   std::atomic<std::uint64_t> uploaded_bytes = 0;
   std::atomic<std::uint64_t> downloaded_bytes = 0;
@@ -32,7 +32,7 @@ struct BucketCounters {
   std::atomic<std::uint64_t> cache_bytes = 0;
 };
 
-/// What it refers to outlives its users.
+/// The objects that a Context refers to outlive its users.
 struct Context {
   io::Loop& loop;
   metadata::MetadataClient& metadata;

@@ -14,7 +14,7 @@ CutReporter::CutReporter(const Context& context, const ShardParts& shard) : cont
   start_.start(catch_up());
 }
 
-/// An earlier process of this node may have acted on the views up to the barrier.
+/// Subscribes only after a barrier: an earlier process of this node may have acted on the views up to it.
 io::Flow<> CutReporter::catch_up() {
   do {
     co_await io::delay(context_.loop, kCutRetryDelay);
@@ -34,7 +34,7 @@ void CutReporter::take_cuts(const metadata::View& before, const metadata::View& 
     const metadata::SegmentInfo& last = partition->last();
     const metadata::PartitionPtr led = before.find_partition(partition->id);
     if (last.epoch.value() > before.version() && last.epoch.value() < checkpoint) {
-      // It learns only now that it leads.
+      // The segment opened after `before`, so its leader learns only now that it leads.
       if (last.leader == self) cuts[{partition->id, last.epoch}] = std::max(last.base, last.transferred_end);
     } else if (led && before.original(led->last(), self)) {
       const std::optional<Offset> end = shard_.leader.local_end(*led);

@@ -124,7 +124,7 @@ io::Flow<> DownloadCache::download(Position entry) {
   std::vector<Done> waiters = std::exchange(entry->waiters, {});
   waiters_ -= waiters.size();
   move(entry, !result ? released_ : waiters.empty() ? prefetched_ : wanted_);
-  for (Done& done : waiters) done(result);  // they may erase the entry
+  for (Done& done : waiters) done(result);  // the callbacks may erase the entry
 }
 
 }  // namespace walrus::backup

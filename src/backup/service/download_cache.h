@@ -1,8 +1,8 @@
 // Downloads extents of the bucket once for all who ask, and keeps them within a bound that also counts the downloads in
 // flight. Only an extent that is larger than the bound exceeds it, alone.
 //
-// An extent that a reader has asked for stays until it is read to its end, or has lain unused for a while. So with too
-// many readers they queue, and do not evict each other's downloads. A download outlives its request.
+// An extent that a reader has asked for stays until it is read to its end, or has lain unused for a while. So if there
+// are too many readers, they queue and do not evict each other's downloads. A download outlives its request.
 //
 // Failure: kUnavailable, which is remembered for a second. Loop thread only.
 #pragma once
@@ -26,9 +26,9 @@ class DownloadCache {
   /// What get() would give at once.
   std::optional<Result<SharedBytes>> peek(const Extent& extent);
   void get(const Extent& extent, Done done);
-  /// Downloads it if there is space to spare; false if there is none.
+  /// Downloads the extent if there is space to spare; false if there is none.
   bool prefetch(const Extent& extent);
-  /// Its reader needs it no more.
+  /// Tells the cache that the extent's reader no longer needs it.
   void release(const Extent& extent);
 
  private:

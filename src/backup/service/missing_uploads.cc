@@ -94,7 +94,7 @@ io::Flow<Status> UnseenUploads::judge(const Context& context) const {
       Offset& end = gone[{partition->topic->name, partition->index}];
       end = std::max(end, segment->end);
     } else {
-      (void)co_await upload_again(context, *now, partition->id, *segment);  // or the next search does
+      (void)co_await upload_again(context, *now, partition->id, *segment);  // on failure the next search retries
       outcome = fail(ErrorCode::kConflict, "objects are missing in " + place + ", and are uploaded again");
     }
   }

@@ -18,17 +18,18 @@ namespace walrus::backup {
 /// The uploads of a view whose objects no listing has shown yet.
 class UnseenUploads {
  public:
-  /// With `only`: those of that timeline. It walks all segments. Any thread.
+  /// With `only`, just the uploads of that timeline. Walks all segments. Any thread.
   UnseenUploads(metadata::ViewPtr view, std::optional<Timeline> only);
 
   const std::set<Timeline>& timelines() const { return timelines_; }
   /// A segment is being uploaded again, and no checkpoint has waited for that yet.
   bool lacks_forgotten() const { return lacks_forgotten_; }
-  /// The listing of a folder. Counts its objects; true if a look at the indexes could still show that some are missing.
+  /// Ticks off the uploads of a folder by counting its listed objects. True if the count leaves some in doubt, so that
+  /// only their indexes can show whether objects are missing.
   bool tick_off(const std::string& folder, const std::vector<std::string>& keys, bool trusts_count);
-  /// Takes that look.
+  /// Ticks off the uploads of a folder whose indexes name only listed objects.
   io::Flow<Status> tick_off_by_index(object_store::Bucket& bucket, std::string folder, std::vector<std::string> keys);
-  /// About those that are left; see expect_all_uploads().
+  /// Handles the uploads that were not ticked off. For the errors, see expect_all_uploads().
   io::Flow<Status> judge(const Context& context) const;
 
  private:

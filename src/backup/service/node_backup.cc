@@ -41,7 +41,8 @@ io::Flow<bool> report_bucket(metadata::MetadataClient& metadata, NodeId self, me
   co_return false;
 }
 
-/// A witness reports again whenever another node's directory is a copy, or new.
+/// Reports the birth time of this node's directory. A node whose directory is known to be the original
+/// (metadata::is_witness()) reports again whenever another node's directory is a copy, or new.
 io::Flow<> report_directory(const Context& context) {
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::NodeInfo* const node = view->find_node(context.options.self);
@@ -165,7 +166,7 @@ io::Flow<> NodeBackup::keep_timeline() {
     } else if (may_write(*view) && metadata::claim_in_flight(state)) {
       outcome = co_await claim_timeline(context_, state.timeline(), state.confirmed());
     } else if (may_write(*view) && !state.copies().empty()) {
-      co_await io::delay(context_.loop, kCopyClaimPause);  // one claim for many
+      co_await io::delay(context_.loop, kCopyClaimPause);  // so that one claim covers many copies
       outcome = co_await claim_timeline(context_, state.timeline(), context_.metadata.view()->version());
     }
     if (may_write(*view) && !must_leave) {
@@ -192,7 +193,7 @@ io::Flow<Status> NodeBackup::next_timeline(metadata::ViewPtr view) {
     fork.set_time_ms(context_.loop.wall_ms());
     fork.set_copied(state.timeline() != contested_);
     WALRUS_CO_TRY(co_await fork_timeline(context_, next_timeline_, fork));
-    if (view->level() < metadata::kClaimLevel) {  // the metadata has no place for it
+    if (view->level() < metadata::kClaimLevel) {  // the metadata cannot record the fork
       note("fork", fail(ErrorCode::kFenced, metadata::fork_notice(fork, next_timeline_)));
     }
   }
@@ -203,7 +204,7 @@ io::Flow<Status> NodeBackup::next_timeline(metadata::ViewPtr view) {
 io::Flow<> NodeBackup::keep_checkpointing() {
   const io::Duration interval = context_.options.interval;
   metadata::Version last = 0;
-  io::TimePoint counted_until = context_.loop.now();  // the cluster's passed time has no moment after it
+  io::TimePoint counted_until = context_.loop.now();  // the cluster's passed_ms includes no time after this
   std::pair<Timeline, metadata::Version> attempted;   // the timeline and the request of the last attempt
   Ancestries others;
   io::Duration retry_pause = kRetryPause;
@@ -222,7 +223,8 @@ io::Flow<> NodeBackup::keep_checkpointing() {
     if (outcome) outcome = co_await report_others(context_, others);
     note(kCheckpointWork, state.timeline(), outcome);
     due = outcome ? now + interval : context_.loop.now() + std::min(interval, retry_pause);
-    const bool is_partial = !outcome && outcome.error().code == ErrorCode::kTimedOut;  // those do not expire
+    // Partial checkpoints do not expire.
+    const bool is_partial = !outcome && outcome.error().code == ErrorCode::kTimedOut;
     retry_pause = is_partial ? std::min(2 * retry_pause, interval) : kRetryPause;
   }
 }

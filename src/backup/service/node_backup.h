@@ -1,7 +1,7 @@
 // All that a node does with the bucket, besides its shards. Each node tells the cluster whether it reaches the bucket,
 // and what fails. The lowest node that is up also begins timelines, confirms claims, takes the checkpoints, sweeps and
-// recalls; it does no harm if two believe for a while that they are that node. It leaves a timeline that has another
-// writer.
+// recalls; it does no harm if two believe for a while that they are that node. That node also moves the cluster off a
+// timeline that has another writer.
 //
 // It works from its construction on. Loop thread only.
 #pragma once
@@ -33,10 +33,10 @@ class NodeBackup {
 
  private:
   bool coordinates(const metadata::View& view) const;
-  /// It coordinates, and has no reason to leave the timeline.
+  /// True if this node coordinates, and has no reason to leave the timeline.
   bool may_write(const metadata::View& view) const;
   void note(const std::string& work, const Status& outcome);
-  /// The same for work in this timeline, which may have found another writer.
+  /// Notes the outcome of work in `timeline`. kFenced means that the work has found another writer.
   void note(const std::string& work, Timeline timeline, const Status& outcome);
   void log_notices(const metadata::View& view);
   io::Flow<> keep_reporting();
@@ -50,9 +50,9 @@ class NodeBackup {
   const Context context_;
   RivalWatch watch_{context_};
   std::map<std::string, std::string> errors_;  // by the kind of work
-  std::vector<std::string> notices_;           // that were logged
+  std::vector<std::string> notices_;           // notices that were already logged
   Timeline next_timeline_ = 0;                 // kept over failed attempts, which may have written its marker
-  Timeline contested_ = 0;                     // it has another writer
+  Timeline contested_ = 0;                     // a timeline known to have another writer
   io::RunningFlow reporting_;
   io::RunningFlow timeline_;
   io::RunningFlow checkpointing_;

@@ -14,10 +14,10 @@
 namespace walrus::backup {
 namespace {
 
-/// Of a partition, that wait for their first holder.
+/// The most recalled segments of one partition that may wait for their first holder.
 constexpr std::size_t kRecalledAtOnce = 32;
 
-/// The newest first.
+/// The segments to recall now, the newest first.
 std::vector<SegmentId> due_segments(const metadata::PartitionInfo& partition) {
   std::vector<SegmentId> due;
   std::size_t waiting = 0;

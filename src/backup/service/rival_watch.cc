@@ -10,7 +10,7 @@ namespace walrus::backup {
 namespace {
 
 constexpr io::Duration kMaxWatchPause = std::chrono::seconds(60);
-/// So many pauses: a look may fail, and the hold has to be written.
+/// Check intervals that another cluster gets to notice us: one check may fail, and it must then write its hold.
 constexpr std::uint64_t kWatchMargin = 3;
 
 }  // namespace
@@ -57,7 +57,7 @@ io::Flow<Status> RivalWatch::await_rivals(Timeline timeline) {
   if (metadata::claim_is_stuck(state)) co_return Status();
   WALRUS_CO_TRY(co_await claim_timeline(context_, timeline, view->version()));
   co_await io::delay(context_.loop, rivals_time(state));
-  // Only now may it fall, so that another start does not shorten the wait.
+  // watch_ms is lowered only after the wait, so that another start does not shorten the wait.
   if (state.watch_ms() > own_watch_ms()) WALRUS_CO_TRY(co_await store_own_watch());
   awaited_ = true;
   co_return Status();

@@ -1,5 +1,6 @@
-// A running cluster looks for rival claims regularly, and one that starts gives it the time to do so before it deletes
-// anything (docs/internals/adr/0042). For the node that coordinates; below metadata::kClaimLevel it does nothing.
+// A running cluster looks for rival claims regularly. A cluster that starts gives a running rival the time to do so
+// before it deletes anything (docs/internals/adr/0042). For the node that coordinates; below metadata::kClaimLevel it
+// does nothing.
 //
 // Failure: call again. kFenced: see claim.h. Loop thread only.
 #pragma once
@@ -16,7 +17,8 @@ class RivalWatch {
   /// `context` outlives it.
   explicit RivalWatch(const Context& context) : context_(context) {}
 
-  /// Lists the claims if that is due. Declares a claim stuck that has been in flight for as long as a rival is given.
+  /// Lists the claims if that is due. Declares this cluster's claim stuck once it has been in flight for as long as a
+  /// rival gets to notice it.
   io::Flow<Status> look(Timeline timeline);
   /// Ends once a running rival has had the time to see a claim of this process and to write its hold, or at once if no
   /// claim can be written.
@@ -29,7 +31,7 @@ class RivalWatch {
 
   const Context& context_;
   io::TimePoint next_look_;
-  std::uint64_t token_ = 0;  // of the latest claim
+  std::uint64_t token_ = 0;  // the token of the latest claim
   io::TimePoint token_seen_;
   bool awaited_ = false;
 };

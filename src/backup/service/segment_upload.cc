@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t kObjectBytes = 4 * kBlockBytes;
 constexpr std::size_t kUploadReadBytes = kBlockBytes / 2;
-/// A request costs about as much as storing this for the usual window.
+/// A request costs about as much as storing this many bytes for the usual time that checkpoints are kept.
 constexpr std::uint64_t kBytesOfARequest = kBlockBytes;
 constexpr int kPutAttempts = 3;
 constexpr auto kPutPause = std::chrono::milliseconds(500);
@@ -46,7 +46,8 @@ io::Flow<Result<std::optional<Tail>>> SegmentUpload::read_tail() {
   if (object_.empty()) co_return std::nullopt;
   blocks_.back().number = 0;
   add_up_blocks();
-  // Until now, a tail that grows at this pace has been written so often that it sums to half its square by the pace.
+  // A tail that grows by `pace` with each upload has been rewritten for size^2 / (2 * pace) bytes in all. Once that
+  // costs more than a request, the tail gets an object of its own.
   const std::uint64_t before = segment_.upload ? segment_.upload->bytes() : 0;
   const std::uint64_t pace = upload_.bytes() - std::min(upload_.bytes(), before);
   if (object_.size() * object_.size() > 2 * pace * kBytesOfARequest) co_return std::nullopt;
@@ -58,7 +59,8 @@ io::Flow<Result<std::optional<Tail>>> SegmentUpload::read_tail() {
 io::Flow<Status> SegmentUpload::run() {
   const Status written = co_await write_records();
   if (written) co_return co_await record();
-  // The sweep would have no proof until an attempt succeeds, which for a damaged replica is never.
+  // Delete what was written. The sweep could prove it dead only after a later attempt has succeeded, which never
+  // happens with a damaged replica.
   std::vector<std::string> keys;
   for (auto name = DataName::index_of(upload_); ++name.number < object_number_;) keys.push_back(name.key());
   (void)co_await context_.bucket.remove(std::move(keys));
@@ -69,7 +71,7 @@ io::Flow<Status> SegmentUpload::write_records() {
   WALRUS_CO_TRY(co_await resume(SmallObjects::kMerge));
   const bool resumed = !blocks_.empty();
   WALRUS_CO_TRY(co_await copy());
-  // A restore cuts a segment without reading it, so that one has the hash of a longer content, or none.
+  // A restore cuts a segment without reading it, so a restored segment has the hash of a longer content, or none.
   const auto differs = [this] {
     return segment_.sealed() && !segment_.remote() && segment_.hash != 0 && blocks_.back().hash != segment_.hash;
   };
@@ -104,7 +106,7 @@ io::Flow<Status> SegmentUpload::resume(SmallObjects small) {
   const UploadIndex index(index_);
   for (std::size_t i = 0; i < index.size() && index[i].number != 0; ++i) blocks_.push_back(index[i]);
   if (next() >= end_) blocks_.clear();  // a restore has cut the segment
-  // A slow partition would get a tiny object at each checkpoint. They are merged so that their sizes double.
+  // A slow partition would get a tiny object at each checkpoint. Such objects are merged so that their sizes double.
   while (small == SmallObjects::kMerge && !blocks_.empty() && blocks_.back().position == 0 &&
          blocks_.back().size < kBlockBytes) {
     const Offset base = blocks_.size() > 1 ? blocks_[blocks_.size() - 2].end : segment_.base;

@@ -23,14 +23,15 @@ class SegmentUpload {
   /// At least one batch with the record at this offset, or an error.
   using Read = std::function<void(Offset from, std::size_t max_bytes, storage::BatchesDone)>;
 
-  /// `segment` is of the current view. `index`: that of its recorded upload, if the caller has it; it saves a request.
+  /// `segment` is from the current view. `index` is the index of its recorded upload, if the caller has it, and saves a
+  /// request.
   SegmentUpload(const Context& context, io::RateLimit& limit, PartitionId partition, metadata::SegmentInfo segment,
                 Offset end, Read read, SharedBytes index);
 
   /// Nothing if the tail is worth objects of its own. Writes nothing, and run() may follow.
   io::Flow<Result<std::optional<Tail>>> read_tail();
   io::Flow<Status> run();
-  /// Of the upload that run() has recorded.
+  /// The index of the upload that run() has recorded.
   const SharedBytes& index() const { return index_; }
 
  private:

@@ -21,7 +21,7 @@ class ShardBackup {
   ShardBackup(const ShardBackup&) = delete;
   ~ShardBackup() { shard_.reader.set_cold_source(nullptr); }
 
-  /// Before the store closes.
+  /// Call it before the store closes.
   void stop() {
     cuts_.reset();
     uploader_.reset();

@@ -11,7 +11,7 @@ namespace walrus::backup {
 namespace {
 
 constexpr std::size_t kSharedObjectBytes = 4 * kBlockBytes;
-constexpr int kUploadsPerObject = 1'000;  // they fit into one command
+constexpr int kUploadsPerObject = 1'000;  // few enough to fit into one command
 
 }  // namespace
 
@@ -33,7 +33,7 @@ std::string SharedObject::add(Tail tail) {
 
 io::Flow<Status> SharedObject::write(const Context& context) {
   code_probe<"several uploads share an object">(uploads_.uploads_size() > 1);
-  // All count as begun when the first one did.
+  // All uploads in the object count as begun when the first one began.
   const metadata::Upload first = *std::ranges::min_element(uploads(), {}, &metadata::Upload::version);
   const std::uint64_t nonce = metadata::unique_random(context.loop);
   for (metadata::Upload& upload : *uploads_.mutable_uploads()) {

@@ -25,7 +25,7 @@ class SharedObject {
 
   /// Gives the index of the upload.
   std::string add(Tail tail);
-  /// Writes it, and proposes its uploads. The metadata may refuse single ones.
+  /// Writes the object, and proposes its uploads. The metadata may refuse individual uploads.
   io::Flow<Status> write(const Context& context);
 
  private:

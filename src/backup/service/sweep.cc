@@ -50,13 +50,13 @@ struct Needs {
     return pinned.contains(name.partition) || (listed != recorded.end() && listed->second <= name.version);
   }
 
-  // Of the checkpoint.
+  // From the oldest kept checkpoint.
   metadata::Version version;
   std::set<Timeline> timelines;
   std::set<std::string> shared;
   std::map<std::string, std::vector<metadata::Upload>> uploads;                   // by folder
   std::map<std::pair<std::uint64_t, std::uint64_t>, metadata::Version> recorded;  // for each segment
-  // Of the view.
+  // From the view.
   std::set<std::uint64_t> pinned;
   metadata::Version pinned_shared_from = UINT64_MAX;
   std::set<std::uint64_t> in_use;  // partitions, and those from which they were restored
@@ -75,7 +75,7 @@ class Sweep {
     WALRUS_CO_TRY(co_await look_for_holds());
     WALRUS_CO_ASSIGN(const bool has_checkpoint, co_await expire());
     if (!has_checkpoint) co_return Status();
-    WALRUS_CO_TRY(co_await look_for_holds());  // of a restore from a checkpoint that has just expired
+    WALRUS_CO_TRY(co_await look_for_holds());  // again: a restore may use a checkpoint that has just expired
     needs_ = co_await context_.bucket.compute(
         [oldest = std::move(oldest_), view = view_] { return std::make_unique<Needs>(oldest.state(), view); });
     const Status swept = co_await sweep_data();
@@ -125,8 +125,8 @@ class Sweep {
     co_return true;
   }
 
-  /// A full bucket takes no claim until a sweep has made room. Each of its checkpoints followed a confirmed claim, so
-  /// what one proves dead is dead to whoever continues the timeline.
+  /// A full bucket takes no claim until a sweep has made room. But each of its checkpoints followed a confirmed claim,
+  /// so an object that one of them proves dead is dead to whoever continues the timeline.
   io::Flow<Status> claim(metadata::Version expired) {
     const metadata::BackupState& before = view_->backup().state;
     if (!metadata::claim_is_stuck(before)) co_return co_await claim_timeline(context_, timeline_, expired);
@@ -160,12 +160,13 @@ class Sweep {
     for (const metadata::Upload& upload : needs_->uploads[folder]) {
       if (keys.empty() || count <= own_objects(upload)) co_return keys.clear();
       const auto index = co_await download_index(context_.bucket, upload);
-      if (!index) co_return keys.clear();  // no proof
+      if (!index) co_return keys.clear();  // without the index no key is proved dead
       std::erase_if(keys, [needed = index->keys(upload)](const std::string& key) { return needed.contains(key); });
     }
   }
 
-  /// The partition was there at the version of this object, and its id is never given again.
+  /// Whether the object's partition has been deleted for the whole window (see sweep.h). The partition existed at the
+  /// object's version, and its id is never reused.
   bool is_long_deleted(const DataName& name) {
     if (!metadata::claim_is_stuck(view_->backup().state) || has_later_complete_ || name.shared() ||
         name.version > view_->version() || needs_->in_use.contains(name.partition) ||

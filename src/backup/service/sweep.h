@@ -1,14 +1,14 @@
-// Expires checkpoints, and deletes the objects that the oldest kept one proves dead: it does not need them, and their
-// upload can never be recorded after it. Dead objects stay dead, so a late or repeated deletion does no harm. Keys that
-// Walrus does not write are left alone, and so is everything while another timeline has a hold. It deletes only
-// after a claim (claim.h), so its proof holds for whoever continues the timeline; while none can be written, after a
-// listing of the claims.
+// Expires checkpoints, and deletes the objects that the oldest kept checkpoint proves dead: it does not need them, and
+// their upload can never be recorded after it. Dead objects stay dead, so a late or repeated deletion does no harm.
+// Keys that Walrus does not write are left alone, and so is everything while another timeline has a hold. The sweep
+// deletes only after a claim (claim.h), so its proof is valid for whoever continues the timeline. While no claim can be
+// written, it deletes after a listing of the claims.
 //
 // A full bucket takes no checkpoint that could prove a deleted topic dead. So while claims are stuck and only the last
-// complete checkpoint is left, the objects of partitions that have been deleted for the whole window go, although it
-// lists them.
+// complete checkpoint is left, the sweep deletes the objects of partitions that have been deleted for the whole window
+// (Options::keep), although that checkpoint lists them.
 //
-// It also notices missing objects: their segments are uploaded again if a node has them.
+// The sweep also notices missing objects: their segments are uploaded again if a node has them.
 //
 // Failure: the next sweep begins anew. kFenced: see claim.h. Loop thread only.
 #pragma once

@@ -16,7 +16,7 @@ namespace {
 constexpr std::size_t kMaxReportedHolds = 4;
 constexpr std::size_t kMaxHoldNameBytes = 64;
 
-/// Those with the segments that no node holds.
+/// The timelines that have the uploads of segments that no node holds.
 std::set<Timeline> timelines_of_only_copies(const metadata::View& view) {
   std::set<Timeline> timelines;
   for (const metadata::PartitionPtr& partition : all_partitions(view)) {
@@ -77,8 +77,7 @@ io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metada
   }
   std::set<Timeline> needed = co_await context.bucket.compute([view] { return timelines_of_only_copies(*view); });
   needed.insert(fork.left());
-  // The Raft indexes of a writer that has been seen say nothing about ours, and it may have run since our last
-  // checkpoint.
+  // If another writer was seen, its Raft indexes say nothing about ours, and it may have run since our last checkpoint.
   const Origin origin =
       fork.copied() ? Origin{state.last_begun(), fork.time_ms()} : Origin{0, state.recovery_point_ms()};
   WALRUS_CO_TRY(co_await create_timeline(context.bucket, timeline, state, origin, needed));

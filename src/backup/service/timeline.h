@@ -13,8 +13,8 @@
 
 namespace walrus::backup {
 
-/// In a bucket that the cluster has not used so far. It does not wait for the segments that no node holds: their
-/// objects may never come, and the other records need a backup.
+/// Begins `timeline` in a bucket that the cluster has not used so far. It does not wait for the segments that no node
+/// holds: their objects may never come, and the other records need a backup.
 io::Flow<Status> begin_timeline(const Context& context, Timeline timeline);
 
 /// Leaves `fork.left()` to its other writer, with a hold on what this cluster still needs of it.
@@ -22,8 +22,8 @@ io::Flow<Status> fork_timeline(const Context& context, Timeline timeline, metada
 
 /// The ancestors of the timelines whose markers have been read.
 using Ancestries = std::map<Timeline, std::vector<Timeline>>;
-/// Tells the cluster of the holds on its timeline, of those that descend from it, and when the one that it has left is
-/// gone.
+/// Tells the cluster about the holds on its timeline, about the timelines that descend from it, and when the timeline
+/// that the cluster has left is gone.
 io::Flow<Status> report_others(const Context& context, Ancestries& known);
 
 }  // namespace walrus::backup

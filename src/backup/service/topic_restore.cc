@@ -57,7 +57,7 @@ std::unexpected<Error> needs_new_name(const std::string& why) {
   return fail(ErrorCode::kRefused, why + ": restore it under another name");
 }
 
-/// The checkpoint does not know how such a transaction has ended.
+/// Whether a transaction that began before `segment` was unfinished. The checkpoint does not know how it has ended.
 bool has_unfinished_before(const Snapshot& content, std::uint64_t partition, SegmentId segment) {
   for (const Snapshot::TransactionalId& id : content.transactional_ids()) {
     for (const Snapshot::Transaction& each : id.unfinished()) {
@@ -69,7 +69,7 @@ bool has_unfinished_before(const Snapshot& content, std::uint64_t partition, Seg
   return false;
 }
 
-/// Leaves the segments that come before those of the view.
+/// Keeps only the segments that come before those of the view.
 Status keep_trimmed(Snapshot& content, const metadata::View& view) {
   bool any = false;
   for (Snapshot::Topic& then : *content.mutable_topics()) {
@@ -142,7 +142,7 @@ io::Flow<Result<std::string>> restore_topic(const Context& context, TopicRestore
   if (topic.in_place()) WALRUS_CO_TRY(check_not_trimmed_by_mirror(*view, *view->find_topic(request.topic)));
   if (topic.in_place()) WALRUS_CO_TRY(keep_trimmed(*topic.mutable_content(), *view));
   if (const auto uploads = uploads_in(topic.content()); !uploads.empty()) {
-    // The sweep of a full bucket may have deleted it.
+    // The sweep of a full bucket may have deleted the topic's objects.
     const auto index = co_await download_index(context.bucket, *uploads.front());
     if (!index) co_return fail(index.error().code, "the topic's records cannot be read: " + index.error().message());
   }

@@ -13,7 +13,7 @@ namespace walrus::backup {
 
 struct TopicRestore {
   std::string topic;
-  std::string new_name;  ///< empty: the same
+  std::string new_name;  ///< empty: the topic keeps its name
   std::int64_t at_ms = 0;
 };
 

@@ -15,17 +15,18 @@ namespace {
 
 constexpr auto kScanInterval = std::chrono::milliseconds(200);
 constexpr auto kPauseAfterFailure = std::chrono::seconds(2);
-/// Of a partition's evicted segments, one scan looks at so many, and finds so many to copy.
+/// Limits of one scan for each partition: the evicted segments that it looks at, and those that it queues for copying.
 constexpr std::size_t kEvictedPerScan = 10'000;
 constexpr std::size_t kCopiesPerScan = 1'000;
 /// A copy may fail for one partition alone, whose objects are missing. The others should not wait for long.
 constexpr auto kPauseAfterFailedCopy = std::chrono::milliseconds(250);
 constexpr std::size_t kKeptIndexBytes = std::size_t{16} << 20;
 constexpr std::size_t kKeptIndexOverhead = 128;
-/// A shared object may have deleted records of others. So a tail leaves it after this share of the window.
+/// A shared object may contain deleted records of other partitions. So a tail leaves its shared object after
+/// Options::keep divided by this.
 constexpr int kSharedLifeDivisor = 4;
 
-/// The bucket has all of it, in objects that the sweep can delete with it.
+/// The bucket has the whole segment, in objects that the sweep can delete along with the segment.
 bool is_settled(const metadata::SegmentInfo& segment, Timeline timeline) {
   return segment.fully_uploaded() && segment.upload->timeline() == timeline && !segment.upload->has_shared();
 }
@@ -110,13 +111,13 @@ bool Uploader::consider(const metadata::View& view, const metadata::PartitionInf
   return true;
 }
 
-/// An evicted segment that has been seen in this timeline stays there, so each is looked at until then, and no longer.
+/// An evicted segment stays in this timeline once it was seen there, so later scans skip it.
 void Uploader::find_copies(const metadata::View& view, const metadata::PartitionInfo& partition, Found& found) {
   const auto evicted = partition.segments.evicted();
   if (evicted.empty()) return;
   Copied& copied = copied_[partition.id];
   if (evicted.front().id < copied.first || evicted.front().id > copied.end) copied.end = evicted.front().id;
-  copied.first = evicted.front().id;  // it is lower after a trim was undone
+  copied.first = evicted.front().id;  // the first id is lower after a trim was undone
   const auto is_copied = [&](const metadata::SegmentInfo& segment) {
     return segment.end == segment.base || is_settled(segment, copied_timeline_);
   };
@@ -148,7 +149,7 @@ std::optional<Offset> Uploader::due_end(const metadata::View& view, const metada
   if (segment.remote() && waits_for_claim(state, partition.id, segment.id)) return std::nullopt;
   Offset end = segment.end;
   if (!segment.sealed()) {
-    const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported it
+    const auto after = cuts_.upper_bound({partition.id, segment.epoch});  // an earlier leader may have reported the cut
     const bool has_cut = after != cuts_.begin() && std::prev(after)->first.first == partition.id;
     end = has_cut ? std::prev(after)->second : segment.uploaded_end();
     const std::chrono::milliseconds shared_for(
@@ -163,7 +164,7 @@ io::Flow<> Uploader::work(std::deque<storage::SegmentKey>& queue) {
   while (!queue.empty()) {
     const storage::SegmentKey key = queue.front();
     queue.pop_front();
-    if (!running_.insert(key).second) continue;  // it has begun during the last scan
+    if (!running_.insert(key).second) continue;  // the upload began during the last scan
     const std::optional<Status> uploaded = co_await upload(key);
     if (shared_.full()) co_await write_shared();
     if (!uploaded || finish(key, *uploaded)) continue;
@@ -173,7 +174,7 @@ io::Flow<> Uploader::work(std::deque<storage::SegmentKey>& queue) {
 
 bool Uploader::finish(storage::SegmentKey key, const Status& outcome) {
   running_.erase(key);
-  scanned_ = metadata::View::empty();  // a scan meanwhile has passed over this segment
+  scanned_ = metadata::View::empty();  // a scan during the upload has skipped this segment
   if (outcome || outcome.error().code == ErrorCode::kConflict) {
     failures_.erase(key);
     return true;
@@ -204,7 +205,7 @@ io::Flow<std::optional<Status>> Uploader::upload(storage::SegmentKey key) {
   const auto kept = indexes_.find(key);
   SegmentUpload upload(context_, limit_, key.partition, *segment, *end, std::bind_front(&Uploader::read, this, key),
                        kept != indexes_.end() ? kept->second : SharedBytes());
-  // A checkpoint has the level at which it began, and older programs go by that.
+  // A checkpoint has the metadata level at which it began, and older programs go by that level.
   const bool may_share = view->level() >= metadata::kSharedObjectsLevel &&
                          view->backup().state.in_flight() > view->budget_since() && !segment->sealed() &&
                          *end != segment->uploaded_end();
@@ -226,7 +227,7 @@ io::Flow<std::optional<Status>> Uploader::upload(storage::SegmentKey key) {
   co_return uploaded;
 }
 
-/// An index that is missing here is downloaded, so the table may forget all at its bound.
+/// An index that is missing here is downloaded, so the table is simply cleared when it is full.
 void Uploader::keep_index(storage::SegmentKey key, SharedBytes index) {
   if (index_bytes_ > kKeptIndexBytes) {
     indexes_.clear();

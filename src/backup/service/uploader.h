@@ -41,9 +41,10 @@ class Uploader {
 
   /// What a scan has found.
   struct Found {
-    std::multimap<std::pair<bool, Epoch>, storage::SegmentKey> uploads;  // the cleaner may wait for compacted topics
+    // Compacted topics come first, because the cleaner may wait for their uploads.
+    std::multimap<std::pair<bool, Epoch>, storage::SegmentKey> uploads;
     std::deque<storage::SegmentKey> copies;
-    std::set<storage::SegmentKey> failing;  // still due, and may have a Failure
+    std::set<storage::SegmentKey> failing;  // segments that are still due, and may have a Failure
   };
   /// A partition's evicted segments from `first` up to `end` are in copied_timeline_.
   struct Copied {
@@ -65,7 +66,7 @@ class Uploader {
   /// Nothing if the segment's tail waits in shared_ now.
   io::Flow<std::optional<Status>> upload(storage::SegmentKey key);
   io::Flow<> write_shared();
-  /// False if it has failed.
+  /// False if the upload has failed.
   bool finish(storage::SegmentKey key, const Status& outcome);
   io::Flow<Error> explain(metadata::PartitionPtr partition, const metadata::SegmentInfo& segment, Error error);
   void keep_index(storage::SegmentKey key, SharedBytes index);
@@ -76,7 +77,7 @@ class Uploader {
   const ReportOutcome report_;
   io::RateLimit limit_;
   metadata::ViewPtr scanned_;
-  metadata::Cuts cuts_;  // of scanned_
+  metadata::Cuts cuts_;  // the cuts in scanned_
   std::deque<storage::SegmentKey> queue_;
   std::deque<storage::SegmentKey> inherited_;
   std::set<storage::SegmentKey> running_;
@@ -85,8 +86,8 @@ class Uploader {
   std::uint64_t copied_timeline_ = 0;
   std::map<PartitionId, Copied> copied_;
   SharedObject shared_;
-  bool shared_grows_ = false;                           // since the last scan
-  std::map<storage::SegmentKey, SharedBytes> indexes_;  // of the last uploads of open segments
+  bool shared_grows_ = false;                           // a tail was added since the last scan
+  std::map<storage::SegmentKey, SharedBytes> indexes_;  // indexes of the last uploads of open segments
   std::size_t index_bytes_ = 0;
   io::RunningFlow scans_;
   io::RunningFlow sharing_;
