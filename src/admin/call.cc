@@ -13,7 +13,7 @@ constexpr unsigned kMaxChangeAttempts = 5;
 
 void write_audit_line(const access::Caller& caller, std::string_view change, std::string_view outcome) {
   if (change.empty()) return;
-  // As JSON, in which no name can end the line or the text.
+  // The line is JSON, so that no name in it can end the line or a field.
   const nlohmann::ordered_json line = {
       {"user", caller.user}, {"address", caller.address}, {"change", change}, {"outcome", outcome}};
   log::audit(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));

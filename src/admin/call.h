@@ -32,16 +32,16 @@ struct Call {
 
   /// A front end calls this itself only to refuse a request before it decodes the rest. A refusal is audited.
   Status authorize(access::Action action, std::string_view topic = {}) const;
-  /// For what a response shows; not audited.
+  /// Decides what a response may show; not audited.
   bool may_describe(metadata::Resource resource, std::string_view name) const;
-  /// Likewise. The cursor of GET goes with its topic.
+  /// Decides whether a response may show the group; not audited. GET's shared cursor is visible with its topic.
   bool may_see_group(std::string_view name) const;
   void audit(const Status& outcome) const { audit(change, outcome); }
   void audit(std::string_view what, const Status& outcome) const;
 };
 
-/// For a front end that has asked the authorizer itself. Clients without a login are left out: they could fill the
-/// disk.
+/// For a front end that has asked the authorizer itself. Refusals of clients without a login are not audited, because
+/// they could fill the disk.
 void audit_refusal(const access::Caller& caller, std::string_view change, const Error& refusal);
 
 using ViewDone = std::move_only_function<void(Result<metadata::ViewPtr>)>;
@@ -54,11 +54,11 @@ void current_view(const Call& call, access::Action action, std::string topic, Vi
 using Plan = std::move_only_function<Result<metadata::Command>(const metadata::View&)>;
 enum class OnConflict : bool { kFail, kPlanAgain };
 
-/// All the steps at the top of this file.
+/// Runs all the steps listed at the top of this file.
 void change_cluster(const Call& call, access::Action action, std::string topic, Plan plan, io::Done done,
                     OnConflict on_conflict = OnConflict::kFail);
 
-// Its last two steps, for changes that need several commands.
+// The last two steps of change_cluster(), for changes that need several commands.
 void propose(const Call& call, Plan plan, io::Done done, OnConflict on_conflict = OnConflict::kFail);
 io::Done audited(const Call& call, io::Done done);
 

@@ -239,7 +239,8 @@ void alter_group_configs(const Call& call, ConfigChange change, io::Done done) {
     const bool names_it =
         std::ranges::any_of(change.set, [](const auto& one) { return one.first == metadata::kDeadTopicConfig; });
     if (names_it && !dead.empty()) {
-      // Tools repeat configs that do not change. That takes the topic over if the caller may, and never fails.
+      // Tools repeat configs that do not change. Repeating the dead-letter topic never fails; if the caller is allowed
+      // to name it, the caller becomes the user who set it.
       const Status allowed = authorize_dead_topic(call, view, dead);
       if (dead != metadata::text_in(before, metadata::kDeadTopicConfig)) WALRUS_TRY(allowed);
       if (allowed && call.caller && view.level() >= metadata::kQueueUsersLevel) {
@@ -249,7 +250,7 @@ void alter_group_configs(const Call& call, ConfigChange change, io::Done done) {
     const auto changes = [&](std::string_view name) {
       return metadata::text_in(before, name) != metadata::text_in(after, name);
     };
-    // A short lock and a low limit turn healthy records into dead letters.
+    // A short lock duration and a low delivery limit turn healthy records into dead letters.
     if ((changes(metadata::kShareLeaseConfig) || changes(metadata::kShareAttemptsConfig)) &&
         has_dead_topic(view, call.group)) {
       WALRUS_TRY(authorize_reading(call, view, dead));

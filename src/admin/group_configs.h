@@ -14,17 +14,17 @@
 
 namespace walrus::admin {
 
-/// With the defaults of those that are not set, by name.
+/// All configs of the group, by name, with defaults for those that are not set.
 std::vector<TopicConfig> all_group_configs(const metadata::View& view, std::string_view group);
 
-/// In canonical form. kInvalidArgument names the config and the reason.
+/// `configs` after the change, in canonical form. kInvalidArgument names the config and the reason.
 Result<metadata::GroupConfigs> changed_group_configs(metadata::GroupConfigs configs, const ConfigChange& change);
 
 /// Whether a work queue can have this dead-letter topic, whoever asks.
 Status check_dead_topic(const metadata::View& view, std::string_view name);
 
-/// Of the call's group. Naming a dead-letter topic needs the ACLs to write to it and to read the group's topics. The
-/// caller is stored with it.
+/// Changes the configs of the call's group. Naming a dead-letter topic needs the ACLs to write to it and to read the
+/// group's topics. The caller is stored as the user who named that topic.
 void alter_group_configs(const Call& call, ConfigChange change, io::Done done);
 
 /// Where a value of share.auto.offset.reset lets a group start at the time `now_ms`.

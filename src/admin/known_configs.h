@@ -27,7 +27,7 @@ enum class ConfigType : std::int8_t {
 /// What DescribeConfigs says about a config besides its value.
 struct ConfigHelp {
   std::string_view documentation = {};
-  /// Of a topic's or group's config: the broker config that is its default in Kafka; empty if there is none.
+  /// For a topic's or group's config: the broker config that is its default in Kafka; empty if there is none.
   std::string_view broker_name = {};
 };
 

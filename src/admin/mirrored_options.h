@@ -18,7 +18,8 @@ inline constexpr std::string_view kOptionsConfig = "walrus.options";
 /// Its value has the syntax of ALTER: "fsync=always retention_records=1000 …".
 TopicConfig options_config(const metadata::TopicInfo& topic);
 
-/// What gives `copy` the options in `value`; nothing if it has them. With `keeps_deleted` its retention never shrinks.
+/// The change that gives `copy` the options in `value`; nothing if it has them already. With `keeps_deleted` its
+/// retention never shrinks.
 Result<std::optional<TopicChange>> change_to_options(const metadata::TopicInfo& copy, std::string_view value,
                                                      bool keeps_deleted);
 
@@ -26,7 +27,7 @@ Result<std::optional<TopicChange>> change_to_options(const metadata::TopicInfo& 
 std::string_view changed_mirrored_option(const metadata::TopicInfo& before, const metadata::TopicInfo& after,
                                          bool keeps_deleted);
 
-/// Of two bounds of retention, of which 0 is none, the one that keeps more.
+/// The retention limit that keeps more. 0 means no limit.
 constexpr std::uint64_t longer_retention(std::uint64_t one, std::uint64_t other) {
   return one == 0 || other == 0 ? 0 : std::max(one, other);
 }

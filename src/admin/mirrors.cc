@@ -35,7 +35,7 @@ Plan plan_pause(std::string name, bool paused) {
   });
 }
 
-/// For the failure of the second command of a resume.
+/// Explains the error of a resume's second command: the first has already ended the pause.
 Error only_unpaused(Error error) {
   if (!error.detail.empty()) error.detail += "; ";
   error.detail += "the mirror is not paused any more, but its stopped partitions may need another resume";

@@ -24,16 +24,16 @@ namespace walrus::admin {
 /// Topics of one mirror.
 struct TopicSelection {
   std::vector<std::string> topics = {};
-  std::string mirror = {};  ///< without topics: all of them
+  std::string mirror = {};  ///< if `topics` is empty, all topics of this mirror
 };
 
 /// A comparison of copies with their source.
 struct Verification : TopicSelection {
-  std::chrono::milliseconds timeout = std::chrono::minutes(1);  ///< for so long it waits until nothing differs
-  bool all_records = false;                                     ///< otherwise only the last one of each partition
+  std::chrono::milliseconds timeout = std::chrono::minutes(1);  ///< how long to wait until nothing differs
+  bool all_records = false;                                     ///< false: compare only each partition's last record
   bool for_promotion = false;  ///< the source must get no more records, and a difference is an error
 
-  /// Then the call fails, whatever it has found.
+  /// After this time the call fails, whatever it has found.
   std::chrono::milliseconds longest_time() const {
     if (for_promotion) return timeout;
     return timeout + (all_records ? limits::kLongestRecordComparison : limits::kLongestComparison);
@@ -42,23 +42,23 @@ struct Verification : TopicSelection {
 
 struct Verified {
   std::vector<metadata::MirrorNotice> notices = {};  ///< the problems among them are differences
-  std::vector<std::string> not_copied = {};          ///< by the mirror's settings, or by any mirror
+  std::vector<std::string> not_copied = {};          ///< what the mirror's settings leave out, or no mirror copies
   std::vector<PartitionId> topics = {};
   std::map<PartitionId, Offset> source_ends = {};
-  std::uint64_t groups = 0;   ///< with offsets in these topics at the source
-  std::uint64_t records = 0;  ///< that `all_records` has found on both sides
+  std::uint64_t groups = 0;   ///< groups with offsets in these topics at the source
+  std::uint64_t records = 0;  ///< records that `all_records` has found on both sides
 };
 
 /// Topics of this cluster become copies of those that the source has promoted from them.
 struct ReversalRequest {
   std::string mirror;
   metadata::ChangeMirror::Configure configure;  ///< creates or changes the mirror
-  std::chrono::milliseconds timeout;            ///< for so long it waits for open transactions, and for the end
+  std::chrono::milliseconds timeout;            ///< how long to wait for open transactions, and for the end
 };
 struct BegunReversal {
   std::set<std::string> only_here = {};          ///< topics that the source does not have
-  std::set<std::string> mirrors_at_source = {};  ///< that have promoted the topics, and still exist
-  std::set<std::string> active_groups = {};      ///< that have members here
+  std::set<std::string> mirrors_at_source = {};  ///< the source's mirrors that promoted the topics and still exist
+  std::set<std::string> active_groups = {};      ///< groups that have members here
   std::set<std::string> parted_earlier = {};     ///< topics with a partition that is cut before the promotion's cut
 };
 
@@ -67,13 +67,13 @@ class MirrorSources {
  public:
   struct Found {
     std::string cluster_id;
-    std::size_t topics = 0;  ///< that the patterns select
+    std::size_t topics = 0;  ///< the topics that the patterns select
   };
 
   virtual ~MirrorSources() = default;
   /// Connects and logs in.
   virtual void probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) = 0;
-  /// Brings configs and the offsets of groups up to date, and compares the topics. REQUIRES: it names the mirror.
+  /// Brings configs and the offsets of groups up to date, and compares the topics. REQUIRES: `request.mirror` is set.
   virtual void verify(Verification request, std::move_only_function<void(Result<Verified>)> done) = 0;
   /// Halts the topics of `record`, finds their cuts and promotes them. The source is not asked.
   virtual void promote(metadata::PromotionRecord record,
@@ -102,7 +102,7 @@ Result<metadata::Command> plan_mirror(const metadata::View& view, const std::str
 void configure_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
                       std::move_only_function<void(Result<std::size_t>)> done);
 void pause_mirror(const Call& call, std::string name, io::Done done);
-/// Its stopped partitions try again, too.
+/// The mirror's stopped partitions try again, too.
 void resume_mirror(const Call& call, std::string name, io::Done done);
 void remove_mirror(const Call& call, std::string name, io::Done done);
 /// The topic's stopped partitions go on without what the source no longer has.
@@ -123,7 +123,7 @@ inline bool may_see_topic(const Call& call, const std::string& topic) {
   return topic.empty() || call.may_describe(metadata::Resource::kTopic, topic);
 }
 
-/// A mirror's name, or that of its credentials file: so it cannot lead out of the directory.
+/// Whether `name` is valid for a mirror or its credentials file. Such a name cannot lead out of a directory.
 bool is_plain_name(std::string_view name);
 /// The id is that of a Walrus cluster. Those of Apache Kafka have another form.
 inline bool is_walrus_cluster(std::string_view cluster_id) { return Uuid::parse(cluster_id).has_value(); }

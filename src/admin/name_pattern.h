@@ -15,7 +15,7 @@ namespace walrus::admin {
 
 class NamePattern {
  public:
-  /// kInvalidArgument, with the cause, also for one that is too large.
+  /// kInvalidArgument, with the cause, for a pattern that is invalid or too large.
   static Result<NamePattern> compile(std::string_view pattern);
 
   /// The whole name must match.

@@ -61,7 +61,7 @@ VerifyReport report_of(const Call& call, const metadata::View& view, Verified ve
   return report;
 }
 
-/// Its cuts are those of the last reports.
+/// The topic's entry in a promotion record. Its cuts are the ends in the partitions' last reports.
 PromotionRecord::Topic entry_of(const metadata::View& view, const metadata::TopicInfo& topic,
                                 const std::map<PartitionId, Offset>& verified_ends, std::int64_t now_ms) {
   PromotionRecord::Topic entry;
@@ -150,7 +150,7 @@ void add_warnings(const PromotionRecord& record, const PromotionRecord::Topic& t
   for (const std::string& warning : topic.warnings()) to.push_back(fmt::format("topic {}: {}", topic.name(), warning));
 }
 
-/// With the topics whose names `is_shown` accepts.
+/// The part of the record with the topics whose names `is_shown` accepts.
 Promoted shown_part_of(const PromotionRecord& record, const auto& is_shown) {
   Promoted promoted{.record = record};
   promoted.record.clear_topics();

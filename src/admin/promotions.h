@@ -42,15 +42,15 @@ struct Promoted {
 void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::function<std::int64_t()> now_ms,
                     std::move_only_function<void(Result<Promoted>)> done);
 
-/// A response lists no further topic once it has so many partitions.
+/// A response lists no further topic once it has this many partitions.
 inline constexpr std::size_t kMaxListedCuts = 20'000;
 
 struct PromotionList {
   std::vector<Promoted> promotions = {};               ///< the latest first
-  std::vector<metadata::PromotionPtr> reversals = {};  ///< likewise
-  std::size_t omitted_topics = 0;                      ///< of older ones, for the size of the list
+  std::vector<metadata::PromotionPtr> reversals = {};  ///< the latest first
+  std::size_t omitted_topics = 0;                      ///< topics of older records, left out to limit the size
 };
-/// Those of one topic, or with an empty name of all.
+/// The promotions and reversals of `topic`, or of all topics if it is empty.
 PromotionList list_promotions(const Call& call, const metadata::View& view, std::string_view topic);
 
 }  // namespace walrus::admin

@@ -17,7 +17,7 @@
 namespace walrus::admin {
 namespace {
 
-/// At most ten of them.
+/// Joins at most ten of the names.
 std::string some_names(const std::set<std::string>& names) {
   constexpr std::size_t kMaxNames = 10;
   std::vector<std::string> named;

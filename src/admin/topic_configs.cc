@@ -56,7 +56,7 @@ TopicConfigs configs_implied_by(const TopicOptions& options) {
 
 TopicConfigs configs_implied_by(const TopicConfigs& configs, const TopicDefaults& defaults) {
   TopicOptions options;
-  (void)metadata::apply_settings(settings_from(configs, defaults), options);  // cannot fail: these are ours
+  (void)metadata::apply_settings(settings_from(configs, defaults), options);  // cannot fail: we made these settings
   return configs_implied_by(options);
 }
 

@@ -18,8 +18,8 @@ namespace walrus::admin {
 /// kRefused when a majority of `replicas` is fewer than `min.insync.replicas`.
 Status check_min_insync(std::uint64_t min_insync, std::uint32_t replicas);
 
-/// The configs in canonical form. kInvalidArgument or kRefused with the name of a config and the reason, but not for
-/// one that the topic has `already`.
+/// The configs in canonical form. kInvalidArgument or kRefused with the name of a config and the reason, but not for a
+/// value that the topic has `already`.
 Result<metadata::TopicConfigs> checked_configs(metadata::TopicConfigs configs, std::uint32_t replicas,
                                                const metadata::TopicConfigs& already = {}, bool has_bucket = false);
 
@@ -41,7 +41,7 @@ struct TopicConfig {
 std::vector<TopicConfig> all_configs(const metadata::View& view, const metadata::TopicConfigs& set,
                                      std::uint32_t replicas, const TopicDefaults& defaults);
 
-/// Of a Kafka client's batch.
+/// The size limit of a Kafka client's batch.
 std::size_t max_message_bytes(const metadata::TopicOptions& options);
 
 }  // namespace walrus::admin

@@ -115,7 +115,7 @@ Result<metadata::TopicInfo> with_options(metadata::TopicInfo topic, const metada
   return topic;
 }
 
-/// The mirror would undo such a change.
+/// Refuses a change of a mirrored topic that its mirror would undo.
 Status check_not_followed(const View& view, const metadata::TopicInfo& topic, const metadata::TopicInfo& after,
                           const TopicDefaults& defaults) {
   const metadata::MirrorPtr mirror = metadata::find_mirror(view, topic.mirror);
@@ -212,7 +212,7 @@ void create_topic(const Call& call, NewTopic topic, const TopicDefaults& default
       const bool existed = if_missing && found && !outcome && outcome.error().code == ErrorCode::kExists;
       if (!existed) call.audit(outcome);
       if (!outcome && !existed) return done(fail(outcome.error()));
-      // It may have been deleted since.
+      // The topic may have been deleted since.
       done(found ? found->topic : std::make_shared<const metadata::TopicInfo>(metadata::TopicInfo{.name = name}));
     };
     auto plan = [topic = std::move(topic), defaults](const View& now) { return plan_topic(now, topic, defaults); };

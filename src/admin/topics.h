@@ -28,7 +28,7 @@ void list_topics(const Call& call, std::string after, std::uint32_t max,
 struct NewTopic {
   std::string name;
   std::optional<std::uint32_t> partitions = {};
-  std::optional<std::uint32_t> replicas = {};  ///< of each partition, as many as nodes are up
+  std::optional<std::uint32_t> replicas = {};  ///< replicas of each partition, as far as nodes are up
   std::uint64_t segment_entries = 0;           ///< 0: the default of the nodes
   metadata::TopicSettings settings = {};
   metadata::TopicConfigs configs = {};  ///< in Kafka's terms (topic_configs.h); they override `settings`
@@ -41,21 +41,21 @@ using TopicDone = std::move_only_function<void(Result<metadata::TopicPtr>)>;
 /// Kafka keeps its own state in a topic of this name. Walrus does not, and programs that read it shall not find an
 /// empty one.
 bool is_internal_to_kafka(std::string_view name);
-/// The command that would create it now.
+/// The command that would create the topic now.
 Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic& topic, const TopicDefaults& defaults);
 /// A call that only validates gets the topic as it would be, without an id.
 void create_topic(const Call& call, NewTopic topic, const TopicDefaults& defaults, TopicDone done);
 
 struct ConfigChange {
-  bool replace_all = false;  ///< those that are not in `set` get their defaults
+  bool replace_all = false;  ///< configs that are not in `set` get their defaults
   metadata::TopicConfigs set = {};
   std::vector<std::string> unset = {};
   metadata::TopicConfigs append = {};    ///< items to add to a list
-  metadata::TopicConfigs subtract = {};  ///< and to take out of it
+  metadata::TopicConfigs subtract = {};  ///< items to take out of a list
 };
 /// What is not given stays as it is.
 struct TopicChange {
-  std::optional<std::uint32_t> partitions = {};  ///< how many it has afterwards; records stay where they are
+  std::optional<std::uint32_t> partitions = {};  ///< the count afterwards; records stay where they are
   std::optional<std::uint32_t> replicas = {};
   std::optional<std::uint64_t> segment_entries = {};
   metadata::TopicSettings settings = {};
@@ -73,8 +73,9 @@ void delete_topic(const Call& call, std::string name, std::optional<PartitionId>
 struct RecordDeletion {
   std::string partition;
   Offset before;
-  /// Without it only whole sealed segments are deleted. With it exactly the records before `before` are: then that must
-  /// not be past it (kOffsetOutOfRange), and the topic's cleanup.policy must not be `compact` alone (kRefused).
+  /// If unset, only whole sealed segments are deleted. If set, exactly the records before `before` are. Then `before`
+  /// must not be past the high watermark (kOffsetOutOfRange), and the topic's cleanup.policy must not be `compact`
+  /// alone (kRefused).
   std::optional<Offset> high_watermark = {};
   PartitionId id = {};  ///< a later partition of the same name is left alone; none: any
 };

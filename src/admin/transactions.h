@@ -1,4 +1,4 @@
-// Shows operators the transactions that hold readers back, and aborts one. Failure and threads as in call.h.
+// Shows operators the transactions that block committed readers, and aborts one. Failure and threads as in call.h.
 #pragma once
 
 #include <cstdint>

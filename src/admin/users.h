@@ -19,7 +19,7 @@ void delete_user(const Call& call, std::string user, io::Done done);
 /// 0 removes the quota; that is no error for an unknown user.
 void set_quota(const Call& call, std::string user, std::uint64_t bytes_per_second, io::Done done);
 
-/// All ACLs; those that allow everything to everybody while the cluster has no others.
+/// All ACLs. While the cluster has none of its own, the implicit ones that allow everything to everybody.
 std::vector<metadata::Acl> acls_of(const metadata::View& view);
 /// kInvalidArgument for an ACL that would match more than intended, or nothing. Existing ones stay valid, and can be
 /// revoked.
@@ -31,7 +31,7 @@ std::string describe(AclChange change, const metadata::Acl& acl);
 
 /// The first `changed` ACLs were granted or revoked. `outcome` is about the others.
 using AclsDone = std::move_only_function<void(std::size_t changed, const Status& outcome)>;
-/// With as few commands as will hold them, one after the other: each makes every node copy all ACLs. If the call does
+/// Uses as few commands as possible, one after the other, since each makes every node copy all ACLs. If the call does
 /// not describe its change, the audit log gets a line for each ACL.
 void change_acls(const Call& call, AclChange change, std::vector<metadata::Acl> acls, AclsDone done);
 
