@@ -41,7 +41,7 @@ int is_interrupted(void* client, curl_off_t, curl_off_t, curl_off_t, curl_off_t)
 
 }  // namespace
 
-/// One request at a time, and the connection that it leaves.
+/// Runs one request at a time, and keeps its connection for the next.
 class Client::Handle {
  public:
   explicit Handle(Client& client) : client_(client), curl_(*libcurl()), easy_(curl_.easy_init()) {
@@ -86,7 +86,7 @@ class Client::Handle {
   void set(CURLoption option, auto value) { curl_.easy_setopt(easy_, option, value); }
 
   std::unique_ptr<curl_slist, void (*)(curl_slist*)> header_list(Fields headers) const {
-    // An empty one keeps libcurl from sending its own.
+    // A header with an empty value keeps libcurl from sending its own.
     headers.insert({{"accept", ""}, {"content-type", ""}, {"expect", ""}});
     curl_slist* list = nullptr;
     for (const auto& [name, value] : headers) {
@@ -97,7 +97,7 @@ class Client::Handle {
 
   void set_connection_options() {
     set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_PATH_AS_IS, 1L);  // it is signed
+    set(CURLOPT_PATH_AS_IS, 1L);  // a signature may cover the path
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
     set(CURLOPT_USERAGENT, "walrus/" WALRUS_VERSION);
@@ -148,10 +148,10 @@ Result<std::unique_ptr<Client>> Client::open(Url url, const Trust& trust, Route 
   if (!client->url_.tls) return client;
   client->ca_flag_ = trust.flag;
   if (!trust.ca_file.empty()) {
-    WALRUS_TRY(security::TlsContext::for_client({.ca = trust.ca_file}));  // says now what is wrong with the file
+    WALRUS_TRY(security::TlsContext::for_client({.ca = trust.ca_file}));  // reports a bad file at once
     WALRUS_ASSIGN(client->authorities_, read_text_file(trust.ca_file));
   } else if (const std::string file = environment_value("SSL_CERT_FILE"); !file.empty()) {
-    client->authorities_ = read_text_file(file).value_or("");  // OpenSSL, too, passes over one that is missing
+    client->authorities_ = read_text_file(file).value_or("");  // OpenSSL also ignores a missing file
   }
   return client;
 }

@@ -24,7 +24,7 @@ struct Request {
   Fields headers = {};  ///< names in lower case
   std::string_view body = {};
   std::size_t max_response_bytes = std::size_t{8} << 20;
-  std::chrono::seconds timeout{0};  ///< of the whole exchange; 0: none
+  std::chrono::seconds timeout{0};  ///< for the whole exchange; 0: none
 };
 
 struct Response {
@@ -35,7 +35,7 @@ struct Response {
 /// Who signs the server's certificate.
 struct Trust {
   std::string ca_file;  ///< empty: the system's CAs
-  std::string flag;     ///< that names the file, for errors
+  std::string flag;     ///< the flag that names the file, for errors
 };
 
 class Client {

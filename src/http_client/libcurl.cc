@@ -7,7 +7,7 @@
 namespace walrus::http_client {
 namespace {
 
-constexpr unsigned kOldestLibcurl = 0x074d00;  // 7.77 takes CAs from memory
+constexpr unsigned kOldestLibcurl = 0x074d00;  // 7.77 is the first to take CAs from memory
 
 Result<Libcurl> load_libcurl() {
   const auto missing = [](const char* why) {

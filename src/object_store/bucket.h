@@ -30,13 +30,13 @@ struct Request {
   std::string key;             ///< kList: a prefix that is empty or ends with a slash
   SharedBytes body = {};       ///< kPut
   std::uint64_t position = 0;  ///< kGet
-  std::size_t size = 0;        ///< kGet: exactly so many bytes; 0: the whole object
+  std::size_t size = 0;        ///< kGet: exactly this many bytes; 0: the whole object
   std::string after = {};      ///< kList: Response::next of the page before
 };
 
 struct Response {
   SharedBytes body = {};
-  std::vector<std::string> keys = {};  ///< those of one folder are adjacent
+  std::vector<std::string> keys = {};  ///< the keys of one folder are adjacent
   std::string next = {};               ///< empty on the last page
 };
 
@@ -66,7 +66,7 @@ class Bucket {
   io::Flow<Result<Response>> call(Request request);
   io::Flow<Result<SharedBytes>> get(std::string key, std::uint64_t position = 0, std::size_t size = 0);
   io::Flow<Status> put(std::string key, std::string body);
-  /// A few at a time.
+  /// Removes the objects, a few at a time.
   io::Flow<Status> remove(std::vector<std::string> keys);
   /// All pages, sorted. kTooLarge beyond a million keys.
   io::Flow<Result<std::vector<std::string>>> list(std::string prefix);

@@ -98,7 +98,7 @@ Result<std::unique_ptr<Credentials>> Credentials::open(const std::string& source
     if (!url) {
       return fail(ErrorCode::kInvalidArgument, self->kind_ + ": needs the URL of its server; " + url.error().detail);
     }
-    // The other two are on this host's own link, and their keys must not pass a proxy.
+    // The servers of `container` and `instance` are link-local, and their keys must not pass through a proxy.
     const auto route = self->kind_ == "web-identity" ? http_client::Client::Route::kByEnvironment
                                                      : http_client::Client::Route::kDirect;
     WALRUS_ASSIGN(self->server_, http_client::Client::open(*std::move(url), bucket_trust(ca_file), route));

@@ -1,8 +1,8 @@
 // The keys of a bucket, from the one source that the operator names (docs/operating/backup.md). No other source is
-// tried. Keys are loaded again at half their life, each minute if they have none, and after the server has rejected
-// them. While a server is asked for new ones, requests go on with those that are still valid.
+// tried. Keys are loaded again at half their lifetime, each minute if they have no expiry, and after the server has
+// rejected them. While a server is asked for new keys, requests go on with those that are still valid.
 //
-// No error repeats a key, nor the text that should have had one. Blocking; any thread.
+// No error quotes a key, or the text that should have contained one. Blocking; any thread.
 #pragma once
 
 #include <chrono>
@@ -19,11 +19,11 @@ namespace walrus::object_store {
 /// The file of --bucket-ca, or else that of AWS_CA_BUNDLE.
 http_client::Trust bucket_trust(const std::string& ca_file);
 
-/// From Amazon's credentials file (without a `profile`: `default`, or the only one), a file of variables, or JSON.
+/// Parses Amazon's credentials file (without a `profile`: `default`, or the only one), a file of variables, or JSON.
 /// Safe with any bytes.
 Result<Keys> parse_keys(std::string_view text, const std::string& profile = {});
 
-/// The URL of `container` or `container:URL`, from that URL and from ECS's variables; empty if there is none.
+/// The URL for the source `container` or `container:URL`, from that URL and ECS's variables; empty if there is none.
 std::string container_url(const std::string& named, const std::string& relative_uri, const std::string& full_uri);
 
 class Credentials {

@@ -21,7 +21,7 @@ Result<Response> DirectoryBackend::execute(const Request& request) {
       break;
     }
     case Request::Kind::kPut:
-      // A removal may take the empty folder away in between.
+      // Tried twice: a removal may delete the empty folder before the file is written into it.
       if (!put(request.key, request.body.view())) WALRUS_TRY(put(request.key, request.body.view()));
       break;
     case Request::Kind::kRemove:

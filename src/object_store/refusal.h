@@ -14,7 +14,7 @@ struct Refusal {
   std::string text;  ///< for people: status, code, the server's message and its id of the request
 };
 
-/// A server may repeat what it was sent, so the `secrets` are blotted out.
+/// A server may repeat what it was sent, so the `secrets` are redacted.
 Refusal read_refusal(const http_client::Response& response, std::initializer_list<std::string_view> secrets);
 
 }  // namespace walrus::object_store

@@ -20,7 +20,7 @@ class S3Backend : public Backend {
   struct Parts {
     std::unique_ptr<http_client::Client> server;
     std::unique_ptr<Credentials> credentials;
-    std::string path;    ///< of the bucket on the server; empty if the host names it
+    std::string path;    ///< the bucket's path on the server; empty if the host names the bucket
     std::string prefix;  ///< empty, or with a slash at its end
     std::string region;
     http_client::Fields put_headers;

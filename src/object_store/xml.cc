@@ -9,7 +9,7 @@ namespace {
 constexpr std::size_t kMaxXmlPathBytes = 256;
 constexpr std::size_t kMaxXmlElements = 100'000;
 
-/// 0 unless it stands for an ASCII character.
+/// 0 unless the entity stands for an ASCII character.
 char entity_character(std::string_view name) {
   for (const auto& [known, character] :
        {std::pair{"amp", '&'}, {"lt", '<'}, {"gt", '>'}, {"quot", '"'}, {"apos", '\''}}) {

@@ -13,7 +13,7 @@ namespace walrus::object_store {
 
 class Xml {
  public:
-  /// kCorrupt unless it is one complete element.
+  /// kCorrupt unless the text is one complete element.
   static Result<Xml> parse(std::string_view text);
 
   /// The texts of the elements with a path such as "/Error/Code", in their order.

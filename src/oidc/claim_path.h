@@ -1,4 +1,4 @@
-// Finds the claim that a setting names. Safe with any JSON. Pure.
+// Finds the JWT claim that a setting names. Safe with any JSON. Pure.
 #pragma once
 
 #include <string_view>

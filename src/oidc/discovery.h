@@ -19,7 +19,7 @@ struct Endpoint {
   http_client::Url server;
   std::string target;  ///< path and query, as they were written
 };
-/// HTTPS, or HTTP on loopback.
+/// The URL must be HTTPS, or HTTP on loopback.
 Result<Endpoint> parse_endpoint(std::string_view url);
 
 struct Discovery {

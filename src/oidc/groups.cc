@@ -14,7 +14,8 @@
 namespace walrus::oidc {
 namespace {
 
-/// By a distributed claim (OpenID Connect Core, 5.6.2), or as Entra ID says that the groups do not fit.
+/// Whether the token refers to its groups instead of listing them: by a distributed claim (OpenID Connect Core, 5.6.2),
+/// or by `hasgroups`, with which Entra ID says that the groups do not fit.
 bool refers_to_groups(const Json& claims, std::string_view path) {
   const Json& elsewhere = member(claims, "_claim_names");
   if (elsewhere.is_object()) {

@@ -16,7 +16,7 @@ namespace walrus::oidc {
 /// `path`: --oidc-groups-claim, which may be empty.
 Result<std::vector<std::string>> groups_claimed(const Json& claims, std::string_view path);
 
-/// What two tokens of one user say together. It is complete if one of them is.
+/// The union of the groups in two tokens of one user. It is complete if one of the two lists is.
 Result<std::vector<std::string>> united_groups(const std::vector<std::string>& one,
                                                const std::vector<std::string>& other);
 

@@ -12,7 +12,7 @@ namespace walrus::oidc {
 
 using Json = nlohmann::json;
 
-/// Not an object, unless `text` is one.
+/// Invalid JSON gives a discarded value, so the result is an object only if `text` is one.
 inline Json parse_json(std::string_view text) { return Json::parse(text, nullptr, false); }
 
 /// Null if there is none.

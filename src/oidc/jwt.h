@@ -1,4 +1,4 @@
-// The parts of a signed JSON Web Token (RFC 7519, RFC 7515). Nothing in them is true before a KeySet has verified it.
+// The parts of a signed JSON Web Token (RFC 7519, RFC 7515). Trust none of them before a KeySet has verified it.
 //
 // Failure: kLoginFailed, with nothing of the token in the message. Safe with any bytes. Pure.
 #pragma once
@@ -28,7 +28,7 @@ struct Jwt {
 /// Accepts only the algorithms with public keys. Keys and URLs in the header are never used.
 Result<Jwt> parse_jwt(std::string_view text);
 
-/// "the token " and `why`.
+/// kLoginFailed, with "the token " and then `why` as its text.
 std::unexpected<Error> bad_token(std::string_view why);
 
 }  // namespace walrus::oidc

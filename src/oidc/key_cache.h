@@ -26,7 +26,7 @@ class KeyCache {
   /// Begins the first read. `pause`: the least time between two reads.
   KeyCache(Read read, Clock::duration interval, Clock::duration pause);
 
-  /// Null before the first read has succeeded, and when the last one that has is too old.
+  /// Null before the first successful read, and when the last successful read is too old.
   std::shared_ptr<const Published> current(Clock::time_point now = Clock::now()) const;
   /// Why the last read has failed; empty if it has not.
   std::string error() const;

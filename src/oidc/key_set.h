@@ -17,7 +17,8 @@ class KeySet {
   static Result<KeySet> parse(std::string_view text);
 
   bool empty() const { return keys_.empty(); }
-  /// By the key with the token's key id; if either has none, by any key that fits the algorithm.
+  /// Verifies with the key that has the token's key id. If token or key has no id, the key only has to fit the
+  /// algorithm.
   bool verifies(const Jwt& token) const;
 
  private:

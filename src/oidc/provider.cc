@@ -21,7 +21,7 @@ std::unexpected<Error> provider_unavailable() {
   return fail(ErrorCode::kUnavailable, "the node cannot use the identity provider; its log has the cause");
 }
 
-/// A queue holds no more of a token than it takes to see that it is too long.
+/// Truncates a token before it is queued, keeping just enough to see that it is too long.
 std::string bounded_token(const std::string& token) { return token.substr(0, limits::kMaxOidcTokenBytes + 1); }
 
 /// Adds the groups of an access token with which the same user could log in: some providers list them only there.
@@ -41,8 +41,8 @@ struct Provider::Check {
   std::string address;
   Done done;
   std::string token = {};
-  std::optional<std::string> nonce = {};  // of an ID token
-  std::string access_token = {};          // that has come with an ID token
+  std::optional<std::string> nonce = {};  // set for an ID token
+  std::string access_token = {};          // the access token that came with an ID token
   bool has_waited_for_keys = false;
 };
 
@@ -59,7 +59,7 @@ Provider::Provider(Settings settings) : settings_(std::move(settings)), threads_
                          limits::kOidcKeysPause);
 }
 
-/// The threads hand work to each other, so all end before any queue does.
+/// The threads hand work to each other, so all of them stop before any queue is destroyed.
 Provider::~Provider() {
   threads_->stopping.request_stop();
   threads_->sign_ins.stop();

@@ -1,9 +1,9 @@
 // An OpenID Connect provider, as a node's logins use it (docs/internals/adr/0050).
 //
 // Happy path: a token's claims and signature are checked on a worker thread, without a request to the provider.
-// If no key verifies it, it waits for the next read of the keys, and is checked once more. Only then is it refused;
-// if that read fails, the error is retriable. Codes are exchanged on another thread, so a slow provider delays no
-// token.
+// If no key verifies the token, it waits for the next read of the keys, and is checked once more. Only then is it
+// refused; if that read fails, the error is retriable. Authorization codes are exchanged on another thread, so a slow
+// provider delays no check of a token.
 #pragma once
 
 #include <memory>

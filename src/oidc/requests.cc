@@ -22,7 +22,7 @@ std::string basic_authorization(const std::string& id, const std::string& secret
 Result<http_client::Response> send_to(const Endpoint& endpoint, http_client::Request request,
                                       const http_client::Trust& trust, const std::stop_token& stop) {
   using Route = http_client::Client::Route;
-  // What is not encrypted stays on this machine.
+  // Unencrypted requests use no proxy, so that they stay on this machine.
   const Route route = endpoint.server.tls ? Route::kByEnvironment : Route::kDirect;
   WALRUS_ASSIGN(const auto client, http_client::Client::open(endpoint.server, trust, route));
   const std::stop_callback interrupt(stop, [&client] { client->interrupt(); });

@@ -21,12 +21,12 @@ struct Published {
   KeySet keys;
 };
 Result<Published> read_published(const Settings& settings, const std::stop_token& stop);
-/// A provider may have withdrawn all of them.
+/// Fails without a usable key: a provider may have withdrawn all its keys.
 Status check_has_keys(const Published& published);
 
 Result<std::string> read_client_secret(const Settings& settings);
 
-/// What a provider gives for a code, unchecked.
+/// The tokens that a provider gives for an authorization code, unchecked.
 struct Granted {
   std::string id_token;
   std::string access_token;  ///< may be empty, opaque, or for another audience
@@ -41,7 +41,7 @@ struct ClientLogin {
   std::string id;
   std::string secret;
   std::string scope;    ///< may be empty
-  std::string ca_file;  ///< likewise
+  std::string ca_file;  ///< may be empty
 
   friend auto operator<=>(const ClientLogin&, const ClientLogin&) = default;
 };

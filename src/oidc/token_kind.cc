@@ -25,7 +25,7 @@ TokenKind kind_named(const Json& value) {
 
 /// RFC 9068 names the kind in the header, Keycloak in the claim typ, and Cognito in token_use.
 TokenKind kind_of(const Jwt& token) {
-  if (member(token.claims, "events").is_object()) return TokenKind::kOther;  // of RFC 8417, such as a logout token
+  if (member(token.claims, "events").is_object()) return TokenKind::kOther;  // RFC 8417's events, such as a logout
   TokenKind kind = TokenKind::kUnstated;
   for (const TokenKind named : {kind_named(member(token.header, "typ")), kind_named(member(token.claims, "typ")),
                                 kind_named(member(token.claims, "token_use"))}) {
