@@ -1,10 +1,10 @@
 // Proposes the changes that come from one shard, many in one command, and gives each its own outcome. Changes wait
-// while commands are in flight, so the speed of Raft decides how many share one. `Kind` says what differs:
+// while commands are in flight, so the speed of Raft decides how many share a command. `Kind` provides:
 //
 //   Change, Outcome       the types
 //   kCommandsInFlight     with 1, changes take effect in the order of the calls
-//   kChangesInCommand     the most
-//   kMaxQueuedBytes       of the changes that wait or are in flight; beyond that they fail with kUnavailable
+//   kChangesInCommand     the most changes in one command
+//   kMaxQueuedBytes       the limit for changes that wait or are in flight; further changes fail with kUnavailable
 //   kResultsOfSuccess     false: the results of a command that has succeeded are not needed
 //   add(command, change)  it may move from the change what outcome() does not need
 //   outcome(view, change, applied, result)    `result` is null if the Raft leader has sent none that can be used

@@ -41,7 +41,7 @@ class MetadataClient {
   virtual void propose(Command command, ProposeDone done) = 0;
 
   /// Afterwards view() contains everything that any node had acknowledged before the call. It commits a no-op, which
-  /// many callers share. Same errors.
+  /// many callers share. The errors are those of propose().
   virtual void barrier(io::Done done) = 0;
 
   /// Runs once view()->version() >= version, at once if it is already; kTimedOut after `timeout`.
@@ -51,8 +51,8 @@ class MetadataClient {
   using Subscription = std::shared_ptr<void>;
   [[nodiscard]] virtual Subscription subscribe(
       std::function<void(const ViewPtr& before, const ViewPtr& now)> changed) = 0;
-  /// The same, but `coming` runs before anything else on the loop can see the new view. One at a time. The default, for
-  /// fakes, runs it afterwards.
+  /// As subscribe(), but `coming` runs before anything else on the loop can see the new view. Only one such
+  /// subscription exists at a time. The default implementation, for fakes, runs `coming` afterwards.
   [[nodiscard]] virtual Subscription subscribe_ahead(
       std::function<void(const ViewPtr& current, const ViewPtr& next)> coming) {
     return subscribe(std::move(coming));

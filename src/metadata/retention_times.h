@@ -9,7 +9,7 @@ namespace walrus::metadata {
 
 struct RetentionTimes {
   std::chrono::milliseconds offsets = limits::kOffsetsRetention;
-  std::chrono::milliseconds share_groups = limits::kShareGroupRetention;  ///< also of configs; 0: forever
+  std::chrono::milliseconds share_groups = limits::kShareGroupRetention;  ///< also for group configs; 0: forever
   std::chrono::milliseconds transactional_ids = limits::kTransactionalIdLife;
 };
 

@@ -15,8 +15,8 @@ inline constexpr std::size_t kScannedEntriesPerTurn = 1'000;
 /// Without a pause, each step of a request would wait for another turn of the scan.
 inline constexpr auto kScanPause = std::chrono::milliseconds(1);
 
-/// Calls `visit(i)` for each i below `count`; it returns how many entries it has looked at. Gives their sum. With few
-/// entries, it ends within the call.
+/// Calls `visit(i)` for each i below `count`. `visit` returns how many entries it has looked at, and the result is
+/// their sum. With few entries, the scan ends within the call.
 inline io::Flow<std::size_t> scan_in_steps(io::Loop& loop, std::size_t count,
                                            std::function<std::size_t(std::size_t)> visit) {
   std::size_t entries = 0;

@@ -28,7 +28,7 @@ peer::JoinReply join_reply(const peer::Join& join, const View& view, NodeId self
   reply.set_cluster_id(uuid_bytes(view.cluster_id()));
   for (const auto& [id, node] : view.nodes()) {
     if (node.state == NodeState::kRemoved) continue;
-    add_address(reply, id, id == self ? own_address : node.peer_address);  // it may have moved
+    add_address(reply, id, id == self ? own_address : node.peer_address);  // this node may have moved
   }
   const NodeInfo* const known = view.find_node(NodeId(join.node_id()));
   const bool has_its_disk =

@@ -41,8 +41,8 @@ class Joining {
   void add(const std::string& address);
   /// The response to another node that waits to join, too.
   peer::JoinReply waiting_reply() const;
-  /// A member of a cluster has called this node as if it were a member: its disk was lost, or the address was another
-  /// node's.
+  /// A member of a cluster has called this node as if it were a member: this node's disk was lost, or the address was
+  /// another node's.
   void on_member(const std::string& address, const Uuid& cluster);
 
  private:
@@ -54,10 +54,10 @@ class Joining {
   io::Loop& loop_;
   io::Transport& transport_;
   const std::vector<std::string> given_;
-  std::vector<std::string> addresses_;  // and those that were added
+  std::vector<std::string> addresses_;  // given_, and the addresses that were added
   peer::Join self_;
   Callbacks callbacks_;
-  std::map<std::string, NodeId> waiting_;  // by address: the node that waited there at the last call; this one included
+  std::map<std::string, NodeId> waiting_;  // who waited at each address at the last call, this node included
   bool expected_by_cluster_ = false;       // an existing cluster expects this node: never bootstrap another
   std::size_t attempts_ = 0;
   io::LogRateLimiter log_limiter_;

@@ -1,4 +1,4 @@
-// What a node does with its Raft directory before its member starts. Blocking; the node's loop only.
+// What a node does with its Raft directory before its Raft member starts. Blocking; the node's loop only.
 #pragma once
 
 #include "metadata/service/metadata_service.h"
@@ -12,16 +12,17 @@ raft::ConsensusOptions member_options(const MetadataServiceOptions& options);
 /// Adds what an operator can do to the error of a member that cannot be opened.
 Error with_way_out(Error error);
 
-/// Of a new group.
+/// The members of a new Raft group: only this node.
 raft::Members only_member(const raft::Consensus& member, const MetadataServiceOptions& options);
 
 /// Begins a cluster in an unused directory, or prepares it to join one. Fails as MetadataService::open().
 Status prepare_member(raft::Consensus& member, const MetadataServiceOptions& options);
 
-/// The member has lost its files, now or earlier, and has no entry since.
+/// The member has lost its files, now or earlier, and has received no entry since.
 bool is_rejoining(const raft::Consensus& member, const MetadataServiceOptions& options);
 
-/// The leader's message is for a later Raft id of this disk, so the directory is a copy from before the node took that.
+/// The leader's message is for a later Raft id of this disk, so the directory is a copy from before the node took that
+/// id.
 bool is_outdated(const raft::Consensus& member, const raft::Message& message);
 
 /// As MetadataService::stored_view(). `state` has the member's snapshot.

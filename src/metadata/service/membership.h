@@ -1,9 +1,8 @@
 // How the members of the Raft group follow the node table, one step at a time. Pure.
 //
-// Every node of the table that is not removed becomes a member: first a standby, which gets the log and has no vote;
-// once it has caught up a voter, as long as there are fewer than limits::kMaxVoters, else it stays a standby. A member
-// whose node was removed (or replaced by one with another disk) leaves, once a majority of the voters that stay
-// responds.
+// Every node of the table that is not removed becomes a member: at first a non-voting member, which only gets the log.
+// Once it has caught up it becomes a voter, if there are fewer than limits::kMaxVoters voters. A member whose node was
+// removed (or replaced by one with another disk) leaves, once a majority of the voters that stay responds.
 #pragma once
 
 #include <functional>
@@ -15,7 +14,7 @@
 
 namespace walrus::metadata {
 
-/// Entries that a standby may lack when it is made a voter.
+/// The most entries that a non-voting member may lack when it is made a voter.
 inline constexpr std::uint64_t kPromotionLag = 256;
 
 struct MembershipStep {
@@ -33,7 +32,7 @@ MembershipStep next_membership_step(const raft::Members& members, const std::map
                                     RaftId leader, const std::function<bool(RaftId)>& caught_up);
 
 /// The maximum replicas of a new topic while nodes that are up wait to become voters: the number of voters. A topic on
-/// three disks would be lost with one disk if only that one had the metadata. Empty when no node waits.
+/// three disks would be lost with one disk if only that disk had the metadata. Empty when no node waits.
 std::optional<std::size_t> max_replicas_while_growing(const std::map<NodeId, NodeInfo>& nodes);
 
 }  // namespace walrus::metadata

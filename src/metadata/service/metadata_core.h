@@ -138,19 +138,19 @@ class MetadataCore final : public MetadataService, public raft::StateMachine, pu
 
   raft::Members applied_members_;
   std::map<NodeId, std::string> addresses_;
-  std::map<NodeId, AnnouncedAddress> announced_;  // by members that have moved; has priority over other sources
+  std::map<NodeId, AnnouncedAddress> announced_;  // addresses sent by members that moved; override other sources
   std::map<NodeId, io::TimePoint> departed_;      // members that were removed, and when
   std::optional<RaftId> last_leader_;
-  std::uint64_t leader_term_ = 0;  // the last in which a leader was known
+  std::uint64_t leader_term_ = 0;  // the last term in which a leader was known
   std::uint64_t leader_changes_ = 0;
   bool follow_changes_posted_ = false;
   bool submit_posted_ = false;
   bool proposing_self_ = false;
   bool raising_level_ = false;
   io::TimePoint leader_seen_{};
-  bool leaderless_ = false;     // for a while, and that was logged
-  bool upkeep_due_ = false;     // periodically, and when nodes, members or the level change
-  bool cluster_known_ = false;  // and on_cluster_id was called
+  bool leaderless_ = false;     // there has been no leader for a while, and that was logged
+  bool upkeep_due_ = false;     // set periodically, and when nodes, members or the level change
+  bool cluster_known_ = false;  // the cluster id was given, or on_cluster_id was called
   raft::SnapshotSender snapshot_sender_;
   raft::SnapshotReceiver snapshot_receiver_;
   std::unique_ptr<Joining> joining_;

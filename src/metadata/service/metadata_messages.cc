@@ -97,7 +97,7 @@ void MetadataCore::on_join(const io::Message& message, io::Reply reply) {
     for (const auto& [id, announced] : announced_) add_address(not_yet, id, announced.address);
     return reply(io::make_message(peer::JOIN_REPLY, not_yet));
   }
-  // At once without a leader: the others may wait to hear from the caller before they elect one.
+  // Without a leader, fail at once: the others may wait to hear from the caller before they elect a leader.
   if (!started_ || stopped_ || !member_->ready() || !member_->leader() || feed_.view()->cluster_id().is_nil()) {
     return reply(fail(ErrorCode::kRaftNotInitialized));
   }

@@ -7,7 +7,8 @@
 // come in through MetadataClients, from other nodes by PROPOSE messages; both reach the Raft leader wherever it is.
 // Membership needs no calls: the leader makes the Raft group follow the node table (membership.h).
 //
-// With damaged files and other voters, the node asks those for a new Raft id and joins again (docs/internals/adr/0058).
+// With damaged files and other voters, the node asks the voters for a new Raft id and joins again
+// (docs/internals/adr/0058).
 //
 // How it fails: open() returns kCorrupt (file and position) for other damage that a torn tail cannot explain,
 // kIdentityRefused when the directory cannot be that of this node, kUnsupported when a newer program is needed to read
@@ -44,17 +45,17 @@ struct MetadataServiceOptions {
   std::optional<Uuid> cluster_id;
   std::string directory;           ///< <data-dir>/raft; made when missing
   std::string witness = {};        ///< as in raft::RecoveryOptions
-  std::string quarantine = {};     ///< likewise
+  std::string quarantine = {};     ///< as in raft::RecoveryOptions
   std::string peer_address;        ///< host:port under which other nodes reach this one
   std::string client_address;      ///< host:port under which clients reach it
-  std::string kafka_address = {};  ///< the same for Kafka clients; empty: none is served
+  std::string kafka_address = {};  ///< host:port for Kafka clients; empty: the node serves none
   NamedListeners listeners = {};
   std::string rack = {};
   std::vector<std::string> join;  ///< internal addresses of members: to join at, and to notify of a move
   std::chrono::milliseconds election_timeout{300};
   std::chrono::milliseconds heartbeat{30};
   io::Duration restart_wait{0};             ///< as in raft::ConsensusOptions
-  std::uint32_t known_level = kKnownLevel;  ///< a lower one holds the cluster's level
+  std::uint32_t known_level = kKnownLevel;  ///< a lower value keeps the cluster's level from rising above it
   std::uint64_t metadata_bytes = limits::kMetadataBytes;
   std::uint64_t snapshot_threshold = limits::kSnapshotThresholdEntries;  ///< as in raft::ConsensusOptions
   std::uint64_t snapshot_trailing = limits::kSnapshotTrailingEntries;
@@ -87,7 +88,7 @@ class MetadataService {
   /// log is closed. No callback of the service runs afterwards, except those failures. Idempotent.
   virtual void stop() = 0;
 
-  /// For each message from the transport of the node loop. True: it was one of ours (RAFT, PROPOSE, JOIN) and
+  /// For each message from the transport of the node loop. True: it was one of ours (RAFT, PROPOSE, JOIN, REMOVED) and
   /// `message` and `reply` are consumed. False: not ours, both untouched.
   virtual bool handle(NodeId from, io::Message& message, io::Reply& reply) = 0;
 

@@ -53,7 +53,8 @@ bool is_only_node(const View& view, NodeId self) {
       view.nodes(), [&](const auto& node) { return node.first == self || node.second.state == NodeState::kRemoved; });
 }
 
-/// Takes the segments that only files know of. Others may be missing which consumers have read, so all epochs end.
+/// Adopts the segments that have files but are not in the metadata. Other segments that consumers have read may be
+/// missing, so all leader epochs end.
 Status continue_partitions(ClusterState& state, const NewClusterOptions& options) {
   const ViewPtr view = state.view();
   std::map<PartitionId, SegmentContents> files;

@@ -19,8 +19,8 @@
 
 namespace walrus::metadata {
 
-/// The lost nodes may have been ahead. Their indexes live on as epochs and as ids of producers, and must not be given
-/// again.
+/// The lost nodes may have been ahead. Their indexes live on as epochs and as ids of producers, and must not be
+/// assigned again, so the new cluster skips this number of indexes.
 inline constexpr std::uint64_t kSkippedIndexes = 100'000'000;
 
 /// The first Raft id of a disk. Ids are never reused: a new disk is a new member.
@@ -31,20 +31,21 @@ inline RaftId raft_id_of(const Uuid& disk) {
 
 struct NewClusterOptions {
   std::string directory;   ///< the node's raft/
-  std::string witness;     ///< it is removed
-  std::string quarantine;  ///< takes a log that is damaged; an intact one is removed
+  std::string witness;     ///< the path of the witness file, which is removed
+  std::string quarantine;  ///< a damaged log is moved here; an intact log is removed
   NodeId self;
-  /// Asked on a single node: the files of the partitions that have segments which the view does not know.
+  /// Called only if the cluster has a single node. Returns the files of the partitions that have segments which the
+  /// view does not know.
   std::function<Result<std::map<PartitionId, SegmentContents>>(const View&)> find_later_segments;
-  /// Asked if entries are lost, which may be the only ones that told of it: whether a segment here has a batch of a
-  /// transaction, or was compacted.
+  /// Returns whether a segment here has a batch of a transaction, or was compacted. Called if Raft entries are lost,
+  /// since only the lost entries may have shown that.
   std::function<Result<bool>()> has_transactions_or_compaction;
 };
 
 struct NewCluster {
-  ViewPtr stored;                   ///< as Raft's files had it
-  ViewPtr continued;                ///< the same with the adopted segments
-  std::vector<std::string> damage;  ///< of Raft's files, a sentence for each
+  ViewPtr stored;                   ///< the state as Raft's files had it
+  ViewPtr continued;                ///< that state with the adopted segments
+  std::vector<std::string> damage;  ///< one sentence for each fault in Raft's files
 };
 
 /// kRefused when the node is no member.

@@ -23,7 +23,8 @@ void Proposals::submit(raft::Consensus& member) {
   const std::uint64_t first = member.last_index() + 1;
   const std::uint64_t term = member.vote().term;
   std::size_t bytes = 0;
-  // The Raft log was truncated since these were appended, and new entries will reuse their indexes.
+  // The Raft log was truncated since the proposals from `first` on were appended, and new entries will reuse their
+  // indexes.
   fail_in_log(first, UINT64_MAX, {ErrorCode::kOutcomeUnknown});
   while (!waiting_.empty() && bytes < limits::kRaftMessageBytes && member.leads()) {
     Waiting& next = waiting_.front();

@@ -37,7 +37,7 @@ class Proposals {
   /// A snapshot up to `index` has replaced the entries.
   void snapshot_installed(std::uint64_t index);
   void expire(io::TimePoint now);
-  /// Those not handed to Raft yet end with `code`, the others with kOutcomeUnknown.
+  /// Commands that are not handed to Raft yet end with `code`, the others with kOutcomeUnknown.
   void end_all(ErrorCode code);
 
   std::vector<Resolved> take_resolved() { return std::exchange(resolved_, {}); }

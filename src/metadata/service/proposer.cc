@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::chrono::milliseconds kProposalRetryInterval{20};
 
-/// Executing it twice has the same effect and the same result as executing it once.
+/// Executing the command twice has the same effect and the same result as executing it once.
 bool is_repeatable(const Command& command) {
   switch (command.kind_case()) {
     case Command::kNoop:

@@ -29,11 +29,11 @@ class Proposer {
 
   Proposer(io::Loop& loop, io::Transport& transport, raft::Consensus& member, ViewFeed& feed, AcceptProposal accept);
 
-  /// Waits for the first view before anything else: until then the cluster may not have an id, nor a node.
+  /// The command is sent only after the first view has arrived: until then the cluster may not have an id, nor a node.
   void propose(const Command& command, ProposeDone done);
   /// For the first commands of a cluster, which make that view possible.
   void propose_before_ready(const Command& command, ProposeDone done);
-  /// Commits a no-op. All callers that come while one is in flight share the next one.
+  /// Commits a no-op. All callers that come while a no-op is in flight share the next no-op.
   void barrier(io::Done done);
 
   /// Commands that wait for a leader are retried.

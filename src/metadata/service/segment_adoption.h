@@ -17,10 +17,10 @@ struct SegmentContent {
   std::uint64_t bytes = 0;
 };
 
-/// Of one partition, without empty and cleaned segments.
+/// The segment files of one partition, without empty and cleaned segments.
 using SegmentContents = std::map<SegmentId, SegmentContent>;
 
-/// Continues the partition after its last segment, up to the last file, or to one that overlaps the one before it. A
+/// Continues the partition after its last segment, up to the last file, or to a file that overlaps the previous file. A
 /// segment whose file ends before the next one begins counts as lost. The epochs of the new segments end at `version`.
 /// REQUIRES: the partition has no epoch within a million of `version`.
 void adopt_segments(Snapshot::Topic& partition, const SegmentContents& files, NodeId self, std::uint64_t version);

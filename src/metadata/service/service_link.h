@@ -17,7 +17,7 @@ struct RemoteFeed {
   ViewFeed feed;
 };
 
-/// The service for its clients; called on its loop.
+/// The interface that the service offers its clients; called on the service's loop.
 class ProposalTarget {
  public:
   virtual ~ProposalTarget() = default;
@@ -30,7 +30,7 @@ class ProposalTarget {
 
 struct ServiceLink {
   explicit ServiceLink(io::Loop& of) : loop(of) {}
-  io::Loop& loop;                    ///< of the service
+  io::Loop& loop;                    ///< the service's loop
   ProposalTarget* target = nullptr;  ///< on that loop only; null when the service has stopped
 };
 

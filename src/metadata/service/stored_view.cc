@@ -35,7 +35,7 @@ Status apply(ClusterState& state, std::uint64_t index, const raft::Entry& entry)
   return !applied && applied.error().code == ErrorCode::kUnsupported ? applied : Status();
 }
 
-/// The newest one, or its second copy.
+/// Restores the newest snapshot, or its second copy.
 Status restore_snapshot(io::Disk& disk, const std::string& directory, ClusterState& state) {
   WALRUS_ASSIGN(const std::uint64_t newest, raft::newest_snapshot_index(disk, directory));
   const std::string path = raft::snapshot_path(directory, newest);

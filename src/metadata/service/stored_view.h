@@ -17,7 +17,7 @@ namespace walrus::metadata {
 
 class ClusterState;
 
-/// `directory`: the node's raft/. Without one, and before the node is part of a cluster, the view is empty.
+/// `directory`: the node's raft/. If it does not exist, and before the node is part of a cluster, the view is empty.
 Result<ViewPtr> read_stored_view(io::Disk& disk, const std::string& directory);
 /// What is wrong with each of Raft's files there (raft/file_check.h).
 std::vector<Error> check_stored_files(io::Disk& disk, const std::string& directory, const std::string& witness);

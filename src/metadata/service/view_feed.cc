@@ -17,7 +17,7 @@ void ViewFeed::accept(ViewPtr now) {
     waiters_.erase(waiters_.begin());
   }
   for (io::Done& done : due) done({});
-  const ViewPtr current = view_;  // a callback may bring the next one
+  const ViewPtr current = view_;  // a callback may bring the next view
   for (auto at = watchers_.begin(); at != watchers_.end();) {
     const std::shared_ptr<Changed> changed = at->lock();
     if (changed == nullptr) {

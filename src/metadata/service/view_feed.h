@@ -22,7 +22,8 @@ class ViewFeed {
   /// See MetadataClient.
   bool in_contact() const { return in_contact_; }
   void set_contact(bool in_contact) { in_contact_ = in_contact; }
-  /// First replaces view(), then runs the callbacks that wait for this version, then the subscribers.
+  /// Runs the callback of subscribe_ahead(), replaces view(), runs the callbacks that wait for this version, and then
+  /// runs the subscribers.
   void accept(ViewPtr now);
 
   /// See MetadataClient.

@@ -15,7 +15,7 @@ namespace walrus::metadata {
 
 /// From this level on the budget replaces the limits of single tables.
 inline constexpr std::uint32_t kBudgetLevel = 8;
-// Those limits.
+// The limits of single tables, which apply below kBudgetLevel.
 inline constexpr std::size_t kFormerMaxTransactionalIds = 65'536;
 inline constexpr std::size_t kFormerMaxPositions = 200'000;  ///< as ConsumerGroup::weight() counts them
 inline constexpr std::size_t kFormerMaxConfiguredGroups = 10'000;
@@ -23,18 +23,18 @@ inline constexpr std::size_t kFormerMaxConfiguredGroups = 10'000;
 inline constexpr std::uint64_t kSegmentCost = 384;
 inline constexpr std::uint64_t kPositionCost = 64;  ///< for each unit of ConsumerPosition::weight()
 
-/// Without its segments. Partition 0 also pays for its topic.
+/// The cost of a partition without its segments. Partition 0 also pays for its topic.
 TableUse cost_of(const PartitionInfo& partition);
 TableUse cost_of(std::string_view name, const GroupInfo& cursor);
-/// Without its offsets.
+/// The cost of a consumer group without its offsets.
 TableUse cost_of(std::string_view name, const ConsumerGroup& group);
 TableUse cost_of_offsets(const ConsumerGroup& group);
 TableUse cost_of(std::string_view name, const ConfiguredGroup& configured);
 TableUse cost_of(const ProducerInfo& producer);
 TableUse cost_of_transactional_id(std::string_view name);
-/// That a group has offsets or a subscription in a topic.
+/// The cost of recording that a group has offsets or a subscription in a topic.
 std::uint64_t cost_of_group_in_topic(std::string_view name);
-/// With its first segment.
+/// The cost includes the partition's first segment.
 std::uint64_t cost_of_new_partition(std::string_view topic);
 
 Usage usage_of(const View& view);
@@ -43,15 +43,16 @@ std::uint64_t budget_of(const View& view);
 /// kMetadataFull when the state would exceed its budget with `more_bytes`. Nothing is refused below kBudgetLevel.
 Status check_budget(const View& view, std::uint64_t more_bytes);
 
-/// The same for a new topic, partition, group or id, which is also refused on full disks (check_voter_space()).
+/// As check_budget(), for a new topic, partition, group or transactional id. These are also refused on full disks
+/// (check_voter_space()).
 Status check_growth(const View& view, std::uint64_t more_bytes);
 
-/// The same for a producer's name. Without one a client cannot write to the topics that exist, so names may exceed the
-/// budget by an eighth.
+/// As check_growth(), for a producer's name. Without a name a client cannot write to the topics that exist, so names
+/// may exceed the budget by an eighth.
 Status check_producer_growth(const View& view, std::uint64_t more_bytes);
 
-/// A roll is never refused, so leaders roll less often instead: while segments take half of the budget, while nothing
-/// is left of it, and while the partition has limits::kManySegments on nodes.
+/// A roll is never refused, so leaders roll less often instead: while segments take half of the budget, while the
+/// budget is used up, and while the partition has at least limits::kManySegments segments on nodes.
 bool segments_are_scarce(const View& view, const PartitionInfo& partition);
 
 }  // namespace walrus::metadata

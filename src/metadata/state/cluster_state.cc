@@ -43,7 +43,7 @@ Status init_cluster(Draft& draft, const InitCluster& command) {
   return {};
 }
 
-/// Older programs refuse such ACLs, so all nodes do until every one knows them.
+/// Older programs refuse ACLs for transactional ids, so all nodes refuse them until every node supports them.
 Status check_resources(const Draft& draft, const ChangeRights& command) {
   const auto is_new = [](const Right& acl) { return acl.resource() == std::to_underlying(Resource::kTransactionalId); };
   const bool any_new = std::ranges::any_of(command.add(), is_new) || std::ranges::any_of(command.remove(), is_new);
@@ -155,7 +155,7 @@ std::shared_ptr<ClusterState> ClusterState::copy() {
 Status ClusterState::apply_to_backup(Version index, const ChangeBackup& command) {
   if (!command.has_restore()) {
     WALRUS_TRY(change_backup(draft_, index, command));
-    published_.reset();  // or each frozen state would keep the one before it
+    published_.reset();  // otherwise each frozen state would keep the previous frozen state alive
     if (!command.has_begin_checkpoint()) return {};
     auto frozen = copy();
     draft_.backup_for_writing().frozen = std::move(frozen);

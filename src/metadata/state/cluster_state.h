@@ -37,12 +37,12 @@ namespace walrus::metadata {
 
 class ClusterState {
  public:
-  /// `known_level`: the highest that can be applied and restored (metadata/state/feature_level.h).
+  /// `known_level`: the highest metadata level that can be applied and restored (metadata/state/feature_level.h).
   explicit ClusterState(std::uint32_t known_level = kKnownLevel) : draft_(known_level) {}
 
   /// `index` is the command's index in the Raft log, above every earlier one.
   Status apply(Version index, const Command& command);
-  /// Of the last command, if it consists of changes that succeed or fail separately; otherwise empty.
+  /// The results of the last command, if it consists of changes that succeed or fail separately; otherwise empty.
   const ChangeResults& results() const { return results_; }
   /// Advances the version for an entry that is not a command (a membership change, a leader's first entry).
   void advance(Version index);
@@ -55,9 +55,9 @@ class ClusterState {
 
   /// Serialized metadata.Snapshot. The members are not in it: they belong to Raft's own part of a snapshot.
   std::string snapshot() const;
-  /// The same bytes in steps, for the state as it is now.
+  /// Produces the bytes of snapshot() in steps, for the state as it is now.
   raft::SnapshotSteps begin_snapshot();
-  /// Likewise for a state that no longer changes. Any thread.
+  /// As begin_snapshot(), for a state that no longer changes. Any thread.
   static raft::SnapshotSteps snapshot_of(const std::shared_ptr<const ClusterState>& frozen);
   Status restore(std::string_view snapshot);
 
@@ -68,7 +68,7 @@ class ClusterState {
   std::shared_ptr<ClusterState> copy();
 
  private:
-  /// As broken_invariant(), for what differs from a state in which all hold.
+  /// As broken_invariant(), but checks only what differs from `sound`, in which all invariants hold.
   std::string broken_since(const View& sound) const;
   Status apply_to_backup(Version index, const ChangeBackup& command);
 

@@ -7,7 +7,7 @@
 namespace walrus::metadata {
 
 ViewPtr Draft::publish() {
-  constexpr std::size_t kMaxReusedSlots = 4'096;  // clear() costs as much as the table was ever large
+  constexpr std::size_t kMaxReusedSlots = 4'096;  // the cost of clear() grows with the set's peak size
   if (own_parts_.bucket_count() > kMaxReusedSlots) own_parts_ = std::unordered_set<const void*>();
   own_parts_.clear();
   return std::make_shared<const View>(*this);

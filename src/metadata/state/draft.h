@@ -31,7 +31,7 @@ class Draft : public View {
   void set_cluster_id(const Uuid& id) { cluster_id_ = id; }
   void set_access(std::shared_ptr<const Access> access) { access_ = std::move(access); }
   void set_budget_since(Version index) { budget_since_ = index; }
-  /// An entry of the table that cost `before` costs `after` now (budget.h).
+  /// Records that the cost of an entry of the table has changed from `before` to `after` (budget.h).
   void count(Table table, TableUse before, TableUse after) { usage_.replace(table, before, after); }
   void put_partition(PartitionPtr partition);
   /// REQUIRES: it has no cursors.
@@ -44,8 +44,8 @@ class Draft : public View {
   Backup& backup_for_writing() { return for_writing(backup_); }
   Mirrors& mirrors_for_writing() { return for_writing(mirrors_); }
   Transactions& transactions_for_writing() { return for_writing(transactions_); }
-  /// Replaces `part` by a copy, unless no view shares it; a null one is created. Its owner must be writable.
-  /// References into the part that was replaced are invalid afterwards.
+  /// Replaces `part` by a copy, unless no view shares it; a null part is created. The object that contains `part` must
+  /// be writable. References into the part that was replaced are invalid afterwards.
   template <class Part>
   Part& for_writing(std::shared_ptr<const Part>& part) {
     if (!own_parts_.contains(part.get())) {
@@ -54,7 +54,7 @@ class Draft : public View {
     }
     return const_cast<Part&>(*part);
   }
-  /// The same for the part that a map has under `key`.
+  /// As for_writing() above, for the part that a map has under `key`.
   template <class Key, class Part>
   Part& for_writing(SharedMap<Key, std::shared_ptr<const Part>>& map, const Key& key) {
     const auto* const part = map.find(key);
@@ -69,16 +69,16 @@ class Draft : public View {
   };
   std::vector<FormerTopic> former_topics;  ///< the oldest first; in snapshots, but not in views
 
-  // What views and snapshots do not have.
+  // Neither views nor snapshots have the following fields.
   std::uint32_t known_level;  ///< the highest metadata level that this program can apply
-  raft::Members members;      ///< of the Raft group
+  raft::Members members;      ///< the members of the Raft group
   std::map<Version, ProducerPtr> producers_by_age;
-  std::size_t consumer_weight = 0;       ///< of all consumer groups
-  std::size_t pending_weight = 0;        ///< likewise
-  std::size_t stored_members_bytes = 0;  ///< likewise
+  std::size_t consumer_weight = 0;       ///< sum of weight() over all consumer groups
+  std::size_t pending_weight = 0;        ///< sum of their pending_weight()
+  std::size_t stored_members_bytes = 0;  ///< sum of their stored_bytes()
 
  private:
-  /// Either may be null.
+  /// `before` or `after` may be null.
   void count_partition(const PartitionInfo* before, const PartitionInfo* after);
 
   std::unordered_set<const void*> own_parts_;  // no view shares these, so they are written in place

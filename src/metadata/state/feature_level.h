@@ -24,7 +24,7 @@ namespace walrus::metadata {
 
 /// The highest level that this program supports.
 inline constexpr std::uint32_t kKnownLevel = 10;
-/// From this level on no node can go back to a program that does not know the WAL's references.
+/// From this level on no node can go back to a program that does not know the WAL's reference entries.
 inline constexpr std::uint32_t kWalBypassLevel = 6;
 
 /// The error text for a node whose program knows only lower levels than the cluster's.

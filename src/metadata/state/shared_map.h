@@ -137,7 +137,7 @@ class SharedMap {
   }
 
  private:
-  /// The one that has the key, or would get it. REQUIRES: there is one.
+  /// The index of the leaf that has the key, or would get it. REQUIRES: the map has a leaf.
   std::size_t leaf_for(const auto& key) const {
     const auto ends_before = [&key](const LeafPtr& leaf) { return leaf->back().first < key; };
     return static_cast<std::size_t>(std::partition_point(leaves_.begin(), leaves_.end() - 1, ends_before) -

@@ -70,7 +70,7 @@ Status restore_parts(const std::vector<std::string_view>& parts, Status (*restor
     Snapshot& part = *google::protobuf::Arena::CreateMessage<Snapshot>(&arena);
     if (!part.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return not_a_message();
     WALRUS_TRY(restore(to, part));
-    to.publish();  // or the draft would list each entry as one of its own
+    to.publish();  // otherwise the draft would track every restored entry as an unshared part
   }
   return {};
 }
@@ -94,14 +94,14 @@ Status read_snapshot(std::string_view bytes, Draft& to) {
   WALRUS_TRY(restore_nodes(to, from));
   if (from.has_backup()) to.backup_for_writing().state = from.backup();
   WALRUS_TRY(restore_parts(split.parts[Snapshot::kTopicsFieldNumber], restore_topics, to));
-  WALRUS_TRY(restore_topics(to, from));  // the deleted ones
+  WALRUS_TRY(restore_topics(to, from));  // the deleted partitions
   restore_former_topics(to, from);
   WALRUS_TRY(restore_mirrors(to, from));
   WALRUS_TRY(restore_producers(to, from));
   WALRUS_TRY(restore_parts(split.parts[Snapshot::kConsumerGroupsFieldNumber], restore_consumer_groups, to));
   WALRUS_TRY(restore_group_configs(to, from));
   WALRUS_TRY(restore_parts(split.parts[Snapshot::kTransactionalIdsFieldNumber], restore_transactions, to));
-  WALRUS_TRY(restore_transactions(to, from));  // the aborted ones
+  WALRUS_TRY(restore_transactions(to, from));  // the aborted transactions
   if (!from.has_access()) return {};
   WALRUS_ASSIGN(AccessPtr access, read_access(from.access()));
   to.set_access(std::move(access));

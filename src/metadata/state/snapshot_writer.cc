@@ -28,7 +28,7 @@
 namespace walrus::metadata {
 namespace {
 
-/// Each is about a millisecond of work.
+/// The limits of one step. Each limit is about a millisecond of work.
 constexpr std::size_t kStepBytes = 256 * limits::kKiB;
 constexpr std::size_t kStepEntries = 2'000;
 
@@ -58,7 +58,8 @@ class PartitionEntries {
   Groups::Iterator group_;
 };
 
-/// A partition with more entries than a step may have. Its length comes first, so its pieces wait until all are made.
+/// A partition with more entries than a step may have. Its length is written first, so its pieces are buffered until
+/// all are serialized.
 class LargePartition {
  public:
   LargePartition(const Snapshot::Topic& begun, PartitionEntries rest) : rest_(rest) { keep(begun); }

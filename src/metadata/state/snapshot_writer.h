@@ -1,4 +1,4 @@
-// Serializes a state as a metadata.Snapshot, a part at a time, so that a large one does not hold up its loop.
+// Serializes a state as a metadata.Snapshot, a part at a time, so that a large state does not stall its loop.
 // Serialized messages that follow each other are parsed as one, and the parts come in the order of their fields. One
 // thread.
 #pragma once

@@ -13,15 +13,15 @@ namespace walrus::metadata {
 enum class Table : std::uint8_t {
   kPartitions,
   kSegments,
-  kCursors,  ///< of a group of the text protocol or of a share group, in one partition
+  kCursors,  ///< the position of a text protocol group or a share group, in one partition
   kConsumerGroups,
   kOffsets,
   kGroupConfigs,
   kTransactionalIds,
-  kProducers,  ///< of the text protocol
+  kProducers,  ///< the named producers of the text protocol
   kUsersAndAcls,
 };
-/// As metrics and messages spell them.
+/// The names of the tables, as metrics and messages spell them.
 inline constexpr std::array<std::string_view, 9> kTableNames = {"partitions",        "segments",  "cursors",
                                                                 "consumer_groups",   "offsets",   "group_configs",
                                                                 "transactional_ids", "producers", "users_and_acls"};
@@ -37,7 +37,7 @@ struct Usage {
   std::array<TableUse, kTableNames.size()> tables = {};
 
   const TableUse& operator[](Table table) const { return tables[std::to_underlying(table)]; }
-  /// Something that took `before` takes `after` now.
+  /// Records that an entry of the table has changed its use from `before` to `after`.
   void replace(Table table, TableUse before, TableUse after) {
     TableUse& use = tables[std::to_underlying(table)];
     use.entries += after.entries - before.entries;

@@ -53,12 +53,12 @@ bool PartitionInfo::has_left_nodes(SegmentId segment) const {
 Offset PartitionInfo::readable_start() const {
   const auto first =
       std::find_if(segments.begin(), segments.end(), [](const SegmentInfo& info) { return !info.lost(); });
-  return std::max(first->base, first_kept);  // the last one is not sealed
+  return std::max(first->base, first_kept);  // always found: the last segment is not sealed
 }
 
 const SegmentInfo* PartitionInfo::holding(Offset offset) const {
-  // The last segment whose base is at or before the offset. An empty segment shares its base with the next one, which
-  // is found then: only that one can hold the record.
+  // The last segment whose base is at or before the offset. An empty segment shares its base with the next one, and the
+  // search finds that next segment: only it can contain the record.
   const auto after = std::upper_bound(segments.begin(), segments.end(), offset,
                                       [](Offset wanted, const SegmentInfo& info) { return wanted < info.base; });
   return after == segments.begin() ? nullptr : &*std::prev(after);

@@ -31,13 +31,13 @@
 
 namespace walrus::metadata {
 
-/// 2 is not used.
+/// The value 2 is not used.
 enum class NodeState { kUp = 0, kDown = 1, kRemoved = 3 };
 
 /// A partition that was deleted, while some node may still have files of it.
 struct DeletedPartition {
   std::string name;        ///< decides which shard had the partition
-  std::set<NodeId> nodes;  ///< that have not confirmed
+  std::set<NodeId> nodes;  ///< the nodes that have not confirmed the deletion of their files
 
   friend bool operator==(const DeletedPartition&, const DeletedPartition&) = default;
 };
@@ -53,15 +53,15 @@ struct NodeInfo {
   std::string client_address;      ///< host:port of the client port
   std::string kafka_address = {};  ///< host:port of its first listener for Kafka clients; empty while it has none
   NamedListeners listeners = {};
-  std::string rack = {};                                  ///< nodes without one count as one rack
+  std::string rack = {};                                  ///< nodes without a rack count as one rack
   std::uint64_t metadata_bytes = limits::kMetadataBytes;  ///< its setting of the budget (budget.h)
   NodeState state = NodeState::kUp;
   Degradation degradation = {};    ///< while it is up: why it leads nothing and gets no new segments
   bool draining = false;           ///< gets no new segments; its replicas are copied to other nodes
   Version incarnation = 0;         ///< Raft index of the command that added this disk
-  std::vector<Uuid> former_disks;  ///< of this node id; never accepted again
-  std::uint32_t level = 1;         ///< of the metadata: the highest that its walrusd supports
-  bool member = false;             ///< of the Raft group; a removed node still is one until the group has agreed on it
+  std::vector<Uuid> former_disks;  ///< earlier disks of this node id; never accepted again
+  std::uint32_t level = 1;         ///< the highest metadata level that its walrusd supports
+  bool member = false;             ///< a Raft member; a removed node remains one until the group drops it
   bool voter = false;
 
   /// Up and not draining: a segment that is placed there can stay there.
@@ -72,9 +72,9 @@ struct NodeInfo {
 
 /// A seal that may have dropped records which clients had read, so that their offsets are used again (leader_epochs.h).
 struct Truncation {
-  SegmentId first;  ///< from this segment up to the sealed one, no other truncation happened
-  SegmentId next;   ///< the segment that was opened
-  Offset end;       ///< of what was left
+  SegmentId first;  ///< no other truncation happened from this segment up to the one that was sealed
+  SegmentId next;   ///< the segment that the seal opened
+  Offset end;       ///< the end offset of the records that were left
 };
 
 struct PartitionInfo {
@@ -82,25 +82,26 @@ struct PartitionInfo {
   std::string name = {};      ///< see partition_name()
   TopicPtr topic = {};        ///< never null in a view
   std::uint32_t index = 0;    ///< its number in the topic
-  std::uint64_t token = 0;    ///< writers that carry a lower one are refused
-  SegmentList segments = {};  ///< from the first one kept; the last one is the open (or sealing) one
-  Offset first_kept = {};     ///< records before it were deleted by offset; their segment may be there still
+  std::uint64_t token = 0;    ///< writers with a lower token are refused
+  SegmentList segments = {};  ///< all that are kept; the last segment is open or being sealed
+  Offset first_kept = {};     ///< earlier records were deleted by offset; their segment may still exist
   std::shared_ptr<const Cleaning> cleaning = never_cleaned();  ///< never null
   Version last_eviction = 0;
-  std::uint64_t epoch_shift = 0;             ///< of Kafka's leader epochs; it grows at a restore
+  std::uint64_t epoch_shift = 0;             ///< added to Kafka's leader epochs; it grows at a restore
   Offset restored_end = {};                  ///< where all epochs from before that restore end
-  std::vector<Truncation> truncations = {};  ///< the latest ones since then, oldest first
+  std::vector<Truncation> truncations = {};  ///< the latest truncations since that restore, oldest first
 
   /// The first offset that is kept; records before it were trimmed.
   Offset start() const { return std::max(segments.front().base, first_kept); }
-  /// The same without segments that are lost as a whole. New readers begin here.
+  /// As start(), but past the leading segments that are completely lost. New readers begin here.
   Offset readable_start() const;
   const SegmentInfo& last() const { return segments.back(); }
   /// The oldest of Kafka's leader epochs that no truncation has followed.
   SegmentId first_intact_epoch() const {
     return SegmentId(epoch_shift + (truncations.empty() ? 0 : truncations.back().next.value()));
   }
-  /// As Kafka's clients see it. Records that have outlived a truncation belong to the epoch that began with it.
+  /// The segment's leader epoch as Kafka's clients see it. Records that have survived a truncation belong to the epoch
+  /// that began with that truncation.
   SegmentId leader_epoch(const SegmentInfo& segment) const {
     return std::max(SegmentId(segment.number().value() + epoch_shift), first_intact_epoch());
   }
@@ -110,11 +111,12 @@ struct PartitionInfo {
   }
   /// The segment was trimmed, replaced or given up, and no later view has it on a node.
   bool has_dropped(SegmentId segment) const;
-  /// Dropped or evicted: its files are deleted.
+  /// The segment was dropped or evicted: its files are deleted.
   bool has_left_nodes(SegmentId segment) const;
   /// The segment that follows a sealed one of this partition.
   const SegmentInfo& after(const SegmentInfo& sealed) const;
-  /// The segment that holds `offset`; the last one for every offset from its base on; null when it was trimmed.
+  /// The segment that contains `offset`; the last segment for every offset from its base on. Null when the offset's
+  /// segment was trimmed.
   const SegmentInfo* holding(Offset offset) const;
 };
 
@@ -124,8 +126,8 @@ using PartitionPtr = std::shared_ptr<const PartitionInfo>;
 struct ProducerInfo {
   ProducerId id;
   std::string name;
-  std::uint16_t epoch = 0;     ///< its batches with a lower one are refused
-  std::uint64_t instance = 0;  ///< number that it chose for itself
+  std::uint16_t epoch = 0;     ///< its batches with a lower epoch are refused
+  std::uint64_t instance = 0;  ///< a number that the producer chose for itself
   Version registered = 0;      ///< Raft index of the command that registered it
 };
 using ProducerPtr = std::shared_ptr<const ProducerInfo>;
@@ -135,7 +137,7 @@ using GroupConfigs = std::map<std::string, std::string, std::less<>>;
 struct ConfiguredGroup {
   GroupConfigs configs = {};
   std::optional<Principal> dead_topic_set_by = {};  ///< as in QueueSettings
-  Version changed = 0;                              ///< or its group was deleted; 0 before kBudgetLevel
+  Version changed = 0;  ///< Raft index at which the configs changed or their group was deleted; 0 before kBudgetLevel
 };
 
 /// How many open segments each node leads.
@@ -159,13 +161,13 @@ class View {
     SharedMap<std::string, ProducerPtr> producers;
     SharedMap<std::string, std::shared_ptr<const ConsumerGroup>> consumer_groups;  ///< of Kafka clients
     SharedMap<std::string, std::shared_ptr<const ConfiguredGroup>> group_configs;
-    // Indexes, in the bucket of the group's name.
+    // Indexes, in the hash bucket of the group's name.
     SharedSet<std::pair<PartitionId, std::string>> groups_by_topic;  ///< see ConsumerGroup::topics
     SharedSet<std::pair<std::string, PartitionId>> share_queues;     ///< by group and partition
   };
 
   Version version() const { return version_; }
-  /// Nil until the cluster is bootstrapped as seen from here.
+  /// Nil until this node has seen the cluster bootstrapped.
   Uuid cluster_id() const { return cluster_id_; }
   /// The active level, by which commands are applied (metadata/state/feature_level.h).
   std::uint32_t level() const { return level_; }
@@ -173,7 +175,7 @@ class View {
   std::uint32_t common_level() const;
   PartitionPtr find_partition(std::string_view name) const;
   PartitionPtr find_partition(PartitionId id) const;
-  PartitionPtr find_partition(const TopicInfo& topic, std::uint32_t index) const;  ///< null when it has fewer
+  PartitionPtr find_partition(const TopicInfo& topic, std::uint32_t index) const;  ///< null past the last index
   /// Null also for the name or id of a partition other than 0.
   TopicPtr find_topic(std::string_view name) const;
   TopicPtr find_topic(PartitionId id) const;
@@ -187,36 +189,37 @@ class View {
   bool is_up(NodeId id) const;
   bool stays(NodeId id) const;  ///< see NodeInfo
   const std::map<NodeId, NodeInfo>& nodes() const { return *nodes_; }
-  /// The node has the disk that it had when the segment opened. Otherwise it does not know what the old disk has
-  /// promised and acknowledged. As a replica of a segment that is not sealed yet it is then no evidence for or against
-  /// a record, and neither leads nor recovers the segment.
+  /// The node has the disk that it had when the segment opened. A node with a new disk does not know what the old disk
+  /// has promised and acknowledged. So, until the segment is sealed, its replica is no evidence for or against a
+  /// record, and the node neither leads nor recovers the segment.
   bool original(const SegmentInfo& segment, NodeId node) const;
   const std::map<PartitionId, DeletedPartition>& deleted_partitions() const { return *deleted_; }
   /// Null while everybody may do everything.
   const std::shared_ptr<const Access>& access() const { return access_; }
-  /// Changes of transactions leave same_partitions() true; this is another object after one.
+  /// A change of a transaction leaves same_partitions() true, but makes this function return another object.
   const Transactions& transactions() const;
   /// The first segment that may have records of an unfinished transaction. From it on nothing is trimmed or cleaned.
   std::optional<SegmentId> transaction_floor(const PartitionInfo& partition) const;
-  /// The base of that segment, or else of the open one: this view knows the outcome of all records below it.
+  /// The base of the transaction_floor() segment, or else of the open segment. This view knows the outcome of all
+  /// records below that offset.
   Offset stable_base(const PartitionInfo& partition) const;
   const Backup& backup() const;
   const Mirrors& mirrors() const;
-  /// Sealed segments whose records no node has any more.
+  /// The number of sealed segments whose records neither a node nor the S3 bucket has any more.
   std::uint64_t lost_segments() const { return lost_segments_; }
   const Bucket& bucket(std::size_t i) const { return *buckets_[i]; }
   auto buckets() const {
     return buckets_ | std::views::transform([](const auto& bucket) -> const Bucket& { return *bucket; });
   }
   std::size_t partition_count() const { return usage_[Table::kPartitions].entries; }
-  /// By id.
+  /// Ordered by id.
   std::vector<const PartitionInfo*> all_partitions() const;
   const SegmentsLed& segments_led() const { return *segments_led_; }
   /// The shortest interval for a periodic scan of all partitions, so that scans take a constant share of a loop's time.
   std::chrono::nanoseconds scan_interval() const { return std::chrono::microseconds(50 * partition_count()); }
   std::size_t topic_count() const { return topic_count_; }
   bool has_compacted_topics() const { return compacted_topics_ > 0; }
-  /// Of the entries that are counted as they change; usage_of() in budget.h adds the rest.
+  /// The budget used by the entries that are counted as they change; usage_of() in budget.h adds the rest.
   const Usage& counted_usage() const { return usage_; }
   /// The Raft index at which the level reached kBudgetLevel. Earlier uses of work queues and configs are not known.
   Version budget_since() const { return budget_since_; }
@@ -226,7 +229,7 @@ class View {
   static std::size_t bucket_of(std::string_view name);
 
  private:
-  friend class Draft;  // copies on write: an unchanged bucket is shared with the view before
+  friend class Draft;  // copies on write: an unchanged hash bucket is shared with the view before
   struct Ids {
     SharedMap<PartitionId, PartitionPtr> partitions;
     SharedMap<ProducerId, ProducerPtr> producers;
@@ -248,12 +251,12 @@ class View {
   std::shared_ptr<const std::map<NodeId, NodeInfo>> nodes_;
   std::shared_ptr<const std::map<PartitionId, DeletedPartition>> deleted_;
   std::shared_ptr<const SegmentsLed> segments_led_ = std::make_shared<const SegmentsLed>();
-  std::shared_ptr<const Backup> backup_;    // null until a node has a bucket
-  std::shared_ptr<const Mirrors> mirrors_;  // null before the first one
+  std::shared_ptr<const Backup> backup_;    // null until a node has a --bucket
+  std::shared_ptr<const Mirrors> mirrors_;  // null before the first mirror
   std::shared_ptr<const Access> access_;
-  std::shared_ptr<const Transactions> transactions_;             // null before the first one
-  std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by name, of a partition or a producer
-  std::array<std::shared_ptr<const Ids>, kBuckets> ids_;         // the same by id
+  std::shared_ptr<const Transactions> transactions_;             // null before the first transaction
+  std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by the name of a partition, producer or group
+  std::array<std::shared_ptr<const Ids>, kBuckets> ids_;         // partitions and producers by id
 };
 
 using ViewPtr = std::shared_ptr<const View>;
@@ -265,7 +268,7 @@ struct PartitionName {
   std::string_view topic;
   std::uint32_t index = 0;
 };
-/// The reverse. Nothing for a name that only a partition 0 can have.
+/// The reverse of partition_name(). Nothing for a name that only a partition 0 can have.
 std::optional<PartitionName> split_partition_name(std::string_view name);
 inline std::optional<std::string_view> topic_of_partition_name(std::string_view name) {
   const auto parts = split_partition_name(name);

@@ -5,8 +5,8 @@
 // has no topic yet and the first user is an administrator: then they get none.
 //
 // ACLs are those of Kafka, with its numbers: an ACL allows or denies one operation on the resources with one name or
-// prefix. Only what an ACL allows is allowed, and a denial wins. One addition: who may do everything on the cluster may
-// use every transactional id. So the three ACLs of all_acls() allow everything.
+// prefix. Only what an ACL allows is allowed, and a denial wins. One addition: whoever may do everything on the cluster
+// may use every transactional id. So the three ACLs of all_acls() allow everything.
 #pragma once
 
 #include <compare>
@@ -50,7 +50,7 @@ inline constexpr std::string_view kGroupPrefix = "Group:";
 
 struct Acl {
   Resource resource = Resource::kTopic;
-  bool prefixed = false;  ///< of all resources whose names begin with `name`
+  bool prefixed = false;  ///< applies to all resources whose names begin with `name`
   std::string name;
   std::string user;
   std::string host = std::string(kAny);  ///< address that the client must have
@@ -62,28 +62,28 @@ struct Acl {
 
 struct UserInfo {
   std::map<security::ScramHash, security::ScramCredential> credentials;
-  std::uint64_t bytes_per_second = 0;  ///< of all connections to a node together; 0: no limit
+  std::uint64_t bytes_per_second = 0;  ///< for all the user's connections to one node together; 0: no limit
 };
 
 class Access {
  public:
   std::map<std::string, UserInfo, std::less<>> users;
   std::set<Acl> acls;
-  std::set<Acl> granted_to_anonymous;  ///< those of all_acls(kAnonymous) that somebody has added on purpose
+  std::set<Acl> granted_to_anonymous;  ///< the ACLs of all_acls(kAnonymous) that somebody has added on purpose
   std::string secret;                  ///< random; seeds the decoy credentials of users that do not exist
 
   struct Client {
     std::string_view user;
     std::string_view address;                  ///< as canonical_address() spells it
-    std::string_view subject = {};             ///< of its certificate: a second name of the user
-    std::span<const std::string> groups = {};  ///< of its token, each with kGroupPrefix, or kUnknownGroups; sorted
+    std::string_view subject = {};             ///< the subject of its certificate: a second name of the user
+    std::span<const std::string> groups = {};  ///< from its token, each with kGroupPrefix, or kUnknownGroups; sorted
   };
   bool allows(const Client& client, Operation operation, Resource resource, std::string_view name) const;
-  /// An ACL denies it, whatever others allow.
+  /// An ACL denies the operation, whatever other ACLs allow.
   bool denies(const Client& client, Operation operation, Resource resource, std::string_view name) const;
-  /// Whether there may be a resource of the kind on which the client may do so.
+  /// Whether there may be a resource of the kind on which the client may perform the operation.
   bool allows_any(const Client& client, Operation operation, Resource resource) const;
-  /// Whether it may do so on every resource of the kind, whatever its name.
+  /// Whether the client may perform the operation on every resource of the kind, whatever its name.
   bool allows_all(const Client& client, Operation operation, Resource resource) const;
   /// The addresses from which an unauthenticated client may do at least something; kAny for all.
   std::set<std::string, std::less<>> anonymous_hosts() const;

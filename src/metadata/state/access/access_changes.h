@@ -1,6 +1,6 @@
 // The commands about users and ACLs, as functions from one Access to the next, and its part of a snapshot. Pure.
 //
-// Failure: kExists, kNotFound; kInvalidArgument for what no program of ours sends; kRefused when nobody could
+// Failure: kExists, kNotFound; kInvalidArgument for a command that no Walrus program sends; kRefused when nobody could
 // administer the cluster any more, or at the limit of users or ACLs. Nothing has changed then.
 #pragma once
 

@@ -1,7 +1,8 @@
-// The mark of a list of groups that may lack some (docs/internals/adr/0051). Every group's DENY applies to its owner.
+// The mark of a list of groups that may lack some (docs/internals/adr/0051). The DENY of every group applies to a
+// client whose list has the mark.
 //
 // The mark is a member of the sorted list, so it goes wherever the list goes: to other nodes, and into the metadata.
-// No group can be taken for it, since each has kGroupPrefix. Pure.
+// No group can be mistaken for the mark, since each group has kGroupPrefix. Pure.
 #pragma once
 
 #include <span>

@@ -14,23 +14,23 @@ namespace walrus::metadata {
 class ClusterState;
 
 inline constexpr std::uint32_t kBackupLevel = 5;
-/// From this level on small uploads share objects, evicted segments can be recalled, and a partial checkpoint can have
-/// a partition as an earlier one had it.
+/// From this level on small uploads share objects, evicted segments can be recalled, and a partial checkpoint can take
+/// a partition's state from an earlier checkpoint.
 inline constexpr std::uint32_t kSharedObjectsLevel = 8;
 
 struct Backup {
   BackupState state;
 
-  // Of the checkpoint in flight. Snapshots lack these two, and no command depends on them.
-  std::shared_ptr<const ClusterState> frozen;  ///< the state when it began
-  std::vector<PartitionPtr> replaced;          ///< partitions as they were before each swap of the cleaner since
+  // These two fields belong to the checkpoint in flight. Snapshots lack them, and no command depends on them.
+  std::shared_ptr<const ClusterState> frozen;  ///< the state when the checkpoint began
+  std::vector<PartitionPtr> replaced;          ///< partitions as they were before each SwapCleaned since then
 };
 
 /// What the node, with its present disk, has reported; empty if nothing.
 const NodeBucket& bucket_of_node(const View& view, NodeId node);
 /// The node is up, and has lately found the cluster's timeline in its bucket.
 bool reaches_bucket(const View& view, NodeId node);
-/// All nodes that are up do, and the cluster may write there.
+/// All nodes that are up reach the bucket, and the cluster may write there.
 bool bucket_is_usable(const View& view);
 /// All nodes that are up have this --bucket.
 bool all_nodes_name(const View& view, const std::string& location);
@@ -44,7 +44,7 @@ using Cuts = std::map<std::pair<PartitionId, Epoch>, Offset>;
 Cuts cuts_of(const View& view);
 
 /// The checkpoint in flight needs a segment before `end` that is not uploaded yet, so the cleaner should not replace
-/// it.
+/// that segment.
 bool checkpoint_awaits(const View& view, const PartitionInfo& partition, Offset end);
 
 }  // namespace walrus::metadata

@@ -46,7 +46,7 @@ bool may_run_on_copies(const View& view, NodeId node, std::int64_t born_ns) {
   if (view.level() < kClaimLevel) return false;
   const NodeDirectory* const own = directory_of_node(view, node);
   if (own == nullptr || own->born_ns() != born_ns) return true;
-  // The witness of a new node may not have reported yet that it is a copy.
+  // A new node cannot rely on a witness: the witness may not have reported yet that it is a copy.
   return !is_witness(*own) && (has_copy(view) || (!own->known() && witness_is_up(view)));
 }
 

@@ -11,17 +11,19 @@
 namespace walrus::metadata {
 
 inline constexpr std::uint32_t kClaimLevel = 7;
-/// Of BackupState.copies.
+/// The most entries in BackupState.copies.
 inline constexpr int kMaxUnconfirmedCopies = 256;
 
 /// The latest claim has begun and is not confirmed. No other can begin.
 inline bool claim_in_flight(const BackupState& state) { return state.claim().index() > state.confirmed(); }
-/// The bucket has refused it for a while, but can be listed: it may be full. Listings then stand in for claims.
+/// The bucket has refused the claim in flight for a while, but can be listed: it may be full. Listings then stand in
+/// for claims.
 inline bool claim_is_stuck(const BackupState& state) {
   return claim_in_flight(state) && state.unrivalled() >= state.claim().index();
 }
 
-/// Not 0. It differs even between two processes that were resumed from one image of their memory.
+/// A random number other than 0. It differs even between two processes that were resumed from one image of their
+/// memory.
 std::uint64_t unique_random(io::Loop& loop);
 
 /// The command that begins the claim after the latest one.
@@ -29,15 +31,15 @@ ChangeBackup next_claim(const BackupState& state, std::uint64_t token);
 
 /// What the node, with its present disk, has reported; null if nothing.
 const NodeDirectory* directory_of_node(const View& view, NodeId node);
-/// While it has this birth time, its cluster is the original one.
+/// A witness is a data directory that proves that its cluster is the original one, as long as it keeps its birth time.
 inline bool is_witness(const NodeDirectory& directory) {
   return directory.known() && !directory.copied() && directory.born_ns() != 0;
 }
-/// Only a witness can settle it.
+/// The directory may belong to a copy of the cluster. Only a witness can settle that.
 inline bool is_in_doubt(const NodeDirectory& directory) { return directory.copied() || !directory.known(); }
 /// A node runs on a copy of its directory, and no witness is up. So the original cluster may exist elsewhere.
 bool runs_on_copies(const View& view);
-/// As far as the node with this birth time of its directory can tell yet, the cluster may run on copies.
+/// The cluster may run on copies, as far as the node can tell so far. `born_ns`: the birth time of its directory.
 bool may_run_on_copies(const View& view, NodeId node, std::int64_t born_ns);
 
 }  // namespace walrus::metadata

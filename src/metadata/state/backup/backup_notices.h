@@ -10,10 +10,10 @@
 
 namespace walrus::metadata {
 
-/// `timeline` began with it.
+/// `timeline` is the timeline that began with the fork.
 std::string fork_notice(const Fork& fork, std::uint64_t timeline);
 
-/// A paragraph for each.
+/// One paragraph for each notice.
 std::vector<std::string> bucket_notices(const View& view);
 
 }  // namespace walrus::metadata

@@ -36,7 +36,7 @@ Status report_node_bucket(Draft& draft, const NodeBucket& report) {
   return {};
 }
 
-/// What a node holds is uploaded again. The rest stays in its timeline until it has been copied.
+/// Segments that a node holds are uploaded again. The other segments stay in their old timeline until they are copied.
 void forget_held_uploads(Draft& draft) {
   std::vector<PartitionPtr> partitions;
   for (const View::Bucket& bucket : draft.buckets()) {
@@ -53,7 +53,7 @@ void forget_held_uploads(Draft& draft) {
   }
 }
 
-/// The cluster is the original one of its timeline, with the directories that it has now.
+/// Records that the cluster, with its present directories, is the original one of its timeline.
 void accept_directories(BackupState& state) {
   for (NodeDirectory& directory : *state.mutable_directories()) {
     directory.clear_copied();
@@ -89,7 +89,8 @@ Status begin_timeline(Draft& draft, const ChangeBackup::BeginTimeline& command) 
   return {};
 }
 
-/// Another writer's sweep may delete an upload until a later claim is confirmed, so no only copy is given up for it.
+/// Another writer's sweep may delete an upload until a later claim is confirmed, so until then the upload does not
+/// replace the only copy of a segment.
 Status stage_copy(Draft& draft, const Upload& upload) {
   if (draft.backup().state.copies_size() >= kMaxUnconfirmedCopies) {
     return fail(ErrorCode::kConflict, "too many copies wait for a claim");
@@ -107,7 +108,7 @@ Status record_upload(Draft& draft, Version index, const Upload& upload, bool con
       (old.upload && old.upload->recorded() > upload.version())) {
     return fail(ErrorCode::kConflict, "another upload was recorded since this one began");
   }
-  // So a checkpoint that does not list an older shared object proves that no later one does.
+  // With this refusal, a checkpoint that does not list an older shared object proves that no later checkpoint lists it.
   if (upload.has_shared() && upload.version() < draft.backup().state.last_begun()) {
     return fail(ErrorCode::kConflict, "another checkpoint has begun since the upload");
   }
@@ -233,7 +234,8 @@ Status confirm_claim(Draft& draft, Version index, std::uint64_t token) {
   return {};
 }
 
-/// A witness that is still in its place shows that this is the original cluster: the others were only moved, or added.
+/// A witness that is still in its place shows that this is the original cluster: the other directories were only moved,
+/// or added.
 Status report_directory(Draft& draft, const NodeDirectory& report) {
   const NodeInfo* const node = draft.find_node(NodeId(report.node_id()));
   if (node == nullptr || node->incarnation != report.incarnation()) {
@@ -279,7 +281,7 @@ Status change_backup(Draft& draft, Version index, const ChangeBackup& command) {
     case ChangeBackup::kUpload:
       return record_upload(draft, index, command.upload(), draft.level() < kClaimLevel);
     case ChangeBackup::kSharedUploads:
-      // Its uploader finds one that is refused at its next scan.
+      // If an upload is refused, its uploader notices that at its next scan.
       for (const Upload& upload : command.shared_uploads().uploads()) (void)record_upload(draft, index, upload, false);
       return {};
     case ChangeBackup::kRecall:

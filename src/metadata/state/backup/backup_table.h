@@ -8,7 +8,7 @@
 
 namespace walrus::metadata {
 
-/// All but ChangeBackup.restore (restored_topic.h).
+/// Applies every kind of change except ChangeBackup.restore (restored_topic.h).
 Status change_backup(Draft& draft, Version index, const ChangeBackup& command);
 
 /// A checkpoint that is in flight is given up, and the next one begins anew.

@@ -20,7 +20,7 @@ namespace {
 /// The new id of each partition, by its id in the checkpoint; 0 for an unknown one.
 using NewIds = std::map<std::uint64_t, std::uint64_t>;
 
-/// Checkpoints up to now may not mention these objects, so they cannot prove that nobody needs them.
+/// Pins the restored objects. Existing checkpoints may not list them, and so cannot prove that nobody needs them.
 void pin_uploads(Draft& draft, Version index, Snapshot& content) {
   std::map<std::uint64_t, Version> folders;  // with the oldest shared object that each needs
   for (Snapshot::Topic& partition : *content.mutable_topics()) {
@@ -95,7 +95,8 @@ Result<NewIds> create_partitions(Draft& draft, Version index, const std::string&
   return ids;
 }
 
-/// Transactions without their markers get a transactional id of their own, under which the new leaders write those.
+/// Transactions without their markers get a transactional id of their own, under which the new leaders write the
+/// markers.
 Status adopt_transactions(Draft& draft, Version index, NewIds& ids, Snapshot& content) {
   for (Snapshot::PartitionAborts& aborts : *content.mutable_aborts()) aborts.set_partition(ids[aborts.partition()]);
   for (Snapshot::TransactionalId& id : *content.mutable_transactional_ids()) {

@@ -1,5 +1,5 @@
 // Brings one topic back from a checkpoint, with all its segments in the bucket. Its description may be larger than a
-// command, so it comes in pieces; the last one changes the topic, completely or not at all.
+// command, so it comes in pieces; the last piece changes the topic, completely or not at all.
 #pragma once
 
 #include <cstddef>

@@ -14,9 +14,9 @@ namespace walrus::metadata {
 /// A null `after` deletes the group.
 void put_consumer_group(Draft& draft, const std::string& name, ConsumerGroupPtr after);
 
-/// These two keep ConsumerGroup::topics. The first is for a group that has got something in the partition.
+/// Updates ConsumerGroup::topics after the group has gained an offset or a subscription in the partition.
 void add_topic_of(const View& view, PartitionId partition, ConsumerGroup& group);
-/// After it has lost something; this reads all its offsets.
+/// Recomputes ConsumerGroup::topics after the group has lost an offset or a subscription. It reads all the offsets.
 void find_topics(const View& view, ConsumerGroup& group);
 
 Result<GroupType> group_type_from(std::uint32_t number);
@@ -28,7 +28,7 @@ void write_consumer_groups(const View::Bucket& bucket, Snapshot& to);
 Status restore_consumer_groups(Draft& draft, const Snapshot& from);
 /// The first broken invariant of the group; empty when all hold.
 std::string broken_consumer_group(const Draft& draft, const std::string& name, const ConsumerGroup& group);
-/// The same for the sums and the index of all groups.
+/// As broken_consumer_group(), for the sums and the index of all groups.
 std::string broken_consumer_group_sums(const Draft& draft);
 
 }  // namespace walrus::metadata

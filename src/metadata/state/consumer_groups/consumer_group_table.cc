@@ -40,7 +40,7 @@ Result<std::vector<ConsumerPositions::Change>> positions_from(const CommitOffset
   return positions;
 }
 
-/// The bytes that the members of `group` may occupy, if they have `size`.
+/// The bytes that the members of `group` may occupy. `size` is their encoded size.
 std::size_t space_for_members(const Draft& draft, const ConsumerGroup& group, std::size_t size) {
   const bool has_reserve = draft.level() >= kStoredReserveLevel && size <= kSmallStoredGroupBytes;
   const std::size_t limit = kMaxStoredMembersBytes + (has_reserve ? kStoredReserveBytes : 0);
@@ -49,7 +49,7 @@ std::size_t space_for_members(const Draft& draft, const ConsumerGroup& group, st
 
 using PositionChanges = std::vector<ConsumerPositions::Change>;
 
-/// Removes the pending offsets of these partitions; with `producer`, only its own.
+/// Removes the pending offsets of these partitions; with `producer`, only that producer's offsets.
 void drop_pending(const PositionChanges& newer, std::optional<ProducerId> producer, ConsumerGroup& group) {
   for (PendingPositions& pending : group.pending) {
     if (producer && pending.producer != *producer) continue;
@@ -82,7 +82,7 @@ void forget_subscription(PartitionId topic, ConsumerGroup& group) {
   group.subscribed = std::make_shared<const SubscribedTopics>(std::move(topics));
 }
 
-/// A new generation lists all its topics, unless it continues a share group. True if the group has lost one.
+/// A new generation lists all its topics, unless it continues a share group. True if the group has lost a topic.
 bool end_subscriptions(const CommitOffsets::Change& change, GroupType type, ConsumerGroup& group) {
   if (!change.has_generation() || !group.subscribed) return false;
   if (type == GroupType::kShare && group.type == GroupType::kShare) return false;
@@ -96,7 +96,8 @@ bool end_subscriptions(const CommitOffsets::Change& change, GroupType type, Cons
   return true;
 }
 
-/// A full table keeps no member from joining: the group's queues then tell since when it has a topic.
+/// At the limit, a subscription is not recorded, but the member still joins. The group's queues then tell since when it
+/// has the topic.
 void add_subscriptions(const Draft& draft, Version index, const CommitOffsets::Change& change, ConsumerGroup& group) {
   if (change.subscribed_topics().empty()) return;
   SubscribedTopics topics = group.subscribed ? *group.subscribed : SubscribedTopics();
@@ -122,8 +123,8 @@ Status check_former_limit(const Draft& draft, const ConsumerGroup* before, const
               fmt::format("the cluster keeps {} positions of consumer groups", kFormerMaxPositions));
 }
 
-/// Pending offsets last as long as their transaction. They have a limit of their own, so that they work at the
-/// budget's.
+/// Pending offsets last as long as their transaction. They have a limit of their own, so that transactions still work
+/// when the budget is used up.
 Status admit_pending(const Draft& draft, const ConsumerGroup& before, const ConsumerGroup& after) {
   constexpr std::uint64_t kPendingShares = 8;
   const std::size_t weight = draft.pending_weight - before.pending_weight() + after.pending_weight();
@@ -137,7 +138,7 @@ Status change_consumer_group(Draft& draft, Version index, const CommitOffsets::C
   if (before == nullptr || before->epoch != Epoch(change.epoch())) {
     return fail(ErrorCode::kConflict, fmt::format("group {} has another coordinator", change.group()));
   }
-  if (change.revision() != 0 && change.revision() <= before->revision) return {};  // a newer one came first
+  if (change.revision() != 0 && change.revision() <= before->revision) return {};  // a newer change came first
   if (change.if_empty() && before->members > 0) {
     return fail(ErrorCode::kRefused, fmt::format("group {} has {} members", change.group(), before->members));
   }

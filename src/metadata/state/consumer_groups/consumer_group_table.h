@@ -11,8 +11,8 @@ namespace walrus::metadata {
 
 Status open_consumer_group(Draft& draft, Version index, const OpenConsumerGroup& command);
 Status commit_offsets(Draft& draft, Version index, const CommitOffsets& command, ChangeResults& results);
-/// Notes the topics of the positions in `group`, which does not have them yet. Only what makes it larger than it is
-/// counts: at the limit a group still commits in the partitions that it has.
+/// Checks the budget for `positions`, which `group` does not have yet, and adds their topics to `group`. Only growth
+/// counts: at the limit a group still commits in the partitions in which it has offsets.
 Status admit_positions(const Draft& draft, const std::string& name,
                        const std::vector<ConsumerPositions::Change>& positions, ConsumerGroup& group);
 /// The producer's transaction is decided: its pending offsets take effect, or are dropped.

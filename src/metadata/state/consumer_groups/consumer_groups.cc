@@ -11,7 +11,7 @@ namespace {
 
 using Change = ConsumerPositions::Change;
 
-/// Both are ordered by partition.
+/// `before` and `changes` are ordered by partition.
 std::vector<ConsumerPosition> merge(const std::vector<ConsumerPosition>& before, std::span<const Change> changes) {
   std::vector<ConsumerPosition> after;
   after.reserve(before.size() + changes.size());
@@ -25,7 +25,7 @@ std::vector<ConsumerPosition> merge(const std::vector<ConsumerPosition>& before,
   return after;
 }
 
-/// The same number for the same group and node, whatever other nodes there are.
+/// The node's score in rendezvous hashing. It depends only on the group and the node, not on the other nodes.
 std::uint64_t preference(std::string_view group, NodeId node) {
   const std::uint64_t mixed = (name_hash(group) ^ node.value()) * 0x9e3779b97f4a7c15;
   return mixed ^ (mixed >> 32);

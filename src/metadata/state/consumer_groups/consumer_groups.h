@@ -1,5 +1,5 @@
 // The consumer groups of Kafka clients: their coordinators and committed offsets. Groups of the text protocol are in
-// groups.h.
+// metadata/state/cursors/cursors.h.
 //
 // A group has one coordinator and one epoch, as a segment has one leader and one epoch. Only its coordinator changes
 // it. Its members are kept for the next coordinator, as bytes that only coordinators read. Pure; immutable parts of a
@@ -30,7 +30,7 @@ inline constexpr std::uint32_t kStoredMembersLevel = 4;
 // Members beyond these limits are not stored: they join again when their coordinator crashes.
 inline constexpr std::size_t kMaxStoredGroupBytes = std::size_t{4} << 20;
 inline constexpr std::size_t kMaxStoredMembersBytes = std::size_t{32} << 20;  ///< of all groups
-/// From this level on small groups have a reserve beyond that, which large ones cannot fill.
+/// From this level on small groups have a reserve beyond kMaxStoredMembersBytes, which large groups cannot use.
 inline constexpr std::uint32_t kStoredReserveLevel = 7;
 inline constexpr std::size_t kStoredReserveBytes = std::size_t{8} << 20;
 inline constexpr std::size_t kSmallStoredGroupBytes = std::size_t{64} << 10;
@@ -101,8 +101,8 @@ struct PendingPositions {
 /// The protocol of a group's members. The values are stored.
 enum class GroupType : std::uint8_t {
   kClassic = 0,   ///< one of the members assigns the partitions
-  kConsumer = 1,  ///< the coordinator does (KIP-848)
-  kShare = 2,     ///< likewise, and each partition is a work queue (KIP-932)
+  kConsumer = 1,  ///< the coordinator assigns them (KIP-848)
+  kShare = 2,     ///< the coordinator assigns them, and each partition is a work queue (KIP-932)
 };
 /// Kafka's name of the type.
 constexpr const char* name_of(GroupType type) {
@@ -111,7 +111,7 @@ constexpr const char* name_of(GroupType type) {
 
 /// From this level on all types of groups record their subscriptions.
 inline constexpr std::uint32_t kSubscriptionsLevel = 8;
-/// By the id of a topic, the Raft index from which the group has it.
+/// Maps the id of a topic to the Raft index since which the group has subscribed to it.
 using SubscribedTopics = std::map<PartitionId, Version>;
 
 const std::shared_ptr<const std::vector<PartitionId>>& no_topics();
@@ -119,24 +119,26 @@ const std::shared_ptr<const std::vector<PartitionId>>& no_topics();
 struct ConsumerGroup {
   Epoch epoch;  ///< Raft index of the command that named the coordinator
   NodeId coordinator;
-  std::uint32_t generation = 0;  ///< of its members; never decreases
-  std::uint32_t members = 0;     ///< of that generation
+  std::uint32_t generation = 0;  ///< the generation of its members; never decreases
+  std::uint32_t members = 0;     ///< the number of members in that generation
   std::string protocol_type;     ///< "consumer" for consumers; empty when there never was a member
   std::uint64_t revision = 0;    ///< of the last change that the coordinator proposed; grows within an epoch
   Version changed = 0;           ///< Raft index of the last change
   ConsumerPositions positions;
-  std::shared_ptr<const StoredMembers> stored = {};  ///< of that generation; null: none
-  /// In the order of arrival. An offset that takes effect removes those of its partition that arrived before it.
+  std::shared_ptr<const StoredMembers> stored = {};  ///< the members of that generation; null: none
+  /// In the order of arrival. An offset that takes effect removes the pending offsets of its partition that arrived
+  /// before it.
   std::vector<PendingPositions> pending = {};
   GroupType type = GroupType::kClassic;
-  /// Those of the present members; null: none. A share group keeps a topic without members, until the topic or the
-  /// group's offsets in it are deleted.
+  /// The topics that the present members subscribe to; null: none. A share group keeps a topic even without members,
+  /// until the topic or the group's offsets in it are deleted.
   std::shared_ptr<const SubscribedTopics> subscribed = {};
   /// The ids of the topics in which it has offsets, pending offsets or a subscription; sorted. Never null.
   std::shared_ptr<const std::vector<PartitionId>> topics = no_topics();
 
   bool subscribes_to(PartitionId topic) const { return subscribed && subscribed->contains(topic); }
-  /// A partition without an offset counts as unread. Not so for consumers that choose their partitions themselves.
+  /// True if a partition of the topic without a committed offset counts as unread by the group. False for consumers
+  /// that choose their partitions themselves.
   bool reads_all_partitions_of(PartitionId topic) const {
     return type != GroupType::kShare && !protocol_type.empty() && std::ranges::binary_search(*topics, topic);
   }
@@ -155,8 +157,8 @@ ConsumerGroupPtr find_consumer_group(const View& view, std::string_view name);
 /// The names of the groups that have this topic among ConsumerGroup::topics.
 std::vector<std::string> groups_in_topic(const View& view, PartitionId topic);
 
-/// The node that coordinates the group, or has to open it next: the named one while it is up, else one that all nodes
-/// with this view agree on. No node when none serves Kafka clients.
+/// The node that coordinates the group, or has to open it next: the recorded coordinator while it is up, else a node
+/// that all nodes with this view agree on. No node when none serves Kafka clients.
 NodeId coordinator_of(const View& view, std::string_view name);
 /// The node that has to open the group once `leaving` is gone.
 NodeId next_coordinator(const View& view, std::string_view name, NodeId leaving);

@@ -90,8 +90,8 @@ bool was_added_under(const View& view, const PartitionInfo& partition, std::stri
     const auto since = known->subscribed->find(partition.topic->id);
     if (since != known->subscribed->end() && since->second < added) return true;
   }
-  // A group also has a topic without a recorded subscription: from an earlier level, or by a reset of its offsets. A
-  // queue's generation begins as the version of the metadata in which the queue was made.
+  // A group may also have a topic without a recorded subscription: from an earlier metadata level, or by a reset of its
+  // offsets. A queue's generation begins as the version of the metadata in which the queue was made.
   for (std::uint32_t index = 0; index < partition.index; ++index) {
     const PartitionPtr older = view.find_partition(*partition.topic, index);
     if (created_at(older->id) == added) break;

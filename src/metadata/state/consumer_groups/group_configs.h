@@ -24,7 +24,8 @@ inline constexpr std::string_view kShareRenewConfig = "share.renew.acknowledge.e
 inline constexpr std::string_view kDeadTopicConfig = "errors.deadletterqueue.topic.name";
 
 inline constexpr std::chrono::milliseconds kGroupSessionTimeout{45'000};
-/// Kafka's. Clients rely on it: librdkafka gives up on a heartbeat after the interval (docs/internals/adr/0043).
+/// Kafka's default. Clients rely on it: librdkafka gives up on a heartbeat after the interval
+/// (docs/internals/adr/0043).
 inline constexpr std::chrono::milliseconds kGroupHeartbeatInterval{5'000};
 
 /// The configs that are set. The result lives as long as the view.
@@ -42,17 +43,18 @@ struct GroupTiming {
 GroupTiming consumer_timing(const GroupConfigs& configs);
 GroupTiming share_timing(const GroupConfigs& configs);
 
-/// Of a work queue that a share group creates: Kafka's defaults.
+/// The settings of a work queue that a share group creates: Kafka's defaults.
 inline QueueSettings share_queue_settings() { return {.max_attempts = 5, .in_flight = 2'000, .of_share_group = true}; }
 
-/// The settings in effect for a work queue of `topic`: the configs of its share group override its own. They have a
-/// subscriber only if the dead-letter topic comes from the configs, which do not say for which topics it is meant.
+/// The settings in effect for a work queue of `topic`: the configs of its share group override its own. The result has
+/// a subscriber only if the dead-letter topic comes from the configs, because configs do not say for which source
+/// topics the dead-letter topic is meant.
 QueueSettings effective_settings(const View& view, std::string_view topic, std::string_view group, QueueSettings own);
 
 /// The group's state in the partition, if it is a work queue there. It lives as long as the view.
 const GroupInfo* find_queue(const View& view, const PartitionInfo& partition, std::string_view group);
 bool has_share_queue(const View& view, const PartitionInfo& partition, std::string_view group);
-/// All such partitions, ordered by topic and index.
+/// All partitions in which the share group has a work queue, ordered by topic and index.
 std::vector<PartitionPtr> share_partitions(const View& view, std::string_view group);
 /// The partition was added to a topic that the share group had already, so all its records are new to the group.
 bool was_added_under(const View& view, const PartitionInfo& partition, std::string_view group);

@@ -10,8 +10,8 @@
 namespace walrus::metadata {
 
 /// The Raft index of the last change of a share group or one of its work queues; for a name without a group, that of
-/// its configs. Nothing if it must stay: it has members, is a consumer group, or is a name with work queues
-/// but no group.
+/// its configs. Nothing if the name must not expire: its group has members or is a consumer group, or it has work
+/// queues but no group.
 std::optional<Version> last_use_of_group(const View& view, std::string_view name);
 
 Status expire_groups(Draft& draft, const ExpireGroups& command);

@@ -15,7 +15,7 @@
 namespace walrus::metadata {
 namespace {
 
-/// Records before `start` were trimmed.
+/// Moves the group up to `start`, because the records before it were trimmed.
 void advance_to_start(GroupInfo& group, Offset start) {
   if (group.offset >= start) return;
   group.offset = start;
@@ -47,7 +47,7 @@ void account(Draft& draft, const PartitionInfo& partition, const std::string& na
   is_shared ? ++count : --count;
 }
 
-/// `change` does not make a group one of a share group, or the reverse.
+/// Applies `change` to each group of the partition. `change` must not alter GroupInfo::of_share_group().
 void change_cursors(Draft& draft, const PartitionInfo& partition, const auto& change) {
   if (draft.groups(partition)->empty()) return;
   groups_for_writing(draft, partition).change_each([&](const std::string& name, GroupInfo& group) {
@@ -88,18 +88,18 @@ Status commit_cursor(Draft& draft, const CommitCursors::Position& position) {
   const bool known = groups->contains(name);
   const GroupInfo before = groups->get(name);
   if (position.forget()) {
-    // A group of the same name that was made since then stays.
+    // A group of the same name that was created after this proposal stays.
     const bool meant = known && name != kSharedGroup && position.revision() > before.revision;
     if (meant) erase_cursor(draft, *partition, name);
     return {};
   }
-  // Of one owner's proposals the last one counts, in whatever order they arrive. Without a revision, the highest offset
-  // counts.
+  // The last proposal of one owner wins, in whatever order the proposals arrive. Without a revision, the highest offset
+  // wins.
   const bool newer = position.revision() != 0 ? position.revision() > before.revision : offset > before.offset;
   if (!newer || position.generation() < before.generation) return {};
   // A mirror may have moved the cursor after its leader had read it.
   if (position.generation() == before.generation && offset < before.offset && !before.mirrored) return {};
-  // The partition's leader has checked the budget: it could not tell a refusal here from the loss of its leadership.
+  // The partition's leader checks the budget, because it could not tell a refusal here from the loss of its leadership.
   const bool budgeted = draft.level() >= kBudgetLevel && position.queue().settings().of_share_group();
   if (!known && !budgeted && count_limited_groups(draft, *groups) > limits::kMaxGroups) {
     return fail(ErrorCode::kInvalidArgument, fmt::format("a topic has at most {} groups", limits::kMaxGroups));
@@ -175,7 +175,7 @@ void advance_groups_to_start(Draft& draft, const PartitionInfo& partition) {
 
 void rewind_groups_to(Draft& draft, const PartitionInfo& partition, Offset end) {
   change_cursors(draft, partition, [end](GroupInfo& group) {
-    if (group.offset > end) ++group.generation;  // as a SEEK
+    if (group.offset > end) ++group.generation;  // as a SEEK does
     group.offset = std::min(group.offset, end);
     if (group.queue == nullptr) return;
     QueueInfo queue = *group.queue;

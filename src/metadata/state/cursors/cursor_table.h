@@ -10,20 +10,21 @@
 namespace walrus::metadata {
 
 Status commit_cursors(Draft& draft, const CommitCursors& command);
-/// Those that count towards limits::kMaxGroups, and GET's.
+/// Counts the groups that limits::kMaxGroups applies to, plus GET's cursor.
 std::size_t count_limited_groups(const View& view, const Groups& groups);
-/// Creates GET's cursor if it is missing. It does not move back.
+/// Creates GET's cursor if it is missing. The cursor never moves back.
 void advance_shared_cursor(Draft& draft, const PartitionInfo& partition, Offset offset);
 void put_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name, GroupInfo after);
-/// REQUIRES: it exists.
+/// REQUIRES: the cursor exists.
 void erase_cursor(Draft& draft, const PartitionInfo& partition, const std::string& name);
-/// The partition is deleted.
+/// Removes all cursors of a partition that is being deleted.
 void forget_cursors(Draft& draft, const PartitionInfo& partition);
-/// The cursor that has read furthest, if that is past `end`.
+/// The offset of the cursor that has read furthest, if that offset is past `end`.
 std::optional<Offset> cursor_past(const Draft& draft, const PartitionInfo& partition, Offset end);
 /// Moves cursors that had not read all trimmed records to the start of the partition.
 void advance_groups_to_start(Draft& draft, const PartitionInfo& partition);
-/// Records from `end` on were lost, as the topic's fsync policy allows: moves cursors that are past it back to it.
+/// Records from `end` on were lost, as the topic's fsync policy allows: moves cursors that are past `end` back to
+/// `end`.
 void rewind_groups_to(Draft& draft, const PartitionInfo& partition, Offset end);
 /// Every record from `base` up to `end` was lost: cursors at `base` continue at `end`.
 void move_groups_past_loss(Draft& draft, const PartitionInfo& partition, Offset base, Offset end);

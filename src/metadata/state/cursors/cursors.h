@@ -26,15 +26,16 @@ inline constexpr std::uint32_t kQueueUsersLevel = 7;
 /// How a work queue leases single records (docs/internals/adr/0007).
 struct QueueSettings {
   std::uint32_t lease_ms = limits::kLeaseTime / std::chrono::milliseconds(1);  ///< until a record is redelivered
-  std::uint32_t max_attempts = 0;                ///< then it goes to the dead-letter topic, or is dropped; 0: never
-  std::uint32_t retry_delay_ms = 0;              ///< before it is redelivered after a failure
+  std::uint32_t max_attempts = 0;                ///< attempts until a record is dead-lettered or dropped; 0: no limit
+  std::uint32_t retry_delay_ms = 0;              ///< before a failed record is redelivered
   std::uint32_t in_flight = limits::kMaxLeases;  ///< records leased at a time; 1: strictly in order
   std::string dead_topic = {};                   ///< empty: none
-  bool of_share_group = false;                   ///< a share group of Kafka clients has used it
-  // Whose ACLs decide about dead letters (dead_letter_rules.h). Nobody in settings from before kQueueUsersLevel.
+  bool of_share_group = false;                   ///< a share group of Kafka clients has used the queue
+  // The users whose ACLs decide about dead letters (dead_letter_rules.h). Unset in settings from before
+  // kQueueUsersLevel.
   std::optional<Principal> dead_topic_set_by = {};
-  std::optional<Principal> subscriber = {};  ///< has brought the queue into its share group
-  bool subscriber_wrote = false;             ///< and was allowed to write to the queue's topic then
+  std::optional<Principal> subscriber = {};  ///< the user who brought the queue into its share group
+  bool subscriber_wrote = false;             ///< the subscriber could write to the queue's topic at that time
 
   /// Whether a QueueFailure makes its record a dead letter.
   bool gives_up(const auto& failure) const {
@@ -55,9 +56,10 @@ struct QueueFailure {
   Offset offset;
   std::uint32_t attempts = 0;  ///< so far
   std::int64_t due_ms = 0;     ///< earliest redelivery, in milliseconds since 1970
-  bool rejected = false;       ///< it is a dead letter, whatever its attempts
-  /// The attempt was not the last by the limit of its time, and may have failed with another record: a lone attempt
-  /// does not set this. Even under a lower limit the record gets one more, alone. Not stored before kQueueUsersLevel.
+  bool rejected = false;       ///< the record is a dead letter, whatever its attempts
+  /// The failed attempt was not the last one under the `max_attempts` of that time, and another record may have caused
+  /// the failure: an attempt with a single record does not set this. Even if the limit was lowered since, the record
+  /// gets one more attempt, alone. Not stored before kQueueUsersLevel.
   bool before_last = false;
   friend bool operator==(const QueueFailure&, const QueueFailure&) = default;
 };
@@ -76,8 +78,8 @@ struct LeaseHolder {
 struct QueueLease {
   Offset first;
   std::uint32_t count = 0;
-  std::uint32_t attempts = 0;  ///< with this one
-  std::uint32_t left_ms = 0;   ///< from QueueInfo::handed_over_ms on
+  std::uint32_t attempts = 0;  ///< including this attempt
+  std::uint32_t left_ms = 0;   ///< the remaining lease time, from QueueInfo::handed_over_ms on
   LeaseHolder holder = {};
   bool before_last = false;  ///< as in QueueFailure
   friend bool operator==(const QueueLease&, const QueueLease&) = default;
@@ -94,7 +96,7 @@ struct QueueInfo {
 };
 
 struct GroupInfo {
-  Offset offset;                           ///< everything before it was delivered (of a work queue: is done)
+  Offset offset;                           ///< everything before it was delivered (in a work queue: is done)
   std::uint64_t generation = 0;            ///< grows with each SEEK; the offset moves back only when this grows
   std::uint64_t revision = 0;              ///< grows with each state that the group's owner has proposed
   std::shared_ptr<const QueueInfo> queue;  ///< null: a plain group
@@ -102,7 +104,7 @@ struct GroupInfo {
   std::uint64_t changed = 0;               ///< Raft index; only of a share group's queue, from kBudgetLevel on
   bool mirrored = false;                   ///< a mirror has copied it, and no client has used it here since
 
-  /// A work queue that a share group has never used is not one of its own, whatever its name.
+  /// A work queue that a share group has never used does not belong to that group, even if it has the group's name.
   bool of_share_group() const { return queue && queue->settings.of_share_group; }
 };
 /// The first metadata level that keeps GroupInfo::reads.
@@ -128,9 +130,9 @@ inline std::uint64_t lag_of(const GroupInfo& group, Offset start, Offset end) {
   return lag;
 }
 
-/// By name.
+/// The groups of one partition, by name.
 struct Groups : SharedMap<std::string, GroupInfo> {
-  std::size_t of_share_groups = 0;  ///< how many of them
+  std::size_t of_share_groups = 0;  ///< how many of the groups are queues of share groups
 };
 
 }  // namespace walrus::metadata

@@ -16,12 +16,12 @@ Access::Client client_of(const Principal& principal) {
       .user = principal.user, .address = principal.address, .subject = principal.subject, .groups = principal.groups};
 }
 
-/// The user has more groups than are stored, and one of the others may have any ACL.
+/// The user has more groups than are stored, and a group that is not stored may have any ACL.
 bool lacks_stored_groups(const Principal& principal) {
   return principal.groups.size() == Principal::kMaxGroups && has_unknown_groups(principal.groups);
 }
 
-/// For an error about the user's ACLs.
+/// A remark to append to an error about the user's ACLs.
 std::string note_on_groups(const Principal& principal) {
   if (lacks_stored_groups(principal)) {
     return fmt::format(" (of more than {} groups not all are stored, so the user may be in any)",

@@ -17,12 +17,12 @@ bool principal_may(const View& view, const Principal& principal, Operation opera
 /// kRefused if the topic takes no dead letters from anybody.
 Status check_takes_dead_letters(const View& view, std::string_view dead_topic);
 
-/// For a queue of `topic` with these effective settings. The error names the cause and the way out. Settings that do
-/// not say who has set the dead-letter topic pass.
+/// Checks that a queue of `topic` with these effective settings may write dead letters. The error names the cause and
+/// the remedy. Settings that do not say who has set the dead-letter topic pass.
 Status check_dead_letters(const View& view, std::string_view topic, const QueueSettings& settings);
 
-/// The share group's queue has no subscriber, being older than ACLs or than kQueueUsersLevel. Or its subscriber holds
-/// its dead letters back, and `member` would not.
+/// True if the share group's queue has no subscriber, because it is older than the ACLs or than kQueueUsersLevel. Also
+/// true if the subscriber's ACLs block the queue's dead letters, and those of `member` would not.
 bool should_replace_subscriber(const View& view, const PartitionInfo& partition, std::string_view group,
                                const Principal& member);
 

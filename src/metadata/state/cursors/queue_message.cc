@@ -84,7 +84,7 @@ Result<QueueInfo> queue_from(const QueueState& message, Offset offset) {
   for (int i = 0; i + 1 < message.done_size(); i += 2) {
     const OffsetRange range{.begin = Offset(message.done(i)), .end = Offset(message.done(i)) + message.done(i + 1)};
     if (range.begin < min_offset || range.end <= range.begin) return corrupt();
-    min_offset = range.end + 1;  // neighbours would be one range
+    min_offset = range.end + 1;  // adjacent ranges would have been merged
     queue.done.push_back(range);
   }
   min_offset = offset;

@@ -10,18 +10,18 @@
 
 namespace walrus::metadata {
 
-/// Each group separately; the first refusal is reported.
+/// Copies each group separately; the first refusal is reported.
 Status copy_offsets(Draft& draft, Version index, MirrorInfo& mirror, const ChangeMirror::CopyOffsets& command);
 
-/// What a group gets here for its offset at the source. Nothing if the group is its own in this partition. `group` may
-/// be null.
+/// The offset that a group gets here for its offset at the source. Nothing if the mirror must not replace it: a client
+/// has committed or has a pending offset in this partition, or the group is a share group here. `group` may be null.
 std::optional<Offset> copied_offset(const ConsumerGroup* group, const MirrorProgress& progress, Offset at_source);
-/// The same for a share group.
+/// As copied_offset(), for a share group.
 std::optional<Offset> copied_share_offset(const View& view, std::string_view group, const MirrorProgress& progress,
                                           Offset at_source);
 
-/// Marks all offsets in the topic as copied, so that the source's replace them, and lowers them to the ends of the
-/// copies. REQUIRES: the topic is mirrored.
+/// Marks all offsets in the topic as copied, so that the source's offsets replace them, and lowers them to the ends of
+/// the copies. REQUIRES: the topic is mirrored.
 void mark_offsets_as_copied(Draft& draft, Version index, const TopicInfo& topic);
 
 }  // namespace walrus::metadata

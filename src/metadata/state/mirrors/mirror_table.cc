@@ -42,7 +42,7 @@ Status remove_mirror(Draft& draft, const std::string& name, const MirrorInfo& mi
     return fail(ErrorCode::kRefused,
                 fmt::format("mirror {} still has topics: promote them, or pause it and delete them", name));
   }
-  // Its topics may need its DENYs, so no other mirror may remove them from now on.
+  // The mirror's former topics may need the DENYs that it copied, so no other mirror may remove those from now on.
   const std::shared_ptr<const std::set<Acl>> left = mirror.acls;
   const auto is_left_deny = [&](const Acl& acl) { return acl.deny && left->contains(acl); };
   draft.mirrors_for_writing().by_name.erase(name);
@@ -68,7 +68,7 @@ void take_reports(Draft& draft, MirrorInfo& mirror, const ChangeMirror::Report& 
     trim.set_before(std::min(progress.source_start(), progress.end()));
     trim.set_exact(true);
     const bool follows = !mirror.config.keeps_deleted() && !mirror.config.paused() && !progress.stopped();
-    if (follows && Offset(trim.before()) > partition->start()) (void)trim_topic(draft, trim);  // it exists
+    if (follows && Offset(trim.before()) > partition->start()) (void)trim_topic(draft, trim);  // the partition exists
   }
 }
 

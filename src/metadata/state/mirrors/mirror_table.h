@@ -13,7 +13,7 @@ Status change_mirror(Draft& draft, Version index, const ChangeMirror& command);
 
 /// Whether the command may give the topic its new partitions.
 Status check_mirrored(const Draft& draft, const TopicInfo& topic, const SetPartitions& command);
-/// The partition has just been created for the mirror. `position`: among the new ones of `mirrored`.
+/// The partition has just been created for the mirror. `position`: its index among the new partitions of `mirrored`.
 void add_mirrored(Draft& draft, const PartitionInfo& partition, const MirroredPartitions& mirrored, int position);
 /// The partition is about to be deleted.
 void forget_mirrored(Draft& draft, const PartitionInfo& partition);

@@ -23,10 +23,10 @@ inline constexpr std::uint32_t kMirrorLevel = 9;
 /// From this level on promotions are recorded, and a mirror records how recently it has seen the source's topics.
 inline constexpr std::uint32_t kPromotionLevel = 10;
 
-/// The problem of a partition that is halted.
+/// The problem that a halted partition reports.
 inline constexpr std::string_view kHaltedProblem =
     "its promotion has not finished: promote it again, or resume the mirror";
-/// The problem of a partition that is reversing, unless a step of that has failed.
+/// The problem that a reversing partition reports, unless a step of the reversal has failed.
 inline constexpr std::string_view kReversingProblem = "its reversal has not finished";
 
 using ReversalPtr = std::shared_ptr<const Reversal>;
@@ -39,16 +39,17 @@ struct MirrorInfo {
   std::int64_t topics_ms = 0;      ///< all topics and partitions that the source had at that time are here; 0: never
   Version configs_read_after = 0;  ///< the source's configs were last read after this version
   std::vector<MirrorNotice> notices;
-  SharedSet<std::string> promoted;                       ///< names of topics
-  SharedMap<PartitionId, MirrorProgressPtr> partitions;  ///< all of the topics that name this mirror
-  SharedMap<PartitionId, ReversalPtr> reversals;         ///< by topic: those that have not finished
-  std::shared_ptr<const std::set<Acl>> acls = std::make_shared<const std::set<Acl>>();  ///< that it has copied
+  SharedSet<std::string> promoted;                       ///< the names of the topics that were promoted
+  SharedMap<PartitionId, MirrorProgressPtr> partitions;  ///< all partitions of the topics that name this mirror
+  SharedMap<PartitionId, ReversalPtr> reversals;         ///< the unfinished reversals, by topic
+  std::shared_ptr<const std::set<Acl>> acls = std::make_shared<const std::set<Acl>>();  ///< copied by this mirror
 
-  /// How often a partition that moves reports its progress. All together make at most a thousand reports a second.
+  /// How often a partition whose copy advances reports its progress. All partitions together make at most a thousand
+  /// reports a second.
   std::chrono::milliseconds report_interval() const {
     return std::chrono::milliseconds(std::max<std::size_t>(1'000, partitions.size()));
   }
-  /// The same for one that does not move.
+  /// How often a partition whose copy does not advance reports its progress.
   std::chrono::milliseconds idle_report_interval() const {
     return std::max(report_interval(), std::min(5 * report_interval(), std::chrono::milliseconds(60'000)));
   }
@@ -59,9 +60,9 @@ using PromotionPtr = std::shared_ptr<const PromotionRecord>;
 
 struct Mirrors {
   std::map<std::string, MirrorPtr, std::less<>> by_name;
-  SharedMap<Version, PromotionPtr> promotions;  ///< the latest ones, also of mirrors that were removed
+  SharedMap<Version, PromotionPtr> promotions;  ///< the latest promotions, also of mirrors that were removed
   std::size_t promotion_bytes = 0;
-  SharedMap<PartitionId, Version> last_promotions;  ///< by topic, among those
+  SharedMap<PartitionId, Version> last_promotions;  ///< each topic's last entry in `promotions`
 };
 
 /// Null when there is none.
@@ -69,7 +70,7 @@ MirrorPtr find_mirror(const View& view, std::string_view name);
 /// Null unless the partition is mirrored.
 MirrorProgressPtr find_progress(const View& view, const PartitionInfo& partition);
 std::vector<TopicPtr> topics_of(const View& view, const MirrorInfo& mirror);
-/// Whether the partition of a reversal has records that its source has not.
+/// Whether the partition of a reversal has records that its source lacks.
 inline bool has_extra_records(const Reversal::Partition& partition) { return partition.former_end() > partition.cut(); }
 /// The topic that is being filled with the reversal's extra records. Null if there is none, or it is gone.
 TopicPtr find_set_aside(const View& view, const MirrorInfo& mirror, const Reversal& reversal);
@@ -78,16 +79,16 @@ bool is_copied_acl(const View& view, const Acl& acl);
 /// The groups that have an offset which the mirror has copied, in one of these topics.
 std::set<std::string> copied_groups(const View& view, const std::vector<TopicPtr>& topics);
 
-/// Retention deletes no record from this offset on: the source of a mirrored partition still has them.
+/// Retention deletes no record from this offset on: the source of a mirrored partition still has those records.
 Offset retention_limit(const View& view, const PartitionInfo& partition);
 /// Compaction takes no segment that was sealed after this version: the source may have stopped compacting since.
 Version compaction_limit(const View& view, const PartitionInfo& partition);
 
-/// kRefused, for a client that writes to a mirrored topic, or a mirror that writes to another one.
+/// kRefused, for a client that writes to a mirrored topic, or a mirror that writes to a topic that it does not mirror.
 Error wrong_writer(const TopicInfo& topic);
 
-/// For a state that is older than the log, or newer: the mirrors are paused, and their progress is what is certain.
-/// REQUIRES: each partition has its restored_end.
+/// For a restored state, which may be older or newer than the partitions' logs: pauses the mirrors, and cuts their
+/// progress back to what is certain. REQUIRES: each partition has its restored_end.
 void pause_restored_mirrors(Snapshot& snapshot);
 
 }  // namespace walrus::metadata

@@ -29,8 +29,8 @@ void prepare_reversal(const Draft& draft, const MirrorInfo& mirror, const TopicI
   }
 }
 
-/// Before the topics are promoted. A partition that the mirror has added after the halt gets its last report as the
-/// cut.
+/// Called before the topics are promoted. For a partition that the mirror has added after the halt, the cut is the end
+/// in its last report.
 void record_promotion(Draft& draft, Version index, const MirrorInfo& mirror, const PromotionRecord& proposed) {
   PromotionRecord record = proposed;
   record.set_version(index);

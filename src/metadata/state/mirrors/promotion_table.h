@@ -7,7 +7,7 @@
 namespace walrus::metadata {
 
 void promote_topics(Draft& draft, Version index, MirrorInfo& mirror, const ChangeMirror::Promote& command);
-/// The oldest records go if all together are too large.
+/// Stores the record. The oldest records are dropped if all together exceed limits::kMaxPromotionBytes.
 void keep_promotion(Draft& draft, PromotionRecord record);
 
 /// `draft` outlives the steps.

@@ -26,8 +26,9 @@ PartitionPtr partition_at(const Draft& draft, const TopicInfo& topic, int index)
   return draft.find_partition(topic, static_cast<std::uint32_t>(index));
 }
 
-/// Compaction may then have removed an older value for the sake of a record that the source does not have. A pass that
-/// has failed, or that a change of options has ended, leaves no trace of how far it has read.
+/// True if compaction may have read past `cut`. It may then have removed an older value for the sake of a record that
+/// the source does not have. A pass that has failed, or that a change of options has ended, leaves no trace of how far
+/// it has read.
 bool may_be_cleaned_past(const PartitionInfo& partition, Offset cut) {
   const SegmentInfo* const segment = partition.holding(cut);
   if (partition.segments.cleaned().empty() || segment == nullptr || !segment->sealed()) return false;
@@ -36,7 +37,8 @@ bool may_be_cleaned_past(const PartitionInfo& partition, Offset cut) {
          cleaning.failures > 0 || partition.topic->options_version > partition.after(*segment).opened().value();
 }
 
-/// The sites have parted before the source's cut if this one has lost records that the source had copied.
+/// Finds where the two sites diverge. That is before the source's cut if this site has lost records that the source had
+/// copied.
 Status find_parting(const Draft& draft, const PartitionInfo& partition, Reversal::Partition& plan) {
   if (draft.transaction_floor(partition)) {
     return fail(ErrorCode::kConflict, fmt::format("partition {} has an open transaction", partition.index));
@@ -96,7 +98,8 @@ Status check_sealed_end(const PartitionInfo& partition, const Reversal& reversal
   return fail(ErrorCode::kConflict, fmt::format("the extra records of partition {} are not sealed", partition.index));
 }
 
-/// The topic has the same partitions and offsets as the one whose records it gets, and keeps them for ever.
+/// The new topic has the same partitions and offsets as the topic whose records it gets, and keeps the records for
+/// ever.
 Status create_set_aside(Draft& draft, Version index, const TopicInfo& topic, Reversal& reversal) {
   const std::string suffix = fmt::format(".set-aside-{}", index);
   SetPartitions command;
@@ -167,7 +170,7 @@ Status check_all_set_aside(const Draft& draft, const MirrorInfo& mirror, const R
   return topic ? Status() : fail(ErrorCode::kConflict, "the topic with the extra records is gone");
 }
 
-/// The open segment of each partition that is to be truncated.
+/// The next open segment of each partition that is to be truncated, by the partition's index.
 Result<std::map<int, SegmentInfo>> plan_truncations(const Draft& draft, Version index, const TopicInfo& topic,
                                                     const Reversal& reversal) {
   std::map<int, SegmentInfo> next_segments;
@@ -226,7 +229,7 @@ Status finish_reversal(Draft& draft, Version index, const TopicPtr& topic, Rever
     put_progress(mirror, progress_after(draft, *partition_at(draft, *topic, i), reversal));
   }
   mark_offsets_as_copied(draft, index, *topic);
-  replace_topic(draft, std::make_shared<const TopicInfo>(*topic), topic->partitions);  // the leaders take note
+  replace_topic(draft, std::make_shared<const TopicInfo>(*topic), topic->partitions);  // so the leaders see a change
   end_reversal(draft, index, mirror, topic->id);
   PromotionRecord record;
   record.set_version(index);

@@ -12,8 +12,7 @@ namespace walrus::metadata {
 /// kConflict: the state is not the one for which the step was planned. REQUIRES: the mirror exists.
 Status reverse_topic(Draft& draft, Version index, const std::string& mirror, const ChangeMirror::Reverse& command);
 
-/// If the topic has an unfinished reversal, that is dropped. The records that were set aside so far stay in their
-/// topic.
+/// Drops the topic's unfinished reversal, if it has one. The records that were set aside so far remain in their topic.
 void end_reversal(Draft& draft, Version index, MirrorInfo& mirror, PartitionId topic);
 
 }  // namespace walrus::metadata

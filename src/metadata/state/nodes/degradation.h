@@ -19,7 +19,7 @@ enum class Degradation : std::uint8_t {
   kDiskFailing = 6,  ///< writes or syncs give errors
 };
 inline constexpr Degradation kLastDegradation = Degradation::kDiskFailing;
-/// From this metadata level on there is kDiskFailing, and the metadata does not grow on full disks (full_disks.h).
+/// From this metadata level on kDiskFailing exists, and the metadata does not grow on full disks (full_disks.h).
 inline constexpr std::uint32_t kDiskLevel = 10;
 /// The first metadata level that records degradation.
 inline constexpr std::uint32_t kDegradationLevel = 3;

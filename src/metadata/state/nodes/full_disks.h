@@ -14,15 +14,15 @@ inline constexpr std::string_view kFullDiskAdvice =
 
 bool any_disk_is_full(const View& view);
 
-/// kDiskFull, with the nodes, when too few followers of the open segment are up and have space for a quorum. Its leader
-/// judges its own disk.
+/// kDiskFull, naming the full nodes, when the open segment lacks a quorum of replicas that are up and have space. The
+/// segment's leader counts as having space: it checks its own disk.
 Status check_follower_space(const View& view, const PartitionInfo& partition);
 
 /// The leader and a quorum of the partition's next segment would have space. The nodes in `full` have none, whatever
 /// the node table says.
 bool next_segment_has_space(const View& view, const PartitionInfo& partition, std::span<const NodeId> full);
 
-/// kDiskFull, with the nodes, when no majority of the voters has space: the metadata must not grow then.
+/// kDiskFull, naming the full nodes, when no majority of the voters has space: the metadata must not grow then.
 Status check_voter_space(const View& view);
 
 }  // namespace walrus::metadata

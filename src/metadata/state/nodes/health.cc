@@ -25,7 +25,7 @@ std::uint64_t count_groups_behind(const View& view, const PartitionInfo& partiti
   return static_cast<std::uint64_t>(std::ranges::count_if(*view.groups(partition), is_behind));
 }
 
-/// True if it has added one.
+/// True if it has added a problem.
 bool add_write_problem(const View& view, const PartitionInfo& partition, const std::set<NodeId>& unreachable,
                        Problems& problems) {
   const auto add = [&](std::string_view cause, std::string_view advice) {
@@ -95,7 +95,7 @@ std::uint64_t count_lacking_replicas(const View& view, NodeId node) {
       for (const SegmentInfo& segment : partition->segments.local()) {
         if (segment.has_replica(node) && (segment.sealed() || view.original(segment, node))) continue;
         if (segment.state == SegmentState::kSealing) continue;
-        const std::size_t up = count_replicas_up(view, segment);  // without one there is nothing to copy
+        const std::size_t up = count_replicas_up(view, segment);  // with no replica up there is nothing to copy
         if (up > 0 && up < std::min<std::size_t>(partition->topic->replicas_wanted, nodes)) ++lacking;
       }
     }

@@ -28,8 +28,8 @@ inline void write_listeners(const NamedListeners& listeners, ListenerList& list)
   }
 }
 
-/// For a client that connects through `listener`; empty when the node has none of that name. Where either side has no
-/// names the first listener is used, so that names can be introduced node by node.
+/// The node's address for a client that connects through `listener`; empty when the node has no listener of that name.
+/// Where either side has no names the first listener is used, so that names can be introduced node by node.
 inline std::string_view kafka_address(const NodeInfo& node, std::string_view listener) {
   if (listener.empty() || node.listeners.empty()) return node.kafka_address;
   const auto found = node.listeners.find(listener);

@@ -42,7 +42,7 @@ void write_node(const NodeInfo& from, Snapshot::Node& to) {
   to.set_trouble(static_cast<std::uint32_t>(from.degradation));
 }
 
-/// A later Raft id of a disk is its first one plus a version of the metadata. So no earlier one is ever taken back.
+/// A later Raft id of a disk is its first id plus a version of the metadata. So a disk never returns to an earlier id.
 bool is_later_raft_id(const Draft& draft, const NodeInfo& node, RaftId id) {
   return draft.level() >= kRejoinLevel && id.value() - node.raft_id.value() <= draft.version();
 }

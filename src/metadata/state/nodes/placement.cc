@@ -143,7 +143,7 @@ bool needs(const View& view, const SegmentInfo& segment, NodeId node) {
   };
   const auto others = static_cast<std::size_t>(std::ranges::count_if(segment.replicas, counts));
   if (segment.sealed()) return others == 0 && segment.end > segment.base;
-  // Of E replicas with an ack quorum of E/2+1 the end is found with E - (E/2+1) + 1 responses.
+  // With E replicas and an ack quorum of E/2+1, finding the end takes E - (E/2+1) + 1 responses.
   const std::size_t replicas = segment.replicas.size();
   return others < replicas - replicas / 2 && view.original(segment, node);
 }
@@ -202,7 +202,7 @@ bool must_hand_over(const View& view, const PartitionInfo& partition) {
 
 bool leads_what_others_can(const View& view, NodeId node) {
   if (count_led(view.segments_led(), node) == 0) return false;
-  for (std::size_t i = View::kBuckets; i-- > 0;) {  // a node hands the last buckets over last
+  for (std::size_t i = View::kBuckets; i-- > 0;) {  // a node hands over the last hash buckets last
     for (const auto& [name, partition] : view.bucket(i).partitions) {
       const bool leads = partition->last().leader == node && partition->last().state == SegmentState::kOpen;
       if (leads && must_hand_over(view, *partition)) return true;

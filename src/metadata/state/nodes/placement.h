@@ -23,18 +23,20 @@ inline constexpr std::uint32_t kTransferLevel = 5;
 /// ones.
 std::vector<NodeId> placement_order(const Nodes& nodes, NodeId previous, std::span<const NodeId> avoid = {});
 
-/// The same with `leader` first, if it is among them, and the nodes after it next, spread over racks.
+/// As placement_order(), but `leader` comes first if it is a candidate. The nodes after it follow, spread over racks.
 std::vector<NodeId> placement_led_by(const Nodes& nodes, NodeId leader, std::span<const NodeId> avoid = {});
 
-/// The node that leads the fewest of those that are up and not draining, the lowest id among equals. Nodes in `avoid`
-/// are left out, and degraded ones while there is another one. 0 when there is none.
+/// Among the nodes that are up and not draining, the node that leads the fewest segments; the lowest id wins a tie.
+/// Nodes in `avoid` are left out, and so are degraded nodes while any other is left. 0 when there is no such node.
 NodeId least_loaded(const Nodes& nodes, const SegmentsLed& led, std::span<const NodeId> avoid = {});
 
 /// The leader of the next segment of a partition that keeps its leader: the current one, unless it is draining, not up,
-/// degraded or in `avoid`, or leads too many segments: over 1.2 times the average, and 2 more than its successor.
+/// degraded or in `avoid`, or leads too many segments: over 1.2 times the average, and at least 2 more than the node
+/// that would replace it.
 NodeId leader_to_keep(const Nodes& nodes, const SegmentsLed& led, NodeId current, std::span<const NodeId> avoid);
 
-/// The same for a partition whose leader rotates: the node after the current leader, unless another one leads fewer.
+/// The leader of the next segment of a partition whose leader rotates: the node after the current leader, unless
+/// another node leads at least 2 segments fewer.
 NodeId next_rotating_leader(const Nodes& nodes, const SegmentsLed& led, NodeId current, std::span<const NodeId> avoid);
 
 /// A segment does not open on fewer nodes than this: a majority of the replicas that are wanted, or of the voters that
@@ -47,7 +49,7 @@ std::size_t fewest_replicas(const Nodes& nodes, std::size_t wanted);
 std::vector<NodeId> next_candidates(const View& view, const PartitionInfo& partition, std::span<const NodeId> avoid);
 
 /// The first `wanted` candidates. If they are too few for a segment, the draining and then the degraded nodes are
-/// added. kUnavailable if those are too few, too.
+/// added. kUnavailable if they are still too few.
 Result<std::vector<NodeId>> replicas_from(const Nodes& nodes, std::vector<NodeId> candidates, std::size_t wanted);
 
 /// The segment cannot do without the node: no other node that is up holds it, or, before it is sealed, the other
@@ -55,10 +57,10 @@ Result<std::vector<NodeId>> replicas_from(const Nodes& nodes, std::vector<NodeId
 bool needs(const View& view, const SegmentInfo& segment, NodeId node);
 
 /// The number of segments that would have too few replicas without the node: fewer, on nodes that are up and not
-/// draining, than their topics want and such nodes could hold.
+/// draining, than their topics want, or than there are such nodes if that number is lower.
 std::uint64_t thin_without(const View& view, NodeId node);
 
-/// As many nodes that are up, and not draining, hold the sealed segment as its topic wants.
+/// The sealed segment has at least as many holders that are up and not draining as its topic wants.
 bool enough_holders(const View& view, const PartitionInfo& partition, const SegmentInfo& segment);
 
 /// A node other than `node` holds the sealed segment and is up.
@@ -72,7 +74,7 @@ bool better_placement_exists(const View& view, const PartitionInfo& partition, s
 
 /// The leader of the partition's open segment is degraded, and a healthy node would lead the next one.
 bool must_hand_over(const View& view, const PartitionInfo& partition);
-/// The same for any partition that `node` leads.
+/// True if must_hand_over() is true for some partition that `node` leads.
 bool leads_what_others_can(const View& view, NodeId node);
 
 /// The replicas in `slow` lag too far on the partition's open segment. True when a new segment would do better: its

@@ -22,7 +22,7 @@ std::size_t count_racks(const Nodes& nodes, std::span<const NodeId> among);
 /// their order.
 void spread_over_racks(const Nodes& nodes, std::span<NodeId> order, std::span<const NodeId> taken = {});
 
-/// Those of `among` whose rack has the most of them: removing one of these harms the spread least.
+/// The nodes of `among` in the racks that have the most of its nodes. Removing one of them harms the spread least.
 std::vector<NodeId> in_fullest_racks(const Nodes& nodes, std::span<const NodeId> among);
 
 }  // namespace walrus::metadata

@@ -1,4 +1,4 @@
-// Finds the partitions that differ between two views. Buckets that the views share are skipped. Pure; any thread.
+// Finds the partitions that differ between two views. Hash buckets that the views share are skipped. Pure; any thread.
 #pragma once
 
 #include <cstddef>

@@ -20,20 +20,22 @@ struct Checkpoint {
 struct CleaningPass {
   Version began = 0;  ///< Raft index; it names the pass
   NodeId cleaner = {};
-  Offset dirty_end = {};                ///< keys are mapped up to here at most; a sealed segment ends there
-  Offset tombstones_before = {};        ///< those before it are removed
-  std::vector<Offset> boundaries = {};  ///< no cleaned segment reaches across one; ascending
-  /// Complete on its holders, and being copied to more. Readers do not see it yet.
+  Offset dirty_end = {};                ///< the pass maps keys up to here at most; a sealed segment ends here
+  Offset tombstones_before = {};        ///< tombstones before this offset are removed
+  std::vector<Offset> boundaries = {};  ///< offsets that no cleaned segment may span; ascending
+  /// The cleaned segment that is complete on its holders, and is being copied to more nodes. Readers do not see it yet.
   std::optional<SegmentInfo> staged = {};
 };
 
 struct Cleaning {
-  Offset clean_end = {};  ///< before it no key has two records
-  /// Of the next cleaned segment. One with a lower id that the partition does not list will never be listed again.
+  Offset clean_end = {};  ///< before this offset no key has two records
+  /// The id of the next cleaned segment. A cleaned segment with a lower id that the partition does not list will never
+  /// be listed again.
   SegmentId next_id = kFirstCleanedId;
-  /// Since its index, each tombstone before its offset has been the oldest record of its key. Ascending.
+  /// Since a checkpoint's index, each tombstone before its offset has been the oldest record of its key. Ascending.
   std::vector<Checkpoint> tombstones = {};
-  /// Batches before its offset may have lost their producer. A segment began there, and the index was its epoch.
+  /// Compaction may have removed the producer from batches before this offset. A segment began at the offset, and the
+  /// index was that segment's epoch.
   Checkpoint producers_from = {};
   /// Replaces producers_from once it is old enough. Its segment may have been merged with others by then.
   Checkpoint next_producers_from = {};

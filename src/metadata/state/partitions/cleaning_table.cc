@@ -22,7 +22,7 @@ Cleaning& cleaning_for_writing(PartitionInfo& partition) {
   return *copy;
 }
 
-/// Whatever was written under the present id is listed by now, or never will be.
+/// Moves on to the next id. A segment that was written under the present id is listed by now, or never will be.
 void use_next_id(Cleaning& cleaning) {
   cleaning.next_id = SegmentId(cleaning.next_id.value() + 1);
   if (cleaning.pass) cleaning.pass->staged.reset();
@@ -38,13 +38,13 @@ Result<std::shared_ptr<PartitionInfo>> partition_in_pass(const Draft& draft, con
   return std::make_shared<PartitionInfo>(*partition);
 }
 
-/// Positions in the partition's list.
+/// The segments that a cleaned segment replaces, as a range of positions in the partition's list.
 struct CleanedInputs {
   std::size_t first;
   std::size_t end;
 };
 
-/// The segments that `cleaned` would replace. They are sealed, and only cleaned ones come before them.
+/// The segments that `cleaned` would replace. They are sealed, and only cleaned segments come before them.
 std::optional<CleanedInputs> inputs_of(const SegmentList& segments, const SegmentInfo& cleaned) {
   const auto first = std::ranges::find(segments, cleaned.epoch, &SegmentInfo::opened);
   const auto last = std::ranges::find(first, segments.end(), cleaned.last_input, &SegmentInfo::number);
@@ -147,7 +147,7 @@ Status swap_cleaned(Draft& draft, const SwapCleaned& command) {
                 fmt::format("{} nodes hold the cleaned segment, which needs {}", staged->replicas.size(), quorum));
   }
   for (std::size_t i = inputs->first; i < inputs->end; ++i) {
-    if (partition->segments[i].lost()) --draft.lost_segments_for_writing();  // after the cleaner had read it
+    if (partition->segments[i].lost()) --draft.lost_segments_for_writing();  // lost after the cleaner had read it
   }
   if (draft.backup().frozen) draft.backup_for_writing().replaced.push_back(draft.find_partition(partition->id));
   partition->segments.replace(inputs->first, inputs->end, *staged);
@@ -175,7 +175,7 @@ Status end_cleaning(Draft& draft, Version index, const EndCleaning& command) {
     cleaning.clean_end = clean_end;
     std::erase_if(cleaning.tombstones, [&](const Checkpoint& each) { return each.offset <= pass->tombstones_before; });
     if (command.found_tombstones()) {
-      // The older checkpoints stay as they are, so tombstones expire however often passes come.
+      // The older checkpoints stay as they are, so tombstones expire however often passes run.
       if (cleaning.tombstones.size() >= limits::kMaxTombstoneCheckpoints) cleaning.tombstones.pop_back();
       cleaning.tombstones.push_back({.offset = clean_end, .index = index});
     }

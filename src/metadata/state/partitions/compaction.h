@@ -10,8 +10,9 @@ namespace walrus::metadata {
 /// From this metadata level on, compacted topics are cleaned.
 inline constexpr std::uint32_t kCompactionLevel = 5;
 
-/// A node serves a compacted topic only from a view that was current at most so long ago. An older view may list
-/// records whose tombstones are gone. Tombstones are kept this much longer than `delete.retention.ms`.
+/// The maximum age of a view from which a node serves a compacted topic, counted from when the view was last current.
+/// An older view may list records whose tombstones are gone. Tombstones are kept this much longer than
+/// `delete.retention.ms`.
 std::uint64_t max_view_age_ms(const TopicInfo& topic);
 
 /// The base of the first segment that cannot be cleaned, whatever its age: it is open or lost, or may have records of

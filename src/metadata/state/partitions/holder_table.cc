@@ -20,7 +20,7 @@ struct Holding {
   NodeId node;
 };
 
-/// The segment, if it is sealed and the node is there with the disk of this incarnation.
+/// The segment that the command names, if it is sealed and the command's node still has the disk of that incarnation.
 template <class Command>
 Result<Holding> find_holding(const Draft& draft, const Command& command) {
   const PartitionPtr partition = draft.find_partition(PartitionId(command.topic_id()));
@@ -45,7 +45,7 @@ Status add_holder(Draft& draft, const AddHolder& command) {
     return fail(ErrorCode::kConflict, "copies of the segment were discarded since this one was begun");
   }
   const Discard* discard = segment.discard_of(holding.node);
-  // If all other replicas are lost, this one is listed although its discard is decided.
+  // If all other replicas are lost, this replica is listed although it was to be discarded.
   if (discard != nullptr && !segment.lost()) return fail(ErrorCode::kConflict, "the copy is to be discarded");
   if (segment.lost()) --draft.lost_segments_for_writing();
   auto partition = std::make_shared<PartitionInfo>(*holding.partition);
@@ -65,7 +65,7 @@ Status drop_holder(Draft& draft, Version index, const DropHolder& command) {
   auto partition = std::make_shared<PartitionInfo>(*holding.partition);
   SegmentInfo& changed = segment_for_writing(*partition, holding.segment->id);
   std::erase(changed.replicas, holding.node);
-  changed.discarded = index;  // an AddHolder from before may still be in flight
+  changed.discarded = index;  // an earlier AddHolder may still be in flight
   draft.put_partition(std::move(partition));
   return {};
 }

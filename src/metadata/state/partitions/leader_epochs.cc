@@ -12,11 +12,13 @@
 namespace walrus::metadata {
 namespace {
 
-/// Of a partition. Before the oldest of them, each segment's end counts as one.
+/// The most truncations that a partition remembers. Before the oldest of them, each segment's end counts as a
+/// truncation.
 constexpr std::size_t kMaxTruncations = 16;
 constexpr std::size_t kMaxFormerTopics = 1'000;
 
-/// A segment that was merged into a cleaned one ends with that. A lower end would rewind the client.
+/// A segment that was merged into a cleaned one ends where the cleaned segment ends. A lower end would rewind the
+/// client.
 Offset end_of_segment(const PartitionInfo& partition, SegmentId number) {
   const SegmentInfo& segment = *partition.segments.from_number(number);
   return segment.cleaned() || segment.id == number ? segment.end : partition.start();

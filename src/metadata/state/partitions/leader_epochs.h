@@ -27,11 +27,12 @@ Result<Offset> epoch_end(const View& view, const PartitionInfo& partition, Segme
 
 /// Records that the log may have been longer than the base of its open segment.
 void record_truncation(PartitionInfo& partition);
-/// When the level is reached: nothing is known about the seals before it.
+/// Called when the cluster reaches kTruncationsLevel. Nothing is known about earlier seals, so each counts as a
+/// truncation.
 void begin_recording_truncations(Draft& draft);
 
-/// For a state that is older than what clients may have seen: all their epochs end at `end`, and the partition's next
-/// ones are higher. With kNoEpochEnd, they end where the open segment is sealed.
+/// For a state that is older than what clients may have seen: all leader epochs that clients know end at `end`, and the
+/// partition's next epochs are higher. With kNoEpochEnd, the old epochs end where the open segment is sealed.
 void end_all_epochs(Snapshot::Topic& partition, Offset end, std::int64_t now_ms);
 
 /// librdkafka ignores a leader whose epoch is lower than the one that it knows for that name, even with another topic

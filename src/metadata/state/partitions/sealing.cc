@@ -18,7 +18,7 @@ bool disk_is_gone(const View& view, const SegmentInfo& segment, NodeId node) {
 bool end_can_be_found(const View& view, const SegmentInfo& segment) {
   const auto left = static_cast<std::size_t>(
       std::ranges::count_if(segment.replicas, [&](NodeId replica) { return !disk_is_gone(view, segment, replica); }));
-  // Of E replicas with an ack quorum of E/2+1 the end is found with E - (E/2+1) + 1 responses.
+  // With E replicas and an ack quorum of E/2+1, finding the end takes E - (E/2+1) + 1 responses.
   return left >= segment.replicas.size() - segment.replicas.size() / 2;
 }
 

@@ -37,7 +37,7 @@ std::vector<NodeId> node_ids(const google::protobuf::RepeatedField<std::uint64_t
   return ids;
 }
 
-/// A new open segment on replicas_from() the `candidates`, the first of them its leader.
+/// A new open segment. replicas_from() picks its replicas from `candidates`; the first replica is its leader.
 Result<SegmentInfo> new_segment(const Draft& draft, Version index, SegmentId id, Offset base,
                                 std::vector<NodeId> candidates, std::uint32_t wanted) {
   WALRUS_ASSIGN(std::vector<NodeId> order, replicas_from(draft.nodes(), std::move(candidates), wanted));
@@ -51,12 +51,12 @@ Result<SegmentInfo> new_segment(const Draft& draft, Version index, SegmentId id,
                      .replicas = std::move(order)};
 }
 
-/// As seal_last(), with holders that were checked. They are empty when all records of the segment are lost.
+/// As seal_last(), but the holders are already checked. There are none when all records of the segment are lost.
 Result<std::shared_ptr<PartitionInfo>> open_next(const Draft& draft, Version index, const PartitionInfo& before,
                                                  Seal seal) {
   WALRUS_ASSIGN(SegmentInfo next, next_segment(draft, index, before, seal.end, seal.avoid));
   auto partition = std::make_shared<PartitionInfo>(before);
-  partition->first_kept = std::min(partition->first_kept, seal.end);  // records before it may be lost, as any others
+  partition->first_kept = std::min(partition->first_kept, seal.end);      // even deleted records may have been lost
   partition->restored_end = std::min(partition->restored_end, seal.end);  // see end_all_epochs()
   SegmentInfo& sealed = partition->segments.change_back();
   sealed.state = SegmentState::kSealed;
@@ -87,7 +87,7 @@ Result<std::shared_ptr<PartitionInfo>> seal_last(const Draft& draft, Version ind
       return fail(ErrorCode::kInvalidArgument, fmt::format("node {} is named as a holder, but is no replica", holder));
     }
   }
-  // A disk that was replaced or removed since then no longer holds the segment.
+  // A disk that was replaced or removed since the segment opened no longer holds the segment.
   std::erase_if(seal.holders, [&](NodeId holder) {
     return !draft.original(last, holder) || draft.find_node(holder)->state == NodeState::kRemoved;
   });
@@ -95,7 +95,8 @@ Result<std::shared_ptr<PartitionInfo>> seal_last(const Draft& draft, Version ind
   return open_next(draft, index, before, std::move(seal));
 }
 
-/// Gives the open segment to the replica that leads fewest, with `index` as its epoch. Null if it has to be sealed.
+/// Gives the open segment to the replica that leads the fewest segments, with `index` as its epoch. Null if the segment
+/// has to be sealed instead.
 std::shared_ptr<PartitionInfo> transfer_last(const Draft& draft, Version index, const PartitionInfo& before,
                                              const Seal& seal) {
   const SegmentInfo& last = before.last();
@@ -128,7 +129,7 @@ Status seal_as_lost(Draft& draft, Version index, const PartitionInfo& before) {
       return fail(ErrorCode::kRefused, fmt::format("node {} has what is left", replica));
     }
   }
-  Offset end = last.base + limits::kMaxSegmentEntriesSetting;  // whatever its leader's limit was
+  Offset end = last.base + limits::kMaxSegmentEntriesSetting;  // no leader can have had a higher limit
   for (const auto& [name, group] : *draft.groups(before)) end = std::max(end, group.offset);
   WALRUS_ASSIGN(auto partition, open_next(draft, index, before, {.end = end, .hash = 0, .bytes = 0, .latest_ms = 0}));
   ++draft.lost_segments_for_writing();
@@ -253,7 +254,7 @@ Status trim_topic(Draft& draft, const TrimTopic& command) {
   const SegmentInfo* staged = partition->cleaning->staged();
   if (staged != nullptr && staged->epoch < partition->segments.front().opened()) cancel_cleaning(*partition);
   forget_old_aborts(draft, *partition);
-  advance_shared_cursor(draft, *partition, Offset(0));  // creates it, so that it begins at the partition's start
+  advance_shared_cursor(draft, *partition, Offset(0));  // creates GET's cursor, so that it moves to the new start
   advance_groups_to_start(draft, *partition);
   draft.put_partition(std::move(partition));
   return {};
@@ -272,7 +273,7 @@ Status fence_topic(Draft& draft, const FenceTopic& command) {
 
 Result<SegmentInfo> first_segment(const Draft& draft, Version index, std::uint32_t wanted) {
   std::vector<NodeId> order = placement_order(draft.nodes(), least_loaded(draft.nodes(), draft.segments_led()));
-  if (!order.empty()) std::ranges::rotate(order, order.end() - 1);  // the least loaded one itself leads
+  if (!order.empty()) std::ranges::rotate(order, order.end() - 1);  // the least loaded node itself leads
   spread_over_racks(draft.nodes(), order);
   return new_segment(draft, index, SegmentId(0), Offset(0), std::move(order), wanted);
 }

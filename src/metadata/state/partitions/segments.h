@@ -4,11 +4,11 @@
 // Costs: a copy of the list needs a pointer for each SegmentList::kChunk segments, a change copies one chunk. So the
 // cost of a roll, and of each_changed(), hardly grows with the number of segments.
 //
-// Compaction replaces segments at the front by cleaned ones (docs/internals/adr/0030). Such a one is sealed, and stands
-// for its inputs: it has the base and epoch of the first, and the end, leader and number() of the last.
+// Compaction replaces segments at the front by cleaned ones (docs/internals/adr/0030). A cleaned segment is sealed, and
+// stands for its inputs: it has the base and epoch of the first, and the end, leader and number() of the last.
 //
-// With tiering nearly all segments are evicted ones, at the front. The list knows that run and its sums, so that work
-// which concerns the nodes' files can leave it out (local()).
+// With tiering nearly all segments are evicted, and form a run at the front. The list keeps the length and totals of
+// that run, so that work on the nodes' files can skip it (local()).
 //
 // Any thread may copy and read a list; only its sole owner may change it.
 #pragma once
@@ -31,8 +31,8 @@ namespace walrus::metadata {
 /// The Raft index up to which commands are applied. Versions of two nodes can be compared.
 using Version = std::uint64_t;
 
-/// Cleaned segments have ids from here on, in the order in which they were written. JavaScript still reads them
-/// exactly.
+/// Cleaned segments have ids from here on, in the order in which they were written. The ids are small enough for
+/// JavaScript to read them exactly.
 inline constexpr SegmentId kFirstCleanedId{1'000'000'000'000'000};
 
 class Upload;  // backup_commands.proto
@@ -54,14 +54,14 @@ struct SegmentInfo {
   Epoch epoch;
   SegmentState state = SegmentState::kOpen;
   NodeId leader;
-  std::vector<NodeId> replicas;        ///< sealed: its holders; none when the last one's disk is gone permanently
-  Epoch seal_epoch;                    ///< while being sealed: what replicas are fenced with
+  std::vector<NodeId> replicas;        ///< sealed: its holders; none once the last holder's disk is permanently gone
+  Epoch seal_epoch;                    ///< while being sealed: the epoch that fences the replicas
   NodeId recoverer;                    ///< while being sealed: the node that finds the end
   bool lose_data = false;              ///< while being sealed: an operator accepts the loss of records
-  std::uint64_t hash = 0;              ///< sealed: of the content up to `end`
-  std::uint64_t bytes = 0;             ///< sealed: as stored
+  std::uint64_t hash = 0;              ///< sealed: hash of the content up to `end`
+  std::uint64_t bytes = 0;             ///< sealed: its size as stored
   std::int64_t latest_ms = 0;          ///< sealed: time of the latest record, since the Unix epoch; 0: not known
-  std::vector<Discard> discards = {};  ///< sealed: those that their nodes have not confirmed
+  std::vector<Discard> discards = {};  ///< sealed: discards that their nodes have not confirmed
   Version discarded = 0;               ///< when a replica was last dropped or discarded, confirmed or not
   SegmentId last_input = {};           ///< cleaned: see number()
   Epoch first_epoch = {};              ///< transferred: see opened()
@@ -69,13 +69,13 @@ struct SegmentInfo {
   std::shared_ptr<const Upload> upload = {};  ///< null: the bucket has nothing of it
   bool evicted = false;                       ///< the nodes delete their files; it has no holder
 
-  /// It has got another leader and epoch while it was open (docs/internals/adr/0032).
+  /// The segment got another leader and epoch while it was open (docs/internals/adr/0032).
   bool transferred() const { return first_epoch != Epoch(); }
-  /// The Raft index at which it was opened, and the one before it was sealed.
+  /// The Raft index at which this segment was opened and the previous segment was sealed.
   Epoch opened() const { return transferred() ? first_epoch : epoch; }
   bool cleaned() const { return id >= kFirstCleanedId; }
-  /// Its id, or that of the last segment that was cleaned into it. It rises along a partition, and is Kafka's leader
-  /// epoch.
+  /// Its id, or that of the last segment that was cleaned into it. The number rises along a partition. Kafka's leader
+  /// epoch is derived from it (PartitionInfo::leader_epoch()).
   SegmentId number() const { return cleaned() ? last_input : id; }
   bool has_replica(NodeId node) const;
   /// The discard of this node's replica; null when there is none.
@@ -85,7 +85,7 @@ struct SegmentInfo {
   /// Sealed, and the bucket has all of it.
   bool fully_uploaded() const;
   bool evictable() const { return fully_uploaded() || (sealed() && end == base); }
-  /// It is read from the bucket: it was evicted, or the disks of its holders are gone.
+  /// The segment is read from the bucket: it was evicted, or the disks of its holders are gone.
   bool remote() const { return replicas.empty() && (evicted || fully_uploaded()); }
   /// Neither a node nor the bucket has its records any more.
   bool lost() const { return sealed() && replicas.empty() && end > base && !fully_uploaded(); }
@@ -132,7 +132,7 @@ class SegmentList {
   std::span<const SegmentInfo> cleaned() const {
     return cleaned_ ? std::span(*cleaned_) : std::span<const SegmentInfo>();
   }
-  /// All with a lower id were trimmed or cleaned.
+  /// All segments with a lower id were trimmed or cleaned.
   const SegmentInfo& first_uncleaned() const { return uncleaned(0); }
 
   /// The run of evicted segments that follows the cleaned ones.
@@ -140,7 +140,8 @@ class SegmentList {
     return std::ranges::subrange(Iterator(*this, cleaned().size()), Iterator(*this, cleaned().size() + evicted_));
   }
   std::uint64_t evicted_bytes() const { return evicted_bytes_; }
-  /// All others, in order; with `from`, those at that position of the whole list or later. Some may be evicted, too.
+  /// The segments outside evicted(), in order; with `from`, only those at that position of the whole list or later.
+  /// Some may be evicted, too.
   auto local(std::size_t from = 0) const {
     const std::size_t split = cleaned().size();
     const std::size_t first = from < split ? from : std::max(from, split + evicted_) - evicted_;
@@ -148,16 +149,16 @@ class SegmentList {
            std::views::transform(
                [this, split](std::size_t i) -> const SegmentInfo& { return (*this)[i < split ? i : i + evicted_]; });
   }
-  /// Of the sealed segments.
+  /// The total size of the sealed segments.
   std::uint64_t bytes() const;
-  /// The first position from `position` on whose segment may have a record as late as `time_ms`, as far as a look at
-  /// whole chunks of evicted segments tells.
+  /// The first position from `position` on whose segment may have a record as late as `time_ms`, judging by the latest
+  /// time of each chunk. Only evicted segments are skipped.
   std::size_t skip_older(std::size_t position, std::int64_t time_ms) const;
 
   /// Null when it is not in the list.
   const SegmentInfo* find(SegmentId id) const;
   std::optional<std::size_t> position_of(SegmentId id) const;
-  /// The first one with this number() or a higher one.
+  /// The first segment whose number() is at least `number`.
   Iterator from_number(SegmentId number) const;
   /// Calls `visit(segment, earlier)` for each segment that differs from the one in `before`, and perhaps for some that
   /// do not. `earlier` is null for a segment that was not in `before`. A null `before` counts as an empty list.
@@ -170,11 +171,11 @@ class SegmentList {
   SegmentInfo& change_back() { return change(size() - 1); }
   /// REQUIRES: the segment is sealed.
   void evict(std::size_t position);
-  /// Undoes evict(). The later a segment is, the cheaper.
+  /// Undoes evict(). The later the segment is in the list, the less this costs.
   void recall(std::size_t position);
   void drop_front(std::size_t count);
-  /// Puts a cleaned segment in place of those at the positions from `first` up to `end`. REQUIRES: all before `first`
-  /// are cleaned, and the last of the list stays.
+  /// Puts a cleaned segment in place of those at the positions from `first` up to `end`. REQUIRES: all segments before
+  /// `first` are cleaned, and the last segment of the list stays.
   void replace(std::size_t first, std::size_t end, SegmentInfo segment);
 
  private:
@@ -187,7 +188,7 @@ class SegmentList {
   }
   const SegmentInfo& uncleaned(std::size_t i) const { return (*chunks_[(skip_ + i) / kChunk])[(skip_ + i) % kChunk]; }
   std::vector<SegmentInfo>& cleaned_for_writing();
-  /// As for replace().
+  /// Removes the segments at the positions from `first` up to `end`. REQUIRES: as for replace().
   void erase(std::size_t first, std::size_t end);
   void extend_evicted_run();
   static std::size_t position_in_chunk(SegmentId id) { return id.value() % kChunk; }
@@ -197,7 +198,7 @@ class SegmentList {
   std::size_t skip_ = 0;                                     // unused slots at the front of the first chunk
   std::size_t evicted_ = 0;                                  // the length of evicted()
   std::uint64_t evicted_bytes_ = 0;
-  std::vector<std::int64_t> evicted_latest_ms_;  // for each chunk with a part of that run: no record of it is later
+  std::vector<std::int64_t> evicted_latest_ms_;  // for each chunk in evicted(): no evicted record in it is later
 };
 
 template <class Visit>

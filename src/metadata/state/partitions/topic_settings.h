@@ -18,15 +18,15 @@ Status apply_settings(const TopicSettings& settings, TopicOptions& options);
 
 void write_fsync(const SyncPolicy& policy, TopicSettings& settings);
 
-/// All of `options`: apply_settings() makes the same options of them, from those of a new topic. Options of level 2 are
-/// named only when they are set, so that the state of a cluster of level 1 keeps its bytes.
+/// Encodes all of `options`: applying the result to the options of a new topic gives `options` again. Options of
+/// metadata level 2 are written only when they are set, so that the state of a cluster of level 1 keeps its bytes.
 TopicSettings to_settings(const TopicOptions& options);
 
-/// kInvalidArgument when it is too long, or not in order.
+/// kInvalidArgument when the list is too large, or not ordered by name.
 Result<TopicConfigs> read_configs(const ConfigList& list);
 void write_configs(const TopicConfigs& configs, ConfigList& list);
 
-/// From the topic's configs and options. Earlier versions have stored any text, so it never fails.
+/// Computed from the topic's configs and options. It never fails, because earlier versions stored any text as a value.
 EffectiveConfigs parse_configs(const TopicInfo& topic);
 
 }  // namespace walrus::metadata

@@ -263,7 +263,7 @@ void write_partition_head(const PartitionInfo& from, Snapshot::Topic& to) {
   to.set_last_eviction(from.last_eviction);
   write_truncations(from, to);
   write_cleaning(from, to);
-  // Each partition repeats the options of its topic, as released versions read them.
+  // Each partition repeats the options of its topic, because released versions read them there.
   to.set_segment_entries(topic.segment_entries);
   to.set_replicas_wanted(topic.replicas_wanted);
   *to.mutable_settings() = to_settings(topic.options);

@@ -9,20 +9,21 @@
 
 namespace walrus::metadata {
 
-/// Older programs have a lower limit, and all nodes must refuse the same commands.
+/// The limit depends on the metadata level: older programs have a lower limit, and all nodes must refuse the same
+/// commands.
 std::size_t max_cluster_partitions(const View& view);
 
 Status create_topic(Draft& draft, Version index, const CreateTopic& command);
 Status set_partitions(Draft& draft, Version index, const SetPartitions& command);
 Status set_topic_options(Draft& draft, Version index, const SetTopicOptions& command);
-/// Gives the topic's first `count` partitions this version of it.
+/// Makes the topic's first `count` partitions point to `topic`, its new version.
 void replace_topic(Draft& draft, const TopicPtr& topic, std::uint32_t count);
 Status delete_topic(Draft& draft, const DeleteTopic& command);
 Status confirm_deletions(Draft& draft, const ConfirmDeletions& command);
 /// The node's disk is gone permanently: the cluster no longer waits until it has deleted files.
 void forget_deletions_of(Draft& draft, NodeId node);
 
-/// Without its segments and cursors.
+/// Writes the partition without its segments and cursors.
 void write_partition_head(const PartitionInfo& from, Snapshot::Topic& to);
 void write_deleted_partitions(const Draft& draft, Snapshot& to);
 Status restore_topics(Draft& draft, const Snapshot& from);

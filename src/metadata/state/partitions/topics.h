@@ -24,8 +24,8 @@ struct TopicOptions {
   std::uint64_t retention_ms = 0;
   std::uint64_t retention_bytes = 0;
   std::uint64_t retention_records = 0;
-  std::uint64_t max_bytes_per_second = 0;  ///< that each node accepts for the topic
-  std::uint32_t max_message_bytes = 0;     ///< of a Kafka client's batch; 0: the protocol's limit
+  std::uint64_t max_bytes_per_second = 0;  ///< the rate that each node accepts for the topic
+  std::uint32_t max_message_bytes = 0;     ///< the largest batch of a Kafka client; 0: the protocol's limit
   bool log_append_time = false;            ///< records of Kafka clients get the time of the leader, not their own
   bool compacted = false;                  ///< see compaction.h; records of Kafka clients must have a key
 
@@ -36,20 +36,20 @@ struct TopicOptions {
 /// Topic configs by name, as Kafka clients set them.
 using TopicConfigs = std::map<std::string, std::string, std::less<>>;
 
-/// The configs that take effect and have no option, parsed (topic_settings.h).
+/// The parsed values of the configs that take effect and have no field in TopicOptions (topic_settings.h).
 struct EffectiveConfigs {
   std::uint32_t min_insync_replicas = 1;
   std::uint64_t segment_bytes = limits::kSegmentBytes;
   std::chrono::milliseconds segment_age = limits::kSegmentAge;
-  // Of the records that Kafka clients write.
+  // Limits on the records that Kafka clients write.
   std::int64_t timestamp_after_ms = limits::kTimestampAheadMs;
   std::optional<std::int64_t> timestamp_before_ms = {};
   std::size_t max_decompressed_bytes = limits::kMaxRecordBytes;
-  // Of eviction.
+  // Configs of eviction.
   bool remote_storage = true;
   std::optional<std::int64_t> local_retention_ms = {};
   std::optional<std::int64_t> local_retention_bytes = {};
-  // Of compaction.
+  // Configs of compaction.
   bool compact_only = false;  ///< `cleanup.policy` has no `delete`
   std::uint64_t delete_retention_ms = limits::kDeleteRetentionMs;
   std::uint64_t min_compaction_lag_ms = 0;
@@ -64,7 +64,7 @@ struct EffectiveConfigs {
 
 /// What all partitions of a topic have in common.
 struct TopicInfo {
-  PartitionId id = {};  ///< the same as that of its partition 0
+  PartitionId id = {};  ///< equal to the id of its partition 0
   std::string name = {};
   std::uint32_t partitions = 1;
   std::uint64_t segment_entries = 0;  ///< 0: the node's default

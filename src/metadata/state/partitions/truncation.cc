@@ -27,7 +27,8 @@ void shorten(SegmentInfo& segment, Offset end, std::uint64_t cut_bytes) {
   segment.bytes -= std::min(segment.bytes, cut_bytes);
 }
 
-/// The ids of segments have no gaps, so one that loses all its records stays listed. As an evicted one it has no files.
+/// The ids of segments have no gaps, so a segment that loses all its records stays listed. It is marked as evicted, so
+/// that it has no files.
 SegmentInfo emptied(const SegmentInfo& segment, Offset end, Version index) {
   return {.id = segment.id,
           .base = end,

@@ -11,21 +11,21 @@
 
 namespace walrus::metadata {
 
-/// Both create what is missing.
+/// Both functions create the entry if it is missing.
 TransactionalId& id_for_writing(Draft& draft, std::string_view name);
 PartitionTransactions& partition_transactions_for_writing(Draft& draft, PartitionId partition);
-/// REQUIRES: it exists, and has no unfinished transaction.
+/// REQUIRES: the id exists, and has no unfinished transaction.
 void erase_id(Draft& draft, std::string_view name);
 
-/// An empty one, after the id's other unfinished transactions.
+/// Adds an empty transaction after the id's other unfinished transactions.
 Transaction& add_transaction(Draft& draft, TransactionalId& id);
-/// REQUIRES: no partition lists it.
+/// REQUIRES: no partition lists the transaction.
 void finish_transaction(Draft& draft, TransactionalId& id, std::uint64_t serial);
 /// REQUIRES: the id's last unfinished transaction lacks the partition.
 void list_in_partition(Draft& draft, TransactionalId& id, PartitionId partition, SegmentId from);
 /// Copies the outcome to the transaction's partitions.
 void list_outcome(Draft& draft, const Transaction& decided);
-/// Finishes a decided transaction with its last partition.
+/// Removes the transaction from the partition. A decided transaction is finished when its last partition is removed.
 void unlist(Draft& draft, PartitionId partition, ListedTransaction transaction);
 
 /// The partition is deleted. Its transactions go on without it.
@@ -35,7 +35,7 @@ void forget_old_aborts(Draft& draft, const PartitionInfo& partition);
 /// The records from `end` on are lost, and new ones get their offsets: no aborted range may cover those.
 void cut_aborts(Draft& draft, PartitionId partition, Offset end);
 
-/// Each writes one bucket of its table.
+/// Each function writes one hash bucket of its table.
 void write_transactional_ids(const Draft& draft, std::size_t bucket, Snapshot& to);
 void write_aborts(const Draft& draft, std::size_t bucket, Snapshot& to);
 /// REQUIRES: the topics are restored.

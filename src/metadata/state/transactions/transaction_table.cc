@@ -74,7 +74,7 @@ class TransactionChange {
     return {};
   }
 
-  /// At the limit of earlier levels, forgets the id of the new one's bucket that has been idle for longest.
+  /// At the limit that applies below kBudgetLevel, forgets the longest idle id in the new id's hash bucket.
   Status make_space_for_id() {
     const std::string& name = named_.transactional_id();
     if (name.empty() || name.size() > limits::kMaxTransactionalIdBytes) return fail(ErrorCode::kInvalidArgument);
@@ -157,7 +157,8 @@ class TransactionChange {
     }
     WALRUS_TRY(check_producer(known_.get(), named_));
     WALRUS_TRY(check_origin());
-    // Without an open transaction v1 may repeat the last end. v2 may abort, since it cannot know whether one has begun.
+    // Without an open transaction, a client of protocol v1 may repeat the last end. A client of v2 may abort, since it
+    // cannot know whether a transaction has begun.
     if (known_->open() == nullptr && outcome != (end.raises_epoch() ? Outcome::kAbort : known_->last_outcome)) {
       return fail(ErrorCode::kInvalidTransactionState, "no transaction is open");
     }
@@ -216,7 +217,7 @@ class TransactionChange {
     return {};
   }
 
-  /// One entry that points to the marker replaces those that are stored in it.
+  /// Replaces the entries that are stored in the marker by one entry that points to the marker.
   static void replace_stored(const ChangeTransactions::Marked& marked, AbortEntries& aborts) {
     AbortEntry pointer{{.first = Offset(marked.marker()), .marker = Offset(marked.marker())}};
     std::size_t replaced = 0;
@@ -246,7 +247,7 @@ class TransactionChange {
     return fail(ErrorCode::kConflict, "a newer connection or request has used its transactional id");
   }
 
-  /// The change takes effect.
+  /// Records that the change is accepted, and returns the id for writing.
   TransactionalId& accept() {
     TransactionalId& id = id_for_writing(draft_, named_.transactional_id());
     id.changed = index_;

@@ -36,7 +36,7 @@ struct ProducerEpoch {
   friend bool operator==(const ProducerEpoch&, const ProducerEpoch&) = default;
 };
 
-/// As commands name it.
+/// The producer in the form in which commands name it.
 TransactionalProducer producer_message(std::string_view transactional_id, ProducerEpoch producer);
 
 /// Orders the requests of a client in protocol v1, whose transactions all have the same epoch. A request is accepted if
@@ -44,7 +44,7 @@ TransactionalProducer producer_message(std::string_view transactional_id, Produc
 struct RequestOrigin {
   std::uint64_t connection = 0;  ///< random
   std::uint64_t request = 0;     ///< counts the requests of the connection
-  Version connected_at = 0;      ///< of the node's metadata at the connection's first request
+  Version connected_at = 0;      ///< the node's metadata version at the connection's first request
 };
 
 struct TransactionHeader {
@@ -60,8 +60,8 @@ struct TransactionHeader {
 };
 
 struct Transaction : TransactionHeader {
-  std::vector<PartitionId> partitions = {};  ///< that lack its marker; sorted
-  std::vector<std::string> groups = {};      ///< while it is open
+  std::vector<PartitionId> partitions = {};  ///< the partitions that lack its marker; sorted
+  std::vector<std::string> groups = {};      ///< the groups whose offsets it commits; only while it is open
 
   bool has(PartitionId partition) const { return std::ranges::binary_search(partitions, partition); }
 };
@@ -69,13 +69,13 @@ struct Transaction : TransactionHeader {
 struct TransactionalId {
   std::shared_ptr<const std::string> name;
   ProducerEpoch producer = {};
-  std::optional<ProducerEpoch> previous = {};  ///< whose Init or End may be repeated, until a transaction begins
+  std::optional<ProducerEpoch> previous = {};  ///< may repeat its Init or End, until a transaction begins
   std::uint32_t timeout_ms = 0;
   Outcome last_outcome = Outcome::kNone;  ///< since the last Init
   bool aborted_by_cluster = false;        ///< the last transaction timed out, or an operator aborted it
-  std::uint64_t serial = 0;               ///< of the last transaction that has begun
-  Version begun = 0;                      ///< likewise
-  std::int64_t begun_ms = -1;             ///< likewise, since the Unix epoch; only for people
+  std::uint64_t serial = 0;               ///< the serial of the last transaction that has begun
+  Version begun = 0;                      ///< the Raft index at which that transaction began
+  std::int64_t begun_ms = -1;             ///< when it began, since the Unix epoch; only for display
   Version changed = 0;
   std::uint64_t connection = 0;  ///< of the last accepted request; see RequestOrigin
   std::uint64_t request = 0;
@@ -93,7 +93,7 @@ struct TransactionalId {
 /// An unfinished transaction as one of its partitions lists it.
 struct ListedTransaction : TransactionHeader {
   std::shared_ptr<const std::string> transactional_id;
-  SegmentId from;  ///< was open when the partition was added: no earlier segment has records of the transaction
+  SegmentId from;  ///< the open segment when the partition was added; no earlier one has records of the transaction
 };
 
 /// An entry of a partition's index of aborted transactions (docs/internals/adr/0031). At depth 0 it is one aborted
@@ -112,8 +112,9 @@ struct PartitionTransactions {
   PartitionId partition;
   std::vector<ListedTransaction> listed = {};                                           ///< by key()
   std::shared_ptr<const AbortEntries> aborts = std::make_shared<const AbortEntries>();  ///< of finished transactions
-  Version aborts_version = 0;                                                           ///< when the last one was added
-  /// When a transaction with it was last committed, or finished here. Recorded from kBudgetLevel on.
+  Version aborts_version = 0;  ///< when the last abort was added
+  /// The Raft index at which a transaction with this partition was last committed, or finished in it. Recorded from
+  /// kBudgetLevel on.
   Version settled = 0;
 
   std::span<const ListedTransaction> of(ProducerId producer) const;
@@ -122,8 +123,9 @@ struct PartitionTransactions {
 };
 using PartitionTransactionsPtr = std::shared_ptr<const PartitionTransactions>;
 
-/// A SharedMap in buckets, so that a copy is cheap at any size. The buckets are fixed for all versions: they decide the
-/// order in a snapshot, and, below kBudgetLevel, which transactional id is forgotten at the limit.
+/// A SharedMap split into hash buckets, so that a copy is cheap at any size. The hash buckets are fixed for all
+/// versions: they decide the order in a snapshot, and, below kBudgetLevel, which transactional id is forgotten at the
+/// limit.
 template <class Key, class Item>
 struct BucketedMap {
   static constexpr std::size_t kBuckets = 127;
