@@ -1,4 +1,4 @@
-// A flow is a sequence of asynchronous steps that happens rarely, written as a coroutine that reads from top to bottom:
+// A flow is a sequence of asynchronous steps, written as a coroutine that reads from top to bottom:
 //
 //   io::Flow<> Leader::roll() {
 //     const Status synced = co_await io::completion<Status>([&](auto done) { segment_.sync(std::move(done)); });
@@ -15,8 +15,8 @@
 // flow may use `this` as long as the RunningFlow is a member. Should a step destroy the owner, the flow must not touch
 // it before its next co_await or co_return, where it ends.
 //
-// Each flow allocates a frame, and each step a little: right for what happens once a segment, not once a record. A flow
-// throws nothing. Loop thread only.
+// Each flow allocates a frame, and each step a little: right for what happens once a segment or an HTTP request, not
+// once a record. A flow throws nothing. Loop thread only.
 #pragma once
 
 #include <concepts>
