@@ -145,7 +145,7 @@ def measure(client: Client, server: Server, name: str, records: int) -> Figures:
         client.franz(server, "-producers=64", "-for=20s")  # Java compiles Kafka's code meanwhile
         return {title: client.franz(server, *arguments) for title, arguments in TRANSACTIONS.items()}
     if name == "cleaning":
-        client.franz(server, f"-clean={records // 10}", "-for=1s")  # likewise
+        client.franz(server, f"-clean={records // 10}", "-for=1s")  # warms Kafka's code up, too
         title = f"cleaning {records // 2:,} records of 1 KiB to a quarter; p99 of a writer of another topic"
         return {title: client.franz(server, f"-clean={records // 2}", "-for=3s")}
     return {row.title: measure_row(client, server, row, records) for row in ROWS if row.name == name}

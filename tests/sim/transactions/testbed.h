@@ -26,7 +26,7 @@ class Testbed {
     await(store(std::move(flow), result));
     return result;
   }
-  /// Likewise. The condition is checked now and then.
+  /// Runs the cluster as await() does, until the condition is true. The condition is checked now and then.
   void until(std::function<bool()> condition, std::string_view what);
   /// Waits until all transactions are finished, then reads all topics and offsets. REQUIRES: all faults are healed.
   void check();
