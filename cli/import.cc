@@ -91,9 +91,14 @@ class Importer {
       null_headers_ += value ? 0 : 1;
     }
     of_unknown_transactions_ += from.of_unknown_transaction ? 1 : 0;
-    producer_.send(
-        from.partition == 0 ? topic : fmt::format("{}#{}", topic, from.partition), record,
-        [this](const client::Result<std::uint64_t>& offset) { offset ? void(++stored_) : void(failed_ = true); });
+    producer_.send(from.partition == 0 ? topic : fmt::format("{}#{}", topic, from.partition), record,
+                   [this](const client::Result<std::uint64_t>& offset) {
+                     if (offset) {
+                       ++stored_;
+                     } else {
+                       failed_ = true;
+                     }
+                   });
     return {};
   }
 

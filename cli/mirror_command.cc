@@ -32,7 +32,13 @@ void add_mirror_settings(CLI::App& command, MirrorOptions& options) {
     std::ranges::replace(name, '-', '_');
     const auto store = [&options, name, for_blank](const std::string& typed) {
       std::string& value = options.settings[name];
-      for (const char c : typed) c == ' ' ? value += for_blank : value += c;
+      for (const char c : typed) {
+        if (c == ' ') {
+          value += for_blank;
+        } else {
+          value += c;
+        }
+      }
     };
     return command.add_option_function<std::string>("--" + flag, store, description);
   };

@@ -64,7 +64,8 @@ class Working {
     loop_.call([this, partition, bounds] { return client_.lease(partition, options_.group, bounds); },
                [this, partition, alone](Result<Records> records) {
                  --calls_;
-                 records ? on_leased(partition, alone, std::move(*records)) : on_refused(partition, records.error());
+                 if (!records) return on_refused(partition, records.error());
+                 on_leased(partition, alone, std::move(*records));
                });
   }
 
@@ -127,8 +128,10 @@ class Working {
       } catch (...) {
         loop_.post([thrown = std::current_exception()] { std::rethrow_exception(thrown); });
       }
-      loop_.post(
-          [this, key = Key(job.partition, job.record->offset), done] { done ? acknowledge(key) : release(key); });
+      loop_.post([this, key = Key(job.partition, job.record->offset), done] {
+        if (done) return acknowledge(key);
+        release(key);
+      });
     }
   }
 

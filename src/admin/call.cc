@@ -62,7 +62,8 @@ void current_view(const Call& call, access::Action action, std::string topic, Vi
   call.metadata.barrier([call, action, topic = std::move(topic), done = std::move(done)](Status status) mutable {
     if (!status) call.audit(status);
     if (status) status = call.authorize(action, topic);
-    status ? done(call.metadata.view()) : done(fail(status.error()));
+    if (!status) return done(fail(status.error()));
+    done(call.metadata.view());
   });
 }
 

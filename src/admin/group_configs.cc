@@ -155,6 +155,12 @@ Status authorize_dead_topic(const Call& call, const metadata::View& view, std::s
   return authorize_reading(call, view, dead);
 }
 
+bool in_same_topic(const metadata::View& view, std::string_view one, std::string_view other) {
+  const metadata::PartitionPtr first = view.find_partition(one);
+  const metadata::PartitionPtr second = view.find_partition(other);
+  return first && second ? first->topic->id == second->topic->id : one == other;
+}
+
 bool has_dead_topic(const metadata::View& view, std::string_view group) {
   return std::ranges::any_of(metadata::share_partitions(view, group), [&](const metadata::PartitionPtr& partition) {
     const metadata::QueueSettings& own = metadata::find_queue(view, *partition, group)->queue->settings;
@@ -181,6 +187,12 @@ Status check_dead_topic(const metadata::View& view, std::string_view name) {
                 fmt::format("{} is internal to Kafka: name another dead-letter topic", name));
   }
   return metadata::check_takes_dead_letters(view, name);
+}
+
+Status check_dead_option(const metadata::View& view, std::string_view partition, std::string_view dead) {
+  if (!in_same_topic(view, partition, dead)) return check_dead_topic(view, dead);
+  return fail(ErrorCode::kInvalidArgument,
+              "dead names the queue's own topic, so a dead letter would be delivered forever");
 }
 
 Result<protocol::Position> share_start(std::string_view value, std::int64_t now_ms) {

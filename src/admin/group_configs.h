@@ -23,6 +23,9 @@ Result<metadata::GroupConfigs> changed_group_configs(metadata::GroupConfigs conf
 /// Whether a work queue can have this dead-letter topic, whoever asks.
 Status check_dead_topic(const metadata::View& view, std::string_view name);
 
+/// Checks the option `dead` of a work queue on `partition`: as check_dead_topic(), and it must name another topic.
+Status check_dead_option(const metadata::View& view, std::string_view partition, std::string_view dead);
+
 /// Changes the configs of the call's group. Naming a dead-letter topic needs the ACLs to write to it and to read the
 /// group's topics. The caller is stored as the user who named that topic.
 void alter_group_configs(const Call& call, ConfigChange change, io::Done done);

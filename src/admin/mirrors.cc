@@ -127,8 +127,8 @@ void configure_mirror(const Call& call, MirrorSources& sources, std::string name
       command->mutable_change_mirror()->mutable_configure()->mutable_config()->set_source_cluster(found->cluster_id);
       propose(call, [command](const metadata::View&) { return command; }, std::move(finish));
     };
-    planned ? sources.probe(planned->change_mirror().configure().config(), std::move(store))
-            : store(fail(planned.error()));
+    if (!planned) return store(fail(planned.error()));
+    sources.probe(planned->change_mirror().configure().config(), std::move(store));
   };
   current_view(call, access::Action::kAlterCluster, {}, std::move(probe));
 }

@@ -151,7 +151,8 @@ void list_topics(const Call& call, std::string after, std::uint32_t max,
                  std::move_only_function<void(Result<TopicPage>)> done) {
   current_view(call, Action::kListTopics, {},
                [call, after = std::move(after), max, done = std::move(done)](const auto& view) mutable {
-                 view ? done(page_of(call, *view, after, max)) : done(fail(view.error()));
+                 if (!view) return done(fail(view.error()));
+                 done(page_of(call, *view, after, max));
                });
 }
 
@@ -219,7 +220,8 @@ void create_topic(const Call& call, NewTopic topic, const TopicDefaults& default
     propose(call, std::move(plan), std::move(finish));
   };
   // The command itself finds out whether the topic is new. A refusal has to be based on the cluster's present state.
-  seems_new ? create(call.authorize(action, name)) : current_view(call, action, name, std::move(create));
+  if (seems_new) return create(call.authorize(action, name));
+  current_view(call, action, name, std::move(create));
 }
 
 Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change, const TopicDefaults& defaults,
@@ -285,7 +287,8 @@ void alter_topic(const Call& call, std::string name, TopicChange change, const T
     if (!view) return done(fail(view.error()));
     propose(call, std::move(grow),
             [call, options = std::move(options), done = audited(call, std::move(done))](const Status& grown) mutable {
-              grown ? propose(call, std::move(options), std::move(done), OnConflict::kPlanAgain) : done(grown);
+              if (grown) return propose(call, std::move(options), std::move(done), OnConflict::kPlanAgain);
+              done(grown);
             });
   };
   current_view(call, action, std::move(name), std::move(both));
@@ -322,7 +325,8 @@ void delete_records(const Call& call, RecordDeletion deletion, std::move_only_fu
       call, Action::kDeleteRecords, deletion.partition, std::move(plan),
       [&client = call.metadata, name = deletion.partition, done = std::move(done)](const Status& outcome) mutable {
         const auto partition = outcome ? partition_named(*client.view(), name) : fail(outcome.error());
-        partition ? done((*partition)->start()) : done(fail(partition.error()));
+        if (!partition) return done(fail(partition.error()));
+        done((*partition)->start());
       });
 }
 

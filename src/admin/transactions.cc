@@ -83,7 +83,8 @@ void abort_transaction(const Call& call, std::string transactional_id, std::opti
                        io::Done done) {
   current_view(call, access::Action::kAlterCluster, {},
                [call, name = std::move(transactional_id), serial, done = std::move(done)](const auto& view) mutable {
-                 view ? propose_abort(call, name, serial, audited(call, std::move(done))) : done(fail(view.error()));
+                 if (!view) return done(fail(view.error()));
+                 propose_abort(call, name, serial, audited(call, std::move(done)));
                });
 }
 

@@ -62,7 +62,11 @@ Result<admin::TopicChange> change_from(const protocol::TopicOptions& options,
   }
   admin::ConfigChange& configs = change.configs.emplace();
   for (const auto& [name, value] : given_configs) {
-    value ? void(configs.set.emplace(name, *value)) : configs.unset.push_back(name);
+    if (value) {
+      configs.set.emplace(name, *value);
+    } else {
+      configs.unset.push_back(name);
+    }
   }
   return change;
 }

@@ -25,18 +25,6 @@ constexpr std::chrono::milliseconds kMaxWakeTime{5};
 constexpr std::chrono::milliseconds kWakePause{200};
 constexpr std::chrono::milliseconds kHandOverPause{20};
 
-bool in_same_topic(const metadata::View& view, std::string_view one, std::string_view other) {
-  const metadata::PartitionPtr first = view.find_partition(one);
-  const metadata::PartitionPtr second = view.find_partition(other);
-  return first && second ? first->topic->id == second->topic->id : one == other;
-}
-
-Status check_dead_option(const metadata::View& view, std::string_view partition, std::string_view dead) {
-  if (!in_same_topic(view, partition, dead)) return admin::check_dead_topic(view, dead);
-  return fail(ErrorCode::kInvalidArgument,
-              "dead names the queue's own topic, so a dead letter would be delivered forever");
-}
-
 /// The metadata level from which all nodes understand bundles.
 constexpr std::uint32_t kBundleLevel = 8;
 
@@ -207,7 +195,8 @@ void Broker::append(std::string_view name, std::string_view value, Waiter waiter
 
 void Broker::write(std::string_view name, FinishedBatch batch) {
   if (accepts()) return queue<PutQueue>(name).add(std::move(batch));
-  batch.done ? batch.done(fail(refusal())) : append(name, {}, std::move(batch.waiter));  // append() rejects it too
+  if (batch.done) return batch.done(fail(refusal()));
+  append(name, {}, std::move(batch.waiter));  // append() rejects it too
 }
 
 void Broker::take(std::string_view name, Waiter waiter) {
@@ -217,27 +206,32 @@ void Broker::take(std::string_view name, Waiter waiter) {
 }
 
 void Broker::fetch(std::string_view name, FetchRequest request) {
-  accepts() ? queue<FetchQueue>(name).add(std::move(request)) : request.done(fail(refusal()));
+  if (!accepts()) return request.done(fail(refusal()));
+  queue<FetchQueue>(name).add(std::move(request));
 }
 
 void Broker::group(std::string_view name, GroupRequest request) {
   if (const auto& dead = request.call.queue.dead_topic) {
-    const Status usable = check_dead_option(*metadata_.view(), name, *dead);
+    const Status usable = admin::check_dead_option(*metadata_.view(), name, *dead);
     if (!usable) return request.done(fail(usable.error()));
   }
-  accepts() ? queue<GroupQueue>(name).add(std::move(request)) : request.done(fail(refusal()));
+  if (!accepts()) return request.done(fail(refusal()));
+  queue<GroupQueue>(name).add(std::move(request));
 }
 
 void Broker::fence(std::string_view name, std::uint64_t token, ResultDone<Offset> done) {
-  accepts() ? queue<FenceQueue>(name).add(token, std::move(done)) : done(fail(refusal()));
+  if (!accepts()) return done(fail(refusal()));
+  queue<FenceQueue>(name).add(token, std::move(done));
 }
 
 void Broker::state(std::string_view name, ResultDone<leader::PartitionState> done) {
-  accepts() ? queue<StateQueue>(name).add(std::move(done)) : done(fail(refusal()));
+  if (!accepts()) return done(fail(refusal()));
+  queue<StateQueue>(name).add(std::move(done));
 }
 
 void Broker::register_producer(std::string_view name, const ProducerStamp& after, ResultDone<ProducerStamp> done) {
-  accepts() ? producers::register_instance(metadata_, loop_, name, after, std::move(done)) : done(fail(refusal()));
+  if (!accepts()) return done(fail(refusal()));
+  producers::register_instance(metadata_, loop_, name, after, std::move(done));
 }
 
 Status Broker::check_accepting() { return accepts() ? Status() : fail(refusal()); }

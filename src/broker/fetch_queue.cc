@@ -66,7 +66,11 @@ void FetchQueue::on_read(Fetch fetch, Result<leader::TailRead> read) {
   if (read && !read->aborted.empty()) storage::empty_aborted(std::move(read->aborted), read->batches);
   if (read && !fetch.bounds.compressed) {
     auto batches = storage::plain(std::move(read->batches), context_.reader.decompressed());
-    batches ? void(read->batches = std::move(*batches)) : void(read = fail(batches.error()));
+    if (batches) {
+      read->batches = std::move(*batches);
+    } else {
+      read = fail(batches.error());
+    }
   }
   if (!read && may_read_again(read.error().code)) return hold(std::move(fetch), read.error());
   if (!read) return finish(std::move(fetch.requests), fail(read.error()));

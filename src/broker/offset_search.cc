@@ -49,7 +49,8 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
   void catch_up() {
     if (std::exchange(metadata_refreshed_, true)) return end(fail(ErrorCode::kTopicNotFound));
     context_.metadata.barrier([self = shared_from_this()](const Status& caught_up) {
-      caught_up ? self->start() : self->end(fail(caught_up.error()));
+      if (!caught_up) return self->end(fail(caught_up.error()));
+      self->start();
     });
   }
 
@@ -73,7 +74,8 @@ class OffsetSearch : public std::enable_shared_from_this<OffsetSearch> {
           self->query_.timestamp_ms = max_ms;
           // The record with that time may still be above the high watermark.
           self->context_.leader.await_appended(*partition, [self, partition](const Result<Offset>& committed) {
-            committed ? self->find_time(partition) : self->end(fail(committed.error()));
+            if (!committed) return self->end(fail(committed.error()));
+            self->find_time(partition);
           });
         });
   }

@@ -38,8 +38,11 @@ void PartitionWalk::on_taken(std::uint64_t, const Result<std::optional<std::stri
 
 void PartitionWalk::on_result(const Result<std::optional<std::string>>& value) {
   if (value && !*value && tried_ < options_.partitions) return try_next_partition();
-  value ? client_.sink->on_taken(client_.ticket, std::optional<std::string_view>(*value))
-        : client_.sink->on_taken(client_.ticket, fail(value.error()));
+  if (value) {
+    client_.sink->on_taken(client_.ticket, std::optional<std::string_view>(*value));
+  } else {
+    client_.sink->on_taken(client_.ticket, fail(value.error()));
+  }
   client_.sink->flush();
 }
 

@@ -39,7 +39,11 @@ struct PutBatch {
     if (done) return std::exchange(done, {})(first);
     for (std::size_t i = 0; i < waiters.size(); ++i) {
       RecordSink& sink = *waiters[i].sink;
-      first ? sink.on_appended(waiters[i].ticket, *first + i) : sink.on_appended(waiters[i].ticket, first);
+      if (first) {
+        sink.on_appended(waiters[i].ticket, *first + i);
+      } else {
+        sink.on_appended(waiters[i].ticket, first);
+      }
       if (i + 1 == waiters.size() || waiters[i + 1].sink != waiters[i].sink) sink.flush();
     }
   }

@@ -282,7 +282,11 @@ void PutQueue::drop_expired() {
     return batch->conditions.producer && unordered.contains(batch->conditions.producer->id);
   };
   for (PutBatchPtr& batch : std::exchange(refused_, {})) {
-    batch->deadline <= now || follows_expired(batch) ? expire(*batch) : refused_.push_back(std::move(batch));
+    if (batch->deadline <= now || follows_expired(batch)) {
+      expire(*batch);
+    } else {
+      refused_.push_back(std::move(batch));
+    }
   }
   for (const PutBatchPtr& batch : ready_.take_expired(now)) expire(*batch);
   if (unordered.empty()) return;

@@ -107,7 +107,8 @@ void ShardRead::poll(std::uint32_t index) {
   const bool cold =
       !reads_open && bounds_.skips_cold && tails_.context().reader.is_cold(*partition->holding(entry.from));
   // From View::stable_base() on, each read asks the leader, so no read completes at once.
-  cold&& entry.from < view->stable_base(*partition) ? read_cold(index, partition) : read(index, partition);
+  if (cold && entry.from < view->stable_base(*partition)) return read_cold(index, partition);
+  read(index, partition);
 }
 
 bool ShardRead::skip_cold(std::uint32_t index, const metadata::PartitionInfo& partition) {

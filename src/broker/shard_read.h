@@ -37,7 +37,13 @@ class ShardRead : public std::enable_shared_from_this<ShardRead> {
     bool failed = false;               ///< failed permanently, and is not polled again
     bool downloading = false;          ///< is polled again when the download ends
 
-    void learn(const Watermarks& marks) { end ? end->raise_to(marks) : void(end = marks); }
+    void learn(const Watermarks& marks) {
+      if (end) {
+        end->raise_to(marks);
+      } else {
+        end = marks;
+      }
+    }
   };
   struct PartitionResult {
     std::uint32_t request_index = 0;

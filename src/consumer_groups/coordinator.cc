@@ -22,12 +22,6 @@ constexpr auto kIdleTimeWhenFull = 1s;
 constexpr const char* kNoMemoryForMembers =
     "this client has its share of the coordinator's memory for groups: close members, or subscribe to less";
 
-bool expels_member(GroupError error) {
-  using enum GroupError;
-  return error == kUnknownMemberId || error == kFencedMemberEpoch || error == kFencedInstanceId ||
-         error == kUnreleasedInstanceId || error == kGroupIdNotFound;
-}
-
 struct HeldResponse {
   std::uint64_t revision;  // of the members that must be recorded first
   Membership::PendingResponse send;
@@ -325,13 +319,15 @@ void Coordinator::heartbeat(const std::string& group, MemberHeartbeat request, H
       open->members.heartbeat(*request, metadata_.view(), loop_.now(), std::move(respond));
       flush_responses(*open);
     };
-    joins ? open_and_run(group, std::move(work)) : with_active_group(group, std::move(work));
+    if (joins) return open_and_run(group, std::move(work));
+    with_active_group(group, std::move(work));
   };
   execute([this, execute, done = std::move(done)](HeartbeatResult result) mutable {
     if (!expels_member(result.error)) return done(std::move(result));
     // This node may have been replaced without knowing it, so it catches up and judges again.
     metadata_.barrier(guard_.wrap([execute, done = std::move(done)](const Status& caught_up) mutable {
-      caught_up ? execute(std::move(done)) : done({.error = GroupError::kCoordinatorNotAvailable});
+      if (!caught_up) return done({.error = GroupError::kCoordinatorNotAvailable});
+      execute(std::move(done));
     }));
   });
 }
@@ -414,7 +410,11 @@ void Coordinator::list(std::size_t bucket, std::vector<GroupSummary>& groups) {
       groups.push_back({name, members.protocol_type(), members.state_name(), name_of(members.type())});
     };
     const Group* const open = find(name);
-    open != nullptr && open->epoch != Epoch() ? add(open->members) : add(Membership(*known, loop_.now()));
+    if (open != nullptr && open->epoch != Epoch()) {
+      add(open->members);
+    } else {
+      add(Membership(*known, loop_.now()));
+    }
   }
 }
 

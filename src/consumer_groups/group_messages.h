@@ -43,6 +43,13 @@ enum class GroupError : std::int16_t {
   kStaleMemberEpoch = 113,
 };
 
+/// Whether a member that gets this error is no longer in the group.
+constexpr bool expels_member(GroupError error) {
+  using enum GroupError;
+  return error == kUnknownMemberId || error == kFencedMemberEpoch || error == kFencedInstanceId ||
+         error == kUnreleasedInstanceId || error == kGroupIdNotFound;
+}
+
 /// How a member identifies itself.
 struct MemberName {
   std::string id = {};                       ///< empty: it has none yet

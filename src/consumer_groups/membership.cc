@@ -143,7 +143,11 @@ GroupError Membership::may_commit(const MemberName& member, std::int32_t generat
 }
 
 void Membership::tick(const metadata::View& view, io::TimePoint now) {
-  assigned_ ? assigned_->tick(now) : classic_.tick(now);
+  if (assigned_) {
+    assigned_->tick(now);
+  } else {
+    classic_.tick(now);
+  }
   become_classic_if_due(view, now);
 }
 

@@ -42,7 +42,11 @@ void DeadLetters::move_all() {
     if (moving_.size() >= kMaxMovedAtOnce) break;
     if (!moving_.insert(letter.offset).second) continue;
     last_started_ = letter.offset;
-    queue_.settings().dead_topic.empty() ? on_done(letter.offset, true) : read(letter);
+    if (queue_.settings().dead_topic.empty()) {
+      on_done(letter.offset, true);
+    } else {
+      read(letter);
+    }
   }
   if (dropped_ == 0) return;
   const io::TimePoint now = group_.context().loop.now();
@@ -62,7 +66,8 @@ void DeadLetters::read(const Letter& letter) {
       const auto still = weak.lock();
       if (!still || still->group_.frozen()) return;
       const bool current = confirmed && still->group_.record().generation() == generation;
-      current ? still->append(letter, batches) : still->retry_later(letter.offset);
+      if (current) return still->append(letter, batches);
+      still->retry_later(letter.offset);
     });
   });
 }

@@ -55,7 +55,8 @@ void GroupCursor::respond_to_front(Result<Response> response) {
 
 void GroupCursor::fail_front(const Error& error) {
   const bool take = std::holds_alternative<TakeDone>(requests_.front().done);
-  take ? respond_to_front<Taken>(fail(error)) : respond_to_front<CursorRead>(fail(error));
+  if (take) return respond_to_front<Taken>(fail(error));
+  respond_to_front<CursorRead>(fail(error));
 }
 
 void GroupCursor::serve_all() {
@@ -63,7 +64,11 @@ void GroupCursor::serve_all() {
   serving_ = true;
   const auto self = shared_from_this();  // a response may make the owner release this object
   while (!requests_.empty() && !reading_) {
-    std::holds_alternative<TakeDone>(requests_.front().done) ? serve_take() : serve_read();
+    if (std::holds_alternative<TakeDone>(requests_.front().done)) {
+      serve_take();
+    } else {
+      serve_read();
+    }
   }
   serving_ = false;
 }
@@ -91,7 +96,8 @@ void GroupCursor::serve_read() {
   }
   const std::uint64_t limit = std::min<std::uint64_t>(request.max_records, end - position_);
   auto kept = kept_.take(position_, limit, request.max_bytes);
-  kept ? give(storage::Batches{*std::move(kept)}) : read_batches();
+  if (kept) return give(storage::Batches{*std::move(kept)});
+  read_batches();
 }
 
 void GroupCursor::read_batches() {

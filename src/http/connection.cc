@@ -43,7 +43,8 @@ Connection::Connection(net::SessionGroup& group, net::ClientSession& session, Co
 void Connection::close_after(io::Duration time) {
   timeout_ = context_.loop.after(time, [this] {
     // A client that reads a long response slowly is not idle.
-    state_ == State::kIdle && !session_.output().empty() ? close_after(limits::kHttpIdleTimeout) : session_.close();
+    if (state_ == State::kIdle && !session_.output().empty()) return close_after(limits::kHttpIdleTimeout);
+    session_.close();
   });
 }
 

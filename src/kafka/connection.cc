@@ -87,7 +87,8 @@ void Connection::on_closed() {
 void Connection::on_access_change() {
   const access::Caller& user = *user_.caller();
   if (!user.by_password() || !user_.authorizer()->lacks_login(user)) return;
-  returns_records(key_) ? session_.close() : session_.end();
+  if (returns_records(key_)) return session_.close();
+  session_.end();
 }
 
 void Connection::on_idle(std::chrono::milliseconds time) {

@@ -121,7 +121,11 @@ bool LeaderTable::check(io::Duration regrow_delay) {
   restarting_.observe(*context_.metadata.view(), now);
   if (unchecked_.empty()) {
     for (const auto& [id, leader] : leaders_) {
-      leader->idle() ? unchecked_.push_back(id) : void(leader->check(regrow_delay, restarting_.nodes()));
+      if (leader->idle()) {
+        unchecked_.push_back(id);
+      } else {
+        leader->check(regrow_delay, restarting_.nodes());
+      }
     }
   }
   for (std::size_t i = 0; i < kIdleChecksAtATime && !unchecked_.empty() && may_begin_roll(); ++i) {

@@ -8,7 +8,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "leader/replica_identity.h"
-#include "leader/resume_decision.h"
+#include "leader/resume_facts.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/known_end.h"
 #include "peer.pb.h"
@@ -29,30 +29,6 @@ io::Duration age_of(const storage::Segment& segment, const io::Loop& loop) {
   const std::int64_t age_ms = known ? loop.wall_ms() - segment.times()->first_ms : 0;
   constexpr std::int64_t kMaxAgeMs = std::chrono::milliseconds(std::chrono::years(1)).count();
   return std::chrono::milliseconds(std::clamp<std::int64_t>(age_ms, 0, kMaxAgeMs));
-}
-
-ResumeFacts resume_facts(const LeaderContext& context, const metadata::PartitionInfo& partition,
-                         const Result<storage::Segment*>& opened) {
-  const metadata::SegmentInfo& last = partition.last();
-  const Status usable = opened ? (*opened)->status() : fail(opened.error());
-  ResumeFacts facts;
-  facts.replicated = last.replicas.size() > 1;
-  facts.opened = opened.has_value();
-  facts.failed = !usable && (usable.error().code == ErrorCode::kIo || usable.error().code == ErrorCode::kCorrupt ||
-                             usable.error().code == ErrorCode::kPoisoned);
-  if (!opened) return facts;
-  facts.damaged = (*opened)->damaged();
-  facts.read_past_end =
-      !facts.replicated && std::ranges::any_of(*context.metadata.view()->groups(partition), [&](const auto& group) {
-        return metadata::knows_past(group.second, (*opened)->end());
-      });
-  const SyncPolicy fsync = partition.topic->options.fsync.value_or(context.options.fsync);
-  facts.always_synced = fsync.always() && context.options.fsync.always() && !context.options.may_have_lost;
-  facts.may_have_lost = context.options.may_have_lost;
-  const bool has_lost_promise = !usable && usable.error().code == ErrorCode::kCorrupt && !facts.damaged;
-  facts.promised = (*opened)->promised() >= last.epoch || has_lost_promise;
-  facts.differs = last.transferred() && (*opened)->end() != last.transferred_end;
-  return facts;
 }
 
 }  // namespace
@@ -265,7 +241,8 @@ Result<bool> PartitionLeader::answered_unwritten(const AppendConditions& conditi
     if (found && *found) {
       leader_.when_committed(**found + conditions.records,
                              [first = **found, done = std::move(done)](Status status) mutable {
-                               status ? done(first) : done(fail(status.error()));
+                               if (!status) return done(fail(status.error()));
+                               done(first);
                              });
       return true;
     }
@@ -319,7 +296,8 @@ void PartitionLeader::await_appended(storage::OffsetDone done) {
     if (missing_records_) return respond(fail(*missing_records_));
     const Offset end = leader_.end();
     leader_.when_committed(end, [end, respond = std::move(respond)](const Status& status) mutable {
-      status ? respond(end) : respond(fail(status.error()));
+      if (!status) return respond(fail(status.error()));
+      respond(end);
     });
   });
 }
@@ -405,7 +383,8 @@ void PartitionLeader::find_end(Isolation isolation, storage::OffsetDone done) {
   // The transaction that holds the last stable offset back may have been committed a moment ago.
   context_.metadata.barrier([weak = weak_from_this(), tell, done = std::move(done)](const Status& caught_up) mutable {
     const auto self = weak.lock();
-    self&& caught_up ? self->when_confirmed(std::move(done), tell) : done(fail(ErrorCode::kNotLeader));
+    if (self && caught_up) return self->when_confirmed(std::move(done), tell);
+    done(fail(ErrorCode::kNotLeader));
   });
 }
 

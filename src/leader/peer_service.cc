@@ -226,7 +226,8 @@ void PeerService::producers(const io::Message& message, io::Reply reply) {
   if (request->epoch() != 0) {
     return ask_leader<peer::Producers>(message, reply, [&](PartitionLeader& leader, const peer::Producers&) {
       const auto described = leader.describe_producers();
-      described ? reply(io::make_message(peer::PRODUCERS_REPLY, *described)) : reply(fail(described.error()));
+      if (!described) return reply(fail(described.error()));
+      reply(io::make_message(peer::PRODUCERS_REPLY, *described));
     });
   }
   leaders_.follow();  // a request that waited for this view may run before the view's subscribers

@@ -263,7 +263,8 @@ void PartitionCopy::doubt(std::string_view problem, bool diverged) {
   if (progress_.stopped()) return;
   fault_seen_at_ = loop_.now();
   if (!doubted_since_) doubted_since_ = loop_.now();
-  loop_.now() < *doubted_since_ + kDoubtTime ? retry(problem) : stop(problem, diverged);
+  if (loop_.now() < *doubted_since_ + kDoubtTime) return retry(problem);
+  stop(problem, diverged);
 }
 
 void PartitionCopy::stop(std::string_view reason, bool diverged) {

@@ -92,8 +92,10 @@ void Provider::verify(const std::shared_ptr<Check>& check) {
   if (std::exchange(check->has_waited_for_keys, true)) {
     return check->done(bad_token("is not signed by a key of the identity provider"));
   }
-  const Status waits = threads_->keys->refresh(
-      [this, check](bool succeeded) { succeeded ? enqueue(check) : check->done(provider_unavailable()); });
+  const Status waits = threads_->keys->refresh([this, check](bool succeeded) {
+    if (!succeeded) return check->done(provider_unavailable());
+    enqueue(check);
+  });
   if (!waits) check->done(fail(waits.error()));
 }
 

@@ -44,7 +44,11 @@ class KafkaProducerIds {
         end_ = next_ + kIdsOfACommand;
       }
       for (Done& done : std::exchange(waiting_, {})) {
-        applied ? give(std::move(done)) : done(fail(ErrorCode::kUnavailable, applied.error().message()));
+        if (applied) {
+          give(std::move(done));
+        } else {
+          done(fail(ErrorCode::kUnavailable, applied.error().message()));
+        }
       }
     }));
   }

@@ -41,8 +41,11 @@ io::Flow<Status> SegmentVerifier::check_next() {
     co_return fail(ErrorCode::kCorrupt, fmt::format("it ends at {}, not at {}", replica->end(), segment_.end));
   }
   const auto read = [&](auto done) {
-    stored_ ? replica->read_stored(next_, segment_.end, limits::kRepairChunkBytes, std::move(done))
-            : replica->read(next_, segment_.end, limits::kRepairChunkBytes, std::move(done));
+    if (stored_) {
+      replica->read_stored(next_, segment_.end, limits::kRepairChunkBytes, std::move(done));
+    } else {
+      replica->read(next_, segment_.end, limits::kRepairChunkBytes, std::move(done));
+    }
   };
   WALRUS_CO_ASSIGN(const auto batches, co_await io::completion<Result<storage::Batches>>(read));
   if (batches.empty()) co_return fail(ErrorCode::kCorrupt, fmt::format("no batch at offset {}", next_));

@@ -74,7 +74,11 @@ struct AbortIndex::Search {
   void add(const metadata::AbortEntries& entries) {
     for (const metadata::AbortEntry& entry : entries) {
       if (entry.marker < first || entry.first >= end) continue;
-      entry.depth == 0 ? found.push_back(entry) : pointers.push_back(entry);
+      if (entry.depth == 0) {
+        found.push_back(entry);
+      } else {
+        pointers.push_back(entry);
+      }
     }
   }
 };
@@ -87,7 +91,8 @@ void AbortIndex::find(PartitionId partition, const storage::Batches& batches, me
   const auto search = std::make_shared<Search>(partition, first->base_offset, last->end_offset(), std::move(done));
   if (metadata_.view()->version() >= version) return begin(search);
   metadata_.wait_for(version, limits::kQuorumTimeout, [this, search](const Status& caught_up) {
-    caught_up ? begin(search) : search->done(fail(ErrorCode::kUnavailable, caught_up.error().message()));
+    if (!caught_up) return search->done(fail(ErrorCode::kUnavailable, caught_up.error().message()));
+    begin(search);
   });
 }
 

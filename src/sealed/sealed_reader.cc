@@ -123,7 +123,8 @@ void SealedReader::ask_next(std::unique_ptr<Attempt<Request>> attempt) {
                   [ended = std::move(ended)](const Result<io::Message>& reply) mutable {
                     if (!reply) return ended(fail(reply.error()));
                     auto value = Request::from_peer(*reply);
-                    value ? ended(*std::move(value)) : ended(no_holder());
+                    if (!value) return ended(no_holder());
+                    ended(*std::move(value));
                   });
 }
 

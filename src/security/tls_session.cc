@@ -122,7 +122,11 @@ TlsSession::TlsSession(const TlsContext& context, int socket, const std::string&
   SSL_set_bio(tls_, bio, bio);
   SSL_set_app_data(tls_, this);
   SSL_set_verify(tls_, SSL_get_verify_mode(tls_), Transport::on_checked);
-  context.is_server() ? SSL_set_accept_state(tls_) : SSL_set_connect_state(tls_);
+  if (context.is_server()) {
+    SSL_set_accept_state(tls_);
+  } else {
+    SSL_set_connect_state(tls_);
+  }
   if (host.empty()) return;
   if (const auto address = canonical_address(host)) {
     X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_), address->c_str());

@@ -116,7 +116,8 @@ void AdminLoop::handle(io::Message message, io::Reply reply) {
 }
 
 void AdminLoop::answer(const io::Message& message, io::Reply reply) {
-  message.type == peer::TOKEN ? reply(tokens_.handle(message)) : stats_.handle(message, std::move(reply));
+  if (message.type == peer::TOKEN) return reply(tokens_.handle(message));
+  stats_.handle(message, std::move(reply));
 }
 
 void AdminLoop::call(NodeId node, io::Message message, io::Reply reply) {

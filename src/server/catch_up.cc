@@ -15,7 +15,11 @@ constexpr auto kLeadersHeardAfter = std::chrono::seconds(2);
 
 CatchUp::CatchUp(io::Loop& loop, node::Node& node, io::Task on_done)
     : loop_(loop), node_(node), on_done_(std::move(on_done)), behind_at_(loop.now()) {
-  node.view()->nodes().size() > 1 ? check() : on_done_();
+  if (node.view()->nodes().size() > 1) {
+    check();
+  } else {
+    on_done_();
+  }
 }
 
 void CatchUp::check() {

@@ -120,7 +120,8 @@ int main(int argc, char** argv) {
   }
   // By default protobuf writes a line to stderr for each malformed message, whoever sends it.
   google::protobuf::SetLogHandler([](google::protobuf::LogLevel level, const char*, int, const std::string& text) {
-    level == google::protobuf::LOGLEVEL_FATAL ? log::error("protobuf: {}", text) : log::debug("protobuf: {}", text);
+    if (level == google::protobuf::LOGLEVEL_FATAL) return log::error("protobuf: {}", text);
+    log::debug("protobuf: {}", text);
   });
   for (const std::string& warning : config.warnings) log::warn("{}", warning);
   raise_descriptor_limit();

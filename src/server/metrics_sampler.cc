@@ -115,7 +115,11 @@ std::map<NodeId, stats::NodeMetrics::Peer> MetricsSampler::sample_peers() {
     if (const auto known = round_trips_.find(id); known != round_trips_.end()) peers[id].round_trip = known->second;
     if (!is_due) continue;
     transport_.call(id, {.type = peer::ROUND_TRIP}, kProbeInterval, [this, id, now](const Result<io::Message>& reply) {
-      reply ? void(round_trips_[id] = loop_.now() - now) : void(round_trips_.erase(id));
+      if (reply) {
+        round_trips_[id] = loop_.now() - now;
+      } else {
+        round_trips_.erase(id);
+      }
     });
   }
   return peers;

@@ -112,7 +112,8 @@ void Collector::sample_shard(std::size_t shard, std::vector<PartitionId> idle, s
   auto take = io::on_loop(sources_.loop, [this, shard, done = std::move(done)](broker::ShardSample sample) {
     absorb(sample.counters);
     for (broker::OpenSegment& segment : sample.segments) led_.note(std::move(segment));
-    sample.next_page == 0 ? done() : sample_shard(shard, {}, sample.next_page, done);
+    if (sample.next_page == 0) return done();
+    sample_shard(shard, {}, sample.next_page, done);
   });
   sources_.shards.post(shard,
                        [take, idle = std::move(idle), self = sources_.self, page](broker::Broker& broker) mutable {

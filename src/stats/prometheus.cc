@@ -278,8 +278,11 @@ void add_topic_series(Exposition& out, const Collector& collector, const Viewer&
     for (const auto& [name, topic] : traffic.topics()) {
       if (!topic.total) continue;
       const auto& values = *topic.total.*figure;
-      viewer.sees(name) ? out.by_direction(label("topic", name), values)
-                        : void(std::ranges::transform(unnamed, values, unnamed.begin(), std::plus()));
+      if (viewer.sees(name)) {
+        out.by_direction(label("topic", name), values);
+      } else {
+        std::ranges::transform(unnamed, values, unnamed.begin(), std::plus());
+      }
     }
     out.by_direction(label("topic", ""), unnamed);
   };
@@ -290,9 +293,11 @@ void add_topic_series(Exposition& out, const Collector& collector, const Viewer&
   out.family("topic_size_bytes", "gauge", "size of one replica of the partitions that this node leads");
   std::uint64_t rest = 0;
   for (std::size_t rank = 0; const TopicFigures& topic : collector.led().topics) {
-    rank++ < collector.max_listed_topics() && viewer.sees(topic.name())
-        ? out.sample(label("topic", topic.name()), topic.bytes())
-        : void(rest += topic.bytes());
+    if (rank++ < collector.max_listed_topics() && viewer.sees(topic.name())) {
+      out.sample(label("topic", topic.name()), topic.bytes());
+    } else {
+      rest += topic.bytes();
+    }
   }
   out.sample(label("topic", ""), rest);
   out.gauge("partitions_led", "partitions that this node leads", collector.led().partitions);
@@ -309,7 +314,11 @@ void hide_topics(const Viewer& viewer, std::vector<const GroupFigures*>& groups,
     }
     const auto [sum, is_new] = sums.try_emplace(group_key({}, group->name(), group->kind()), *group);
     sum->second.clear_topic();
-    is_new ? shown.push_back(&sum->second) : add_share(sum->second, *group);
+    if (is_new) {
+      shown.push_back(&sum->second);
+    } else {
+      add_share(sum->second, *group);
+    }
   }
   groups = std::move(shown);
 }

@@ -31,8 +31,8 @@ struct ReplyTo {
     send({.kind = text->empty() ? Reply::Kind::kOk : Reply::Kind::kOkPayload, .payload = *text});
   }
   void send_records(const Result<ReadReply>& reply) const {
-    reply ? send({.kind = Reply::Kind::kOkPayload, .payload = reply->head, .body = reply->body})
-          : refuse(reply.error());
+    if (!reply) return refuse(reply.error());
+    send({.kind = Reply::Kind::kOkPayload, .payload = reply->head, .body = reply->body});
   }
   void refuse(const Error& error) const {
     send({.kind = Reply::Kind::kError, .payload = error.message(), .error = error.code});
@@ -69,8 +69,11 @@ broker::FinishedBatch batch_of(broker::Broker& broker, const protocol::Request& 
   const std::int64_t now_ms = broker.loop().wall_ms();
   const auto options = request.get<protocol::WriteOptions>();
   storage::BatchBuilder builder;
-  request.verb == Verb::kMput ? add_records(builder, broker, request, now_ms)
-                              : void(builder.add(request.payload, now_ms));
+  if (request.verb == Verb::kMput) {
+    add_records(builder, broker, request, now_ms);
+  } else {
+    builder.add(request.payload, now_ms);
+  }
   WALRUS_ASSERT(builder.records() == options.records, "the parser has counted them");
   if (options.producer) builder.set_producer(*options.producer);
   return {.bytes = builder.finish(Offset(0)),
@@ -142,8 +145,8 @@ void group(broker::Broker& broker, GroupVerb verb, const protocol::Request& requ
                                .requester = to.sink,
                                .done = [&broker, partition = std::string(request.topic), verb, bounds,
                                         to](const Result<cursors::GroupResponse>& response) {
-                                 response ? reply_for_group(broker, partition, verb, bounds, *response, to)
-                                          : to.refuse(response.error());
+                                 if (!response) return to.refuse(response.error());
+                                 reply_for_group(broker, partition, verb, bounds, *response, to);
                                }});
 }
 
@@ -212,7 +215,8 @@ void administer(broker::Broker& broker, const protocol::Request& request, const 
     return execute_transaction_request(call, request, broker.loop(), to);
   }
   const Status accepted = request.verb == Verb::kRegister ? broker.check_accepting() : Status();
-  accepted ? execute_topic_request(call, request, broker.topic_defaults(), to) : to.refuse(accepted.error());
+  if (!accepted) return to.refuse(accepted.error());
+  execute_topic_request(call, request, broker.topic_defaults(), to);
 }
 
 /// Executes all verbs but GET and the writes, whose results go to the sink without a callback.
@@ -224,13 +228,15 @@ void execute_with_callback(broker::Broker& broker, const protocol::Request& requ
       return report_state(broker, request.topic, to);
     case Verb::kFence:
       return broker.fence(request.topic, request.get<protocol::Token>().value, [to](const Result<Offset>& end) {
-        end ? to(std::to_string(end->value())) : to.refuse(end.error());
+        if (!end) return to.refuse(end.error());
+        to(std::to_string(end->value()));
       });
     case Verb::kProducer:
-      return broker.register_producer(
-          request.name, request.get<ProducerStamp>(), [to](const Result<ProducerStamp>& stamp) {
-            stamp ? to(fmt::format("{}:{}", stamp->id, stamp->epoch)) : to.refuse(stamp.error());
-          });
+      return broker.register_producer(request.name, request.get<ProducerStamp>(),
+                                      [to](const Result<ProducerStamp>& stamp) {
+                                        if (!stamp) return to.refuse(stamp.error());
+                                        to(fmt::format("{}:{}", stamp->id, stamp->epoch));
+                                      });
     case Verb::kRead:
       return group(broker, GroupVerb::kRead, request, to);
     case Verb::kCommit:

@@ -84,8 +84,11 @@ class CrossShardSink : public ReplySink, public std::enable_shared_from_this<Cro
 
 auto reply_with_json(std::shared_ptr<ReplySink> sink, std::uint64_t slot) {
   return [sink = std::move(sink), slot](const Result<std::string>& json) {
-    json ? sink->on_reply(slot, {.kind = json->empty() ? Reply::Kind::kOk : Reply::Kind::kOkPayload, .payload = *json})
-         : sink->on_error(slot, json.error());
+    if (json) {
+      sink->on_reply(slot, {.kind = json->empty() ? Reply::Kind::kOk : Reply::Kind::kOkPayload, .payload = *json});
+    } else {
+      sink->on_error(slot, json.error());
+    }
     sink->flush();
   };
 }
@@ -120,8 +123,8 @@ void call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpointer
                        wait = request.get<protocol::CheckpointWait>()](const Result<metadata::ViewPtr>& allowed) {
                         if (!allowed) return reply(fail(allowed.error()));
                         if (!restorer) return audited(fail(ErrorCode::kRefused, "this node has no --bucket"));
-                        verb == protocol::Verb::kRestore ? restorer(topic, name, at.ms, audited)
-                                                         : checkpointer(std::chrono::milliseconds(wait.ms), audited);
+                        if (verb == protocol::Verb::kRestore) return restorer(topic, name, at.ms, audited);
+                        checkpointer(std::chrono::milliseconds(wait.ms), audited);
                       });
 }
 
@@ -140,8 +143,8 @@ void Router::submit(const protocol::Request& request, const std::shared_ptr<Repl
     return submit_administrative(request, sink, slot);
   }
   const std::uint32_t owner = needs_owner(request.verb) ? directory_.shard_of(request.topic) : shard_;
-  owner == shard_ ? execute(*directory_.shards[shard_].service, request, sink, slot)
-                  : cross(owner, request, sink, slot);
+  if (owner == shard_) return execute(*directory_.shards[shard_].service, request, sink, slot);
+  cross(owner, request, sink, slot);
 }
 
 void Router::submit_administrative(const protocol::Request& request, const std::shared_ptr<ReplySink>& sink,

@@ -117,7 +117,8 @@ void Coordinator::admit(const Producer& producer, const Partitions& partitions, 
         return all_admitted(tickets_in(view, producer, partitions, false));
       },
       guard_.wrap([this, decide = std::move(decide)](const Status& listed) mutable {
-        listed ? decide(listed) : metadata_.barrier(std::move(decide));
+        if (listed) return decide(listed);
+        metadata_.barrier(std::move(decide));
       }));
 }
 

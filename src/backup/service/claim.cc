@@ -45,7 +45,12 @@ io::Flow<Status> confirm(const Context& context, ClaimName own) {
   std::vector<std::string> older;
   for (const std::string& key : keys) {
     const auto name = ClaimName::parse(key);
-    if (name) name->number < own.number ? older.push_back(key) : names.push_back(*name);
+    if (!name) continue;
+    if (name->number < own.number) {
+      older.push_back(key);
+    } else {
+      names.push_back(*name);
+    }
   }
   if (names.empty()) {
     co_return fail(ErrorCode::kUnavailable, "a listing lacks " + own.key() + ", which was just written");

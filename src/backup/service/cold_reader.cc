@@ -31,7 +31,8 @@ ColdReader::ColdReader(const Context& context, storage::DecompressionBudget& bud
 void ColdReader::load_index(const metadata::SegmentInfo& segment, IndexDone done) {
   const auto extent = Extent::index_of(*segment.upload);
   indexes_.get(extent, [done = std::move(done)](const Result<SharedBytes>& bytes) mutable {
-    bytes ? done(UploadIndex(*bytes)) : done(fail(bytes.error()));
+    if (!bytes) return done(fail(bytes.error()));
+    done(UploadIndex(*bytes));
   });
 }
 

@@ -106,8 +106,11 @@ bool Uploader::consider(const metadata::View& view, const metadata::PartitionInf
   if (running_.contains(key) || (failure != failures_.end() && context_.loop.now() < failure->second.retry_at)) {
     return false;
   }
-  segment.remote() ? found.copies.push_back(key)
-                   : void(found.uploads.emplace(std::pair(!partition.topic->options.compacted, segment.epoch), key));
+  if (segment.remote()) {
+    found.copies.push_back(key);
+  } else {
+    found.uploads.emplace(std::pair(!partition.topic->options.compacted, segment.epoch), key);
+  }
   return true;
 }
 
@@ -261,8 +264,8 @@ void Uploader::read(storage::SegmentKey key, Offset from, std::size_t max_bytes,
   shard_.leader.read(*partition, from, max_bytes, Isolation::kReadUncommitted,
                      [done = std::move(done)](Result<leader::TailRead> read) mutable {
                        if (!read && read.error().code != ErrorCode::kNotLeader) return done(fail(read.error()));
-                       read && !read->batches.empty() ? done(std::move(read->batches))
-                                                      : done(fail(ErrorCode::kConflict));
+                       if (read && !read->batches.empty()) return done(std::move(read->batches));
+                       done(fail(ErrorCode::kConflict));
                      });
 }
 

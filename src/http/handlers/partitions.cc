@@ -47,12 +47,13 @@ Json positions_json(const Exchange& exchange, const metadata::View& view, const 
 /// The timestamps of the first record and of the latest. Without records, the first value is greater than the second.
 io::Flow<Result<std::pair<std::int64_t, std::int64_t>>> time_span(Exchange& exchange, const Partitions& partitions) {
   using Found = broker::PartitionReader::Found;
-  WALRUS_CO_ASSIGN(const std::vector<Found> found, all_or_first_error(co_await io::gather<Result<Found>>(
-                                                       2 * partitions.size(), [&](std::size_t i, auto done) {
-                                                         const std::string& name = partitions[i / 2]->name;
-                                                         i % 2 == 0 ? exchange.context.reader.find_time(name, 0, done)
-                                                                    : exchange.context.reader.find_max_time(name, done);
-                                                       })));
+  const auto find_first_or_latest = [&](std::size_t i, auto done) {
+    const std::string& name = partitions[i / 2]->name;
+    if (i % 2 == 0) return exchange.context.reader.find_time(name, 0, done);
+    exchange.context.reader.find_max_time(name, done);
+  };
+  WALRUS_CO_ASSIGN(const std::vector<Found> found,
+                   all_or_first_error(co_await io::gather<Result<Found>>(2 * partitions.size(), find_first_or_latest)));
   std::pair<std::int64_t, std::int64_t> span{INT64_MAX, 0};
   for (const Found& one : found) {
     // Producers may set any time; this bound keeps sums of times in range.

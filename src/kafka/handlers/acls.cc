@@ -81,7 +81,11 @@ void change_and_respond(const Context& context, const Caller& caller, admin::Acl
                      [pending](std::size_t changed, const Status& rest) {
                        for (std::size_t i = 0; i < pending->acls.size(); ++i) {
                          auto& result = pending->response.results[pending->results[i]];
-                         i < changed ? note_changed(result, pending->acls[i]) : refuse(result, rest.error());
+                         if (i < changed) {
+                           note_changed(result, pending->acls[i]);
+                         } else {
+                           refuse(result, rest.error());
+                         }
                        }
                        pending->responder.send(pending->response);
                      });

@@ -83,8 +83,11 @@ std::vector<admin::TopicConfig> configs_of_resource(const Context& context, cons
   } else if (resource_response.type == ResourceType::kGroup) {
     const Status may = caller.check(Operation::kDescribeConfigs, Resource::kGroup, resource_response.name);
     if (may && !resource_response.name.empty()) return admin::all_group_configs(*view, resource_response.name);
-    may ? refuse(resource_response, KafkaError::kInvalidRequest, "the name of the group is empty")
-        : refuse(resource_response, KafkaError::kGroupAuthorizationFailed, may.error().message());
+    if (may) {
+      refuse(resource_response, KafkaError::kInvalidRequest, "the name of the group is empty");
+    } else {
+      refuse(resource_response, KafkaError::kGroupAuthorizationFailed, may.error().message());
+    }
   } else if (resource_response.type != ResourceType::kNode) {
     refuse(resource_response, KafkaError::kInvalidRequest, "only topics, groups and brokers have configs");
   } else if (const Status allowed = caller.check(Operation::kDescribeConfigs, Resource::kCluster); !allowed) {

@@ -14,6 +14,7 @@
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
+#include "kafka/share_acknowledgements.h"
 #include "kafka/share_queues.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/cursors/dead_letter_rules.h"
@@ -29,27 +30,6 @@ using QueueVerb = cursors::GroupCall::Verb;
 constexpr std::size_t kPartitionsAtOnce = 8;  // they divide the records and bytes of a fetch
 /// How long a fetch waits while its member has to finish records first. Acknowledgements queue behind the fetch.
 constexpr io::Duration kBusyMemberWait = std::chrono::milliseconds(50);
-
-/// Nothing if the batches are malformed.
-std::optional<std::vector<Acknowledgement>> acknowledgements_in(const AcknowledgedPartition& partition, bool renews) {
-  const auto max_type = std::to_underlying(renews ? Acknowledgement::Type::kRenew : Acknowledgement::Type::kReject);
-  std::vector<Acknowledgement> ranges;
-  std::int64_t previous = -1;
-  for (const AcknowledgedPartition::Batch& batch : partition.batches) {
-    if (batch.first <= std::exchange(previous, batch.last) || batch.last < batch.first) return std::nullopt;
-    const Offset first(static_cast<std::uint64_t>(batch.first));
-    const Offset last(static_cast<std::uint64_t>(batch.last));
-    if (batch.types.size() != 1 && batch.types.size() != last - first + 1) return std::nullopt;
-    for (std::size_t i = 0; i < batch.types.size(); ++i) {
-      if (batch.types[i] > max_type || ranges.size() > limits::kMaxLeases) return std::nullopt;
-      if (i == 0 || batch.types[i] != batch.types[i - 1]) {
-        ranges.push_back({.first = first + i, .type = static_cast<Acknowledgement::Type>(batch.types[i])});
-      }
-      ranges.back().last = batch.types.size() == 1 ? last : first + i;
-    }
-  }
-  return ranges;
-}
 
 KafkaError acknowledge_error(ErrorCode code) {
   if (code == ErrorCode::kOutcomeUnknown) return KafkaError::kRequestTimedOut;
@@ -140,7 +120,11 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     std::vector<ShareDeliveries::Range> renewed;
     for (const Acknowledgement& one : *ranges) {
       const ShareDeliveries::Range range{key, one.first, one.last};
-      one.type == Acknowledgement::Type::kRenew ? renewed.push_back(range) : session_->deliveries().finish(range);
+      if (one.type == Acknowledgement::Type::kRenew) {
+        renewed.push_back(range);
+      } else {
+        session_->deliveries().finish(range);
+      }
     }
     if (had_last_attempt && !session_->has_last_attempt()) session_->turn().end();
     call(partition->name,
@@ -240,7 +224,11 @@ class PendingShare : public std::enable_shared_from_this<PendingShare> {
     session_->turn().take([this, self = shared_from_this(), key](bool taken) {
       member_is_busy_ = !taken;
       has_turn_ = taken;
-      taken && session_->contains(key) ? acquire(key, 1, false) : session_->note_last_attempt(key);
+      if (taken && session_->contains(key)) {
+        acquire(key, 1, false);
+      } else {
+        session_->note_last_attempt(key);
+      }
       --acquiring_;
       advance();
     });

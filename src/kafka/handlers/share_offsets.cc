@@ -201,7 +201,8 @@ void forget_topic(const Context& context, const Caller& caller, const std::strin
   };
   forget_queues(context, caller, group, partitions,
                 [&context, group, topic = found.topic->id, finish](KafkaError error) {
-                  error == KafkaError::kNone ? forget_subscription(context, group, topic, finish) : finish(error);
+                  if (error == KafkaError::kNone) return forget_subscription(context, group, topic, finish);
+                  finish(error);
                 });
 }
 

@@ -131,8 +131,11 @@ void create_one(const Context& context, const Caller& caller, const CreateTopics
   auto on_created = [&context, caller, &topic_response,
                      done = steps.call()](const Result<metadata::TopicPtr>& created) {
     const metadata::ViewPtr view = context.metadata.view();
-    created ? describe_new_topic(context, caller, **created, topic_response)
-            : refuse_call(topic_response, created.error(), true);
+    if (created) {
+      describe_new_topic(context, caller, **created, topic_response);
+    } else {
+      refuse_call(topic_response, created.error(), true);
+    }
     if (created && (*created)->id != PartitionId()) topic_response.id = topic_uuid(*view, **created);
     // Scripts match Kafka's wording.
     if (topic_response.error == KafkaError::kTopicAlreadyExists && find_topic(*view, topic_response.name)) {
@@ -229,11 +232,12 @@ void handle_delete_topics(const Context& context, const Caller& caller, const De
                      [&context, current](const Caller& requester, auto& response, std::size_t i, Steps& steps) {
                        DeleteTopicsResponse::Topic& topic_response = response.topics[i];
                        if (topic_response.error != KafkaError::kNone) return;
-                       current ? delete_one(context, requester, topic_response, steps)
-                               : refuse(topic_response, current.error());
+                       if (!current) return refuse(topic_response, current.error());
+                       delete_one(context, requester, topic_response, steps);
                      });
   };
-  needs_barrier ? context.metadata.barrier(std::move(remove_all)) : remove_all({});
+  if (needs_barrier) return context.metadata.barrier(std::move(remove_all));
+  remove_all({});
 }
 
 void handle_create_partitions(const Context& context, const Caller& caller, Owned<CreatePartitionsRequest> request,

@@ -126,8 +126,11 @@ void handle_write_txn_markers(const Context& context, const Caller& caller, Owne
                                    std::size_t i, Steps& steps) {
     for (auto& topic : response.markers[i].topics) {
       for (PartitionError& result : topic.partitions) {
-        caught_up ? abort_in_partition(context, requester, request->markers[i], topic.name, result, steps)
-                  : refuse(result, KafkaError::kNotLeaderOrFollower, {});
+        if (caught_up) {
+          abort_in_partition(context, requester, request->markers[i], topic.name, result, steps);
+        } else {
+          refuse(result, KafkaError::kNotLeaderOrFollower, {});
+        }
       }
     }
   };

@@ -111,7 +111,11 @@ struct OffsetFetchRequest {  // key 9
   bool stable = false;  // withhold offsets that an open transaction may replace
   std::vector<Group> groups = {};
   void fields(auto& wire) {
-    wire.version() >= kManySince ? wire(groups) : only.fields(wire);
+    if (wire.version() >= kManySince) {
+      wire(groups);
+    } else {
+      only.fields(wire);
+    }
     wire.since(7, stable);
   }
 };
@@ -145,7 +149,11 @@ struct OffsetFetchResponse {
   std::vector<Group> groups = {};
   void fields(auto& wire) {
     wire.since(3, throttle_ms);
-    wire.version() >= OffsetFetchRequest::kManySince ? wire(groups) : only.fields(wire);
+    if (wire.version() >= OffsetFetchRequest::kManySince) {
+      wire(groups);
+    } else {
+      only.fields(wire);
+    }
   }
 };
 

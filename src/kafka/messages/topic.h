@@ -18,7 +18,11 @@ struct MessageTopic {
   std::vector<Partition> partitions = {};
   Uuid id = {};
   void fields(auto& wire) {
-    wire.version() >= kByIdSince ? wire(id) : wire(name);
+    if (wire.version() >= kByIdSince) {
+      wire(id);
+    } else {
+      wire(name);
+    }
     wire(partitions);
   }
 };

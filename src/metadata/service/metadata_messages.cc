@@ -22,7 +22,11 @@ bool MetadataCore::handle(NodeId from, io::Message& message, io::Reply& reply) {
       if (reply) on_propose(std::move(message), std::move(reply));
       return true;
     case peer::JOIN:
-      reply ? on_join(message, std::move(reply)) : on_address(from, message);
+      if (reply) {
+        on_join(message, std::move(reply));
+      } else {
+        on_address(from, message);
+      }
       return true;
     case peer::REMOVED:
       if (started_ && !stopped_ && is_member(from)) on_removed();

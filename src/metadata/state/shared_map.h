@@ -115,7 +115,11 @@ class SharedMap {
     auto leaf = std::make_shared<Leaf>(**place);
     leaf->erase(lower_bound_in(*leaf, key));
     --size_;
-    leaf->empty() ? void(leaves_.erase(place)) : void(*place = std::move(leaf));
+    if (leaf->empty()) {
+      leaves_.erase(place);
+    } else {
+      *place = std::move(leaf);
+    }
   }
 
   /// Calls `visit(earlier, value)` for each value that differs from the one in `before`, in order. `earlier` is null

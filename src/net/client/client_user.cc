@@ -21,7 +21,8 @@ void ClientUser::introduce(const Introduction& introduction) {
 
 void ClientUser::on_logged_in() {
   apply_user_quota();
-  caller_->token ? watch_expiry() : expiry_.cancel();
+  if (caller_->token) return watch_expiry();
+  expiry_.cancel();
 }
 
 void ClientUser::watch_expiry() {
@@ -30,7 +31,8 @@ void ClientUser::watch_expiry() {
   const std::int64_t wait_ms = std::clamp<std::int64_t>(caller_->token->expires_ms - loop.wall_ms(), 1, kMaxWaitMs);
   expiry_ = loop.after(std::chrono::milliseconds(wait_ms), [this] {
     if (!caller_->token || session_.closed()) return;
-    auth_->authorizer.lacks_login(*caller_) ? session_.shared_from_this()->on_access_change() : watch_expiry();
+    if (auth_->authorizer.lacks_login(*caller_)) return session_.shared_from_this()->on_access_change();
+    watch_expiry();
   });
 }
 

@@ -17,7 +17,11 @@ void append_response(OutputQueue& output, const Response& response) {
   text.append(response.head);
   if (!response.payload.empty()) text.append(response.payload);
   for (const SharedBytes& piece : response.body) {
-    piece.size() < kSharedPieceBytes ? void(output.text().append(piece.view())) : output.append(piece);
+    if (piece.size() < kSharedPieceBytes) {
+      output.text().append(piece.view());
+    } else {
+      output.append(piece);
+    }
   }
 }
 

@@ -134,7 +134,8 @@ void PeerLink::connect_to(const Endpoints& endpoints, bool with_tls) {
                         if (error) return self->give_up({ErrorCode::kUnavailable, error.message()});
                         self->connecting_ = std::make_shared<Socket>(std::move(*socket));
                         self->connecting_->start();
-                        with_tls ? self->agree_on_tls(endpoints) : self->say_hello();
+                        if (with_tls) return self->agree_on_tls(endpoints);
+                        self->say_hello();
                       });
 }
 

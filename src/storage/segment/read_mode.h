@@ -29,7 +29,13 @@ class ReadMode {
     busy_since_ = now;
     bytes_ += bytes;
     if (bytes_ < kWindowBytes) return;
-    if (direct_) busy_ < kSlowWindow ? choice_.paid_off() : choice_.did_not_pay();
+    if (direct_) {
+      if (busy_ < kSlowWindow) {
+        choice_.paid_off();
+      } else {
+        choice_.did_not_pay();
+      }
+    }
     direct_ = choice_.should_try();
     bytes_ = 0;
     busy_ = {};

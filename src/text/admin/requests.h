@@ -25,14 +25,16 @@ using TextDone = std::move_only_function<void(Result<std::string>)>;
 /// For a call whose only result is that it succeeded.
 inline io::Done plain_ok(TextDone done) {
   return [done = std::move(done)](const Status& status) mutable {
-    status ? done(std::string()) : done(fail(status.error()));
+    if (!status) return done(fail(status.error()));
+    done(std::string());
   };
 }
 
 /// For a call with a result: `encode(value)` gives the text.
 auto encoded_by(auto encode, TextDone done) {
   return [encode = std::move(encode), done = std::move(done)](const auto& result) mutable {
-    result ? done(encode(*result)) : done(fail(result.error()));
+    if (!result) return done(fail(result.error()));
+    done(encode(*result));
   };
 }
 

@@ -228,7 +228,11 @@ Status confirm_claim(Draft& draft, Version index, std::uint64_t token) {
   state.set_confirmed(state.claim().index());
   std::vector<Upload> covered;
   for (const Upload& copy : std::exchange(*state.mutable_copies(), {})) {
-    copy.recorded() < state.confirmed() ? covered.push_back(copy) : void(*state.add_copies() = copy);
+    if (copy.recorded() < state.confirmed()) {
+      covered.push_back(copy);
+    } else {
+      *state.add_copies() = copy;
+    }
   }
   for (const Upload& copy : covered) (void)record_upload(draft, index, copy, true);  // its segment may be gone
   return {};

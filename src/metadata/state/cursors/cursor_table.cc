@@ -42,9 +42,14 @@ void account(Draft& draft, const PartitionInfo& partition, const std::string& na
   const bool is_shared = after != nullptr && after->of_share_group();
   if (is_shared == (before != nullptr && before->of_share_group())) return;
   auto& index = draft.bucket_for_writing(name).share_queues;
-  is_shared ? void(index[{name, partition.id}]) : index.erase({name, partition.id});
   std::size_t& count = groups_for_writing(draft, partition).of_share_groups;
-  is_shared ? ++count : --count;
+  if (is_shared) {
+    index[{name, partition.id}];
+    ++count;
+  } else {
+    index.erase({name, partition.id});
+    --count;
+  }
 }
 
 /// Applies `change` to each group of the partition. `change` must not alter GroupInfo::of_share_group().
