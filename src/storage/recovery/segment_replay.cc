@@ -101,7 +101,7 @@ Status SegmentReplay::write_gathered() {
   // recovery, only the page cache has them, and the next sync would succeed without writing them.
   WALRUS_TRY(file->write(gathered_at_, gathered_));
   written_ = true;
-  gathered_ = {};
+  std::string().swap(gathered_);  // assigning an empty string would keep the capacity
   return {};
 }
 
@@ -128,7 +128,7 @@ Result<bool> SegmentReplay::truncate(std::uint64_t position, bool lost_groups) {
 }
 
 Status SegmentReplay::remove() {
-  gathered_ = {};
+  std::string().swap(gathered_);
   replayed_ = size_known_ = orphaned_ = truncated_ = referenced_ = false;
   size_ = end_ = 0;
   WALRUS_TRY(remove_if_there(disk_, data_path_));
