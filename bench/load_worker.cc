@@ -120,7 +120,9 @@ void LoadWorker::issue_due(Nanoseconds now) {
     issue(lane, next_due());
     touched.push_back(lane);
   }
-  for (const std::size_t lane : touched) send(lane);
+  for (const std::size_t lane : touched) {
+    if (!lanes_[lane]->broken()) send(lane);  // a lane can be listed twice, and send() retires it when it breaks
+  }
 }
 
 void LoadWorker::wait(Nanoseconds now) {
