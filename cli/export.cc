@@ -189,7 +189,7 @@ Result<ExitStatus> export_node(io::Disk& disk, const std::string& directory, con
   for (const std::string& damage : reader.damage()) print_error("damaged, and passed over: " + damage);
   const std::vector<std::string> gaps = missing.find(is_wanted);
   for (const std::string& gap : gaps) print_error(gap);
-  if (const std::string doubt = missing.doubt(); !doubt.empty()) std::cerr << doubt << "\n";
+  if (const std::string caveat = missing.caveat(); !caveat.empty()) std::cerr << caveat << "\n";
   if (!gaps.empty() && !options.allow_missing) {
     return report(ExitStatus::kRefused, "the export is not complete; --allow-missing accepts that");
   }

@@ -153,7 +153,7 @@ std::vector<std::string> MissingOffsets::find(
   return lines;
 }
 
-std::string MissingOffsets::doubt() const {
+std::string MissingOffsets::caveat() const {
   if (catalog_) {
     for (const auto& [id, topic] : catalog_->topics()) {
       if (topic.segments.empty() || read_.contains({id, topic.segments.back().id})) continue;

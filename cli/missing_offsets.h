@@ -29,7 +29,7 @@ class MissingOffsets {
   /// One sentence for each missing range, which says where its records are.
   std::vector<std::string> find(const std::function<bool(const metadata::PartitionInfo*)>& is_wanted) const;
   /// A caveat about losses that a single directory cannot reveal; empty if there is none.
-  std::string doubt() const;
+  std::string caveat() const;
 
  private:
   struct Range {

@@ -107,7 +107,7 @@ inline handle_put(s, q) {
 #endif
 
 /* OK leaves when commit covers the record, to the request that was appended and to those that repeat it.
-   implemented by: leader/partition_leader.cc, answered_unwritten();
+   implemented by: leader/partition_leader.cc, refuse_or_deduplicate();
                    replication/segment_leader.cc, release_committed() */
 inline answer(s, q) {
   atomic {

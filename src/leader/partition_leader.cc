@@ -174,7 +174,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   if (conditions.mirrored == topic_->mirror.empty()) return fail(metadata::wrong_writer(*topic_));
   if (conditions.mirrored) policy_.note_gap(conditions.records - storage::record_count(batch));
   if (conditions.conditional()) {
-    WALRUS_ASSIGN(const bool handled, answered_unwritten(conditions, done));
+    WALRUS_ASSIGN(const bool handled, refuse_or_deduplicate(conditions, done));
     if (handled) return {};
   }
   if (followers_full_) WALRUS_TRY(admit_on_full_followers(batch));
@@ -205,7 +205,7 @@ Result<Offset> PartitionLeader::append_marker(std::string marker) {
 }
 
 Result<peer::ProducersReply> PartitionLeader::describe_producers() {
-  if (over()) return fail(ErrorCode::kNotLeader);
+  if (sealing_or_retired()) return fail(ErrorCode::kNotLeader);
   WALRUS_ASSIGN(const producers::ProducerTable* table, producers_.load());
   peer::ProducersReply described;
   table->write(described, context_.loop.now());
@@ -231,8 +231,8 @@ replication::SegmentLeader::AppendDone PartitionLeader::awaiting_outcome(const A
   };
 }
 
-Result<bool> PartitionLeader::answered_unwritten(const AppendConditions& conditions,
-                                                 replication::SegmentLeader::AppendDone& done) {
+Result<bool> PartitionLeader::refuse_or_deduplicate(const AppendConditions& conditions,
+                                                    replication::SegmentLeader::AppendDone& done) {
   std::optional<Error> refused;
   if (conditions.producer) {
     const auto found = producers_.check(*conditions.producer, conditions.records);
@@ -285,7 +285,7 @@ void PartitionLeader::when_confirmed(auto done, auto then) {
   leader_.confirm(
       [weak = weak_from_this(), done = std::move(done), then = std::move(then)](const Status& confirmed) mutable {
         const auto self = weak.lock();
-        if (!self || (confirmed && self->over())) return done(fail(ErrorCode::kNotLeader));
+        if (!self || (confirmed && self->sealing_or_retired())) return done(fail(ErrorCode::kNotLeader));
         if (!confirmed) return done(fail(confirmed.error()));
         then(std::move(done));
       });
@@ -310,7 +310,7 @@ void PartitionLeader::take(std::uint32_t max_records, std::size_t max_bytes, cur
 }
 
 void PartitionLeader::group(cursors::GroupCall call, cursors::GroupDone done) {
-  if (over()) return done(fail(ErrorCode::kNotLeader));
+  if (sealing_or_retired()) return done(fail(ErrorCode::kNotLeader));
   // Moving or deleting the group would hide that there were more records.
   if (Status may = may_read(call.group); !may) return done(fail(may.error()));
   if (call.never_confirmed()) return groups_.execute(call, std::move(done));
@@ -368,7 +368,7 @@ void PartitionLeader::read_up_to_end(Offset from, std::size_t max_bytes, Isolati
 }
 
 void PartitionLeader::await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done) {
-  if (over()) return done(fail(ErrorCode::kNotLeader));
+  if (sealing_or_retired()) return done(fail(ErrorCode::kNotLeader));
   if (Status served = serves(isolation); !served) return done(fail(served.error()));
   waiters_.add(isolation, beyond, hold, watermarks(), std::move(done));
 }

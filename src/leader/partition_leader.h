@@ -146,7 +146,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// Plain, committed batches of any segment, for the partition's groups.
   void read_anywhere(Offset from, storage::BatchesDone on_plain);
   /// True if the batch was handled without being appended: refused, or found in the partition. Then `done` is used up.
-  Result<bool> answered_unwritten(const AppendConditions& conditions, replication::SegmentLeader::AppendDone& done);
+  Result<bool> refuse_or_deduplicate(const AppendConditions& conditions, replication::SegmentLeader::AppendDone& done);
   /// Wraps `done` of the next append: an unknown outcome is reported only after conditions.outcome_wait.
   replication::SegmentLeader::AppendDone awaiting_outcome(const AppendConditions& conditions,
                                                           replication::SegmentLeader::AppendDone done);
@@ -175,7 +175,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   Status leave_full_disks(Error refusal, bool own_is_full);
   bool replicated() const { return leader_.replicas() > 1; }
   /// The next segment may be open already, so this leader cannot tell the end of the partition any more.
-  bool over() const { return state_ == State::kSealing || state_ == State::kRetired; }
+  bool sealing_or_retired() const { return state_ == State::kSealing || state_ == State::kRetired; }
   void change_group(const cursors::GroupCall& call, cursors::GroupDone done);
   /// Runs `then(done)` once a quorum has confirmed that this leader still exists and leads. Else `done` gets the error.
   void when_confirmed(auto done, auto then);
@@ -195,7 +195,7 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   metadata::Command seal_command() const;
   void report_delay(const Error& error, std::uint64_t failures) const;
   /// Asks the cluster to let another replica find the segment's end.
-  void ask_another(std::string_view why);
+  void request_failover(std::string_view why);
   void ask_for_recovery();
   void stop_rolling();
 

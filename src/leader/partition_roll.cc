@@ -90,7 +90,7 @@ void PartitionLeader::wake_readers() {
 void PartitionLeader::on_progress() {
   transactions_.on_high_watermark();
   wake_readers();
-  if (over()) return;
+  if (sealing_or_retired()) return;
   if (leader_.fenced()) return fence();
   if (missing_records_) return;
   const bool failed = leader_.ended() || !segment_.status();
@@ -98,7 +98,7 @@ void PartitionLeader::on_progress() {
   const bool waits = (needs_failover || (failed && state_ == State::kLeading)) && !placement_.may_end_after_failure();
   if (needs_failover && !failed && !leader_.opened()) context_.options.report_slow_disk();  // no durable promise yet
   if (needs_failover && !waits) {
-    ask_another(leader_.ended() ? "its leader's disk failed" : "too few replicas respond to its leader");
+    request_failover(leader_.ended() ? "its leader's disk failed" : "too few replicas respond to its leader");
   }
   if (needs_failover || waits) {
     ask_again_ = context_.loop.after(kSealRetryDelay, [this] { on_progress(); });
@@ -196,13 +196,13 @@ io::Flow<Status> PartitionLeader::sync_end(std::uint64_t failures) {
   co_return Status();
 }
 
-void PartitionLeader::ask_another(std::string_view why) {
+void PartitionLeader::request_failover(std::string_view why) {
   context_.seals.ask(partition_, epoch(), SealRequests::Recoverer::kAnother, why);
 }
 
 /// Asks another replica to find the end. A lone replica that has lost committed records ends where its WAL does.
 void PartitionLeader::ask_for_recovery() {
-  if (replicated()) return ask_another("its leader's disk failed or hangs");
+  if (replicated()) return request_failover("its leader's disk failed or hangs");
   if (segment_.status()) return;
   context_.seals.ask(partition_, epoch(), SealRequests::Recoverer::kSelf,
                      "its WAL lacks records that were acknowledged");

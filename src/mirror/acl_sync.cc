@@ -104,7 +104,8 @@ io::Flow<Status> copy_differences(Context& context, const std::string& name,
       bytes += right.ByteSizeLong();
     }
     WALRUS_CO_TRY(co_await metadata::await_proposal(context.metadata, std::move(command)));
-    for (; first != next; ++first) log::info("mirror {}: {}", name, shown(admin::describe(first->change, first->acl)));
+    for (; first != next; ++first)
+      log::info("mirror {}: {}", name, sanitized(admin::describe(first->change, first->acl)));
   }
   co_return Status();
 }

@@ -42,13 +42,13 @@ Result<CopiedConfigs> copied_configs(const SourceConfigs& described, const metad
     if (known == nullptr || is_local) {
       if (is_set) {
         copied.omitted.push_back(
-            {shown(config.name), is_local ? "each cluster has its own" : "Walrus does not have it"});
+            {sanitized(config.name), is_local ? "each cluster has its own" : "Walrus does not have it"});
       }
       continue;
     }
     const bool acts = known->effect == admin::KnownConfig::Effect::kActs;
     if (!is_set && !(acts && differs_from_ours(described, *known, *config.value, our_defaults))) continue;
-    const bool is_text = config.value->size() <= limits::kKiB && *config.value == shown(*config.value);
+    const bool is_text = config.value->size() <= limits::kKiB && *config.value == sanitized(*config.value);
     if (auto value = is_text ? admin::check_value(*known, *config.value) : fail(ErrorCode::kInvalidArgument)) {
       copied.configs[config.name] = *std::move(value);
     } else {

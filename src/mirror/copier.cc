@@ -64,7 +64,7 @@ io::Flow<> Copier::find_leaders() {
   if (!topics) {
     for (const CopyPtr& copy : asked) {
       if (topics.error().code == ErrorCode::kIdentityRefused) {
-        copy->doubt(topics.error().detail);
+        copy->retry_or_stop(topics.error().detail);
       } else if (copy->needs_leader()) {
         copy->retry(reason_of(topics.error()));
       }

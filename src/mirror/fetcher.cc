@@ -209,7 +209,7 @@ io::Flow<> Fetcher::convert(Part& part, const Round& round) {
   if (part.out_of_range) co_return;
   if (fetched.error != KafkaError::kNone) co_return copy.retry("the source answers " + name_of(fetched.error));
   if (fetched.last_stable_offset < 0 || fetched.last_stable_offset > fetched.high_watermark) {
-    co_return copy.doubt("the source names an impossible last stable offset");
+    co_return copy.retry_or_stop("the source names an impossible last stable offset");
   }
   copy.note_source_end(offset_of(fetched.high_watermark));
   BatchConverter converter(fetched, *copy.next(), copy.progress().may_skip());

@@ -45,7 +45,7 @@ class Notices {
   static constexpr std::string_view kOmitted = " more notices are left out";
 
   void add(std::string_view text, const std::string& topic, bool is_problem) {
-    const std::string fit = shown(text);
+    const std::string fit = sanitized(text);
     const auto is_same = [&](const metadata::MirrorNotice& one) { return one.text() == fit && one.topic() == topic; };
     if (std::ranges::any_of(kept_, is_same)) return;
     const auto added =

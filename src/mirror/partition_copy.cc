@@ -90,13 +90,13 @@ void PartitionCopy::on_append_failed(const Error& error) {
 
 void PartitionCopy::on_described(const SourceTopic* topic) {
   if (topic == nullptr || topic->error == kafka::KafkaError::kUnknownTopicOrPartition) {
-    return doubt("the source no longer has the topic");
+    return retry_or_stop("the source no longer has the topic");
   }
   if (topic->error != kafka::KafkaError::kNone) return retry("the source answers " + name_of(topic->error));
   if (!source_id.is_nil() && topic->id != source_id) {
-    return doubt("the topic was deleted and created again at the source");
+    return retry_or_stop("the topic was deleted and created again at the source");
   }
-  if (name.second >= std::ssize(topic->partitions)) return doubt("the source's topic has fewer partitions");
+  if (name.second >= std::ssize(topic->partitions)) return retry_or_stop("the source's topic has fewer partitions");
   const auto& described = topic->partitions[static_cast<std::size_t>(name.second)];
   if (described.leader < 0) return retry("it has no leader at the source");
   if (described.leader == leader_ && described.leader_epoch == leader_epoch_) return;
@@ -120,7 +120,8 @@ void PartitionCopy::on_epoch_end(const kafka::OffsetForLeaderEpochResponse::Part
   const EpochEnd needed = *unchecked_epoch();
   if (response.error != kafka::KafkaError::kNone) return retry("the source answers " + name_of(response.error));
   if (response.epoch < 0 || response.end < 0) {
-    return doubt(fmt::format("the source was truncated: it lacks leader epoch {} of the copy", needed.epoch), true);
+    return retry_or_stop(fmt::format("the source was truncated: it lacks leader epoch {} of the copy", needed.epoch),
+                         true);
   }
   checked_ = response.epoch == needed.epoch && std::cmp_greater_equal(response.end, needed.end.value());
   if (checked_) return;
@@ -140,7 +141,7 @@ void PartitionCopy::follow_connection(std::uint64_t connection) {
 void PartitionCopy::on_compared(const Status& outcome) {
   compared_ = outcome.has_value();
   if (compared_) return;
-  if (outcome.error().code == ErrorCode::kConflict) return doubt(outcome.error().detail, true);
+  if (outcome.error().code == ErrorCode::kConflict) return retry_or_stop(outcome.error().detail, true);
   retry(reason_of(outcome.error()));
 }
 
@@ -171,7 +172,7 @@ bool PartitionCopy::may_have_missed_tombstones() const {
 bool PartitionCopy::admit(const BatchConverter& converter, const std::vector<ConvertedBatch>& batches,
                           const metadata::TopicInfo& topic, std::int64_t asked_ms) {
   if (batches.empty()) {
-    if (converter.error()) doubt(*converter.error());
+    if (converter.error()) retry_or_stop(*converter.error());
     return !converter.error();
   }
   nothing_sent_since_.reset();
@@ -227,7 +228,8 @@ std::vector<ConvertedBatch> PartitionCopy::on_out_of_range(Offset source_start, 
   if (*next_ > source_end) {
     stop(fmt::format("the source was truncated: it ends at offset {}, and the copy at {}", source_end, *next_), true);
   } else if (*next_ >= source_start) {
-    doubt(fmt::format("the source does not serve offset {}, though it has {} to {}", *next_, source_start, source_end));
+    retry_or_stop(
+        fmt::format("the source does not serve offset {}, though it has {} to {}", *next_, source_start, source_end));
   } else if (!(progress_.may_skip() || is_first_copy) || source_start - *next_ > limits::kMaxSourceGap) {
     stop(fmt::format("the source has deleted offsets {} to {} before they were copied", *next_,
                      source_start.value() - 1),
@@ -256,10 +258,10 @@ void PartitionCopy::retry(std::string_view problem) {
   if (!failing_since_) failing_since_ = loop_.now();
   if (loop_.now() < *failing_since_ + kQuietFailureTime) return;
   tried_ = true;
-  progress_.set_problem(shown(problem));
+  progress_.set_problem(sanitized(problem));
 }
 
-void PartitionCopy::doubt(std::string_view problem, bool diverged) {
+void PartitionCopy::retry_or_stop(std::string_view problem, bool diverged) {
   if (progress_.stopped()) return;
   fault_seen_at_ = loop_.now();
   if (!doubted_since_) doubted_since_ = loop_.now();
@@ -271,7 +273,7 @@ void PartitionCopy::stop(std::string_view reason, bool diverged) {
   ++generation_;
   leader_ = -1;
   tried_ = true;
-  progress_.set_problem(shown(reason));
+  progress_.set_problem(sanitized(reason));
   progress_.set_stopped(true);
   progress_.set_diverged(diverged);
   log::error("topic {} partition {}: the mirror has stopped: {}", name.first, name.second, progress_.problem());

@@ -90,7 +90,7 @@ class PartitionCopy {
   /// The partition is tried again after a pause, with fresh metadata.
   void retry(std::string_view problem);
   /// Like retry(), but the partition stops if no Fetch succeeds within kDoubtTime.
-  void doubt(std::string_view problem, bool diverged = false);
+  void retry_or_stop(std::string_view problem, bool diverged = false);
 
   // Reports.
 

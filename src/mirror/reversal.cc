@@ -157,7 +157,7 @@ class Reverser {
       return refuse(fmt::format("it has {} partitions here, and {} at the source. Add the others there first",
                                 here->partitions, topic.partitions.size()));
     }
-    if (!record.mirror().empty()) result_.mirrors_at_source.insert(shown(record.mirror()));
+    if (!record.mirror().empty()) result_.mirrors_at_source.insert(sanitized(record.mirror()));
     if (record.source_cluster() != view()->cluster_id().hex()) of_other_cluster_.insert(here->id);
     Step step;
     step.set_topic_id(here->id.value());

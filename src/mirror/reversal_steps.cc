@@ -51,7 +51,7 @@ class ReversalStep {
     }
     std::string problem(metadata::kReversingProblem);
     if (!outcome && outcome.error().code == ErrorCode::kConflict) co_return;  // the next view will tell
-    if (!outcome) problem = shown(fmt::format("{}: {}", problem, reason_of(outcome.error())));
+    if (!outcome) problem = sanitized(fmt::format("{}: {}", problem, reason_of(outcome.error())));
     if (problem == first->problem()) co_return;
     if (!outcome) log::warn("mirror {}, topic {}: {}", topic_->mirror, topic_->name, problem);
     ReverseStep step;

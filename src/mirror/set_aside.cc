@@ -74,7 +74,7 @@ io::Flow<> SetAsideCopier::run() {
     } else {
       if (!failing_since) failing_since = context_.loop.now();
       if (context_.loop.now() > *failing_since + kSetAsideQuietTime) {
-        progress.set_problem(shown("the extra records cannot be set aside: " + reason_of(end.error())));
+        progress.set_problem(sanitized("the extra records cannot be set aside: " + reason_of(end.error())));
       }
     }
     const bool has_news = progress.caught_up() || progress.problem() != before->problem();

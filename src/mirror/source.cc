@@ -74,7 +74,7 @@ io::Flow<Result<SourceTopics>> Source::describe(std::optional<std::vector<std::s
 }
 
 Result<SourceTopics> Source::accept(kafka::MetadataResponse response) {
-  const std::string id = shown(response.cluster_id.value_or(""));
+  const std::string id = sanitized(response.cluster_id.value_or(""));
   if (id.empty() || id == Uuid().hex() || response.nodes.empty()) {
     return fail(ErrorCode::kUnavailable, "the source names no cluster id, or no broker");
   }

@@ -19,7 +19,7 @@ constexpr auto kResponseTimeout = std::chrono::seconds(20);
 
 }  // namespace
 
-std::string shown(std::string_view text) {
+std::string sanitized(std::string_view text) {
   constexpr std::size_t kMaxBytes = 400;
   std::string fit = printable(text.substr(0, kMaxBytes)).substr(0, kMaxBytes);
   if (!is_utf8(fit)) std::ranges::replace_if(fit, [](unsigned char byte) { return byte > '~'; }, '?');
@@ -33,7 +33,7 @@ std::string name_of(kafka::KafkaError error) {
 
 std::unexpected<Error> SourceConnection::close(ErrorCode code, std::string_view why) {
   link_.reset();
-  return fail(code, shown(fmt::format("{}: {}", address_, why)));
+  return fail(code, sanitized(fmt::format("{}: {}", address_, why)));
 }
 
 io::Flow<Result<std::int16_t>> SourceConnection::agree_on(Api api) {

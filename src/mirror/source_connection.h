@@ -23,7 +23,7 @@
 namespace walrus::mirror {
 
 /// Text that may come from a source, made fit for a log and for the metadata.
-std::string shown(std::string_view text);
+std::string sanitized(std::string_view text);
 /// The error's name in Kafka, such as "TOPIC_AUTHORIZATION_FAILED".
 std::string name_of(kafka::KafkaError error);
 /// The error's text for people. It leaves out the error code's wording where the detail says it all.

@@ -14,7 +14,7 @@ constexpr std::size_t kMaxCodeBytes = 64;
 constexpr std::size_t kMaxMessageBytes = 300;
 constexpr std::size_t kMaxRefusalBytes = 64 << 10;
 
-std::string shown(std::string text, std::initializer_list<std::string_view> secrets, std::size_t max_bytes) {
+std::string without_secrets(std::string text, std::initializer_list<std::string_view> secrets, std::size_t max_bytes) {
   constexpr std::string_view kBlot = "***";
   constexpr std::size_t kShortestSecret = 4;  // a shorter one would be found in ordinary words
   for (const std::string_view secret : secrets) {
@@ -38,7 +38,7 @@ Refusal read_refusal(const http_client::Response& response, std::initializer_lis
     for (const char* parent : {"/Error/", "/ErrorResponse/Error/", "/ErrorResponse/"}) {
       if (text.empty()) text = xml.first(parent + name);
     }
-    return shown(text, secrets, max_bytes);
+    return without_secrets(text, secrets, max_bytes);
   };
   Refusal refusal{.code = field("Code", kMaxCodeBytes), .text = fmt::format("status {}", response.status)};
   if (!refusal.code.empty()) refusal.text += " " + refusal.code;

@@ -25,7 +25,7 @@ constexpr auto kSealedDelay = std::chrono::seconds(2);
 constexpr auto kSealedPause = std::chrono::milliseconds(20);
 
 /// The segment's file lacks at most one index interval, and has no other write, sync or cut pending.
-bool lacks_little(LocalSegment& segment) {
+bool needs_only_small_write(LocalSegment& segment) {
   const FlushState& state = segment.flush_state();
   if (state.forgotten || state.writing == FlushState::Work::kRunning || state.syncing != FlushState::Work::kIdle) {
     return false;
@@ -345,7 +345,8 @@ Status SegmentFlusher::retry() {
 /// segments. What fails here is written again in the usual way, which reports the error.
 void SegmentFlusher::flush_small_together() {
   std::vector<SegmentPtr> small;
-  std::ranges::copy_if(waiting_, std::back_inserter(small), [](const SegmentPtr& one) { return lacks_little(*one); });
+  std::ranges::copy_if(waiting_, std::back_inserter(small),
+                       [](const SegmentPtr& one) { return needs_only_small_write(*one); });
   const auto& directories = context_->files.unsynced_directories();
   if (small.size() + directories.size() < context_->options.min_synced_together) return;
   std::vector<SegmentPtr> written;
