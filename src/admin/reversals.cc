@@ -44,16 +44,16 @@ void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport
   std::erase_if(begun.parted_earlier, [&](const std::string& topic) { return !may_see_topic(call, topic); });
   if (!begun.parted_earlier.empty()) {
     report.warnings.push_back(fmt::format(
-        "these topics are cut earlier than at their promotion, since this cluster has lost records or the source has "
-        "deleted them. So the source may have had some of what is set aside: {}",
+        "these topics are cut earlier than at their promotion, since one of the two sites has lost, deleted or "
+        "compacted records. So the source may have had some of what is set aside: {}",
         some_names(begun.parted_earlier)));
   }
   std::erase_if(begun.active_groups,
                 [&](const std::string& group) { return !call.may_describe(metadata::Resource::kGroup, group); });
   if (!begun.active_groups.empty()) {
     report.warnings.push_back(
-        fmt::format("what these groups' members commit here stays in place of the source's offsets. Stop them, "
-                    "and delete the groups here so that they are copied again: {}",
+        fmt::format("what these groups' members commit here stays in place of the source's offsets, and may make them "
+                    "skip records. Stop them, and then delete the groups here so that they are copied again: {}",
                     some_names(begun.active_groups)));
   }
 }

@@ -16,6 +16,7 @@
 #include "metadata/await_proposal.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/mirrors/copied_offsets.h"
+#include "mirror/commits_past_cut.h"
 #include "mirror/share_groups.h"
 #include "protocol/name_word.h"
 
@@ -341,9 +342,13 @@ class GroupSync {
 io::Flow<SyncedGroups> sync_groups(Context& context, std::string mirror, Source& source,
                                    std::vector<metadata::TopicPtr> topics, bool for_promotion) {
   const auto pattern = admin::NamePattern::compile(source.config().groups());
-  if (!pattern || source.config().groups().empty()) co_return SyncedGroups();
-  GroupSync sync(context, std::move(mirror), source, topics, for_promotion, *pattern);
-  co_return co_await sync.run();
+  SyncedGroups synced;
+  if (pattern && !source.config().groups().empty()) {
+    GroupSync sync(context, std::move(mirror), source, topics, for_promotion, *pattern);
+    synced = co_await sync.run();
+  }
+  synced.notices.add_all(find_commits_past_cut(*context.metadata.view(), topics));
+  co_return synced;
 }
 
 /// A source lists all groups to a user who may describe the cluster, and DescribeAcls needs the same ACL.

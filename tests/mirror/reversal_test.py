@@ -85,6 +85,23 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.mirror("promote", "t")
         self.assertIn("run mirror reverse at the other one", self.refusal("mirror", *self.reversal_words()))
 
+    def test_a_group_that_commits_past_the_cut_afterwards_is_named(self):
+        self.start_both()
+        self.create("t", 1)
+        self.write(self.source, "t", 100, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
+        self.write(self.source, "t", 80, "new")
+        self.reverse()
+        self.assert_caught_up()
+        for group, offset in (("at-the-cut", 100), ("late", 130), ("beyond", 131)):
+            self.commit(self.target, group, "t", offset)
+        warning = "group late has committed offset 130 of partition 0, which was cut at 100"
+        until(lambda: warning in self.mirror("status"), "the group is named")
+        for said in (self.verify(), self.mirror("promote", "t")):
+            self.assertIn(warning, said)
+            self.assertNotRegex(said, "at-the-cut|beyond")
+
     def test_a_site_that_has_gone_back_in_time_parts_after_its_last_equal_record(self):
         self.start_both()
         self.create("t", 4)
