@@ -32,8 +32,16 @@ void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport
     report.warnings.push_back(
         fmt::format("the source still has mirror {}, which would copy topics back: remove it there", mirror));
   }
+  bool has_set_aside = false;
   for (const metadata::PromotionPtr& record : report.reversals) {
     begun.only_here.erase(record->reversal().set_aside_name());
+    has_set_aside |= record->reversal().set_aside_id() != 0;
+  }
+  // Always said: a consumer that assigns its own partitions is no member of its group, so it cannot be named.
+  if (has_set_aside) {
+    report.warnings.emplace_back(
+        "a consumer that has read past a cut here and commits before it fetches again makes its group skip records. "
+        "Stop every consumer of this cluster, and reset such groups to the cut before they start again");
   }
   std::erase_if(begun.only_here, [&](const std::string& topic) { return !may_see_topic(call, topic); });
   if (!begun.only_here.empty()) {
@@ -51,10 +59,11 @@ void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport
   std::erase_if(begun.active_groups,
                 [&](const std::string& group) { return !call.may_describe(metadata::Resource::kGroup, group); });
   if (!begun.active_groups.empty()) {
-    report.warnings.push_back(
-        fmt::format("what these groups' members commit here stays in place of the source's offsets, and may make them "
-                    "skip records. Stop them, and then delete the groups here so that they are copied again: {}",
-                    some_names(begun.active_groups)));
+    report.warnings.push_back(fmt::format(
+        "what these groups' members commit here stays in place of the source's offsets, and may make them "
+        "skip records. Stop them. Then delete here the groups that the mirror copies, and reset the others to "
+        "the cut: {}",
+        some_names(begun.active_groups)));
   }
 }
 

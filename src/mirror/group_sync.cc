@@ -287,10 +287,14 @@ class GroupSync {
     });
     if (deleted.empty()) co_return Status();
     if (!for_promotion_ || !context_.has_promotion_level()) {
-      warn(group.name, "has offsets here that the source has deleted. Only a promotion without --force deletes them");
+      warn(group.name,
+           "has offsets here that the source has deleted, or never had. Only a promotion without --force deletes "
+           "them. To keep them, commit them here");
       co_return Status();
     }
-    warn(group.name, "has lost offsets at the source, so they are deleted here, too");
+    warn(group.name,
+         "has lost offsets at the source, or never had them there, so they are deleted here. Its "
+         "auto.offset.reset decides where it starts");
     for (const PartitionId partition : deleted) {
       metadata::ChangeMirror::CopyOffsets::Position position;
       position.set_partition(partition.value());

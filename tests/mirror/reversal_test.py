@@ -92,7 +92,7 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.add()
         self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
         self.write(self.source, "t", 80, "new")
-        self.reverse()
+        self.assertIn("reset such groups to the cut", self.mirror(*self.reversal_words()))
         self.assert_caught_up()
         for group, offset in (("at-the-cut", 100), ("late", 130), ("beyond", 131)):
             self.commit(self.target, group, "t", offset)
