@@ -104,8 +104,9 @@ io::Flow<Status> copy_differences(Context& context, const std::string& name,
       bytes += right.ByteSizeLong();
     }
     WALRUS_CO_TRY(co_await metadata::await_proposal(context.metadata, std::move(command)));
-    for (; first != next; ++first)
+    for (; first != next; ++first) {
       log::info("mirror {}: {}", name, sanitized(admin::describe(first->change, first->acl)));
+    }
   }
   co_return Status();
 }
