@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "admin/mirrors.h"
+#include "admin/name_pattern.h"
 
 namespace walrus::admin {
 namespace {
@@ -138,6 +139,14 @@ std::vector<std::string> known_omissions(const metadata::View& view, const metad
   return omissions;
 }
 
+std::size_t count_copied_groups(const metadata::View& view, const metadata::MirrorInfo& mirror,
+                                const std::vector<metadata::TopicPtr>& topics) {
+  const Result<NamePattern> selected = NamePattern::compile(mirror.config.groups());
+  if (!selected) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(
+      metadata::copied_groups(view, topics), [&](const std::string& name) { return selected->matches(name); }));
+}
+
 std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::View& view, std::int64_t now_ms,
                                            std::string_view only_topic) {
   const auto sees = [&](const std::string& topic) {
@@ -154,7 +163,7 @@ std::vector<MirrorStatus> describe_mirrors(const Call& call, const metadata::Vie
     }
     std::vector<metadata::TopicPtr> topics = metadata::topics_of(view, *mirror);
     std::erase_if(topics, [&](const metadata::TopicPtr& topic) { return !sees(topic->name); });
-    status.group_count = metadata::copied_groups(view, topics).size();
+    status.group_count = count_copied_groups(view, *mirror, topics);
     for (const metadata::TopicPtr& topic : topics) {
       status.topics.push_back(describe_mirrored(view, *topic, now_ms));
       if (!only_topic.empty()) status.topics.back().partitions = partitions_of(view, *topic, now_ms);

@@ -67,6 +67,10 @@ MirroredTopic describe_mirrored(const metadata::View& view, const metadata::Topi
 /// What the copy is known to lack below its end, or to have in excess. REQUIRES: the topic is mirrored.
 std::vector<std::string> known_omissions(const metadata::View& view, const metadata::TopicInfo& topic);
 
+/// The groups that the mirror selects, and whose offsets in one of these topics it keeps up to date.
+std::size_t count_copied_groups(const metadata::View& view, const metadata::MirrorInfo& mirror,
+                                const std::vector<metadata::TopicPtr>& topics);
+
 struct MirrorStatus {
   MirrorSummary summary;
   metadata::MirrorConfig config;

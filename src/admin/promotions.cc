@@ -95,7 +95,7 @@ PromotionRecord::Topic entry_of(const metadata::View& view, const metadata::Topi
 /// What a forced promotion has in place of a verification.
 Verified as_last_reported(const metadata::View& view, const metadata::MirrorInfo& mirror,
                           const std::vector<metadata::TopicPtr>& topics, std::int64_t now_ms) {
-  Verified known{.notices = mirror.notices, .groups = metadata::copied_groups(view, topics).size()};
+  Verified known{.notices = mirror.notices, .groups = count_copied_groups(view, mirror, topics)};
   for (const metadata::TopicPtr& topic : topics) known.topics.push_back(topic->id);
   const auto warn = [&](std::string text) { known.notices.emplace_back().set_text(std::move(text)); };
   if (mirror.topics_ms == 0) {
