@@ -12,6 +12,7 @@
 #include "admin/promotions.h"
 #include "base/limits.h"
 #include "base/text_encoding.h"
+#include "metadata/state/mirrors/copied_offsets.h"
 #include "security/base64.h"
 
 namespace walrus::admin {
@@ -27,21 +28,25 @@ std::string some_names(const std::set<std::string>& names) {
   return fmt::format("{}{}", fmt::join(named, ", "), names.size() > kMaxNames ? ", and others" : "");
 }
 
-void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport& report) {
+void add_reversal_warnings(const Call& call, const metadata::MirrorInfo& ours, BegunReversal begun,
+                           ReversalReport& report) {
   for (const std::string& mirror : begun.mirrors_at_source) {
     report.warnings.push_back(
         fmt::format("the source still has mirror {}, which would copy topics back: remove it there", mirror));
   }
-  bool has_set_aside = false;
+  bool may_have_cut = false;
+  for (const auto& [id, reversal] : ours.reversals) {
+    may_have_cut |= !reversal->has_ends() || reversal->set_aside_id() != 0;
+  }
   for (const metadata::PromotionPtr& record : report.reversals) {
     begun.only_here.erase(record->reversal().set_aside_name());
-    has_set_aside |= record->reversal().set_aside_id() != 0;
+    may_have_cut |= record->reversal().set_aside_id() != 0;
   }
   // Always said: a consumer that assigns its own partitions is no member of its group, so it cannot be named.
-  if (has_set_aside) {
+  if (may_have_cut) {
     report.warnings.emplace_back(
-        "a consumer that has read past a cut here and commits before it fetches again makes its group skip records. "
-        "Stop every consumer of this cluster, and reset such groups to the cut before they start again");
+        "a consumer without leader epochs (such as librdkafka before 2.1) that has read past a cut here skips records. "
+        "Stop such consumers of this cluster, and reset their groups to the cut before they start again");
   }
   std::erase_if(begun.only_here, [&](const std::string& topic) { return !may_see_topic(call, topic); });
   if (!begun.only_here.empty()) {
@@ -60,9 +65,8 @@ void add_reversal_warnings(const Call& call, BegunReversal begun, ReversalReport
                 [&](const std::string& group) { return !call.may_describe(metadata::Resource::kGroup, group); });
   if (!begun.active_groups.empty()) {
     report.warnings.push_back(fmt::format(
-        "what these groups' members commit here stays in place of the source's offsets, and may make them "
-        "skip records. Stop them. Then delete here the groups that the mirror copies, and reset the others to "
-        "the cut: {}",
+        "what these groups' members commit here stays in place of the source's offsets. Stop them. Then delete here "
+        "those that the source has, too, so that the mirror copies them again: {}",
         some_names(begun.active_groups)));
   }
 }
@@ -81,10 +85,9 @@ Result<ReversalReport> report_reversal(const Call& call, const std::string& name
                                     : "a topic that you may not describe");
   }
   std::map<std::string_view, metadata::PromotionPtr> latest;
-  for (const auto& [version, record] : view->mirrors().promotions) {
-    const PartitionId id(record->reversal().topic_id());
-    if (record->mirror() != name || !mirror->partitions.contains(id) || mirror->reversals.contains(id)) continue;
-    if (may_see_topic(call, record->reversal().name())) latest[record->reversal().name()] = record;
+  for (const metadata::TopicPtr& topic : metadata::topics_of(*view, *mirror)) {
+    const metadata::PromotionPtr record = metadata::find_finished_reversal(*view, *topic);
+    if (record && may_see_topic(call, topic->name)) latest[record->reversal().name()] = record;
   }
   std::size_t cuts = 0;
   for (const auto& [topic, record] : latest) {
@@ -93,7 +96,7 @@ Result<ReversalReport> report_reversal(const Call& call, const std::string& name
     report.reversals.push_back(record);
   }
   report.omitted_topics = latest.size() - report.reversals.size();
-  add_reversal_warnings(call, std::move(begun), report);
+  add_reversal_warnings(call, *mirror, std::move(begun), report);
   return report;
 }
 
@@ -122,7 +125,7 @@ TopicConfig promotion_config(const metadata::View& view, const metadata::TopicIn
                      .value = std::string(topic.mirror.empty() ? kNoPromotion : kStillMirrored),
                      .type = ConfigType::kString};
   const metadata::PromotionPtr stored = view.mirrors().promotions.get(view.mirrors().last_promotions.get(topic.id));
-  if (!stored || !topic.mirror.empty()) return config;
+  if (!stored || stored->has_reversal() || !topic.mirror.empty()) return config;
   metadata::PromotionRecord told;
   told.set_version(stored->version());
   told.set_time_ms(stored->time_ms());

@@ -2,38 +2,30 @@
 
 #include <fmt/core.h>
 
-#include <algorithm>
 #include <cstdint>
+#include <optional>
+#include <set>
 #include <string>
-#include <utility>
 
 #include "base/limits.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
-#include "metadata/state/mirrors/mirrors.h"
+#include "metadata/state/mirrors/copied_offsets.h"
 
 namespace walrus::mirror {
 namespace {
 
-/// An offset without a leader epoch counts, since it may have been read before the reversal.
-bool is_in_set_aside_records(const metadata::ConsumerPosition& position, const metadata::PartitionInfo& partition,
-                             const metadata::Reversal::Partition& reversed) {
-  return !position.mirrored && position.offset.value() > reversed.cut() &&
-         position.offset.value() <= reversed.former_end() &&
-         std::cmp_less(position.leader_epoch, partition.first_intact_epoch().value());
-}
-
 void check_group(const metadata::View& view, const std::string& name, const metadata::TopicInfo& topic,
-                 const metadata::Reversal& reversal, Notices& notices) {
+                 Notices& notices) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
-  for (int index = 0; group && index < reversal.partitions_size(); ++index) {
-    const metadata::PartitionPtr partition = view.find_partition(topic, static_cast<std::uint32_t>(index));
-    const metadata::ConsumerPosition* const position = partition ? group->positions.find(partition->id) : nullptr;
-    if (position == nullptr || !is_in_set_aside_records(*position, *partition, reversal.partitions(index))) continue;
+  for (std::uint32_t index = 0; group && index < topic.partitions; ++index) {
+    const metadata::PartitionPtr partition = view.find_partition(topic, index);
+    const metadata::ConsumerPosition* const position = group->positions.find(partition->id);
+    const auto cut = position != nullptr ? metadata::cut_before(view, *partition, *position) : std::nullopt;
+    if (!cut) continue;
     return notices.add_warning(
-        fmt::format("group {} has committed offset {} of partition {}, which was cut at {} by the reversal. It may "
-                    "skip the records in between: stop the group, and reset its offsets or delete it here",
-                    name.substr(0, limits::kMaxTopicNameBytes), position->offset.value(), index,
-                    reversal.partitions(index).cut()),
+        fmt::format("group {} has committed offset {} of partition {}, which was cut at {} by the reversal. If it had "
+                    "read that far before, it skips the records in between: stop it, and reset its offsets to the cut",
+                    name.substr(0, limits::kMaxTopicNameBytes), position->offset, index, *cut),
         topic.name);
   }
 }
@@ -42,15 +34,12 @@ void check_group(const metadata::View& view, const std::string& name, const meta
 
 Notices find_commits_past_cut(const metadata::View& view, const std::vector<metadata::TopicPtr>& topics) {
   Notices notices;
-  for (const auto& [version, record] : view.mirrors().promotions) {
-    const metadata::Reversal& reversal = record->reversal();
-    const PartitionId id(reversal.topic_id());
-    if (reversal.set_aside_id() == 0 || version < view.mirrors().last_promotions.get(id)) continue;
-    const metadata::TopicPtr topic = view.find_topic(id);
-    if (!topic || std::ranges::none_of(topics, [&](const auto& each) { return each->id == id; })) continue;
-    for (const std::string& name : metadata::groups_in_topic(view, id)) {
-      check_group(view, name, *topic, reversal, notices);
-    }
+  std::set<PartitionId> checked;
+  for (const metadata::TopicPtr& listed : topics) {
+    const metadata::TopicPtr topic = view.find_topic(listed->id);
+    const metadata::PromotionPtr record = topic ? metadata::find_finished_reversal(view, *topic) : nullptr;
+    if (!record || record->reversal().set_aside_id() == 0 || !checked.insert(topic->id).second) continue;
+    for (const std::string& name : metadata::groups_in_topic(view, topic->id)) check_group(view, name, *topic, notices);
   }
   return notices;
 }

@@ -1,5 +1,5 @@
-// Finds groups that have committed an offset in records which a reversal has set aside, as a consumer does that is
-// closed after the reversal. The source has other records at those offsets, which the group would skip. Pure.
+// Finds groups that have committed an offset without a leader epoch among the offsets that a reversal has set aside.
+// The cluster cannot tell whether the consumer has read the old records there, or the source's. Pure.
 #pragma once
 
 #include <vector>

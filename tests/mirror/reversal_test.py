@@ -85,14 +85,45 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.mirror("promote", "t")
         self.assertIn("run mirror reverse at the other one", self.refusal("mirror", *self.reversal_words()))
 
-    def test_a_group_that_commits_past_the_cut_afterwards_is_named(self):
+    def commit_in_epoch(self, group, offset, epoch):
+        client = self.client(self.target.kafka_port)
+        partition = {"PartitionIndex": 0, "CommittedOffset": offset, "CommittedLeaderEpoch": epoch, "CommittedMetadata": ""}
+        commit = {"GroupId": group, "GenerationIdOrMemberEpoch": -1, "MemberId": "", "Topics": [{"Name": "t", "Partitions": [partition]}]}
+        until(lambda: client.ask("OffsetCommit", 9, commit)["Topics"][0]["Partitions"][0]["ErrorCode"] == 0, "a commit")
+        return self.committed(self.target, group, "t")
+
+    def leader_epoch(self):
+        return self.client(self.target.kafka_port).partitions("t")[0]["LeaderEpoch"]
+
+    def test_a_commit_of_records_that_were_set_aside_is_lowered_to_the_cut(self):
+        self.start_both()
+        self.create("t", 1)
+        self.write(self.source, "t", 100, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
+        self.commit(self.target, "unselected", "t", 120)
+        before = self.leader_epoch()
+        self.write(self.source, "t", 80, "new")
+        self.reverse("--groups", "other")
+        self.assert_caught_up()
+        self.restart(self.target)
+        after = self.leader_epoch()
+        self.assertEqual([self.commit_in_epoch("g", offset, before) for offset in (99, 100, 101, 130, 131)], [99, 100, 100, 100, 131])
+        self.assertEqual(self.commit_in_epoch("g", 130, after), 130)
+        self.assertNotIn("has committed offset", self.verify())
+        self.assertEqual(self.committed(self.target, "unselected", "t"), 100)
+        self.assertEqual(json.loads(self.mirror("status", "--json"))["mirrors"][0]["group_count"], 0)
+        self.mirror("promote", "t")
+        self.assertEqual(self.commit_in_epoch("g", 130, before), 130)
+
+    def test_a_group_that_commits_past_the_cut_without_an_epoch_is_named(self):
         self.start_both()
         self.create("t", 1)
         self.write(self.source, "t", 100, "both")
         self.add()
         self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
         self.write(self.source, "t", 80, "new")
-        self.assertIn("reset such groups to the cut", self.mirror(*self.reversal_words()))
+        self.assertIn("reset their groups to the cut", self.mirror(*self.reversal_words()))
         self.assert_caught_up()
         for group, offset in (("at-the-cut", 100), ("late", 130), ("beyond", 131)):
             self.commit(self.target, group, "t", offset)

@@ -13,6 +13,7 @@
 #include "metadata/state/consumer_groups/consumer_group_store.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/consumer_groups/group_config_table.h"
+#include "metadata/state/mirrors/copied_offsets.h"
 #include "metadata/state/transactions/transaction_table.h"
 
 namespace walrus::metadata {
@@ -22,15 +23,16 @@ Result<std::vector<ConsumerPositions::Change>> positions_from(const CommitOffset
   std::vector<ConsumerPositions::Change> positions;
   positions.reserve(static_cast<std::size_t>(change.positions_size()));
   for (const CommitOffsets::Position& read : change.positions()) {
-    const PartitionId partition(read.log());
-    if (view.find_partition(partition) == nullptr) continue;  // deleted meanwhile, with the positions in it
+    const PartitionPtr partition = view.find_partition(PartitionId(read.log()));
+    if (partition == nullptr) continue;  // deleted meanwhile, with the positions in it
     if (read.metadata().size() > kMaxPositionMetadataBytes) return fail(ErrorCode::kTooLarge);
-    positions.push_back({.position = {.partition = partition,
+    positions.push_back({.position = {.partition = partition->id,
                                       .offset = Offset(read.offset()),
                                       .leader_epoch = read.leader_epoch(),
                                       .metadata = read.metadata(),
                                       .committed_ms = change.time_ms()},
                          .forget = read.forget()});
+    lower_to_cut(view, *partition, positions.back().position);
   }
   const auto partition_of = [](const ConsumerPositions::Change& one) { return one.position.partition; };
   std::ranges::sort(positions, {}, partition_of);

@@ -147,4 +147,30 @@ void mark_offsets_as_copied(Draft& draft, Version index, const TopicInfo& topic)
   }
 }
 
+PromotionPtr find_finished_reversal(const View& view, const TopicInfo& topic) {
+  if (topic.mirror.empty()) return nullptr;
+  PromotionPtr last = view.mirrors().promotions.get(view.mirrors().last_promotions.get(topic.id));
+  return last && last->has_reversal() ? last : nullptr;
+}
+
+std::optional<Offset> cut_before(const View& view, const PartitionInfo& partition, const ConsumerPosition& position) {
+  const PromotionPtr record = find_finished_reversal(view, *partition.topic);
+  if (!record || std::cmp_greater_equal(partition.index, record->reversal().partitions_size())) return std::nullopt;
+  const Reversal::Partition& reversed = record->reversal().partitions(static_cast<int>(partition.index));
+  // Sarama commits the same leader epoch for ever. The bound on the offset lets its groups advance.
+  const bool is_set_aside =
+      position.offset > Offset(reversed.cut()) && position.offset <= Offset(reversed.former_end());
+  const bool may_be_older = std::cmp_less(position.leader_epoch, partition.first_intact_epoch().value());
+  if (position.mirrored || !is_set_aside || !may_be_older) return std::nullopt;
+  return Offset(reversed.cut());
+}
+
+void lower_to_cut(const View& view, const PartitionInfo& partition, ConsumerPosition& position) {
+  if (position.leader_epoch < 0) return;
+  if (const std::optional<Offset> cut = cut_before(view, partition, position)) {
+    position.offset = *cut;
+    position.leader_epoch = -1;
+  }
+}
+
 }  // namespace walrus::metadata

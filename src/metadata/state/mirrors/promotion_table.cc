@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "base/limits.h"
 #include "metadata/state/mirrors/mirror_table.h"
@@ -11,6 +12,14 @@
 
 namespace walrus::metadata {
 namespace {
+
+/// The topics that were promoted, or the one that was reversed.
+std::vector<PartitionId> topics_in(const PromotionRecord& record) {
+  std::vector<PartitionId> topics;
+  for (const PromotionRecord::Topic& topic : record.topics()) topics.emplace_back(topic.id());
+  if (record.has_reversal()) topics.emplace_back(record.reversal().topic_id());
+  return topics;
+}
 
 /// Adds what the source needs to become a copy of the topic.
 void prepare_reversal(const Draft& draft, const MirrorInfo& mirror, const TopicInfo& topic,
@@ -67,15 +76,12 @@ void keep_promotion(Draft& draft, PromotionRecord record) {
   Mirrors& mirrors = draft.mirrors_for_writing();
   mirrors.promotion_bytes += record.ByteSizeLong();
   const Version version = record.version();
-  for (const PromotionRecord::Topic& topic : record.topics()) {
-    mirrors.last_promotions[PartitionId(topic.id())] = version;
-  }
+  for (const PartitionId id : topics_in(record)) mirrors.last_promotions[id] = version;
   mirrors.promotions[version] = std::make_shared<const PromotionRecord>(std::move(record));
   while (mirrors.promotion_bytes > limits::kMaxPromotionBytes && !mirrors.promotions.empty()) {
     const auto [oldest, dropped] = *mirrors.promotions.begin();
     mirrors.promotion_bytes -= dropped->ByteSizeLong();
-    for (const PromotionRecord::Topic& topic : dropped->topics()) {
-      const PartitionId id(topic.id());
+    for (const PartitionId id : topics_in(*dropped)) {
       if (mirrors.last_promotions.get(id) == oldest) mirrors.last_promotions.erase(id);
     }
     mirrors.promotions.erase(oldest);
