@@ -45,8 +45,9 @@ void add_reversal_warnings(const Call& call, const metadata::MirrorInfo& ours, B
   // Always said: a consumer that assigns its own partitions is no member of its group, so it cannot be named.
   if (may_have_cut) {
     report.warnings.emplace_back(
-        "a consumer without leader epochs (such as librdkafka before 2.1) that has read past a cut here skips records. "
-        "Stop such consumers of this cluster, and reset their groups to the cut before they start again");
+        "a consumer that has read past a cut here skips records if it commits without leader epochs, as librdkafka "
+        "before 2.1 does, and any program that builds its own offsets. Stop such consumers of this cluster, and reset "
+        "their groups to the cuts before they start again");
   }
   std::erase_if(begun.only_here, [&](const std::string& topic) { return !may_see_topic(call, topic); });
   if (!begun.only_here.empty()) {

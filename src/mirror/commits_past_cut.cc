@@ -1,7 +1,9 @@
 #include "mirror/commits_past_cut.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -14,20 +16,28 @@
 namespace walrus::mirror {
 namespace {
 
+constexpr std::size_t kMaxNamedPartitions = 2;  // a notice has at most 400 bytes
+
 void check_group(const metadata::View& view, const std::string& name, const metadata::TopicInfo& topic,
                  Notices& notices) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
+  std::vector<std::string> named;
+  std::size_t count = 0;
   for (std::uint32_t index = 0; group && index < topic.partitions; ++index) {
     const metadata::PartitionPtr partition = view.find_partition(topic, index);
     const metadata::ConsumerPosition* const position = group->positions.find(partition->id);
     const auto cut = position != nullptr ? metadata::cut_before(view, *partition, *position) : std::nullopt;
-    if (!cut) continue;
-    return notices.add_warning(
-        fmt::format("group {} has committed offset {} of partition {}, which was cut at {} by the reversal. If it had "
-                    "read that far before, it skips the records in between: stop it, and reset its offsets to the cut",
-                    name.substr(0, limits::kMaxTopicNameBytes), position->offset, index, *cut),
-        topic.name);
+    if (!cut || ++count > kMaxNamedPartitions) continue;
+    named.push_back(fmt::format("offset {} of partition {}, which was cut at {}", position->offset, index, *cut));
   }
+  if (count == 0) return;
+  if (count > named.size())
+    named.push_back(fmt::format("{} more such offsets (mirror history has the cuts)", count - named.size()));
+  notices.add_warning(
+      fmt::format("group {} has committed {}. If it had read that far before the reversal, it skips the records in "
+                  "between: stop it, and reset each such partition to its own cut",
+                  name.substr(0, limits::kMaxTopicNameBytes), fmt::join(named, ", and ")),
+      topic.name);
 }
 
 }  // namespace
@@ -37,8 +47,9 @@ Notices find_commits_past_cut(const metadata::View& view, const std::vector<meta
   std::set<PartitionId> checked;
   for (const metadata::TopicPtr& listed : topics) {
     const metadata::TopicPtr topic = view.find_topic(listed->id);
-    const metadata::PromotionPtr record = topic ? metadata::find_finished_reversal(view, *topic) : nullptr;
-    if (!record || record->reversal().set_aside_id() == 0 || !checked.insert(topic->id).second) continue;
+    const bool was_cut =
+        topic && metadata::find_finished_reversal(view, *topic) && view.mirrors().last_set_asides.contains(topic->id);
+    if (!was_cut || !checked.insert(topic->id).second) continue;
     for (const std::string& name : metadata::groups_in_topic(view, topic->id)) check_group(view, name, *topic, notices);
   }
   return notices;

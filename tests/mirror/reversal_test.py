@@ -114,7 +114,19 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.assertEqual(self.committed(self.target, "unselected", "t"), 100)
         self.assertEqual(json.loads(self.mirror("status", "--json"))["mirrors"][0]["group_count"], 0)
         self.mirror("promote", "t")
-        self.assertEqual(self.commit_in_epoch("g", 130, before), 130)
+        self.assertEqual([self.commit_in_epoch("g", 130, epoch) for epoch in (before, after)], [100, 130])
+
+    def test_offsets_in_an_open_transaction_are_lowered_to_the_cut(self):
+        self.start_both()
+        self.create("t", 1)
+        self.write(self.source, "t", 100, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
+        producer = Transactional(self.target, "w").begin()
+        producer.send_offsets_to_transaction([TopicPartition("t", 0, 130)], self.consumer(self.target, "g").consumer_group_metadata(), 60)
+        self.reverse()
+        producer.commit_transaction(60)
+        self.assertEqual(self.committed(self.target, "g", "t"), 100)
 
     def test_a_group_that_commits_past_the_cut_without_an_epoch_is_named(self):
         self.start_both()
@@ -123,7 +135,7 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.add()
         self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
         self.write(self.source, "t", 80, "new")
-        self.assertIn("reset their groups to the cut", self.mirror(*self.reversal_words()))
+        self.assertIn("reset their groups to the cuts", self.mirror(*self.reversal_words()))
         self.assert_caught_up()
         for group, offset in (("at-the-cut", 100), ("late", 130), ("beyond", 131)):
             self.commit(self.target, group, "t", offset)

@@ -12,6 +12,7 @@
 #include "metadata/state/consumer_groups/consumer_group_table.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/cursors/cursor_table.h"
+#include "metadata/state/partitions/leader_epochs.h"
 
 namespace walrus::metadata {
 namespace {
@@ -80,6 +81,29 @@ Status copy_share_group(Draft& draft, Version index, const MirrorInfo& mirror,
   return {};
 }
 
+/// The position has a leader epoch, and the record that it follows is still in the log.
+bool is_in_its_epoch(const View& view, const PartitionInfo& partition, const ConsumerPosition& position) {
+  if (position.leader_epoch < 0) return false;
+  const SegmentId epoch(static_cast<std::uint64_t>(position.leader_epoch));
+  if (epoch >= partition.first_intact_epoch()) return true;
+  const Result<Offset> end = epoch_end(view, partition, epoch);
+  return end && position.offset <= *end;
+}
+
+/// Lowers each offset to its partition's end, and drops its leader epoch.
+void lower_offsets(const std::map<PartitionId, Offset>& ends, bool as_copied, ConsumerPositions& positions) {
+  std::vector<ConsumerPositions::Change> changes;
+  for (const auto& [id, end] : ends) {
+    const ConsumerPosition* const known = positions.find(id);
+    if (known == nullptr) continue;
+    ConsumerPosition& position = changes.emplace_back(ConsumerPositions::Change{.position = *known}).position;
+    if (position.has_offset()) position.offset = std::min(position.offset, end);
+    position.leader_epoch = -1;
+    position.mirrored = as_copied;
+  }
+  positions.apply(changes);
+}
+
 }  // namespace
 
 Status copy_offsets(Draft& draft, Version index, MirrorInfo& mirror, const ChangeMirror::CopyOffsets& command) {
@@ -132,16 +156,8 @@ void mark_offsets_as_copied(Draft& draft, Version index, const TopicInfo& topic)
   }
   for (const std::string& name : groups_in_topic(draft, topic.id)) {
     auto group = std::make_shared<ConsumerGroup>(*find_consumer_group(draft, name));
-    std::vector<ConsumerPositions::Change> changes;
-    for (const auto& [id, end] : ends) {
-      const ConsumerPosition* const known = group->positions.find(id);
-      if (known == nullptr) continue;
-      ConsumerPosition& position = changes.emplace_back(ConsumerPositions::Change{.position = *known}).position;
-      if (position.has_offset()) position.offset = std::min(position.offset, end);
-      position.leader_epoch = -1;
-      position.mirrored = true;
-    }
-    group->positions.apply(changes);
+    lower_offsets(ends, /*as_copied=*/true, group->positions);
+    for (PendingPositions& pending : group->pending) lower_offsets(ends, /*as_copied=*/false, pending.positions);
     group->changed = index;
     put_consumer_group(draft, name, std::move(group));
   }
@@ -154,14 +170,13 @@ PromotionPtr find_finished_reversal(const View& view, const TopicInfo& topic) {
 }
 
 std::optional<Offset> cut_before(const View& view, const PartitionInfo& partition, const ConsumerPosition& position) {
-  const PromotionPtr record = find_finished_reversal(view, *partition.topic);
+  const PromotionPtr record = view.mirrors().promotions.get(view.mirrors().last_set_asides.get(partition.topic->id));
   if (!record || std::cmp_greater_equal(partition.index, record->reversal().partitions_size())) return std::nullopt;
   const Reversal::Partition& reversed = record->reversal().partitions(static_cast<int>(partition.index));
   // Sarama commits the same leader epoch for ever. The bound on the offset lets its groups advance.
   const bool is_set_aside =
       position.offset > Offset(reversed.cut()) && position.offset <= Offset(reversed.former_end());
-  const bool may_be_older = std::cmp_less(position.leader_epoch, partition.first_intact_epoch().value());
-  if (position.mirrored || !is_set_aside || !may_be_older) return std::nullopt;
+  if (position.mirrored || !is_set_aside || is_in_its_epoch(view, partition, position)) return std::nullopt;
   return Offset(reversed.cut());
 }
 

@@ -21,14 +21,15 @@ std::optional<Offset> copied_share_offset(const View& view, std::string_view gro
                                           Offset at_source);
 
 /// Marks all offsets in the topic as copied, so that the source's offsets replace them, and lowers them to the ends of
-/// the copies. REQUIRES: the topic is mirrored.
+/// the copies. Offsets in open transactions are only lowered. REQUIRES: the topic is mirrored.
 void mark_offsets_as_copied(Draft& draft, Version index, const TopicInfo& topic);
 
 /// The record of the reversal that has made the topic a copy. Null if there is none, or the topic was promoted since.
 PromotionPtr find_finished_reversal(const View& view, const TopicInfo& topic);
 
-/// The cut of the partition's reversal, if the position may follow a record that the reversal has set aside. The source
-/// has other records at those offsets, which the group would skip. A position without a leader epoch may be such a one.
+/// The cut of the partition's last reversal with extra records, if the position may follow a record that the reversal
+/// has set aside. The source has other records at those offsets, which the group would skip. A position without a
+/// leader epoch may be such a one.
 std::optional<Offset> cut_before(const View& view, const PartitionInfo& partition, const ConsumerPosition& position);
 
 /// Moves a client's commit back to the cut, if its leader epoch shows that it follows a record that was set aside.

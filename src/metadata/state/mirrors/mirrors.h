@@ -63,6 +63,7 @@ struct Mirrors {
   SharedMap<Version, PromotionPtr> promotions;  ///< the latest promotions, also of mirrors that were removed
   std::size_t promotion_bytes = 0;
   SharedMap<PartitionId, Version> last_promotions;  ///< each topic's last entry in `promotions`
+  SharedMap<PartitionId, Version> last_set_asides;  ///< each topic's last reversal that has set records aside
 };
 
 /// Null when there is none.

@@ -77,12 +77,15 @@ void keep_promotion(Draft& draft, PromotionRecord record) {
   mirrors.promotion_bytes += record.ByteSizeLong();
   const Version version = record.version();
   for (const PartitionId id : topics_in(record)) mirrors.last_promotions[id] = version;
+  if (record.reversal().set_aside_id() != 0)
+    mirrors.last_set_asides[PartitionId(record.reversal().topic_id())] = version;
   mirrors.promotions[version] = std::make_shared<const PromotionRecord>(std::move(record));
   while (mirrors.promotion_bytes > limits::kMaxPromotionBytes && !mirrors.promotions.empty()) {
     const auto [oldest, dropped] = *mirrors.promotions.begin();
     mirrors.promotion_bytes -= dropped->ByteSizeLong();
     for (const PartitionId id : topics_in(*dropped)) {
       if (mirrors.last_promotions.get(id) == oldest) mirrors.last_promotions.erase(id);
+      if (mirrors.last_set_asides.get(id) == oldest) mirrors.last_set_asides.erase(id);
     }
     mirrors.promotions.erase(oldest);
   }
