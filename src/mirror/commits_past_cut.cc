@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <string>
 
@@ -18,6 +19,14 @@ namespace {
 
 constexpr std::size_t kMaxNamedPartitions = 2;  // a notice has at most 400 bytes
 
+/// An offset in an open transaction replaces the committed one soon.
+const metadata::ConsumerPosition* latest_position(const metadata::ConsumerGroup& group, PartitionId partition) {
+  for (const metadata::PendingPositions& pending : group.pending | std::views::reverse) {
+    if (const metadata::ConsumerPosition* const position = pending.positions.find(partition)) return position;
+  }
+  return group.positions.find(partition);
+}
+
 void check_group(const metadata::View& view, const std::string& name, const metadata::TopicInfo& topic,
                  Notices& notices) {
   const metadata::ConsumerGroupPtr group = metadata::find_consumer_group(view, name);
@@ -25,7 +34,7 @@ void check_group(const metadata::View& view, const std::string& name, const meta
   std::size_t count = 0;
   for (std::uint32_t index = 0; group && index < topic.partitions; ++index) {
     const metadata::PartitionPtr partition = view.find_partition(topic, index);
-    const metadata::ConsumerPosition* const position = group->positions.find(partition->id);
+    const metadata::ConsumerPosition* const position = latest_position(*group, partition->id);
     const auto cut = position != nullptr ? metadata::cut_before(view, *partition, *position) : std::nullopt;
     if (!cut || ++count > kMaxNamedPartitions) continue;
     named.push_back(fmt::format("offset {} of partition {}, which was cut at {}", position->offset, index, *cut));

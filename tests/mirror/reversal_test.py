@@ -116,6 +116,13 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.mirror("promote", "t")
         self.assertEqual([self.commit_in_epoch("g", 130, epoch) for epoch in (before, after)], [100, 130])
 
+        self.mirror("remove", "m")
+        self.source, self.target = self.target, self.source
+        self.mirror(*self.reversal_words())
+        self.fail_over(lambda: self.write(self.source, "t", 5, "extra again"))
+        self.assertEqual(self.reverse("--topics", "t")["partitions"][0]["cut"], 180)
+        self.assertEqual([self.commit_in_epoch("g", 130, before), self.commit_in_epoch("g", 185, after)], [100, 180])
+
     def test_offsets_in_an_open_transaction_are_lowered_to_the_cut(self):
         self.start_both()
         self.create("t", 1)
@@ -127,6 +134,9 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.reverse()
         producer.commit_transaction(60)
         self.assertEqual(self.committed(self.target, "g", "t"), 100)
+        producer.begin_transaction()
+        producer.send_offsets_to_transaction([TopicPartition("t", 0, 130)], self.consumer(self.target, "g").consumer_group_metadata(), 60)
+        self.assertIn("group g has committed offset 130", self.verify())
 
     def test_a_group_that_commits_past_the_cut_without_an_epoch_is_named(self):
         self.start_both()

@@ -90,6 +90,17 @@ bool is_in_its_epoch(const View& view, const PartitionInfo& partition, const Con
   return end && position.offset <= *end;
 }
 
+/// The partition's cut, if the reversal has set aside the record before `offset`. Sarama commits the same leader epoch
+/// for ever; the upper bound lets its groups advance.
+std::optional<Offset> cut_in(const Reversal& reversal, const PartitionInfo& partition, Offset offset) {
+  if (reversal.topic_id() != partition.topic->id.value() ||
+      std::cmp_greater_equal(partition.index, reversal.partitions_size()))
+    return std::nullopt;
+  const Reversal::Partition& reversed = reversal.partitions(static_cast<int>(partition.index));
+  if (offset <= Offset(reversed.cut()) || offset > Offset(reversed.former_end())) return std::nullopt;
+  return Offset(reversed.cut());
+}
+
 /// Lowers each offset to its partition's end, and drops its leader epoch.
 void lower_offsets(const std::map<PartitionId, Offset>& ends, bool as_copied, ConsumerPositions& positions) {
   std::vector<ConsumerPositions::Change> changes;
@@ -170,14 +181,16 @@ PromotionPtr find_finished_reversal(const View& view, const TopicInfo& topic) {
 }
 
 std::optional<Offset> cut_before(const View& view, const PartitionInfo& partition, const ConsumerPosition& position) {
-  const PromotionPtr record = view.mirrors().promotions.get(view.mirrors().last_set_asides.get(partition.topic->id));
-  if (!record || std::cmp_greater_equal(partition.index, record->reversal().partitions_size())) return std::nullopt;
-  const Reversal::Partition& reversed = record->reversal().partitions(static_cast<int>(partition.index));
-  // Sarama commits the same leader epoch for ever. The bound on the offset lets its groups advance.
-  const bool is_set_aside =
-      position.offset > Offset(reversed.cut()) && position.offset <= Offset(reversed.former_end());
-  if (position.mirrored || !is_set_aside || is_in_its_epoch(view, partition, position)) return std::nullopt;
-  return Offset(reversed.cut());
+  const PromotionPtr last = view.mirrors().promotions.get(view.mirrors().last_set_asides.get(partition.topic->id));
+  if (!last || position.mirrored || is_in_its_epoch(view, partition, position)) return std::nullopt;
+  if (position.leader_epoch < 0) return cut_in(last->reversal(), partition, position.offset);
+  // The consumer may have been idle during several reversals.
+  std::optional<Offset> lowest;
+  for (const auto& [version, record] : view.mirrors().promotions) {
+    const std::optional<Offset> cut = cut_in(record->reversal(), partition, position.offset);
+    if (cut) lowest = std::min(*cut, lowest.value_or(*cut));
+  }
+  return lowest;
 }
 
 void lower_to_cut(const View& view, const PartitionInfo& partition, ConsumerPosition& position) {

@@ -27,9 +27,8 @@ void mark_offsets_as_copied(Draft& draft, Version index, const TopicInfo& topic)
 /// The record of the reversal that has made the topic a copy. Null if there is none, or the topic was promoted since.
 PromotionPtr find_finished_reversal(const View& view, const TopicInfo& topic);
 
-/// The cut of the partition's last reversal with extra records, if the position may follow a record that the reversal
-/// has set aside. The source has other records at those offsets, which the group would skip. A position without a
-/// leader epoch may be such a one.
+/// The cut of a reversal, if the position may follow a record that the reversal has set aside. The source has other
+/// records at those offsets, which the group would skip. Without a leader epoch only the last such reversal counts.
 std::optional<Offset> cut_before(const View& view, const PartitionInfo& partition, const ConsumerPosition& position);
 
 /// Moves a client's commit back to the cut, if its leader epoch shows that it follows a record that was set aside.
