@@ -40,8 +40,9 @@ void check_group(const metadata::View& view, const std::string& name, const meta
     named.push_back(fmt::format("offset {} of partition {}, which was cut at {}", position->offset, index, *cut));
   }
   if (count == 0) return;
-  if (count > named.size())
+  if (count > named.size()) {
     named.push_back(fmt::format("{} more such offsets (mirror history has the cuts)", count - named.size()));
+  }
   notices.add_warning(
       fmt::format("group {} has committed {}. If it had read that far before the reversal, it skips the records in "
                   "between: stop it, and reset each such partition to its own cut",

@@ -94,8 +94,9 @@ bool is_in_its_epoch(const View& view, const PartitionInfo& partition, const Con
 /// for ever; the upper bound lets its groups advance.
 std::optional<Offset> cut_in(const Reversal& reversal, const PartitionInfo& partition, Offset offset) {
   if (reversal.topic_id() != partition.topic->id.value() ||
-      std::cmp_greater_equal(partition.index, reversal.partitions_size()))
+      std::cmp_greater_equal(partition.index, reversal.partitions_size())) {
     return std::nullopt;
+  }
   const Reversal::Partition& reversed = reversal.partitions(static_cast<int>(partition.index));
   if (offset <= Offset(reversed.cut()) || offset > Offset(reversed.former_end())) return std::nullopt;
   return Offset(reversed.cut());

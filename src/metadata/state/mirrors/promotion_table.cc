@@ -77,8 +77,9 @@ void keep_promotion(Draft& draft, PromotionRecord record) {
   mirrors.promotion_bytes += record.ByteSizeLong();
   const Version version = record.version();
   for (const PartitionId id : topics_in(record)) mirrors.last_promotions[id] = version;
-  if (record.reversal().set_aside_id() != 0)
+  if (record.reversal().set_aside_id() != 0) {
     mirrors.last_set_asides[PartitionId(record.reversal().topic_id())] = version;
+  }
   mirrors.promotions[version] = std::make_shared<const PromotionRecord>(std::move(record));
   while (mirrors.promotion_bytes > limits::kMaxPromotionBytes && !mirrors.promotions.empty()) {
     const auto [oldest, dropped] = *mirrors.promotions.begin();
