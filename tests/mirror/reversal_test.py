@@ -123,6 +123,25 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.assertEqual(self.reverse("--topics", "t")["partitions"][0]["cut"], 180)
         self.assertEqual([self.commit_in_epoch("g", 130, before), self.commit_in_epoch("g", 185, after)], [100, 180])
 
+    def test_a_commit_is_not_lowered_by_a_reversal_from_before_its_epoch(self):
+        self.start_both()
+        self.create("t", 1)
+        self.write(self.source, "t", 10, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", 100, "extra"))
+        before = self.leader_epoch()
+        self.write(self.source, "t", 80, "new")
+        self.reverse()
+        self.assert_caught_up()
+        after = self.leader_epoch()
+        self.mirror("promote", "t")
+        self.mirror("remove", "m")
+        self.source, self.target = self.target, self.source
+        self.mirror(*self.reversal_words())
+        self.fail_over(lambda: self.write(self.source, "t", 5, "extra again"))
+        self.assertEqual(self.reverse("--topics", "t")["partitions"][0]["cut"], 90)
+        self.assertEqual([self.commit_in_epoch("g", 95, epoch) for epoch in (before, after)], [10, 90])
+
     def test_offsets_in_an_open_transaction_are_lowered_to_the_cut(self):
         self.start_both()
         self.create("t", 1)

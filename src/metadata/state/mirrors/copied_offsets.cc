@@ -185,11 +185,13 @@ std::optional<Offset> cut_before(const View& view, const PartitionInfo& partitio
   const PromotionPtr last = view.mirrors().promotions.get(view.mirrors().last_set_asides.get(partition.topic->id));
   if (!last || position.mirrored || is_in_its_epoch(view, partition, position)) return std::nullopt;
   if (position.leader_epoch < 0) return cut_in(last->reversal(), partition, position.offset);
-  // The consumer may have been idle during several reversals.
+  // The consumer may have been idle during several reversals. One that has cut before the end of its epoch is older.
+  const SegmentId epoch(static_cast<std::uint64_t>(position.leader_epoch));
+  const Offset intact_end = epoch_end(view, partition, epoch).value_or(Offset(0));
   std::optional<Offset> lowest;
   for (const auto& [version, record] : view.mirrors().promotions) {
     const std::optional<Offset> cut = cut_in(record->reversal(), partition, position.offset);
-    if (cut) lowest = std::min(*cut, lowest.value_or(*cut));
+    if (cut && std::max(*cut, partition.start()) >= intact_end) lowest = std::min(*cut, lowest.value_or(*cut));
   }
   return lowest;
 }
