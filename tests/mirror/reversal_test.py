@@ -23,6 +23,21 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.mirror("remove", "m")
         self.source, self.target = self.target, self.source
 
+    def start_parted_sites(self, common, extra):
+        """Both sites have `common` records in the one partition of `t`, and the old site has `extra` more."""
+        self.start_both()
+        self.create("t", 1)
+        self.write(self.source, "t", common, "both")
+        self.add()
+        self.fail_over(lambda: self.write(self.source, "t", extra, "extra"))
+
+    def part_again(self, extra):
+        """The site that was just promoted gets a standby, and is then the old site of another failover."""
+        self.mirror("remove", "m")
+        self.source, self.target = self.target, self.source
+        self.mirror(*self.reversal_words())
+        self.fail_over(lambda: self.write(self.source, "t", extra, "extra again"))
+
     def reversal_words(self, *flags):
         return ["reverse", "m", "--source", f"127.0.0.1:{self.source.kafka_port}", "--refresh-ms", "200", *flags]
 
@@ -96,11 +111,7 @@ class ReversalTest(MirrorCase, VersionsCase):
         return self.client(self.target.kafka_port).partitions("t")[0]["LeaderEpoch"]
 
     def test_a_commit_of_records_that_were_set_aside_is_lowered_to_the_cut(self):
-        self.start_both()
-        self.create("t", 1)
-        self.write(self.source, "t", 100, "both")
-        self.add()
-        self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
+        self.start_parted_sites(common=100, extra=30)
         self.commit(self.target, "unselected", "t", 120)
         before = self.leader_epoch()
         self.write(self.source, "t", 80, "new")
@@ -116,38 +127,24 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.mirror("promote", "t")
         self.assertEqual([self.commit_in_epoch("g", 130, epoch) for epoch in (before, after)], [100, 130])
 
-        self.mirror("remove", "m")
-        self.source, self.target = self.target, self.source
-        self.mirror(*self.reversal_words())
-        self.fail_over(lambda: self.write(self.source, "t", 5, "extra again"))
+        self.part_again(extra=5)
         self.assertEqual(self.reverse("--topics", "t")["partitions"][0]["cut"], 180)
         self.assertEqual([self.commit_in_epoch("g", 130, before), self.commit_in_epoch("g", 185, after)], [100, 180])
 
     def test_a_commit_is_not_lowered_by_a_reversal_from_before_its_epoch(self):
-        self.start_both()
-        self.create("t", 1)
-        self.write(self.source, "t", 10, "both")
-        self.add()
-        self.fail_over(lambda: self.write(self.source, "t", 100, "extra"))
+        self.start_parted_sites(common=10, extra=100)
         before = self.leader_epoch()
         self.write(self.source, "t", 80, "new")
         self.reverse()
         self.assert_caught_up()
         after = self.leader_epoch()
         self.mirror("promote", "t")
-        self.mirror("remove", "m")
-        self.source, self.target = self.target, self.source
-        self.mirror(*self.reversal_words())
-        self.fail_over(lambda: self.write(self.source, "t", 5, "extra again"))
+        self.part_again(extra=5)
         self.assertEqual(self.reverse("--topics", "t")["partitions"][0]["cut"], 90)
         self.assertEqual([self.commit_in_epoch("g", 95, epoch) for epoch in (before, after)], [10, 90])
 
     def test_offsets_in_an_open_transaction_are_lowered_to_the_cut(self):
-        self.start_both()
-        self.create("t", 1)
-        self.write(self.source, "t", 100, "both")
-        self.add()
-        self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
+        self.start_parted_sites(common=100, extra=30)
         producer = Transactional(self.target, "w").begin()
         producer.send_offsets_to_transaction([TopicPartition("t", 0, 130)], self.consumer(self.target, "g").consumer_group_metadata(), 60)
         self.reverse()
@@ -158,11 +155,7 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.assertIn("group g has committed offset 130", self.verify())
 
     def test_a_group_that_commits_past_the_cut_without_an_epoch_is_named(self):
-        self.start_both()
-        self.create("t", 1)
-        self.write(self.source, "t", 100, "both")
-        self.add()
-        self.fail_over(lambda: self.write(self.source, "t", 30, "extra"))
+        self.start_parted_sites(common=100, extra=30)
         self.write(self.source, "t", 80, "new")
         self.assertIn("reset their groups to the cuts", self.mirror(*self.reversal_words()))
         self.assert_caught_up()
