@@ -28,7 +28,9 @@ inline constexpr std::uint32_t kMaxRecordHeaders = 1'000;
 inline constexpr std::uint32_t kMaxTopicsListed = 1'000;     ///< in one reply to TOPICS
 inline constexpr std::size_t kMaxPipelinedRequests = 8192;   ///< per connection; at this bound reading pauses
 inline constexpr std::size_t kMaxPipelinedBytes = 4 * kMiB;  ///< request and reply bytes held per connection
-inline constexpr std::size_t kMaxClientBytes = 256 * kMiB;   ///< request and reply bytes of all a shard's connections
+/// Requests in flight on one shard, other than writes and reads of records. Those of closed connections count, too.
+inline constexpr std::size_t kMaxRequestFlows = 100'000;
+inline constexpr std::size_t kMaxClientBytes = 256 * kMiB;  ///< request and reply bytes of all a shard's connections
 /// Each connection may buffer this much, however much the other connections use.
 inline constexpr std::size_t kFairClientBytes = 64 * kKiB;
 inline constexpr std::size_t kClientReadBytes = 128 * kKiB;  ///< read buffer, one per shard

@@ -15,8 +15,11 @@
 // flow may use `this` as long as the RunningFlow is a member. Should a step destroy the owner, the flow must not touch
 // it before its next co_await or co_return, where it ends.
 //
-// Each flow allocates a frame, and each step a little: right for what happens once a segment or an HTTP request, not
-// once a record. A flow throws nothing. Loop thread only.
+// A flow begins later than its call, so it takes by value every argument that may end before it does. After each
+// co_await the view of the metadata, the ACLs and a partition's leader may have changed.
+//
+// Each flow allocates a frame, and each step a little: right for what happens once a request, not once a record
+// (docs/internals/adr/0014). flow_set.h runs many flows at a time. A flow throws nothing. Loop thread only.
 #pragma once
 
 #include <concepts>
@@ -133,11 +136,17 @@ class Run : public std::enable_shared_from_this<Run> {
  public:
   explicit Run(Flow<> flow) : flow_(std::move(flow)) { flow_.frame_.promise().run = this; }
 
-  void begin() { resume(flow_.frame_); }
+  /// `on_end` may be null. It runs after the flow has ended by itself and its frame is freed.
+  void begin(Task on_end = nullptr) {
+    on_end_ = std::move(on_end);
+    resume(flow_.frame_);
+  }
   void resume(std::coroutine_handle<> step) {
     const auto keep_alive = shared_from_this();
     step.resume();
-    if (flow_.frame_.done()) const Flow<> ended = std::exchange(flow_, {});  // frees the flow's frame
+    if (!flow_.frame_.done()) return;
+    flow_ = {};
+    if (on_end_ && !abandoned_) on_end_();
   }
   bool in_flight() const { return static_cast<bool>(flow_.frame_); }
   void abandon() { abandoned_ = true; }
@@ -145,6 +154,7 @@ class Run : public std::enable_shared_from_this<Run> {
 
  private:
   Flow<> flow_;
+  Task on_end_;
   bool abandoned_ = false;
 };
 
@@ -203,6 +213,17 @@ inline Flow<> delay(Loop& loop, Duration time) {
   co_await completion<void>([&](auto done) { timer = loop.after(time, std::move(done)); });
 }
 
+/// A step that lets the loop run the tasks which are queued already.
+inline auto next_turn(Loop& loop) {
+  return completion<void>([&loop](auto done) { loop.post(std::move(done)); });
+}
+
+/// The reverse of completion(): passes the flow's result to a callback.
+template <class T>
+Flow<> then(Flow<T> flow, auto done) {
+  done(co_await flow);
+}
+
 /// Begins `start(i, done)` for each i below `count` at once, and gives all results in that order.
 template <class T, class Start>
 Flow<std::vector<T>> gather(std::size_t count, Start start) {
@@ -240,6 +261,17 @@ class RunningFlow {
  private:
   std::shared_ptr<flow_detail::Run> run_;
 };
+
+/// The flow's result, or nothing once `time` has passed. The flow is cancelled then.
+template <class T>
+Flow<std::optional<T>> with_timeout(Loop& loop, Duration time, Flow<T> flow) {
+  Timer timer;
+  RunningFlow running;
+  co_return co_await completion<std::optional<T>>([&](auto done) {
+    timer = loop.after(time, [done] { done(std::nullopt); });
+    running.start(then(std::move(flow), done));
+  });
+}
 
 /// Tells flows that something which they wait for may have changed.
 class Signal {
