@@ -1,11 +1,13 @@
 // How a PartitionLeader ends: it rolls the segment, another replica seals it, or a fence stops it.
 #include <algorithm>
 #include <bit>
+#include <optional>
 #include <utility>
 
 #include "base/code_probe.h"
 #include "base/log.h"
 #include "leader/partition_leader.h"
+#include "metadata/await_barrier.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/nodes/placement.h"
 #include "storage/record_batch.h"
@@ -153,12 +155,9 @@ io::Flow<> PartitionLeader::roll() {
 /// records. A segment that has failed is rolled in any case.
 io::Flow<bool> PartitionLeader::next_can_open() {
   if (!segment_.status()) co_return true;
-  io::Timer timeout;
-  const Status responded = co_await io::completion<Status>([&](auto done) {
-    timeout = context_.loop.after(limits::kQuorumTimeout, [done]() mutable { done(fail(ErrorCode::kTimedOut)); });
-    context_.metadata.barrier(std::move(done));
-  });
-  co_return responded.has_value();
+  const std::optional<Status> responded =
+      co_await io::with_timeout(context_.loop, limits::kQuorumTimeout, metadata::await_barrier(context_.metadata));
+  co_return responded && *responded;
 }
 
 void PartitionLeader::report_delay(const Error& error, std::uint64_t failures) const {

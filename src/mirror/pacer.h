@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <utility>
 
 #include "base/limits.h"
 #include "io/flow.h"
@@ -19,9 +18,7 @@ class Pacer {
     work_ = work_ + bytes < kWorkPerTurn ? work_ + bytes : 0;
     return work_ == 0;
   }
-  auto next_turn() {
-    return io::completion<void>([&loop = loop_](auto done) { loop.post(std::move(done)); });
-  }
+  auto next_turn() { return io::next_turn(loop_); }
 
  private:
   static constexpr std::uint64_t kWorkPerTurn = 512 * limits::kKiB;

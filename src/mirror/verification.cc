@@ -12,6 +12,7 @@
 
 #include "admin/mirror_status.h"
 #include "base/retry_delay.h"
+#include "metadata/await_barrier.h"
 #include "metadata/state/uuid_bytes.h"
 #include "mirror/acl_sync.h"
 #include "mirror/group_sync.h"
@@ -247,7 +248,7 @@ class Verifier {
 
   io::Flow<Status> compare_groups() {
     // The barrier gives this read of the offsets a higher version than every read that began earlier.
-    WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) { context_.metadata.barrier(done); }));
+    WALRUS_CO_TRY(co_await metadata::await_barrier(context_.metadata));
     const SyncedGroups groups =
         co_await sync_groups(context_, request_.mirror, source_, topics_without_difference(), request_.for_promotion);
     notices_.add_all(groups.notices);

@@ -8,6 +8,7 @@
 #include "base/log.h"
 #include "base/partition_id.h"
 #include "base/planted_bug.h"
+#include "metadata/await_barrier.h"
 #include "storage/layout.h"
 
 namespace walrus::node {
@@ -31,7 +32,7 @@ Status LostPromises::save(io::Disk& disk, const std::string& directory) const {
 
 io::Flow<> LostPromises::ask_cluster(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
                                      std::string directory) {
-  while (!co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); })) {
+  while (!co_await metadata::await_barrier(metadata)) {
     co_await io::delay(loop, limits::kHeartbeatInterval);
   }
   bound_ = metadata.view()->version();

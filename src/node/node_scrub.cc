@@ -7,6 +7,7 @@
 
 #include "base/checksummed_text.h"
 #include "base/log.h"
+#include "metadata/await_barrier.h"
 #include "raft/file_check.h"
 #include "raft/snapshot.h"
 #include "storage/layout.h"
@@ -81,7 +82,7 @@ io::Flow<> NodeScrub::mend_own_files() {
     const Status written = parts_.metadata.rewrite_files();
     if (!written) log::warn("scrub: {}", written.error().message());
     // The snapshot follows the next entry, in the background.
-    (void)co_await io::completion<Status>([&](auto done) { parts_.metadata.client().barrier(std::move(done)); });
+    (void)co_await metadata::await_barrier(parts_.metadata.client());
     co_await io::delay(parts_.loop, kScrubWait);
   }
   co_await check_own_files();

@@ -7,6 +7,7 @@
 
 #include "base/limits.h"
 #include "base/retry_delay.h"
+#include "io/await_reply.h"
 #include "io/message.h"
 #include "peer.pb.h"
 
@@ -40,9 +41,8 @@ void UnderReplicatedCalls::ask_all(const metadata::View& first) {
 io::Flow<> UnderReplicatedCalls::ask(NodeId leader, metadata::Version first_version) {
   const io::TimePoint deadline = parts_.loop.now() + limits::kRestartWait;
   for (RetryDelay delay(kFirstAskDelay, kLongestAskDelay); parts_.loop.now() < deadline;) {
-    const auto reply = co_await io::completion<Result<io::Message>>([&](auto done) {
-      parts_.transport.call(leader, {.type = peer::UNDER_REPLICATED}, limits::kCallTimeout, std::move(done));
-    });
+    const auto reply =
+        co_await io::await_reply(parts_.transport, leader, {.type = peer::UNDER_REPLICATED}, limits::kCallTimeout);
     if (!reply && reply.error().code == ErrorCode::kUnsupported) co_return;
     const auto header = reply ? io::parse_header<peer::UnderReplicatedReply>(*reply, peer::UNDER_REPLICATED_REPLY)
                               : fail(reply.error());

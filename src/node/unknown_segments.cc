@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/log.h"
 #include "base/partition_id.h"
+#include "metadata/await_barrier.h"
 #include "metadata/state/partitions/cleaning.h"
 #include "metadata/state/partitions/segments.h"
 #include "storage/layout.h"
@@ -63,7 +64,7 @@ Error metadata_too_old(const std::string& directory, std::span<const storage::Se
 io::Flow<> expect_cluster_to_know(io::Loop& loop, io::Disk& disk, metadata::MetadataClient& metadata,
                                   std::string directory, StoredSegments segments) {
   while (true) {
-    const Status caught_up = co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); });
+    const Status caught_up = co_await metadata::await_barrier(metadata);
     if (caught_up) break;
     if (caught_up.error().code == ErrorCode::kShuttingDown) co_return;
     co_await io::delay(loop, kBarrierRetryDelay);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "io/await_reply.h"
 #include "io/message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
@@ -51,9 +52,8 @@ io::Flow<Result<storage::Batches>> fetch_from_holder(io::Transport& transport, N
   request.set_max_bytes(limits::kRepairChunkBytes);
   request.set_version(version);
   request.set_uncached(uncached);
-  const auto reply = co_await io::completion<Result<io::Message>>([&](auto done) {
-    transport.call(holder, io::make_message(peer::FETCH, request), limits::kCallTimeout, std::move(done));
-  });
+  const auto reply =
+      co_await io::await_reply(transport, holder, io::make_message(peer::FETCH, request), limits::kCallTimeout);
   co_return reply ? split_batches(reply->body) : fail(reply.error());
 }
 

@@ -11,6 +11,7 @@
 #include "base/partition_names.h"
 #include "base/planted_bug.h"
 #include "base/retry_delay.h"
+#include "io/await_reply.h"
 #include "io/message.h"
 #include "peer.pb.h"
 #include "replication/batch_body.h"
@@ -216,9 +217,8 @@ io::Flow<Status> SegmentRecovery::copy_missing(DecidedEnd decided) {
     request.set_from(segment.end().value());
     request.set_limit(decided.end.value());
     request.set_max_bytes(limits::kMiB);
-    const auto reply = co_await io::completion<Result<io::Message>>([&](auto done) {
-      transport_.call(decided.source, io::make_message(peer::COPY, request), limits::kCallTimeout, std::move(done));
-    });
+    const auto reply = co_await io::await_reply(transport_, decided.source, io::make_message(peer::COPY, request),
+                                                limits::kCallTimeout);
     Result<storage::Batches> batches = reply ? split_batches(reply->body) : fail(reply.error());
     if (!batches || batches->empty()) {
       co_await io::delay(loop_, kMaxFenceDelay);

@@ -6,6 +6,7 @@
 #include <functional>
 #include <string>
 
+#include "metadata/await_barrier.h"
 #include "metadata/await_proposal.h"
 #include "metadata/metadata_client.h"
 #include "metadata/state/backup/backup.h"
@@ -49,9 +50,7 @@ struct Context {
     return metadata::await_proposal(metadata, std::move(command));
   }
   /// Afterwards the view has all that was committed before the call.
-  io::Flow<Status> barrier() const {
-    co_return co_await io::completion<Status>([&](auto done) { metadata.barrier(std::move(done)); });
-  }
+  io::Flow<Status> barrier() const { return metadata::await_barrier(metadata); }
 };
 
 /// Gets the outcome of each attempt at one kind of work, for `status`.

@@ -6,6 +6,7 @@
 
 #include "base/limits.h"
 #include "broker/broker.h"
+#include "metadata/await_barrier.h"
 #include "protocol/name_word.h"
 
 namespace walrus::http {
@@ -32,14 +33,12 @@ Offset offset_at(const metadata::PartitionInfo& partition, const TopicPosition& 
 }  // namespace
 
 io::Flow<Result<metadata::TopicPtr>> find_topic(Exchange& exchange, std::string name) {
-  metadata::MetadataClient& metadata = exchange.context.metadata;
-  if (metadata::TopicPtr topic = metadata.view()->find_topic(name)) co_return topic;
-  if (metadata.view()->version() == 0) co_return fail(ErrorCode::kRaftNotInitialized);
-  if (!co_await io::completion<Status>([&](auto done) { metadata.barrier(done); })) {
-    co_return fail(ErrorCode::kUnavailable, "this node knows no such topic, and cannot ask the others");
-  }
-  if (metadata::TopicPtr topic = metadata.view()->find_topic(name)) co_return topic;
-  co_return fail(ErrorCode::kTopicNotFound, name);
+  if (exchange.context.metadata.view()->version() == 0) co_return fail(ErrorCode::kRaftNotInitialized);
+  const Result<metadata::TopicPtr> topic = co_await metadata::find_or_catch_up(
+      exchange.context.metadata, [&](const metadata::View& view) { return view.find_topic(name); });
+  if (!topic) co_return fail(ErrorCode::kUnavailable, "this node knows no such topic, and cannot ask the others");
+  if (*topic == nullptr) co_return fail(ErrorCode::kTopicNotFound, name);
+  co_return *topic;
 }
 
 io::Flow<Result<Partitions>> chosen_partitions(Exchange& exchange) {
