@@ -10,6 +10,7 @@
 #include "admin/group_configs.h"
 #include "base/assert.h"
 #include "broker/internal_writer.h"
+#include "broker/leader_queries.h"
 #include "broker/view_change.h"
 #include "leader/replica_identity.h"
 #include "metadata/state/feature_level.h"
@@ -221,12 +222,19 @@ void Broker::group(std::string_view name, GroupRequest request) {
 
 void Broker::fence(std::string_view name, std::uint64_t token, ResultDone<Offset> done) {
   if (!accepts()) return done(fail(refusal()));
-  queue<FenceQueue>(name).add(token, std::move(done));
+  leader_queries_.start(fence_partition(tails_.context(), std::string(name), token), std::move(done));
 }
 
 void Broker::state(std::string_view name, ResultDone<leader::PartitionState> done) {
   if (!accepts()) return done(fail(refusal()));
-  queue<StateQueue>(name).add(std::move(done));
+  leader_queries_.start(query_state(tails_.context(), std::string(name)), std::move(done));
+}
+
+void Broker::find_offset(OffsetQuery query, PartitionReader::FoundDone done) {
+  if (const Status room = leader_queries_.has_room(); !room) {
+    return done(fail(ErrorCode::kNotLeader, room.error().message()));
+  }
+  leader_queries_.start(search_offset(tails_.context(), std::move(query)), std::move(done));
 }
 
 void Broker::register_producer(std::string_view name, const ProducerStamp& after, ResultDone<ProducerStamp> done) {
@@ -376,7 +384,7 @@ void Broker::stop(io::Duration timeout, io::Done done) {
 
 void Broker::await_idle(io::TimePoint deadline, io::Done done) {
   const bool idle = std::ranges::all_of(partitions_, [](const auto& entry) { return entry.second->queues.empty(); });
-  if ((idle && leaders_.drained()) || loop_.now() >= deadline) {
+  if ((idle && leader_queries_.empty() && leaders_.drained()) || loop_.now() >= deadline) {
     // No read may move a cursor after this commit, not even one that is in flight from another node.
     leaders_.give_up();
     leaders_.for_each([](leader::PartitionLeader& leader) { leader.freeze_groups(); });

@@ -18,6 +18,7 @@
 #include "admin/topic_defaults.h"
 #include "broker/known_partition.h"
 #include "broker/leader_balance.h"
+#include "broker/offset_search.h"
 #include "broker/partition_queues.h"
 #include "broker/partition_reader.h"
 #include "broker/partition_tails.h"
@@ -26,6 +27,7 @@
 #include "broker/requests.h"
 #include "broker/shard_directory.h"
 #include "cursors/cursor_flusher.h"
+#include "io/flow_set.h"
 #include "leader/peer_service.h"
 #include "leader/transaction_watch.h"
 #include "transactions/coordinator.h"
@@ -52,11 +54,15 @@ class Broker {
   void take(std::string_view partition, Waiter waiter);
   void fetch(std::string_view partition, FetchRequest request);
   void group(std::string_view partition, GroupRequest request);
+  void flush();
+
+  // Questions to the leader of a partition of this shard. Each is a flow that begins at once.
+
   /// Rejects writers with a lower token from now on. The result is an offset at or past which no such writer has
   /// written.
   void fence(std::string_view partition, std::uint64_t token, ResultDone<Offset> done);
   void state(std::string_view partition, ResultDone<leader::PartitionState> done);
-  void flush();
+  void find_offset(OffsetQuery query, PartitionReader::FoundDone done);
 
   /// Gives an instance of a named producer its id and epoch; see producers::register_instance(). On any shard.
   void register_producer(std::string_view name, const ProducerStamp& after, ResultDone<ProducerStamp> done);
@@ -70,6 +76,8 @@ class Broker {
   bool owns(std::string_view partition) const { return directory_.shard_of(partition) == options_.shard; }
   leader::PartitionStateTexts& state_texts() { return state_texts_; }
   io::Loop& loop() { return loop_; }
+  /// Owns the requests of the text protocol that run as flows, so that they outlive their connections.
+  io::FlowSet& flows() { return flows_; }
   metadata::MetadataClient& metadata() { return metadata_; }
   /// Writes and GETs are counted here by the broker; other reads by the front end, which knows what it has sent.
   Counters& counters() { return *options_.counters; }
@@ -177,7 +185,10 @@ class Broker {
   bool all_checked_ = true;  // the last check_leaders() has finished its round
   bool some_deleted_ = false;
   bool stopping_ = false;
-  bool in_cluster_ = false;  // the metadata has reached this node
+  bool in_cluster_ = false;     // the metadata has reached this node
+  io::FlowSet leader_queries_;  // a clean stop waits for them
+  io::FlowSet searches_;
+  io::FlowSet flows_;
 };
 
 }  // namespace walrus::broker

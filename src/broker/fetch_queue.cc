@@ -42,7 +42,8 @@ void FetchQueue::start(Fetch fetch) {
     ++in_flight_;
     auto on_resolved = [self = shared_from_this(), fetch = std::move(fetch)](const Result<Offset>& offset) mutable {
       --self->in_flight_;
-      if (!offset && may_resend(offset.error().code)) return self->hold(std::move(fetch), offset.error());
+      if (!offset && may_retry(Retry::kIdempotentRequest, offset.error().code))
+        return self->hold(std::move(fetch), offset.error());
       if (!offset) return finish(std::move(fetch.requests), fail(offset.error()));
       fetch.position = {.kind = Position::Kind::kOffset, .value = offset->value()};
       self->start(std::move(fetch));
@@ -72,7 +73,7 @@ void FetchQueue::on_read(Fetch fetch, Result<leader::TailRead> read) {
       read = fail(batches.error());
     }
   }
-  if (!read && may_read_again(read.error().code)) return hold(std::move(fetch), read.error());
+  if (!read && may_retry(Retry::kReadOfRecords, read.error().code)) return hold(std::move(fetch), read.error());
   if (!read) return finish(std::move(fetch.requests), fail(read.error()));
   held_.retry_sooner();
   const Offset from(fetch.position.value);

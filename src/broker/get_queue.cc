@@ -56,7 +56,7 @@ void GetQueue::on_taken(std::uint32_t requested, Result<cursors::Taken> taken) {
   if (taken) {
     waiters_.cancel_retry();
     deliver(*taken, requested);
-  } else if (was_not_executed(taken.error().code)) {
+  } else if (may_retry(Retry::kAnyRequest, taken.error().code)) {
     refuse(waiters_.take_expired(context_.loop.now()), no_leader_in_time());
     if (!waiters_.empty()) {
       waiters_.pause();

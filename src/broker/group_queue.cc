@@ -124,7 +124,7 @@ void GroupQueue::resolve(const std::string& group, const metadata::PartitionInfo
                      seek->position = {.kind = Position::Kind::kOffset, .value = offset->value()};
                      seek->call.offset = *offset;
                      insert(here.requests, std::move(*seek));
-                   } else if (may_resend(offset.error().code)) {
+                   } else if (may_retry(Retry::kIdempotentRequest, offset.error().code)) {
                      self->hold(std::move(*seek));
                    } else {
                      finish(*seek, fail(offset.error()));
@@ -171,7 +171,7 @@ void GroupQueue::on_response(Pending request, Result<cursors::GroupResponse> res
   }
   const ErrorCode code = response.error().code;
   const bool unknown = code == ErrorCode::kOutcomeUnknown;
-  if (was_not_executed(code) || (unknown && request.call.idempotent())) {
+  if (may_retry(request.call.idempotent() ? Retry::kIdempotentRequest : Retry::kAnyRequest, code)) {
     request.in_doubt |= unknown;
     return hold(std::move(request));
   }

@@ -1,13 +1,13 @@
 // Finds offsets in a partition for clients that track their own: the start, the end, the first record at or after a
-// time.
-//
-// `done` runs on the loop of the caller. kNotLeader stands for all retriable errors. Loop thread only.
+// time. kNotLeader stands for all errors after which the client may retry. Loop thread of the partition's shard only.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
+#include "broker/partition_queue.h"
 #include "broker/partition_reader.h"
+#include "io/flow.h"
 
 namespace walrus::broker {
 
@@ -19,6 +19,6 @@ struct OffsetQuery {
   Isolation isolation = Isolation::kReadUncommitted;
 };
 
-void search_offset(io::Loop& loop, const ShardDirectory& directory, OffsetQuery query, PartitionReader::FoundDone done);
+io::Flow<Result<PartitionReader::Found>> search_offset(const QueueContext& context, OffsetQuery query);
 
 }  // namespace walrus::broker

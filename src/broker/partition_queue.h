@@ -7,23 +7,13 @@
 
 #include <optional>
 
+#include "broker/leader_errors.h"
 #include "broker/requests.h"
 #include "broker/shard_directory.h"
 #include "broker/view_lease.h"
 #include "leader/leader_client.h"
 
 namespace walrus::broker {
-
-/// True for the errors after which the same request can be sent again without harm.
-constexpr bool was_not_executed(ErrorCode code) {
-  return code == ErrorCode::kNotLeader || code == ErrorCode::kUnavailable || code == ErrorCode::kOverloaded;
-}
-/// True for the errors after which a request that changes nothing can be sent again.
-constexpr bool may_resend(ErrorCode code) { return was_not_executed(code) || code == ErrorCode::kOutcomeUnknown; }
-/// The error for requests that have waited too long for a leader.
-inline Error no_leader_in_time() {
-  return {ErrorCode::kTimedOut, "the leader of the topic's open segment cannot be reached"};
-}
 
 class PartitionReader;
 class PutBatchPool;

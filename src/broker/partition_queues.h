@@ -7,7 +7,6 @@
 #include <tuple>
 #include <utility>
 
-#include "broker/fence_queue.h"
 #include "broker/fetch_queue.h"
 #include "broker/get_queue.h"
 #include "broker/group_queue.h"
@@ -54,8 +53,8 @@ class PartitionQueues {
 
   QueueContext context_;
   const std::string partition_;
-  std::tuple<std::shared_ptr<PutQueue>, std::shared_ptr<GetQueue>, std::shared_ptr<StateQueue>,
-             std::shared_ptr<FetchQueue>, std::shared_ptr<FenceQueue>, std::shared_ptr<GroupQueue>>
+  std::tuple<std::shared_ptr<PutQueue>, std::shared_ptr<GetQueue>, std::shared_ptr<FetchQueue>,
+             std::shared_ptr<GroupQueue>>
       queues_;
 };
 

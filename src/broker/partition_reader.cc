@@ -36,6 +36,14 @@ void append_part(Result<PartitionReader::Part> more, Result<PartitionReader::Par
   std::ranges::copy(more->aborted, std::back_inserter(to->aborted));
 }
 
+void search_at_owner(io::Loop& loop, const ShardDirectory& directory, OffsetQuery query,
+                     PartitionReader::FoundDone done) {
+  const std::uint32_t owner = directory.shard_of(query.partition);
+  directory.post(owner, [query = std::move(query), done = io::on_loop(loop, std::move(done))](Broker& broker) mutable {
+    broker.find_offset(std::move(query), std::move(done));
+  });
+}
+
 }  // namespace
 
 struct PartitionReader::Read {
@@ -176,27 +184,28 @@ void PartitionReader::stop_waiting() {
 }
 
 void PartitionReader::find_start(const std::string& partition, FoundDone done) {
-  search_offset(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kStart}, std::move(done));
+  search_at_owner(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kStart}, std::move(done));
 }
 
 void PartitionReader::find_end(const std::string& partition, FoundDone done, Isolation isolation) {
-  search_offset(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kEnd, .isolation = isolation},
-                std::move(done));
+  search_at_owner(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kEnd, .isolation = isolation},
+                  std::move(done));
 }
 
 void PartitionReader::find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done,
                                 Isolation isolation) {
-  search_offset(loop_, directory_,
-                {.partition = partition,
-                 .what = OffsetQuery::What::kTime,
-                 .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0),
-                 .isolation = isolation},
-                std::move(done));
+  search_at_owner(loop_, directory_,
+                  {.partition = partition,
+                   .what = OffsetQuery::What::kTime,
+                   .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0),
+                   .isolation = isolation},
+                  std::move(done));
 }
 
 void PartitionReader::find_max_time(const std::string& partition, FoundDone done, Isolation isolation) {
-  search_offset(loop_, directory_,
-                {.partition = partition, .what = OffsetQuery::What::kMaxTime, .isolation = isolation}, std::move(done));
+  search_at_owner(loop_, directory_,
+                  {.partition = partition, .what = OffsetQuery::What::kMaxTime, .isolation = isolation},
+                  std::move(done));
 }
 
 void PartitionReader::await_appended(const metadata::PartitionInfo& partition, metadata::Version version,

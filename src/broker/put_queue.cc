@@ -186,7 +186,8 @@ void PutQueue::on_response(PutBatchPtr batch, Result<Offset> first) {
                    batch->sent_bytes);
     }
     batch->complete(first);
-  } else if (was_not_executed(first.error().code) || (unknown && batch->conditions.producer)) {
+  } else if (may_retry(batch->conditions.producer ? Retry::kIdempotentRequest : Retry::kAnyRequest,
+                       first.error().code)) {
     batch->in_doubt = batch->in_doubt || unknown;
     refused_.push_back(std::move(batch));
     ready_.pause();

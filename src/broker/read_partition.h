@@ -13,16 +13,6 @@ inline Offset partition_start(const metadata::PartitionInfo& partition) {
   return std::max(partition.readable_start(), partition.first_kept);
 }
 
-/// True for the errors of read_partition() after which the same read can succeed here. kNotFound: the segment was
-/// sealed a moment ago, and the node that led it has no complete replica.
-constexpr bool may_read_again(ErrorCode code) { return may_resend(code) || code == ErrorCode::kNotFound; }
-
-/// True for the errors after which the read can succeed here or on another node.
-constexpr bool is_retriable(ErrorCode code) {
-  return may_read_again(code) || code == ErrorCode::kTimedOut || code == ErrorCode::kRaftNotInitialized ||
-         code == ErrorCode::kShuttingDown;
-}
-
 /// Batches of one segment with records from `from` on, up to about `bytes` but at least one when there is one. The end
 /// is that of the segment if it is sealed. An empty result is confirmed by a quorum. `done` may run before the call
 /// returns. REQUIRES: the partition has not been trimmed past `from`.

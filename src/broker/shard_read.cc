@@ -219,7 +219,7 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
 
 void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& partition,
                         const metadata::SegmentInfo& segment, Result<leader::TailRead> read) {
-  if (!read && is_retriable(read.error().code)) return fail_retriably(index, read.error());
+  if (!read && may_retry(Retry::kByClient, read.error().code)) return fail_retriably(index, read.error());
   if (!read) return fail_permanently(index, read.error());
   PartitionState& entry = partitions_[index];
   if (!segment.sealed()) entry.learn(read->watermarks());
