@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "base/log.h"
+#include "metadata/await_barrier.h"
+#include "metadata/await_proposal.h"
 
 namespace walrus::admin {
 namespace {
@@ -17,18 +19,6 @@ void write_audit_line(const access::Caller& caller, std::string_view change, std
   const nlohmann::ordered_json line = {
       {"user", caller.user}, {"address", caller.address}, {"change", change}, {"outcome", outcome}};
   log::audit(line.dump(-1, ' ', false, nlohmann::ordered_json::error_handler_t::replace));
-}
-
-void attempt(const Call& call, Plan plan, unsigned attempts_left, io::Done done) {
-  auto command = plan(*call.metadata.view());
-  if (!command) return done(fail(command.error()));
-  if (call.validate_only || command->kind_case() == metadata::Command::KIND_NOT_SET) return done({});
-  call.metadata.propose(*std::move(command), [call, plan = std::move(plan), attempts_left, done = std::move(done)](
-                                                 const Result<metadata::Applied>& applied) mutable {
-    const Status outcome = metadata::outcome_of(applied);
-    if (outcome || outcome.error().code != ErrorCode::kConflict || attempts_left == 1) return done(outcome);
-    attempt(call, std::move(plan), attempts_left - 1, std::move(done));
-  });
 }
 
 }  // namespace
@@ -56,35 +46,35 @@ void audit_refusal(const access::Caller& caller, std::string_view change, const 
   if (caller.logged_in()) write_audit_line(caller, change, refusal.message());
 }
 
-void current_view(const Call& call, access::Action action, std::string topic, ViewDone done) {
-  if (const Status allowed = call.authorize(action, topic); !allowed) return done(fail(allowed.error()));
-  if (call.metadata.view()->version() == 0) return done(fail(ErrorCode::kRaftNotInitialized));
-  call.metadata.barrier([call, action, topic = std::move(topic), done = std::move(done)](Status status) mutable {
-    if (!status) call.audit(status);
-    if (status) status = call.authorize(action, topic);
-    if (!status) return done(fail(status.error()));
-    done(call.metadata.view());
-  });
+io::Flow<Result<metadata::ViewPtr>> current_view(Call call, access::Action action, std::string topic) {
+  WALRUS_CO_TRY(call.authorize(action, topic));
+  if (call.metadata.view()->version() == 0) co_return fail(ErrorCode::kRaftNotInitialized);
+  const Status caught_up = co_await metadata::await_barrier(call.metadata);
+  if (!caught_up) call.audit(caught_up);
+  WALRUS_CO_TRY(caught_up);
+  WALRUS_CO_TRY(call.authorize(action, topic));
+  co_return call.metadata.view();
 }
 
-void propose(const Call& call, Plan plan, io::Done done, OnConflict on_conflict) {
-  attempt(call, std::move(plan), on_conflict == OnConflict::kPlanAgain ? kMaxChangeAttempts : 1, std::move(done));
+io::Flow<Status> propose(const Call& call, Plan plan, OnConflict on_conflict) {
+  for (unsigned attempt = 1;; ++attempt) {
+    WALRUS_CO_ASSIGN(metadata::Command command, plan(*call.metadata.view()));
+    if (call.validate_only || command.kind_case() == metadata::Command::KIND_NOT_SET) co_return Status();
+    const Result<metadata::Version> applied = co_await metadata::await_proposal(call.metadata, std::move(command));
+    if (applied) co_return Status();
+    const bool plans_again = on_conflict == OnConflict::kPlanAgain && applied.error().code == ErrorCode::kConflict;
+    if (!plans_again || attempt == kMaxChangeAttempts) co_return fail(applied.error());
+  }
 }
 
-io::Done audited(const Call& call, io::Done done) {
-  return [call, done = std::move(done)](const Status& outcome) mutable {
-    call.audit(outcome);
-    done(outcome);
-  };
+Plan fixed_plan(metadata::Command command) {
+  return [command = std::move(command)](const metadata::View&) { return command; };
 }
 
-void change_cluster(const Call& call, access::Action action, std::string topic, Plan plan, io::Done done,
-                    OnConflict on_conflict) {
-  current_view(call, action, std::move(topic),
-               [call, plan = std::move(plan), on_conflict, done = std::move(done)](const auto& view) mutable {
-                 if (!view) return done(fail(view.error()));
-                 propose(call, std::move(plan), audited(call, std::move(done)), on_conflict);
-               });
+io::Flow<Status> change_cluster(Call call, access::Action action, std::string topic, Plan plan,
+                                OnConflict on_conflict) {
+  WALRUS_CO_TRY(co_await current_view(call, action, std::move(topic)));
+  co_return call.audited(co_await propose(call, std::move(plan), on_conflict));
 }
 
 }  // namespace walrus::admin

@@ -3,6 +3,9 @@
 //
 //   authorize → catch up with the cluster → authorize again → plan a command → propose it → audit
 //
+// These functions are flows. A change must not end with its client's connection, or it could lose its audit line or
+// its second command. So a front end runs it in a FlowSet of its loop.
+//
 // Failure: kNotAllowed names the ACL that is missing. kOutcomeUnknown: the change may have been made. Only on the loop
 // of `metadata`, which outlives the call.
 #pragma once
@@ -13,6 +16,7 @@
 #include <string_view>
 
 #include "access/authorizer.h"
+#include "io/flow.h"
 #include "metadata/metadata_client.h"
 
 namespace walrus::admin {
@@ -36,6 +40,12 @@ struct Call {
   bool may_describe(metadata::Resource resource, std::string_view name) const;
   /// Decides whether a response may show the group; not audited. GET's shared cursor is visible with its topic.
   bool may_see_group(std::string_view name) const;
+  /// Writes the audit line of a change, and passes its result on.
+  template <class T>
+  Result<T> audited(Result<T> result) const {
+    audit(result ? Status() : fail(result.error()));
+    return result;
+  }
   void audit(const Status& outcome) const { audit(change, outcome); }
   void audit(std::string_view what, const Status& outcome) const;
 };
@@ -44,22 +54,21 @@ struct Call {
 /// they could fill the disk.
 void audit_refusal(const access::Caller& caller, std::string_view change, const Error& refusal);
 
-using ViewDone = std::move_only_function<void(Result<metadata::ViewPtr>)>;
-
 /// Gives a view with all changes acknowledged so far, if its ACLs allow the call: on a node that lags, a client must
-/// not use a revoked ACL. A call that the local view already denies costs no Raft round.
-void current_view(const Call& call, access::Action action, std::string topic, ViewDone done);
+/// not use a revoked ACL. A call that the local view already denies costs no Raft round. A failure is audited.
+io::Flow<Result<metadata::ViewPtr>> current_view(Call call, access::Action action, std::string topic = {});
 
 /// The command for a change, or why it cannot be made. An empty command means that nothing needs to change.
 using Plan = std::move_only_function<Result<metadata::Command>(const metadata::View&)>;
 enum class OnConflict : bool { kFail, kPlanAgain };
 
 /// Runs all the steps listed at the top of this file.
-void change_cluster(const Call& call, access::Action action, std::string topic, Plan plan, io::Done done,
-                    OnConflict on_conflict = OnConflict::kFail);
+io::Flow<Status> change_cluster(Call call, access::Action action, std::string topic, Plan plan,
+                                OnConflict on_conflict = OnConflict::kFail);
 
-// The last two steps of change_cluster(), for changes that need several commands.
-void propose(const Call& call, Plan plan, io::Done done, OnConflict on_conflict = OnConflict::kFail);
-io::Done audited(const Call& call, io::Done done);
+/// Plans and proposes one command, for changes that take other steps, too. The caller authorizes and audits.
+io::Flow<Status> propose(const Call& call, Plan plan, OnConflict on_conflict = OnConflict::kFail);
+/// The plan for a command that does not depend on the view.
+Plan fixed_plan(metadata::Command command);
 
 }  // namespace walrus::admin

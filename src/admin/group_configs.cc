@@ -241,7 +241,7 @@ Result<metadata::GroupConfigs> changed_group_configs(metadata::GroupConfigs conf
   return configs;
 }
 
-void alter_group_configs(const Call& call, ConfigChange change, io::Done done) {
+io::Flow<Status> alter_group_configs(Call call, ConfigChange change) {
   Plan plan = [call, change = std::move(change)](const metadata::View& view) -> Result<metadata::Command> {
     const metadata::GroupConfigs& before = metadata::group_configs(view, call.group);
     WALRUS_ASSIGN(const metadata::GroupConfigs after, changed_group_configs(before, change));
@@ -272,8 +272,8 @@ void alter_group_configs(const Call& call, ConfigChange change, io::Done done) {
     *set.mutable_expected() = metadata::to_config_list(before);
     return command;
   };
-  change_cluster(call, access::Action::kAlterGroupConfigs, {}, std::move(plan), std::move(done),
-                 OnConflict::kPlanAgain);
+  return change_cluster(std::move(call), access::Action::kAlterGroupConfigs, {}, std::move(plan),
+                        OnConflict::kPlanAgain);
 }
 
 }  // namespace walrus::admin

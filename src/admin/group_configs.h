@@ -28,7 +28,7 @@ Status check_dead_option(const metadata::View& view, std::string_view partition,
 
 /// Changes the configs of the call's group. Naming a dead-letter topic needs the ACLs to write to it and to read the
 /// group's topics. The caller is stored as the user who named that topic.
-void alter_group_configs(const Call& call, ConfigChange change, io::Done done);
+io::Flow<Status> alter_group_configs(Call call, ConfigChange change);
 
 /// Where a value of share.auto.offset.reset lets a group start at the time `now_ms`.
 Result<protocol::Position> share_start(std::string_view value, std::int64_t now_ms);

@@ -69,6 +69,16 @@ Status check_mirror_config(const metadata::MirrorConfig& config) {
   return {};
 }
 
+io::Flow<Result<std::size_t>> probe_and_configure(const Call& call, MirrorSources& sources, const std::string& name,
+                                                  const MirrorChange& change) {
+  WALRUS_CO_ASSIGN(metadata::Command command, plan_mirror(*call.metadata.view(), name, change));
+  metadata::MirrorConfig& config = *command.mutable_change_mirror()->mutable_configure()->mutable_config();
+  WALRUS_CO_ASSIGN(const MirrorSources::Found source, co_await sources.probe(config));
+  config.set_source_cluster(source.cluster_id);
+  WALRUS_CO_TRY(co_await propose(call, fixed_plan(std::move(command))));
+  co_return source.topics;
+}
+
 }  // namespace
 
 Result<metadata::Command> plan_mirror(const metadata::View& view, const std::string& name, const MirrorChange& change) {
@@ -113,53 +123,33 @@ Result<metadata::TopicPtr> mirrored_topic(const metadata::View& view, const std:
   return topic;
 }
 
-void configure_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
-                      std::move_only_function<void(Result<std::size_t>)> done) {
-  auto probe = [call, &sources, name = std::move(name), change = std::move(change),
-                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    if (!view) return done(fail(view.error()));
-    const auto planned = plan_mirror(**view, name, change);
-    auto store = [call, command = planned, done = std::move(done)](const Result<MirrorSources::Found>& found) mutable {
-      if (!found) return finish_call<std::size_t>(call, fail(found.error()), std::move(done));
-      auto finish = [call, topics = found->topics, done = std::move(done)](const Status& stored) mutable {
-        finish_call(call, stored ? Result<std::size_t>(topics) : fail(stored.error()), std::move(done));
-      };
-      command->mutable_change_mirror()->mutable_configure()->mutable_config()->set_source_cluster(found->cluster_id);
-      propose(call, [command](const metadata::View&) { return command; }, std::move(finish));
-    };
-    if (!planned) return store(fail(planned.error()));
-    sources.probe(planned->change_mirror().configure().config(), std::move(store));
-  };
-  current_view(call, access::Action::kAlterCluster, {}, std::move(probe));
+io::Flow<Result<std::size_t>> configure_mirror(Call call, MirrorSources& sources, std::string name,
+                                               MirrorChange change) {
+  WALRUS_CO_TRY(co_await current_view(call, access::Action::kAlterCluster));
+  co_return call.audited(co_await probe_and_configure(call, sources, name, change));
 }
 
-void pause_mirror(const Call& call, std::string name, io::Done done) {
-  change_cluster(call, access::Action::kAlterCluster, {}, plan_pause(std::move(name), true), std::move(done),
-                 OnConflict::kPlanAgain);
+io::Flow<Status> pause_mirror(Call call, std::string name) {
+  return change_cluster(std::move(call), access::Action::kAlterCluster, {}, plan_pause(std::move(name), true),
+                        OnConflict::kPlanAgain);
 }
 
-void resume_mirror(const Call& call, std::string name, io::Done done) {
-  auto resume = [call, name = std::move(name), done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    if (!view) return done(fail(view.error()));
-    auto restart = [call, name, done = audited(call, std::move(done))](const Status& resumed) mutable {
-      if (!resumed) return done(resumed);
-      propose(call, change_of_mirror(name, [](const auto&, ChangeMirror& change) { change.mutable_restart(); }),
-              [done = std::move(done)](Status restarted) mutable {
-                if (!restarted) restarted = fail(only_unpaused(restarted.error()));
-                done(std::move(restarted));
-              });
-    };
-    propose(call, plan_pause(name, false), std::move(restart), OnConflict::kPlanAgain);
-  };
-  current_view(call, access::Action::kAlterCluster, {}, std::move(resume));
+io::Flow<Status> resume_mirror(Call call, std::string name) {
+  WALRUS_CO_TRY(co_await current_view(call, access::Action::kAlterCluster));
+  const Status unpaused = co_await propose(call, plan_pause(name, false), OnConflict::kPlanAgain);
+  if (!unpaused) co_return call.audited(unpaused);
+  Status restarted = co_await propose(
+      call, change_of_mirror(name, [](const auto&, ChangeMirror& change) { change.mutable_restart(); }));
+  if (!restarted) restarted = fail(only_unpaused(restarted.error()));
+  co_return call.audited(restarted);
 }
 
-void remove_mirror(const Call& call, std::string name, io::Done done) {
+io::Flow<Status> remove_mirror(Call call, std::string name) {
   Plan plan = change_of_mirror(std::move(name), [](const auto&, ChangeMirror& change) { change.mutable_remove(); });
-  change_cluster(call, access::Action::kAlterCluster, {}, std::move(plan), std::move(done));
+  return change_cluster(std::move(call), access::Action::kAlterCluster, {}, std::move(plan));
 }
 
-void skip_missing(const Call& call, std::string topic, io::Done done) {
+io::Flow<Status> skip_missing(Call call, std::string topic) {
   auto plan = [name = std::move(topic)](const metadata::View& view) -> Result<metadata::Command> {
     WALRUS_ASSIGN(const metadata::TopicPtr found, mirrored_topic(view, name));
     const MirrorLag lag = describe_mirrored(view, *found, 0).lag;
@@ -175,7 +165,7 @@ void skip_missing(const Call& call, std::string topic, io::Done done) {
       change.mutable_restart()->set_skip(true);
     })(view);
   };
-  change_cluster(call, access::Action::kAlterCluster, {}, std::move(plan), std::move(done));
+  return change_cluster(std::move(call), access::Action::kAlterCluster, {}, std::move(plan));
 }
 
 bool is_plain_name(std::string_view name) {

@@ -6,7 +6,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -62,7 +61,7 @@ struct BegunReversal {
   std::set<std::string> parted_earlier = {};     ///< topics with a partition that is cut before the promotion's cut
 };
 
-/// What these calls need of a source. Results come on the caller's loop.
+/// What these calls need of a source. It outlives them.
 class MirrorSources {
  public:
   struct Found {
@@ -72,14 +71,13 @@ class MirrorSources {
 
   virtual ~MirrorSources() = default;
   /// Connects and logs in.
-  virtual void probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) = 0;
+  virtual io::Flow<Result<Found>> probe(metadata::MirrorConfig config) = 0;
   /// Brings configs and the offsets of groups up to date, and compares the topics. REQUIRES: `request.mirror` is set.
-  virtual void verify(Verification request, std::move_only_function<void(Result<Verified>)> done) = 0;
+  virtual io::Flow<Result<Verified>> verify(Verification request) = 0;
   /// Halts the topics of `record`, finds their cuts and promotes them. The source is not asked.
-  virtual void promote(metadata::PromotionRecord record,
-                       std::move_only_function<void(Result<metadata::PromotionRecord>)> done) = 0;
+  virtual io::Flow<Result<metadata::PromotionRecord>> promote(metadata::PromotionRecord record) = 0;
   /// The reversals go on after the call, if they have not finished by its timeout.
-  virtual void reverse(ReversalRequest request, std::move_only_function<void(Result<BegunReversal>)> done) = 0;
+  virtual io::Flow<Result<BegunReversal>> reverse(ReversalRequest request) = 0;
 };
 
 /// What is not given stays as it is. The fields are those of metadata::MirrorConfig.
@@ -99,25 +97,19 @@ struct MirrorChange {
 /// The command lacks the id of a new mirror's source.
 Result<metadata::Command> plan_mirror(const metadata::View& view, const std::string& name, const MirrorChange& change);
 /// The source has to respond. Gives the number of its topics that the patterns select.
-void configure_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
-                      std::move_only_function<void(Result<std::size_t>)> done);
-void pause_mirror(const Call& call, std::string name, io::Done done);
+io::Flow<Result<std::size_t>> configure_mirror(Call call, MirrorSources& sources, std::string name,
+                                               MirrorChange change);
+io::Flow<Status> pause_mirror(Call call, std::string name);
 /// The mirror's stopped partitions try again, too.
-void resume_mirror(const Call& call, std::string name, io::Done done);
-void remove_mirror(const Call& call, std::string name, io::Done done);
+io::Flow<Status> resume_mirror(Call call, std::string name);
+io::Flow<Status> remove_mirror(Call call, std::string name);
 /// The topic's stopped partitions go on without what the source no longer has.
-void skip_missing(const Call& call, std::string topic, io::Done done);
+io::Flow<Status> skip_missing(Call call, std::string topic);
 
 /// kNotFound, kTopicNotFound or kRefused when there is no such mirror, or no mirrored topic of that name.
 Result<metadata::MirrorPtr> mirror_named(const metadata::View& view, const std::string& name);
 Result<metadata::TopicPtr> mirrored_topic(const metadata::View& view, const std::string& name);
 
-/// Audits `result`, and passes it on.
-template <class T>
-void finish_call(const Call& call, Result<T> result, std::move_only_function<void(Result<T>)> done) {
-  call.audit(result ? Status() : fail(result.error()));
-  done(std::move(result));
-}
 /// Whether the client may learn of this topic. An empty name stands for none.
 inline bool may_see_topic(const Call& call, const std::string& topic) {
   return topic.empty() || call.may_describe(metadata::Resource::kTopic, topic);

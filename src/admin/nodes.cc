@@ -39,17 +39,17 @@ std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
   return result;
 }
 
-void set_draining(const Call& call, NodeId node, bool draining, io::Done done) {
+io::Flow<Status> set_draining(Call call, NodeId node, bool draining) {
   auto plan = [node, draining](const metadata::View& view) -> Result<metadata::Command> {
     metadata::Command command;
     WALRUS_TRY(name_node(view, node, *command.mutable_set_draining()));
     command.mutable_set_draining()->set_draining(draining);
     return command;
   };
-  change_cluster(call, access::Action::kAlterCluster, {}, plan, std::move(done));
+  return change_cluster(std::move(call), access::Action::kAlterCluster, {}, plan);
 }
 
-void remove_node(const Call& call, NodeId node, bool lose_data, io::Done done) {
+io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data) {
   auto plan = [node, lose_data](const metadata::View& view) -> Result<metadata::Command> {
     metadata::Command command;
     metadata::SetNodeState& removal = *command.mutable_set_node_state();
@@ -64,7 +64,7 @@ void remove_node(const Call& call, NodeId node, bool lose_data, io::Done done) {
                             "it and wait until it holds nothing, or stop it first",
                             node, thin));
   };
-  change_cluster(call, access::Action::kAlterCluster, {}, plan, std::move(done));
+  return change_cluster(std::move(call), access::Action::kAlterCluster, {}, plan);
 }
 
 }  // namespace walrus::admin

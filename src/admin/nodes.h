@@ -21,8 +21,8 @@ struct NodeLoad {
 std::map<NodeId, NodeLoad> node_loads(const metadata::View& view);
 
 /// A draining node gets no new segments, and its replicas are copied to other nodes.
-void set_draining(const Call& call, NodeId node, bool draining, io::Done done);
+io::Flow<Status> set_draining(Call call, NodeId node, bool draining);
 /// `lose_data`: even if the node has the only replica of some segments.
-void remove_node(const Call& call, NodeId node, bool lose_data, io::Done done);
+io::Flow<Status> remove_node(Call call, NodeId node, bool lose_data);
 
 }  // namespace walrus::admin

@@ -4,6 +4,7 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -166,64 +167,53 @@ Promoted shown_part_of(const PromotionRecord& record, const auto& is_shown) {
   return promoted;
 }
 
-void promote_verified(const Call& call, MirrorSources& sources, const Promotion& promotion, Verified verified,
-                      std::int64_t now_ms, std::move_only_function<void(Result<Promoted>)> done) {
-  if (const Status allowed = call.authorize(access::Action::kAlterCluster); !allowed) {
-    return done(fail(allowed.error()));
+io::Flow<Result<VerifyReport>> verify_and_report(const Call& call, MirrorSources& sources, Verification request) {
+  if (request.topics.size() == 1 && !call.metadata.view()->find_topic(request.topics[0]) &&
+      metadata::find_mirror(*call.metadata.view(), request.topics[0])) {
+    request.mirror = std::exchange(request.topics, {})[0];
   }
-  auto planned = plan_record(*call.metadata.view(), promotion, verified, now_ms);
-  auto respond = [call, not_copied = std::move(verified.not_copied),
-                  done = std::move(done)](const Result<PromotionRecord>& record) mutable {
-    if (!record) return finish_call<Promoted>(call, fail(record.error()), std::move(done));
-    Promoted promoted = shown_part_of(*record, std::bind_front(may_see_topic, std::cref(call)));
-    promoted.not_copied = std::move(not_copied);
-    if (const int hidden = record->topics_size() - promoted.record.topics_size(); hidden > 0) {
-      promoted.warnings.push_back(fmt::format("{} topics that you may not describe were promoted, too", hidden));
-    }
-    finish_call<Promoted>(call, std::move(promoted), std::move(done));
-  };
-  if (!planned) return respond(planned);
-  sources.promote(*std::move(planned), std::move(respond));
+  WALRUS_CO_TRY(topics_in(*call.metadata.view(), request));
+  WALRUS_CO_ASSIGN(Verified verified, co_await sources.verify(std::move(request)));
+  co_return report_of(call, *call.metadata.view(), std::move(verified));
+}
+
+/// Also sets the promotion's mirror.
+io::Flow<Result<Verified>> verify_unless_forced(const Call& call, MirrorSources& sources, Promotion& promotion,
+                                                std::int64_t now_ms) {
+  WALRUS_CO_ASSIGN(const std::vector<metadata::TopicPtr> topics, topics_in(*call.metadata.view(), promotion));
+  if (promotion.force) {
+    const metadata::ViewPtr view = call.metadata.view();
+    co_return as_last_reported(*view, *metadata::find_mirror(*view, promotion.mirror), topics, now_ms);
+  }
+  co_return co_await sources.verify({promotion, promotion.timeout, /*all_records=*/false, /*for_promotion=*/true});
+}
+
+io::Flow<Result<Promoted>> promote_verified(const Call& call, MirrorSources& sources, const Promotion& promotion,
+                                            Verified verified, std::int64_t now_ms) {
+  WALRUS_CO_ASSIGN(PromotionRecord planned, plan_record(*call.metadata.view(), promotion, verified, now_ms));
+  WALRUS_CO_ASSIGN(const PromotionRecord record, co_await sources.promote(std::move(planned)));
+  Promoted promoted = shown_part_of(record, std::bind_front(may_see_topic, std::cref(call)));
+  promoted.not_copied = std::move(verified.not_copied);
+  if (const int hidden = record.topics_size() - promoted.record.topics_size(); hidden > 0) {
+    promoted.warnings.push_back(fmt::format("{} topics that you may not describe were promoted, too", hidden));
+  }
+  co_return promoted;
 }
 
 }  // namespace
 
-void verify_topics(const Call& call, MirrorSources& sources, Verification verification,
-                   std::move_only_function<void(Result<VerifyReport>)> done) {
-  auto begin = [call, &sources, request = std::move(verification),
-                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    if (!view) return done(fail(view.error()));
-    if (request.topics.size() == 1 && !(*view)->find_topic(request.topics[0]) &&
-        metadata::find_mirror(**view, request.topics[0])) {
-      request.mirror = std::exchange(request.topics, {})[0];
-    }
-    auto respond = [call, done = std::move(done)](Result<Verified> verified) mutable {
-      if (!verified) return finish_call<VerifyReport>(call, fail(verified.error()), std::move(done));
-      finish_call<VerifyReport>(call, report_of(call, *call.metadata.view(), *std::move(verified)), std::move(done));
-    };
-    if (const auto topics = topics_in(**view, request); !topics) return respond(fail(topics.error()));
-    sources.verify(std::move(request), std::move(respond));
-  };
-  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
+io::Flow<Result<VerifyReport>> verify_topics(Call call, MirrorSources& sources, Verification verification) {
+  WALRUS_CO_TRY(co_await current_view(call, access::Action::kAlterCluster));
+  co_return call.audited(co_await verify_and_report(call, sources, std::move(verification)));
 }
 
-void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::function<std::int64_t()> now_ms,
-                    std::move_only_function<void(Result<Promoted>)> done) {
-  auto begin = [call, &sources, promotion = std::move(promotion), now_ms = std::move(now_ms),
-                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    if (!view) return done(fail(view.error()));
-    const auto topics = topics_in(**view, promotion);
-    auto promote = [call, &sources, promotion, now_ms, done = std::move(done)](Result<Verified> verified) mutable {
-      if (!verified) return finish_call<Promoted>(call, fail(verified.error()), std::move(done));
-      promote_verified(call, sources, promotion, *std::move(verified), now_ms(), std::move(done));
-    };
-    if (!topics) return promote(fail(topics.error()));
-    if (promotion.force) {
-      return promote(as_last_reported(**view, *metadata::find_mirror(**view, promotion.mirror), *topics, now_ms()));
-    }
-    sources.verify({promotion, promotion.timeout, /*all_records=*/false, /*for_promotion=*/true}, std::move(promote));
-  };
-  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
+io::Flow<Result<Promoted>> promote_topics(Call call, MirrorSources& sources, Promotion promotion,
+                                          const io::Loop& loop) {
+  WALRUS_CO_TRY(co_await current_view(call, access::Action::kAlterCluster));
+  Result<Verified> verified = co_await verify_unless_forced(call, sources, promotion, loop.wall_ms());
+  if (!verified) co_return call.audited<Promoted>(fail(verified.error()));
+  WALRUS_CO_TRY(call.authorize(access::Action::kAlterCluster));  // the verification may have taken hours
+  co_return call.audited(co_await promote_verified(call, sources, promotion, *std::move(verified), loop.wall_ms()));
 }
 
 PromotionList list_promotions(const Call& call, const metadata::View& view, std::string_view topic) {

@@ -6,7 +6,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,8 +25,7 @@ struct VerifyReport {
   std::uint64_t records = 0;
 };
 /// A single name that no topic has may be that of a mirror.
-void verify_topics(const Call& call, MirrorSources& sources, Verification verification,
-                   std::move_only_function<void(Result<VerifyReport>)> done);
+io::Flow<Result<VerifyReport>> verify_topics(Call call, MirrorSources& sources, Verification verification);
 
 struct Promotion : TopicSelection {
   bool force = false;  ///< the source is not asked
@@ -38,9 +36,8 @@ struct Promoted {
   std::vector<std::string> warnings = {};  ///< what may be missing
   std::vector<std::string> not_copied = {};
 };
-/// Unless it is forced, the topics are verified first. `now_ms` reads the wall clock.
-void promote_topics(const Call& call, MirrorSources& sources, Promotion promotion, std::function<std::int64_t()> now_ms,
-                    std::move_only_function<void(Result<Promoted>)> done);
+/// Unless it is forced, the topics are verified first. `loop` tells the time.
+io::Flow<Result<Promoted>> promote_topics(Call call, MirrorSources& sources, Promotion promotion, const io::Loop& loop);
 
 /// A response lists no further topic once it has this many partitions.
 inline constexpr std::size_t kMaxListedCuts = 20'000;

@@ -33,9 +33,9 @@ Result<metadata::Command> plan_replicas(const metadata::View& view, PartitionId 
 
 }  // namespace
 
-void set_replicas(const Call& call, PartitionId topic, std::uint32_t replicas, io::Done done) {
+io::Flow<Status> set_replicas(Call call, PartitionId topic, std::uint32_t replicas) {
   auto plan = [topic, replicas](const metadata::View& view) { return plan_replicas(view, topic, replicas); };
-  change_cluster(call, access::Action::kAlterCluster, {}, plan, std::move(done), OnConflict::kPlanAgain);
+  return change_cluster(std::move(call), access::Action::kAlterCluster, {}, plan, OnConflict::kPlanAgain);
 }
 
 }  // namespace walrus::admin

@@ -13,6 +13,6 @@
 namespace walrus::admin {
 
 /// REQUIRES: `replicas` is from 1 to limits::kMaxReplicas.
-void set_replicas(const Call& call, PartitionId topic, std::uint32_t replicas, io::Done done);
+io::Flow<Status> set_replicas(Call call, PartitionId topic, std::uint32_t replicas);
 
 }  // namespace walrus::admin

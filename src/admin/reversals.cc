@@ -101,24 +101,21 @@ Result<ReversalReport> report_reversal(const Call& call, const std::string& name
   return report;
 }
 
+io::Flow<Result<ReversalReport>> reverse_and_report(const Call& call, MirrorSources& sources, const std::string& name,
+                                                    MirrorChange change, std::chrono::milliseconds timeout) {
+  change.is_new = metadata::find_mirror(*call.metadata.view(), name) == nullptr;
+  if (change.is_new && !change.topics) change.topics = ".*";
+  WALRUS_CO_ASSIGN(const metadata::Command planned, plan_mirror(*call.metadata.view(), name, change));
+  WALRUS_CO_ASSIGN(BegunReversal begun, co_await sources.reverse({name, planned.change_mirror().configure(), timeout}));
+  co_return report_reversal(call, name, std::move(begun));
+}
+
 }  // namespace
 
-void reverse_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
-                    std::chrono::milliseconds timeout, std::move_only_function<void(Result<ReversalReport>)> done) {
-  auto begin = [call, &sources, name = std::move(name), change = std::move(change), timeout,
-                done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    if (!view) return done(fail(view.error()));
-    change.is_new = metadata::find_mirror(**view, name) == nullptr;
-    if (change.is_new && !change.topics) change.topics = ".*";
-    const auto planned = plan_mirror(**view, name, change);
-    auto respond = [call, name, done = std::move(done)](Result<BegunReversal> begun) mutable {
-      finish_call<ReversalReport>(call, begun ? report_reversal(call, name, *std::move(begun)) : fail(begun.error()),
-                                  std::move(done));
-    };
-    if (!planned) return respond(fail(planned.error()));
-    sources.reverse({name, planned->change_mirror().configure(), timeout}, std::move(respond));
-  };
-  current_view(call, access::Action::kAlterCluster, {}, std::move(begin));
+io::Flow<Result<ReversalReport>> reverse_mirror(Call call, MirrorSources& sources, std::string name,
+                                                MirrorChange change, std::chrono::milliseconds timeout) {
+  WALRUS_CO_TRY(co_await current_view(call, access::Action::kAlterCluster));
+  co_return call.audited(co_await reverse_and_report(call, sources, name, std::move(change), timeout));
 }
 
 TopicConfig promotion_config(const metadata::View& view, const metadata::TopicInfo& topic) {

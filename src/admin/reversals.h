@@ -5,7 +5,6 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -23,8 +22,8 @@ struct ReversalReport {
   std::vector<std::string> warnings = {};
 };
 /// Creates the mirror, or changes it if it exists.
-void reverse_mirror(const Call& call, MirrorSources& sources, std::string name, MirrorChange change,
-                    std::chrono::milliseconds timeout, std::move_only_function<void(Result<ReversalReport>)> done);
+io::Flow<Result<ReversalReport>> reverse_mirror(Call call, MirrorSources& sources, std::string name,
+                                                MirrorChange change, std::chrono::milliseconds timeout);
 
 /// A source gives this config of a topic to a DescribeConfigs that asks for it by name.
 inline constexpr std::string_view kPromotionConfig = "walrus.promotion";

@@ -145,15 +145,48 @@ Result<metadata::TopicPtr> preview(const Result<Command>& command) {
   return std::make_shared<const metadata::TopicInfo>(std::move(topic));
 }
 
+Result<Command> plan_growth(const View& view, const std::string& name, std::uint32_t partitions) {
+  WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
+  Command command;
+  command.mutable_set_partitions()->set_name(name);
+  command.mutable_set_partitions()->set_topic_id(topic->id.value());
+  command.mutable_set_partitions()->set_count(partitions);
+  return command;
+}
+
+Result<Command> plan_alteration(const View& view, const std::string& name, const TopicChange& change,
+                                const TopicDefaults& defaults) {
+  WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
+  WALRUS_ASSIGN(Command command, plan_options(*topic, change, defaults, metadata::has_bucket(view)));
+  WALRUS_ASSIGN(const metadata::TopicInfo after, with_options(*topic, command.set_topic_options()));
+  WALRUS_TRY(check_not_followed(view, *topic, after, defaults));
+  // Tools set configs that a topic has already. A new options_version would cancel its compaction, and make its
+  // segments count as older than the last change.
+  if (change.configs && after.configs == topic->configs && after.options == topic->options) return Command();
+  return command;
+}
+
+Result<Command> plan_trim(const View& view, const RecordDeletion& deletion) {
+  WALRUS_ASSIGN(const metadata::PartitionPtr partition, partition_named(view, deletion.partition));
+  if (deletion.id != PartitionId() && deletion.id != partition->id) return fail(ErrorCode::kTopicNotFound);
+  if (deletion.high_watermark && partition->topic->effective.compact_only) {
+    return fail(ErrorCode::kRefused, "cleanup.policy=compact keeps the newest record of each key");
+  }
+  if (deletion.high_watermark && deletion.before > *deletion.high_watermark) {
+    return fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", *deletion.high_watermark));
+  }
+  Command command;
+  command.mutable_trim_topic()->set_topic_id(partition->id.value());
+  command.mutable_trim_topic()->set_before(deletion.before.value());
+  if (deletion.high_watermark) command.mutable_trim_topic()->set_exact(true);
+  return command;
+}
+
 }  // namespace
 
-void list_topics(const Call& call, std::string after, std::uint32_t max,
-                 std::move_only_function<void(Result<TopicPage>)> done) {
-  current_view(call, Action::kListTopics, {},
-               [call, after = std::move(after), max, done = std::move(done)](const auto& view) mutable {
-                 if (!view) return done(fail(view.error()));
-                 done(page_of(call, *view, after, max));
-               });
+io::Flow<Result<TopicPage>> list_topics(Call call, std::string after, std::uint32_t max) {
+  WALRUS_CO_ASSIGN(metadata::ViewPtr view, co_await current_view(call, Action::kListTopics));
+  co_return page_of(call, std::move(view), after, max);
 }
 
 bool is_internal_to_kafka(std::string_view name) {
@@ -196,32 +229,25 @@ Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic&
   return command;
 }
 
-void create_topic(const Call& call, NewTopic topic, const TopicDefaults& defaults, TopicDone done) {
+io::Flow<Result<metadata::TopicPtr>> create_topic(Call call, NewTopic topic, TopicDefaults defaults) {
   const Action action = topic.if_missing ? Action::kEnsureTopic : Action::kCreateTopic;
-  const std::string name = topic.name;
-  const metadata::ViewPtr view = call.metadata.view();
-  const bool seems_new = view->version() != 0 && plan_topic(*view, topic, defaults).has_value();
-  auto create = [call, topic = std::move(topic), defaults, done = std::move(done)](const auto& allowed) mutable {
-    if (!allowed) return done(fail(allowed.error()));
-    if (call.validate_only) {
-      topic.rotates_leader = false;
-      return done(preview(plan_topic(*call.metadata.view(), topic, defaults)));
-    }
-    auto finish = [call, name = topic.name, if_missing = topic.if_missing,
-                   done = std::move(done)](const Status& outcome) mutable {
-      const metadata::PartitionPtr found = call.metadata.view()->find_partition(name);
-      const bool existed = if_missing && found && !outcome && outcome.error().code == ErrorCode::kExists;
-      if (!existed) call.audit(outcome);
-      if (!outcome && !existed) return done(fail(outcome.error()));
-      // The topic may have been deleted since.
-      done(found ? found->topic : std::make_shared<const metadata::TopicInfo>(metadata::TopicInfo{.name = name}));
-    };
-    auto plan = [topic = std::move(topic), defaults](const View& now) { return plan_topic(now, topic, defaults); };
-    propose(call, std::move(plan), std::move(finish));
-  };
+  const auto plan = [&](const View& view) { return plan_topic(view, topic, defaults); };
   // The command itself finds out whether the topic is new. A refusal has to be based on the cluster's present state.
-  if (seems_new) return create(call.authorize(action, name));
-  current_view(call, action, name, std::move(create));
+  if (call.metadata.view()->version() != 0 && plan(*call.metadata.view())) {
+    WALRUS_CO_TRY(call.authorize(action, topic.name));
+  } else {
+    WALRUS_CO_TRY(co_await current_view(call, action, topic.name));
+  }
+  if (call.validate_only) {
+    topic.rotates_leader = false;
+    co_return preview(plan(*call.metadata.view()));
+  }
+  const Status created = co_await propose(call, plan);
+  const metadata::PartitionPtr found = call.metadata.view()->find_partition(topic.name);
+  const bool existed = topic.if_missing && found && !created && created.error().code == ErrorCode::kExists;
+  if (!existed) WALRUS_CO_TRY(call.audited(created));
+  // The topic may have been deleted since.
+  co_return found ? found->topic : std::make_shared<const metadata::TopicInfo>(metadata::TopicInfo{.name = topic.name});
 }
 
 Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change, const TopicDefaults& defaults,
@@ -256,45 +282,19 @@ Result<Command> plan_options(const metadata::TopicInfo& topic, const TopicChange
   return command;
 }
 
-void alter_topic(const Call& call, std::string name, TopicChange change, const TopicDefaults& defaults, io::Done done) {
-  const Action action = change.configs ? Action::kAlterTopicConfigs : Action::kAlterTopic;
-  const std::optional<std::uint32_t> partitions = change.partitions;
-  const bool has_options = change.replicas || change.segment_entries || change.settings.ByteSizeLong() > 0;
-  Plan options = [name, change = std::move(change), defaults](const View& view) -> Result<Command> {
-    WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
-    WALRUS_ASSIGN(Command command, plan_options(*topic, change, defaults, metadata::has_bucket(view)));
-    WALRUS_ASSIGN(const metadata::TopicInfo after, with_options(*topic, command.set_topic_options()));
-    WALRUS_TRY(check_not_followed(view, *topic, after, defaults));
-    // Tools set configs that a topic has already. A new options_version would cancel its compaction, and make its
-    // segments count as older than the last change.
-    if (change.configs && after.configs == topic->configs && after.options == topic->options) return Command();
-    return command;
-  };
-  if (!partitions) {
-    return change_cluster(call, action, name, std::move(options), std::move(done), OnConflict::kPlanAgain);
+io::Flow<Status> alter_topic(Call call, std::string name, TopicChange change, TopicDefaults defaults) {
+  WALRUS_CO_TRY(co_await current_view(call, change.configs ? Action::kAlterTopicConfigs : Action::kAlterTopic, name));
+  if (change.partitions) {
+    const Status grown =
+        co_await propose(call, [&](const View& view) { return plan_growth(view, name, *change.partitions); });
+    const bool has_options = change.replicas || change.segment_entries || change.settings.ByteSizeLong() > 0;
+    if (!grown || !has_options) co_return call.audited(grown);
   }
-  Plan grow = [name, count = *partitions](const View& view) -> Result<Command> {
-    WALRUS_ASSIGN(const metadata::TopicPtr topic, topic_named(view, name));
-    Command command;
-    command.mutable_set_partitions()->set_name(name);
-    command.mutable_set_partitions()->set_topic_id(topic->id.value());
-    command.mutable_set_partitions()->set_count(count);
-    return command;
-  };
-  if (!has_options) return change_cluster(call, action, name, std::move(grow), std::move(done));
-  auto both = [call, grow = std::move(grow), options = std::move(options),
-               done = std::move(done)](const auto& view) mutable {
-    if (!view) return done(fail(view.error()));
-    propose(call, std::move(grow),
-            [call, options = std::move(options), done = audited(call, std::move(done))](const Status& grown) mutable {
-              if (grown) return propose(call, std::move(options), std::move(done), OnConflict::kPlanAgain);
-              done(grown);
-            });
-  };
-  current_view(call, action, std::move(name), std::move(both));
+  const auto plan = [&](const View& view) { return plan_alteration(view, name, change, defaults); };
+  co_return call.audited(co_await propose(call, plan, OnConflict::kPlanAgain));
 }
 
-void delete_topic(const Call& call, std::string name, std::optional<PartitionId> id, io::Done done) {
+io::Flow<Status> delete_topic(Call call, std::string name, std::optional<PartitionId> id) {
   auto plan = [name, id](const View& view) -> Result<Command> {
     const Result<metadata::TopicPtr> topic = topic_named(view, name);
     if (!id && !topic) return fail(topic.error());
@@ -302,40 +302,22 @@ void delete_topic(const Call& call, std::string name, std::optional<PartitionId>
     command.mutable_delete_topic()->set_topic_id((id ? *id : (*topic)->id).value());
     return command;
   };
-  change_cluster(call, Action::kDeleteTopic, std::move(name), std::move(plan), std::move(done));
+  return change_cluster(std::move(call), Action::kDeleteTopic, std::move(name), std::move(plan));
 }
 
-void delete_records(const Call& call, RecordDeletion deletion, std::move_only_function<void(Result<Offset>)> done) {
-  auto plan = [deletion](const View& view) -> Result<Command> {
-    WALRUS_ASSIGN(const metadata::PartitionPtr partition, partition_named(view, deletion.partition));
-    if (deletion.id != PartitionId() && deletion.id != partition->id) return fail(ErrorCode::kTopicNotFound);
-    if (deletion.high_watermark && partition->topic->effective.compact_only) {
-      return fail(ErrorCode::kRefused, "cleanup.policy=compact keeps the newest record of each key");
-    }
-    if (deletion.high_watermark && deletion.before > *deletion.high_watermark) {
-      return fail(ErrorCode::kOffsetOutOfRange, fmt::format("the topic ends at {}", *deletion.high_watermark));
-    }
-    Command command;
-    command.mutable_trim_topic()->set_topic_id(partition->id.value());
-    command.mutable_trim_topic()->set_before(deletion.before.value());
-    if (deletion.high_watermark) command.mutable_trim_topic()->set_exact(true);
-    return command;
-  };
-  change_cluster(
-      call, Action::kDeleteRecords, deletion.partition, std::move(plan),
-      [&client = call.metadata, name = deletion.partition, done = std::move(done)](const Status& outcome) mutable {
-        const auto partition = outcome ? partition_named(*client.view(), name) : fail(outcome.error());
-        if (!partition) return done(fail(partition.error()));
-        done((*partition)->start());
-      });
+io::Flow<Result<Offset>> delete_records(Call call, RecordDeletion deletion) {
+  const auto plan = [&](const View& view) { return plan_trim(view, deletion); };
+  WALRUS_CO_TRY(co_await change_cluster(call, Action::kDeleteRecords, deletion.partition, plan));
+  WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, partition_named(*call.metadata.view(), deletion.partition));
+  co_return partition->start();
 }
 
-void recover_partition(const Call& call, std::string partition, io::Done done) {
+io::Flow<Status> recover_partition(Call call, std::string partition) {
   auto plan = [partition = std::move(partition)](const View& view) -> Result<Command> {
     WALRUS_ASSIGN(const metadata::PartitionPtr found, partition_named(view, partition));
     return metadata::begin_seal_losing_data(view, *found);
   };
-  change_cluster(call, Action::kAlterCluster, {}, std::move(plan), std::move(done), OnConflict::kPlanAgain);
+  return change_cluster(std::move(call), Action::kAlterCluster, {}, std::move(plan), OnConflict::kPlanAgain);
 }
 
 }  // namespace walrus::admin

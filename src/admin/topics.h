@@ -22,8 +22,7 @@ struct TopicPage {
   std::optional<std::size_t> total = {};  ///< nothing unless the client may describe all topics
 };
 /// At most `max` of the topics that the client may describe, with names after `after`.
-void list_topics(const Call& call, std::string after, std::uint32_t max,
-                 std::move_only_function<void(Result<TopicPage>)> done);
+io::Flow<Result<TopicPage>> list_topics(Call call, std::string after, std::uint32_t max);
 
 struct NewTopic {
   std::string name;
@@ -36,15 +35,13 @@ struct NewTopic {
   bool if_missing = false;              ///< it is no error if the topic exists
 };
 
-using TopicDone = std::move_only_function<void(Result<metadata::TopicPtr>)>;
-
 /// Kafka keeps its own state in a topic of this name. Walrus does not, and programs that read it shall not find an
 /// empty one.
 bool is_internal_to_kafka(std::string_view name);
 /// The command that would create the topic now.
 Result<metadata::Command> plan_topic(const metadata::View& view, const NewTopic& topic, const TopicDefaults& defaults);
 /// A call that only validates gets the topic as it would be, without an id.
-void create_topic(const Call& call, NewTopic topic, const TopicDefaults& defaults, TopicDone done);
+io::Flow<Result<metadata::TopicPtr>> create_topic(Call call, NewTopic topic, TopicDefaults defaults);
 
 struct ConfigChange {
   bool replace_all = false;  ///< configs that are not in `set` get their defaults
@@ -65,10 +62,10 @@ struct TopicChange {
 Result<metadata::Command> plan_options(const metadata::TopicInfo& topic, const TopicChange& change,
                                        const TopicDefaults& defaults, bool has_bucket = false);
 /// Partitions are added first, and stay if the rest is refused.
-void alter_topic(const Call& call, std::string name, TopicChange change, const TopicDefaults& defaults, io::Done done);
+io::Flow<Status> alter_topic(Call call, std::string name, TopicChange change, TopicDefaults defaults);
 
 /// With an `id`, a later topic of the same name is left alone, and it is no error if the topic is gone already.
-void delete_topic(const Call& call, std::string name, std::optional<PartitionId> id, io::Done done);
+io::Flow<Status> delete_topic(Call call, std::string name, std::optional<PartitionId> id);
 
 struct RecordDeletion {
   std::string partition;
@@ -80,9 +77,9 @@ struct RecordDeletion {
   PartitionId id = {};  ///< a later partition of the same name is left alone; none: any
 };
 /// Gives the first offset that is left.
-void delete_records(const Call& call, RecordDeletion deletion, std::move_only_function<void(Result<Offset>)> done);
+io::Flow<Result<Offset>> delete_records(Call call, RecordDeletion deletion);
 
 /// Seals the open segment of a partition with what its remaining replicas have, although records may be lost.
-void recover_partition(const Call& call, std::string partition, io::Done done);
+io::Flow<Status> recover_partition(Call call, std::string partition);
 
 }  // namespace walrus::admin

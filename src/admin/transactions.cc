@@ -22,20 +22,19 @@ Status outcome_of_abort(const Result<metadata::Applied>& applied) {
   return {};
 }
 
-void propose_abort(const Call& call, const std::string& name, std::optional<std::uint64_t> serial, io::Done done) {
+io::Flow<Status> propose_abort(const Call& call, const std::string& name, std::optional<std::uint64_t> serial) {
   const auto id = call.metadata.view()->transactions().ids.find(name);
   const metadata::Transaction* open = id ? id->open() : nullptr;
-  if (open == nullptr) return done(fail(ErrorCode::kNotFound, "this transactional id has no open transaction"));
+  if (open == nullptr) co_return fail(ErrorCode::kNotFound, "this transactional id has no open transaction");
   if (serial && *serial != open->serial) {
-    return done(fail(ErrorCode::kNotFound, "the open transaction of this transactional id is another one"));
+    co_return fail(ErrorCode::kNotFound, "the open transaction of this transactional id is another one");
   }
   metadata::Command command;
   auto& change = *command.mutable_change_transactions()->add_changes();
   *change.mutable_producer() = metadata::producer_message(name, open->producer);
   change.mutable_abort()->set_serial(open->serial);
-  call.metadata.propose(std::move(command), [done = std::move(done)](const Result<metadata::Applied>& applied) mutable {
-    done(outcome_of_abort(applied));
-  });
+  co_return outcome_of_abort(co_await io::completion<Result<metadata::Applied>>(
+      [&](auto done) { call.metadata.propose(std::move(command), std::move(done)); }));
 }
 
 }  // namespace
@@ -79,13 +78,9 @@ TransactionPage list_transactions(const Call& call, const metadata::View& view, 
   return {.transactions = std::move(found), .total = total};
 }
 
-void abort_transaction(const Call& call, std::string transactional_id, std::optional<std::uint64_t> serial,
-                       io::Done done) {
-  current_view(call, access::Action::kAlterCluster, {},
-               [call, name = std::move(transactional_id), serial, done = std::move(done)](const auto& view) mutable {
-                 if (!view) return done(fail(view.error()));
-                 propose_abort(call, name, serial, audited(call, std::move(done)));
-               });
+io::Flow<Status> abort_transaction(Call call, std::string transactional_id, std::optional<std::uint64_t> serial) {
+  WALRUS_CO_TRY(co_await current_view(call, access::Action::kAlterCluster));
+  co_return call.audited(co_await propose_abort(call, transactional_id, serial));
 }
 
 }  // namespace walrus::admin

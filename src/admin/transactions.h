@@ -33,7 +33,6 @@ struct TransactionPage {
 TransactionPage list_transactions(const Call& call, const metadata::View& view, std::string_view topic = {});
 
 /// Also fences the producer. kNotFound unless the id has an open transaction, with that `serial` if one is given.
-void abort_transaction(const Call& call, std::string transactional_id, std::optional<std::uint64_t> serial,
-                       io::Done done);
+io::Flow<Status> abort_transaction(Call call, std::string transactional_id, std::optional<std::uint64_t> serial);
 
 }  // namespace walrus::admin

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include <span>
 #include <string_view>
 #include <utility>
 
@@ -32,49 +33,45 @@ Status check_denied_user(const metadata::Acl& acl, const metadata::View& view) {
   return {};
 }
 
-void change_acls_from(std::size_t first, const Call& call, AclChange change, std::vector<metadata::Acl> acls,
-                      AclsDone done) {
-  metadata::Command command;
-  metadata::ChangeRights& list = *command.mutable_change_rights();
-  std::size_t end = first;
-  for (std::size_t bytes = 0; end < acls.size() && bytes < limits::kMaxCommandBytes / 2; ++end) {
-    metadata::Right& written = change == AclChange::kGrant ? *list.add_add() : *list.add_remove();
-    metadata::write_acl(acls[end], written);
+Status check_grants(const metadata::View& view, const std::vector<metadata::Acl>& acls) {
+  for (const metadata::Acl& acl : acls) {
+    WALRUS_TRY(check_new_acl(acl));
+    WALRUS_TRY(check_denied_user(acl, view));
+  }
+  return {};
+}
+
+/// Adds as many of the first ACLs as fit one command, and returns their number.
+std::size_t add_acls(AclChange change, std::span<const metadata::Acl> acls, metadata::ChangeRights& to) {
+  std::size_t count = 0;
+  for (std::size_t bytes = 0; count < acls.size() && bytes < limits::kMaxCommandBytes / 2; ++count) {
+    metadata::Right& written = change == AclChange::kGrant ? *to.add_add() : *to.add_remove();
+    metadata::write_acl(acls[count], written);
     bytes += written.ByteSizeLong();
   }
-  auto go_on = [first, end, call, change, acls = std::move(acls),
-                done = std::move(done)](const Status& outcome) mutable {
-    for (std::size_t i = first; i < end && call.change.empty(); ++i) call.audit(describe(change, acls[i]), outcome);
-    if (outcome && end < acls.size()) return change_acls_from(end, call, change, std::move(acls), std::move(done));
-    call.audit(outcome);
-    done(outcome ? end : first, outcome);
-  };
-  propose(call, [command = std::move(command)](const metadata::View&) { return command; }, std::move(go_on));
+  return count;
 }
 
 }  // namespace
 
-void set_user(const Call& call, metadata::SetUser user, io::Done done) {
+io::Flow<Status> set_user(Call call, metadata::SetUser user) {
   const bool own_password = call.caller && user.name() == call.caller->user &&
                             user.must() == metadata::SetUser::BE_KNOWN && !user.administrator() &&
                             !user.has_bytes_per_second() && user.forget().empty();
   metadata::Command command;
   *command.mutable_set_user() = std::move(user);
   command.mutable_set_user()->set_secret(security::random_bytes(32));
-  change_cluster(
-      call, own_password ? Action::kChangeOwnPassword : Action::kAlterCluster, {},
-      [command = std::move(command)](const metadata::View&) { return command; }, std::move(done));
+  return change_cluster(std::move(call), own_password ? Action::kChangeOwnPassword : Action::kAlterCluster, {},
+                        fixed_plan(std::move(command)));
 }
 
-void delete_user(const Call& call, std::string user, io::Done done) {
+io::Flow<Status> delete_user(Call call, std::string user) {
   metadata::Command command;
   command.mutable_delete_user()->set_name(std::move(user));
-  change_cluster(
-      call, Action::kAlterCluster, {}, [command = std::move(command)](const metadata::View&) { return command; },
-      std::move(done));
+  return change_cluster(std::move(call), Action::kAlterCluster, {}, fixed_plan(std::move(command)));
 }
 
-void set_quota(const Call& call, std::string user, std::uint64_t bytes_per_second, io::Done done) {
+io::Flow<Status> set_quota(Call call, std::string user, std::uint64_t bytes_per_second) {
   auto plan = [user = std::move(user), bytes_per_second](const metadata::View& view) -> Result<metadata::Command> {
     metadata::Command command;
     if (!view.access() || !view.access()->users.contains(user)) {
@@ -89,7 +86,7 @@ void set_quota(const Call& call, std::string user, std::uint64_t bytes_per_secon
     command.mutable_set_user()->set_bytes_per_second(bytes_per_second);
     return command;
   };
-  change_cluster(call, Action::kAlterClusterConfigs, {}, std::move(plan), std::move(done));
+  return change_cluster(std::move(call), Action::kAlterClusterConfigs, {}, std::move(plan));
 }
 
 std::vector<metadata::Acl> acls_of(const metadata::View& view) {
@@ -121,20 +118,27 @@ std::string describe(AclChange change, const metadata::Acl& acl) {
                      acl.name, acl.prefixed ? "…" : "", acl.host);
 }
 
-void change_acls(const Call& call, AclChange change, std::vector<metadata::Acl> acls, AclsDone done) {
-  if (acls.empty()) return done(0, {});
-  auto begin = [call, change, acls = std::move(acls), done = std::move(done)](const auto& view) mutable {
-    if (!view) return done(0, fail(view.error()));
-    for (std::size_t i = 0; change == AclChange::kGrant && i < acls.size(); ++i) {
-      Status valid = check_new_acl(acls[i]);
-      if (valid) valid = check_denied_user(acls[i], **view);
-      if (valid) continue;
-      call.audit(valid);
-      return done(0, valid);
-    }
-    change_acls_from(0, call, change, std::move(acls), std::move(done));
-  };
-  current_view(call, Action::kAlterCluster, {}, std::move(begin));
+io::Flow<ChangedAcls> change_some_acls(Call call, AclChange change, std::vector<metadata::Acl> acls) {
+  if (acls.empty()) co_return ChangedAcls();
+  const Result<metadata::ViewPtr> view = co_await current_view(call, Action::kAlterCluster);
+  if (!view) co_return ChangedAcls{.rest = fail(view.error())};
+  ChangedAcls changed;
+  if (change == AclChange::kGrant) changed.rest = check_grants(**view, acls);
+  while (changed.rest && changed.count < acls.size()) {
+    metadata::Command command;
+    const std::span<const metadata::Acl> left = std::span(acls).subspan(changed.count);
+    const auto some = left.first(add_acls(change, left, *command.mutable_change_rights()));
+    changed.rest = co_await propose(call, fixed_plan(std::move(command)));
+    if (changed.rest) changed.count += some.size();
+    if (!call.change.empty()) continue;
+    for (const metadata::Acl& acl : some) call.audit(describe(change, acl), changed.rest);
+  }
+  call.audit(changed.rest);
+  co_return changed;
+}
+
+io::Flow<Status> change_acls(Call call, AclChange change, std::vector<metadata::Acl> acls) {
+  co_return (co_await change_some_acls(std::move(call), change, std::move(acls))).rest;
 }
 
 }  // namespace walrus::admin

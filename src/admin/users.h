@@ -14,10 +14,10 @@
 namespace walrus::admin {
 
 /// Creates or changes a user. A user who has logged in by password may change that password without any ACL.
-void set_user(const Call& call, metadata::SetUser user, io::Done done);
-void delete_user(const Call& call, std::string user, io::Done done);
+io::Flow<Status> set_user(Call call, metadata::SetUser user);
+io::Flow<Status> delete_user(Call call, std::string user);
 /// 0 removes the quota; that is no error for an unknown user.
-void set_quota(const Call& call, std::string user, std::uint64_t bytes_per_second, io::Done done);
+io::Flow<Status> set_quota(Call call, std::string user, std::uint64_t bytes_per_second);
 
 /// All ACLs. While the cluster has none of its own, the implicit ones that allow everything to everybody.
 std::vector<metadata::Acl> acls_of(const metadata::View& view);
@@ -29,10 +29,14 @@ enum class AclChange : bool { kGrant, kRevoke };
 /// "grant alice read topic logs from *"
 std::string describe(AclChange change, const metadata::Acl& acl);
 
-/// The first `changed` ACLs were granted or revoked. `outcome` is about the others.
-using AclsDone = std::move_only_function<void(std::size_t changed, const Status& outcome)>;
+struct ChangedAcls {
+  std::size_t count = 0;  ///< this many of the first ACLs were granted or revoked
+  Status rest = {};       ///< why the others were not
+};
 /// Uses as few commands as possible, one after the other, since each makes every node copy all ACLs. If the call does
 /// not describe its change, the audit log gets a line for each ACL.
-void change_acls(const Call& call, AclChange change, std::vector<metadata::Acl> acls, AclsDone done);
+io::Flow<ChangedAcls> change_some_acls(Call call, AclChange change, std::vector<metadata::Acl> acls);
+/// As change_some_acls(), for a client that gets one result.
+io::Flow<Status> change_acls(Call call, AclChange change, std::vector<metadata::Acl> acls);
 
 }  // namespace walrus::admin

@@ -76,7 +76,7 @@ class Broker {
   bool owns(std::string_view partition) const { return directory_.shard_of(partition) == options_.shard; }
   leader::PartitionStateTexts& state_texts() { return state_texts_; }
   io::Loop& loop() { return loop_; }
-  /// Owns the requests of the text protocol that run as flows, so that they outlive their connections.
+  /// Owns the flows of the text protocol's requests, so that they outlive their connections, and of dead letters.
   io::FlowSet& flows() { return flows_; }
   metadata::MetadataClient& metadata() { return metadata_; }
   /// Writes and GETs are counted here by the broker; other reads by the front end, which knows what it has sent.

@@ -19,6 +19,7 @@
 #include "http/parameters.h"
 #include "http/tokens.h"
 #include "io/flow.h"
+#include "io/flow_set.h"
 #include "net/client/user_rates.h"
 #include "stats/overview.h"
 #include "stats/service.h"
@@ -49,6 +50,8 @@ struct Context {
   /// connection for each request.
   std::map<std::string, std::shared_ptr<net::UserRate>> user_rates = {};
   bool stopping = false;
+  /// Owns the calls that change the cluster, so that each goes on to its audit line when its client disconnects.
+  io::FlowSet changes{};
 };
 
 /// What a handler needs of its connection.

@@ -54,6 +54,28 @@ void decode_and_handle(const Context& context, const Caller& caller, Reader& rea
   handler(context, caller, Owned<Request>(kept, &kept->second), std::move(responder));
 }
 
+template <class Request>
+using FlowHandler = io::Flow<> (*)(const Context&, const Caller&, const Request&, Responder);
+
+template <class Request>
+io::Flow<> decode_and_await(const Context& context, Caller caller, std::string bytes, bool flexible,
+                            Responder responder, FlowHandler<Request> handler) {
+  Request request;
+  Reader reader(bytes, responder.version(), flexible);
+  if (const Status read = read_request(context, reader, request); !read) {
+    co_return responder.close_connection(read.error());
+  }
+  co_await handler(context, caller, request, std::move(responder));
+}
+
+template <class Request>
+void decode_and_handle(const Context& context, const Caller& caller, Reader& reader, Responder responder,
+                       FlowHandler<Request> handler) {
+  if (!reader.status()) return responder.close_connection(reader.status().error());
+  context.flows->start(
+      decode_and_await(context, caller, std::string(reader.rest()), reader.flexible(), std::move(responder), handler));
+}
+
 /// Adapts a handler function to Api::Handler: decodes the request, then calls it.
 template <auto Function>
 void handle(const Context& context, const Caller& caller, Reader& reader, Responder responder) {

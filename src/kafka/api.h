@@ -1,8 +1,9 @@
 // The Kafka APIs that a node serves: one row for each, with its versions and its handler.
 //
-// A handler is a function `void handle_heartbeat(const Context&, const Caller&, const HeartbeatRequest&, Responder)`.
-// It runs on the connection's loop; the string views in its request are valid only during the call. A handler that
-// works in steps gets an `Owned<…Request>` instead, which owns its bytes.
+// A handler is a function such as `handle_heartbeat(const Context&, const Caller&, const HeartbeatRequest&,
+// Responder)`. It runs on the connection's loop. If it waits, it is a flow, which the shard owns: it goes on when its
+// client disconnects, and its arguments stay valid until it ends. A handler that returns void gets arguments that are
+// valid only during the call.
 #pragma once
 
 #include <cstddef>
@@ -18,6 +19,7 @@
 #include "admin/topics.h"
 #include "base/counters.h"
 #include "base/limits.h"
+#include "io/flow_set.h"
 #include "io/loop.h"
 #include "io/shard_directory.h"
 #include "kafka/fetch_session.h"
@@ -105,6 +107,10 @@ struct Context {
   std::shared_ptr<std::size_t> share_session_partitions = std::make_shared<std::size_t>(0);
   std::shared_ptr<ShareSessionIndex> share_sessions = std::make_shared<ShareSessionIndex>();
   const io::ShardDirectory<const Context>* shards = nullptr;  ///< of the node; may be null
+  /// The requests in flight, other than Produce, Fetch and those below. Never null.
+  std::unique_ptr<io::FlowSet> flows = std::make_unique<io::FlowSet>();
+  /// JoinGroup and SyncGroup, which may wait for minutes. The coordinator's budget limits them. Never null.
+  std::unique_ptr<io::FlowSet> rebalances = std::make_unique<io::FlowSet>();
 };
 
 /// The client that sent a request.

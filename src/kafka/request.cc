@@ -57,6 +57,9 @@ void handle_request(const Context& context, const Caller& caller, const RequestH
         fail(ErrorCode::kNotAllowed,
              fmt::format("{} {}", api->name, caller.user->token ? "after its token has expired" : "without a login")));
   }
+  if (header.key != kProduceKey && header.key != kFetchKey) {
+    if (const Status room = context.flows->has_room(); !room) return done(fail(room.error()));
+  }
   const bool flexible = header.version >= api->first_flexible;
   Responder responder(header.correlation, header.version, flexible, flexible && header.key != kApiVersionsKey,
                       std::move(done), std::move(wait));

@@ -4,6 +4,7 @@
 //
 // Failure: a truncated request, or an unsupported API or version, closes the connection, as in Kafka. The exception is
 // ApiVersions, which clients send first: any version of it gets a response with the supported versions.
+// A shard with too many requests in flight closes the connection, too.
 #pragma once
 
 #include <cstdint>

@@ -110,45 +110,42 @@ bool ShardMirrors::coordinates(const metadata::View& view, const std::string& na
 }
 
 template <class T>
-void ShardMirrors::run_call(io::Duration timeout, std::string_view if_cut_short, auto begin,
-                            std::move_only_function<void(Result<T>)> done) {
+io::Flow<Result<T>> ShardMirrors::run_call(io::Duration timeout, std::string_view if_cut_short, auto begin) {
   std::erase_if(calls_, [](const auto& call) { return !call->flow.in_flight(); });
-  if (!subscription_) return done(fail(ErrorCode::kShuttingDown));
+  if (!subscription_) co_return fail(ErrorCode::kShuttingDown);
   if (calls_.size() >= (if_cut_short.empty() ? 1 : 2) * kMaxOperatorCalls) {
-    return done(fail(ErrorCode::kOverloaded, "too many calls wait for sources"));
+    co_return fail(ErrorCode::kOverloaded, "too many calls wait for sources");
   }
   OperatorCall& call = *calls_.emplace_back(std::make_unique<OperatorCall>());
   call.if_cut_short = if_cut_short;
-  const auto shared = std::make_shared<decltype(done)>(std::move(done));
-  const auto finish = [shared](Result<T> result) { std::exchange(*shared, nullptr)(std::move(result)); };
-  call.refuse = [finish](Error error) { finish(fail(std::move(error))); };
   call.timeout = context_.loop.after(timeout, [&call] { call.end({ErrorCode::kRefused, call.obstacle}); });
-  call.flow.start(
-      [](io::Flow<Result<T>> work, auto then) -> io::Flow<> { then(co_await work); }(begin(call.obstacle), finish));
+  co_return co_await io::completion<Result<T>>([&](auto done) {
+    call.refuse = [done](Error error) { done(fail(std::move(error))); };
+    call.flow.start(io::then(begin(call.obstacle), done));
+  });
 }
 
-void ShardMirrors::probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) {
+io::Flow<Result<ShardMirrors::Found>> ShardMirrors::probe(metadata::MirrorConfig config) {
   const auto begin = [&](std::string&) { return probe_source(context_, std::move(config)); };
-  run_call(kProbeTimeout, {}, begin, std::move(done));
+  co_return co_await run_call<Found>(kProbeTimeout, {}, begin);
 }
 
-void ShardMirrors::verify(admin::Verification request, std::move_only_function<void(Result<admin::Verified>)> done) {
+io::Flow<Result<admin::Verified>> ShardMirrors::verify(admin::Verification request) {
   const auto begin = [&](std::string& obstacle) { return verify_copies(context_, request, obstacle); };
-  run_call(request.longest_time(), {}, begin, std::move(done));
+  co_return co_await run_call<admin::Verified>(request.longest_time(), {}, begin);
 }
 
-void ShardMirrors::promote(metadata::PromotionRecord record,
-                           std::move_only_function<void(Result<metadata::PromotionRecord>)> done) {
+io::Flow<Result<metadata::PromotionRecord>> ShardMirrors::promote(metadata::PromotionRecord record) {
   const auto begin = [&](std::string&) { return halt_and_promote(context_, std::move(record)); };
-  run_call(limits::kLongestPromotion, "the topics may be halted or promoted: promote them again", begin,
-           std::move(done));
+  co_return co_await run_call<metadata::PromotionRecord>(
+      limits::kLongestPromotion, "the topics may be halted or promoted: promote them again", begin);
 }
 
-void ShardMirrors::reverse(admin::ReversalRequest request,
-                           std::move_only_function<void(Result<admin::BegunReversal>)> done) {
+io::Flow<Result<admin::BegunReversal>> ShardMirrors::reverse(admin::ReversalRequest request) {
   const auto begin = [&](std::string&) { return reverse_topics(context_, request); };
-  run_call(request.timeout + limits::kLongestReversal, "some topics may have been reversed; the same command goes on",
-           begin, std::move(done));
+  co_return co_await run_call<admin::BegunReversal>(request.timeout + limits::kLongestReversal,
+                                                    "some topics may have been reversed; the same command goes on",
+                                                    begin);
 }
 
 }  // namespace walrus::mirror

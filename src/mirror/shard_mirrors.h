@@ -25,12 +25,10 @@ class ShardMirrors final : public admin::MirrorSources {
   /// For a clean stop: nothing more is appended, and the calls below fail.
   void stop();
 
-  void probe(metadata::MirrorConfig config, std::move_only_function<void(Result<Found>)> done) override;
-  void verify(admin::Verification request, std::move_only_function<void(Result<admin::Verified>)> done) override;
-  void promote(metadata::PromotionRecord record,
-               std::move_only_function<void(Result<metadata::PromotionRecord>)> done) override;
-  void reverse(admin::ReversalRequest request,
-               std::move_only_function<void(Result<admin::BegunReversal>)> done) override;
+  io::Flow<Result<Found>> probe(metadata::MirrorConfig config) override;
+  io::Flow<Result<admin::Verified>> verify(admin::Verification request) override;
+  io::Flow<Result<metadata::PromotionRecord>> promote(metadata::PromotionRecord record) override;
+  io::Flow<Result<admin::BegunReversal>> reverse(admin::ReversalRequest request) override;
 
  private:
   struct Running;
@@ -38,11 +36,10 @@ class ShardMirrors final : public admin::MirrorSources {
 
   void follow();
   bool coordinates(const metadata::View& view, const std::string& name) const;
-  /// Runs `begin(obstacle)` for at most `timeout`. If a call that changes the cluster is cut short, its outcome is
-  /// unknown, and `if_cut_short` is the error's text.
+  /// Runs the flow `begin(obstacle)` until `timeout` or stop(). If a call that changes the cluster is cut short, its
+  /// outcome is unknown, and `if_cut_short` is the error's text.
   template <class T>
-  void run_call(io::Duration timeout, std::string_view if_cut_short, auto begin,
-                std::move_only_function<void(Result<T>)> done);
+  io::Flow<Result<T>> run_call(io::Duration timeout, std::string_view if_cut_short, auto begin);
 
   Context context_;
   metadata::ViewPtr followed_;  // null while no mirror runs

@@ -150,73 +150,92 @@ void group(broker::Broker& broker, GroupVerb verb, const protocol::Request& requ
                                }});
 }
 
-/// Runs `call(owner, partition, done)` on the shard of the partition, and `done` here again, where the client is known.
-void call_owner(broker::Broker& broker, std::string_view partition, auto call, auto done) {
-  if (broker.owns(partition)) return call(broker, partition, std::move(done));
-  broker.directory().post_to_owner(partition,
-                                   [call = std::move(call), name = std::string(partition),
-                                    back = io::on_loop(broker.loop(), std::move(done))](broker::Broker& owner) mutable {
-                                     call(owner, name, std::move(back));
-                                     owner.flush();
-                                   });
-}
-
-void report_state(broker::Broker& broker, std::string_view partition, ReplyTo to) {
-  admin::Call call = to.sink->admin_call(broker.metadata());
-  call_owner(
-      broker, partition,
-      [](broker::Broker& owner, std::string_view name, auto done) { owner.state(name, std::move(done)); },
-      [&broker, call = std::move(call), to = std::move(to)](Result<leader::PartitionState> state) {
-        if (!state) return to.refuse(state.error());
-        std::string& id = state->open.held_back_by;
-        if (!id.empty() && !call.may_describe(metadata::Resource::kTransactionalId, id)) id.clear();
-        to(broker.state_texts().json(state->partition, state->open));
+/// Runs `call(owner, partition, done)` on the shard of the partition, and gives the result here, where the client is
+/// known.
+template <class T>
+io::Flow<Result<T>> call_owner(broker::Broker& broker, std::string_view partition, auto call) {
+  if (broker.owns(partition)) {
+    co_return co_await io::completion<Result<T>>([&](auto done) { call(broker, partition, std::move(done)); });
+  }
+  co_return co_await broker.directory().call_owner<Result<T>>(
+      broker.loop(), partition, [call, name = std::string(partition)](broker::Broker& owner, auto done) {
+        call(owner, name, std::move(done));
+        owner.flush();
       });
 }
 
-void list_groups(broker::Broker& broker, std::string_view partition, ReplyTo to) {
-  admin::Call call = to.sink->admin_call(broker.metadata());
-  call_owner(
-      broker, partition,
-      [](broker::Broker& owner, std::string_view name, auto done) {
-        owner.group(name, {.call = {.verb = GroupVerb::kList}, .requester = nullptr, .done = std::move(done)});
-      },
-      [call = std::move(call), to = std::move(to)](Result<cursors::GroupResponse> response) {
-        if (!response) return to.refuse(response.error());
-        std::erase_if(response->groups, [&](const cursors::GroupRow& row) { return !call.may_see_group(row.name); });
-        to(cursors::group_list_json(response->groups));
+io::Flow<Result<cursors::GroupResponse>> call_group(broker::Broker& broker, std::string_view partition,
+                                                    cursors::GroupCall call, protocol::Position position = {}) {
+  return call_owner<cursors::GroupResponse>(
+      broker, partition, [call = std::move(call), position](broker::Broker& owner, std::string_view name, auto done) {
+        owner.group(name, {.call = call, .position = position, .requester = nullptr, .done = std::move(done)});
       });
+}
+
+TextFlow report_state(broker::Broker& broker, const admin::Call& call, std::string_view partition) {
+  const auto ask = [](broker::Broker& owner, std::string_view name, auto done) { owner.state(name, std::move(done)); };
+  WALRUS_CO_ASSIGN(leader::PartitionState state, co_await call_owner<leader::PartitionState>(broker, partition, ask));
+  std::string& id = state.open.held_back_by;
+  if (!id.empty() && !call.may_describe(metadata::Resource::kTransactionalId, id)) id.clear();
+  co_return broker.state_texts().json(state.partition, state.open);
+}
+
+TextFlow list_groups(broker::Broker& broker, const admin::Call& call, std::string_view partition) {
+  WALRUS_CO_ASSIGN(cursors::GroupResponse response, co_await call_group(broker, partition, {.verb = GroupVerb::kList}));
+  std::erase_if(response.groups, [&](const cursors::GroupRow& row) { return !call.may_see_group(row.name); });
+  co_return cursors::group_list_json(response.groups);
 }
 
 /// SEEK and FORGET, which are audited.
-void move_group(broker::Broker& broker, GroupVerb verb, const protocol::Request& request, ReplyTo to) {
-  admin::Call call = to.sink->admin_call(broker.metadata());
-  call.change = change_of(request);
+TextFlow move_group(broker::Broker& broker, const admin::Call& call, const protocol::Request& request) {
+  const bool seeks = request.verb == Verb::kSeek;
   const protocol::Position position = request.get<protocol::GroupArguments>().position;
-  call_owner(
-      broker, request.topic,
-      [change = cursors::GroupCall{.verb = verb, .group = std::string(request.name), .offset = Offset(position.value)},
-       position](broker::Broker& owner, std::string_view name, auto done) {
-        owner.group(name, {.call = change, .position = position, .requester = nullptr, .done = std::move(done)});
-      },
-      [call = std::move(call), verb, to = std::move(to)](const Result<cursors::GroupResponse>& response) {
-        call.audit(response ? Status() : fail(response.error()));
-        if (!response) return to.refuse(response.error());
-        to(verb == GroupVerb::kSeek ? std::to_string(response->first.value()) : std::string());
-      });
+  const cursors::GroupCall change{.verb = seeks ? GroupVerb::kSeek : GroupVerb::kForget,
+                                  .group = std::string(request.name),
+                                  .offset = Offset(position.value)};
+  WALRUS_CO_ASSIGN(const cursors::GroupResponse response,
+                   call.audited(co_await call_group(broker, request.topic, change, position)));
+  co_return seeks ? std::to_string(response.first.value()) : std::string();
 }
 
-void administer(broker::Broker& broker, const protocol::Request& request, const ReplyTo& to) {
+TextFlow fence(broker::Broker& broker, const protocol::Request& request) {
+  WALRUS_CO_ASSIGN(const Offset end, co_await io::completion<Result<Offset>>([&](auto done) {
+                     broker.fence(request.topic, request.get<protocol::Token>().value, std::move(done));
+                   }));
+  co_return std::to_string(end.value());
+}
+
+TextFlow register_producer(broker::Broker& broker, const protocol::Request& request) {
+  WALRUS_CO_ASSIGN(const ProducerStamp stamp, co_await io::completion<Result<ProducerStamp>>([&](auto done) {
+                     broker.register_producer(request.name, request.get<ProducerStamp>(), std::move(done));
+                   }));
+  co_return fmt::format("{}:{}", stamp.id, stamp.epoch);
+}
+
+TextFlow administer_topics(broker::Broker& broker, const admin::Call& call, const protocol::Request& request) {
+  if (request.verb == Verb::kRegister) WALRUS_CO_TRY(broker.check_accepting());
+  co_return co_await execute_topic_request(call, request, broker.topic_defaults());
+}
+
+TextFlow flow_of(broker::Broker& broker, const admin::Call& call, const protocol::Request& request) {
+  if (request.verb == Verb::kState) return report_state(broker, call, request.topic);
+  if (request.verb == Verb::kFence) return fence(broker, request);
+  if (request.verb == Verb::kProducer) return register_producer(broker, request);
+  if (request.verb == Verb::kCursors) return list_groups(broker, call, request.topic);
+  if (request.verb == Verb::kSeek || request.verb == Verb::kForget) return move_group(broker, call, request);
+  if (admin_area(request.verb) == AdminArea::kUsers) return execute_user_request(call, request);
+  if (admin_area(request.verb) == AdminArea::kNodes) return execute_node_request(call, request);
+  if (admin_area(request.verb) == AdminArea::kTransactions) {
+    return execute_transaction_request(call, request, broker.loop());
+  }
+  return administer_topics(broker, call, request);
+}
+
+void start_flow(broker::Broker& broker, const protocol::Request& request, const ReplyTo& to) {
   admin::Call call = to.sink->admin_call(broker.metadata());
   call.change = change_of(request);
-  if (admin_area(request.verb) == AdminArea::kUsers) return execute_user_request(call, request, to);
-  if (admin_area(request.verb) == AdminArea::kNodes) return execute_node_request(call, request, to);
-  if (admin_area(request.verb) == AdminArea::kTransactions) {
-    return execute_transaction_request(call, request, broker.loop(), to);
-  }
-  const Status accepted = request.verb == Verb::kRegister ? broker.check_accepting() : Status();
-  if (!accepted) return to.refuse(accepted.error());
-  execute_topic_request(call, request, broker.topic_defaults(), to);
+  auto serve = [&broker, call = std::move(call)](const protocol::Request& own) { return flow_of(broker, call, own); };
+  broker.flows().start(with_own_request(request, std::move(serve)), to);
 }
 
 /// Executes all verbs but GET and the writes, whose results go to the sink without a callback.
@@ -224,29 +243,10 @@ void execute_with_callback(broker::Broker& broker, const protocol::Request& requ
   switch (request.verb) {
     case Verb::kFetch:
       return fetch(broker, request.topic, request.get<protocol::FetchArguments>(), to);
-    case Verb::kState:
-      return report_state(broker, request.topic, to);
-    case Verb::kFence:
-      return broker.fence(request.topic, request.get<protocol::Token>().value, [to](const Result<Offset>& end) {
-        if (!end) return to.refuse(end.error());
-        to(std::to_string(end->value()));
-      });
-    case Verb::kProducer:
-      return broker.register_producer(request.name, request.get<ProducerStamp>(),
-                                      [to](const Result<ProducerStamp>& stamp) {
-                                        if (!stamp) return to.refuse(stamp.error());
-                                        to(fmt::format("{}:{}", stamp->id, stamp->epoch));
-                                      });
     case Verb::kRead:
       return group(broker, GroupVerb::kRead, request, to);
     case Verb::kCommit:
       return group(broker, GroupVerb::kCommit, request, to);
-    case Verb::kSeek:
-      return move_group(broker, GroupVerb::kSeek, request, to);
-    case Verb::kForget:
-      return move_group(broker, GroupVerb::kForget, request, to);
-    case Verb::kCursors:
-      return list_groups(broker, request.topic, to);
     case Verb::kQueue:
       return group(broker, GroupVerb::kQueue, request, to);
     case Verb::kLease:
@@ -258,7 +258,7 @@ void execute_with_callback(broker::Broker& broker, const protocol::Request& requ
     case Verb::kExtend:
       return group(broker, GroupVerb::kExtend, request, to);
     default:
-      return administer(broker, request, to);
+      return start_flow(broker, request, to);
   }
 }
 

@@ -102,30 +102,25 @@ constexpr bool concerns_mirrors(protocol::Verb verb) {
 }
 
 /// The node's own view decides who may start a scrub, since one is needed most when the cluster has no Raft leader.
-void start_scrub(const ScrubStarter& starter, const admin::Call& call, auto reply) {
-  if (const Status allowed = call.authorize(action_of(protocol::Verb::kScrub)); !allowed) {
-    return reply(fail(allowed.error()));
-  }
-  if (!starter) return reply(fail(ErrorCode::kUnsupported, "SCRUB"));
+TextFlow start_scrub(const ScrubStarter& starter, const admin::Call& call) {
+  WALRUS_CO_TRY(call.authorize(action_of(protocol::Verb::kScrub)));
+  if (!starter) co_return fail(ErrorCode::kUnsupported, "SCRUB");
   call.audit({});
-  starter([reply] { reply(std::string()); });
+  co_await io::completion<void>(starter);
+  co_return std::string();
 }
 
-void call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpointer, const admin::Call& call,
-                 const protocol::Request& request, auto reply) {
-  const auto audited = [call, reply](const Result<std::string>& result) {
-    call.audit(result ? Status() : fail(result.error()));
-    reply(result);
-  };
-  admin::current_view(call, action_of(request.verb), {},
-                      [=, verb = request.verb, topic = std::string(request.topic), name = std::string(request.name),
-                       at = request.get<protocol::RestoreTime>(),
-                       wait = request.get<protocol::CheckpointWait>()](const Result<metadata::ViewPtr>& allowed) {
-                        if (!allowed) return reply(fail(allowed.error()));
-                        if (!restorer) return audited(fail(ErrorCode::kRefused, "this node has no --bucket"));
-                        if (verb == protocol::Verb::kRestore) return restorer(topic, name, at.ms, audited);
-                        checkpointer(std::chrono::milliseconds(wait.ms), audited);
-                      });
+TextFlow call_bucket(const TopicRestorer& restorer, const Checkpointer& checkpointer, const admin::Call& call,
+                     const protocol::Request& request) {
+  WALRUS_CO_TRY(co_await admin::current_view(call, action_of(request.verb)));
+  if (!restorer) co_return call.audited<std::string>(fail(ErrorCode::kRefused, "this node has no --bucket"));
+  co_return call.audited(co_await io::completion<Result<std::string>>([&](auto done) {
+    if (request.verb == protocol::Verb::kCheckpoint) {
+      return checkpointer(std::chrono::milliseconds(request.get<protocol::CheckpointWait>().ms), std::move(done));
+    }
+    restorer(std::string(request.topic), std::string(request.name), request.get<protocol::RestoreTime>().ms,
+             std::move(done));
+  }));
 }
 
 }  // namespace
@@ -161,12 +156,13 @@ void Router::submit_administrative(const protocol::Request& request, const std::
                                  : reply_with_json(sink, slot)(fail(ErrorCode::kUnsupported, "STATS"));
   }
   call.change = change_of(request);
-  if (request.verb == protocol::Verb::kScrub) return start_scrub(scrub_starter_, call, reply_with_json(sink, slot));
-  if (concerns_mirrors(request.verb)) {
-    return execute_mirror_request(call, request, mirror_sources_, *directory_.shards[shard_].loop,
-                                  reply_with_json(sink, slot));
-  }
-  call_bucket(restorer_, checkpointer_, call, request, reply_with_json(sink, slot));
+  broker::Broker& broker = *directory_.shards[shard_].service;
+  auto serve = [this, &broker, call = std::move(call)](const protocol::Request& own) {
+    if (own.verb == protocol::Verb::kScrub) return start_scrub(scrub_starter_, call);
+    if (concerns_mirrors(own.verb)) return execute_mirror_request(call, own, mirror_sources_, broker.loop());
+    return call_bucket(restorer_, checkpointer_, call, own);
+  };
+  broker.flows().start(with_own_request(request, std::move(serve)), reply_with_json(sink, slot));
 }
 
 void Router::flush() {

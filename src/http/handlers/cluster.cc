@@ -148,13 +148,12 @@ Handled get_node(Exchange& exchange) {
 Handled remove_node(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const NodeId node, node_in_path(exchange));
   WALRUS_CO_ASSIGN(const bool lose_data, exchange.parameters.flag("lose_data"));
-  co_return co_await changed_by([&](auto done) { admin::remove_node(exchange.call(), node, lose_data, done); });
+  co_return co_await changed_by(exchange, admin::remove_node(exchange.call(), node, lose_data));
 }
 
 Handled set_draining(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const NodeId node, node_in_path(exchange));
-  co_return co_await changed_by(
-      [&](auto done) { admin::set_draining(exchange.call(), node, exchange.request.method == "PUT", done); });
+  co_return co_await changed_by(exchange, admin::set_draining(exchange.call(), node, exchange.request.method == "PUT"));
 }
 
 Handled list_connections(Exchange& exchange) {

@@ -141,15 +141,11 @@ Handled get_timeline(Exchange& exchange) {
 Handled trim_partition(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await chosen_partition(exchange));
   WALRUS_CO_ASSIGN(const std::vector<Offset> before, co_await resolve_parameter(exchange, {partition}, "before"));
-  WALRUS_CO_ASSIGN(const Offset start, co_await io::completion<Result<Offset>>([&](auto done) {
-                     // resolve_parameter() has checked that `before` is not past the end of the partition.
-                     admin::delete_records(exchange.call(),
-                                           {.partition = partition->name,
-                                            .before = before.front(),
-                                            .high_watermark = before.front(),
-                                            .id = partition->id},
-                                           done);
-                   }));
+  // resolve_parameter() has checked that `before` is not past the end of the partition.
+  const admin::RecordDeletion deletion{
+      .partition = partition->name, .before = before.front(), .high_watermark = before.front(), .id = partition->id};
+  WALRUS_CO_ASSIGN(const Offset start,
+                   co_await exchange.context.changes.run(admin::delete_records(exchange.call(), deletion)));
   co_return json_response({{"partition", partition->index}, {"start", start.value()}});
 }
 
@@ -174,7 +170,7 @@ Handled recover_partition(Exchange& exchange) {
     co_return fail(ErrorCode::kInvalidArgument, "acknowledged records may be lost; accept that with lose_data=true");
   }
   WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await chosen_partition(exchange));
-  co_return co_await changed_by([&](auto done) { admin::recover_partition(exchange.call(), partition->name, done); });
+  co_return co_await changed_by(exchange, admin::recover_partition(exchange.call(), partition->name));
 }
 
 }  // namespace walrus::http

@@ -66,8 +66,12 @@ io::Flow<stats::ClusterFiguresPtr> cluster_figures(Exchange& exchange) {
 }
 
 io::Flow<Result<metadata::ViewPtr>> described_cluster(Exchange& exchange) {
-  co_return co_await io::completion<Result<metadata::ViewPtr>>(
-      [&](auto done) { admin::current_view(exchange.call(), access::Action::kDescribeCluster, {}, done); });
+  return admin::current_view(exchange.call(), access::Action::kDescribeCluster);
+}
+
+Handled changed_by(Exchange& exchange, io::Flow<Status> change) {
+  WALRUS_CO_TRY(co_await exchange.context.changes.run(std::move(change)));
+  co_return no_content();
 }
 
 io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partitions& partitions, Isolation isolation) {

@@ -76,12 +76,8 @@ class PartitionOutcomes {
   std::vector<Error> errors_;
 };
 
-/// 204 once `start(done)` has succeeded.
-template <class Start>
-Handled changed_by(Start start) {
-  WALRUS_CO_TRY(co_await io::completion<Status>(std::move(start)));
-  co_return no_content();
-}
+/// Runs a change of admin/, which outlives the request, and responds with 204.
+Handled changed_by(Exchange& exchange, io::Flow<Status> change);
 
 /// The part of a list that `skip=` and `max=` ask for.
 struct Page {

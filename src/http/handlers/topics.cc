@@ -149,17 +149,15 @@ Handled get_topic(Exchange& exchange) { return topic_response(exchange, 200); }
 Handled create_topic(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const admin::TopicChange wanted, requested_change(exchange.parameters));
   if (!exchange.context.metadata.view()->find_topic(exchange.topic)) {
-    const auto created = co_await io::completion<Result<metadata::TopicPtr>>([&](auto done) {
-      admin::create_topic(exchange.call(),
-                          {.name = exchange.topic,
-                           .partitions = wanted.partitions,
-                           .replicas = wanted.replicas,
-                           .segment_entries = wanted.segment_entries.value_or(0),
-                           .settings = wanted.settings,
-                           .configs = wanted.configs ? wanted.configs->set : metadata::TopicConfigs(),
-                           .rotates_leader = true},
-                          exchange.context.topic_defaults, done);
-    });
+    const admin::NewTopic topic{.name = exchange.topic,
+                                .partitions = wanted.partitions,
+                                .replicas = wanted.replicas,
+                                .segment_entries = wanted.segment_entries.value_or(0),
+                                .settings = wanted.settings,
+                                .configs = wanted.configs ? wanted.configs->set : metadata::TopicConfigs(),
+                                .rotates_leader = true};
+    const auto created = co_await exchange.context.changes.run(
+        admin::create_topic(exchange.call(), topic, exchange.context.topic_defaults));
     if (created) co_return co_await topic_response(exchange, 201);
     if (created.error().code != ErrorCode::kExists || !exchange.context.metadata.view()->find_topic(exchange.topic)) {
       co_return fail(created.error());
@@ -178,14 +176,13 @@ Handled alter_topic(Exchange& exchange) {
     co_return fail(ErrorCode::kInvalidArgument,
                    fmt::format("a request changes either configs, or some of: {}", kOptionNames));
   }
-  WALRUS_CO_TRY(co_await io::completion<Status>([&](auto done) {
-    admin::alter_topic(exchange.call(), exchange.topic, change, exchange.context.topic_defaults, done);
-  }));
+  WALRUS_CO_TRY(co_await exchange.context.changes.run(
+      admin::alter_topic(exchange.call(), exchange.topic, change, exchange.context.topic_defaults)));
   co_return co_await topic_response(exchange, 200);
 }
 
 Handled delete_topic(Exchange& exchange) {
-  return changed_by([&](auto done) { admin::delete_topic(exchange.call(), exchange.topic, std::nullopt, done); });
+  return changed_by(exchange, admin::delete_topic(exchange.call(), exchange.topic, std::nullopt));
 }
 
 }  // namespace walrus::http

@@ -19,8 +19,7 @@ Handled list_transactions(Exchange& exchange) {
 Handled abort_transaction(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::uint64_t number, exchange.parameters.number("serial", 1, UINT64_MAX, 1));
   const auto serial = exchange.parameters.has("serial") ? std::optional(number) : std::nullopt;
-  co_return co_await changed_by(
-      [&](auto done) { admin::abort_transaction(exchange.call(), exchange.name, serial, done); });
+  co_return co_await changed_by(exchange, admin::abort_transaction(exchange.call(), exchange.name, serial));
 }
 
 }  // namespace walrus::http

@@ -81,11 +81,11 @@ Handled set_user(Exchange& exchange) {
     co_return fail(ErrorCode::kRefused, "the user is an administrator through ACLs; revoke those");
   }
   if (password) WALRUS_CO_TRY(add_credentials(exchange, *password, user));
-  co_return co_await changed_by([&](auto done) { admin::set_user(exchange.call(), user, done); });
+  co_return co_await changed_by(exchange, admin::set_user(exchange.call(), user));
 }
 
 Handled delete_user(Exchange& exchange) {
-  return changed_by([&](auto done) { admin::delete_user(exchange.call(), exchange.name, done); });
+  return changed_by(exchange, admin::delete_user(exchange.call(), exchange.name));
 }
 
 Handled list_acls(Exchange& exchange) {
@@ -104,9 +104,7 @@ Handled change_acls(Exchange& exchange) {
     if (change == admin::AclChange::kGrant) WALRUS_CO_TRY(admin::check_new_acl(acl));
     if (std::ranges::count(acls, acl) == 0) acls.push_back(acl);
   }
-  co_return co_await changed_by([&](auto done) {
-    admin::change_acls(exchange.call(), change, acls, [done](std::size_t, const Status& outcome) { done(outcome); });
-  });
+  co_return co_await changed_by(exchange, admin::change_acls(exchange.call(), change, std::move(acls)));
 }
 
 Handled check_access(Exchange& exchange) {

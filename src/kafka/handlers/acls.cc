@@ -54,13 +54,15 @@ bool matches(const AclFilter& filter, const metadata::AccessPtr& access, const A
          (!filter.host || *filter.host == acl.host) && name_matches(filter, acl);
 }
 
-/// The ACLs that a request creates or deletes, and its response.
-template <class Response>
-struct PendingAclChange {
-  Response response;
-  Responder responder;
+/// The ACLs that a request creates or deletes.
+struct RequestedAcls {
   std::vector<Acl> acls = {};
-  std::vector<std::size_t> results = {};  // for each ACL, its index in response.results
+  std::vector<std::size_t> results = {};  // for each ACL, its index in the response's results
+
+  void add(Acl acl, std::size_t result) {
+    acls.push_back(std::move(acl));
+    results.push_back(result);
+  }
 };
 
 void note_changed(CreateAclsResponse::Result&, const Acl&) {}
@@ -75,20 +77,18 @@ void note_changed(DeleteAclsResponse::Result& result, const Acl& acl) {
 }
 
 template <class Response>
-void change_and_respond(const Context& context, const Caller& caller, admin::AclChange change,
-                        const std::shared_ptr<PendingAclChange<Response>>& pending) {
-  admin::change_acls(admin_call(context, caller), change, pending->acls,
-                     [pending](std::size_t changed, const Status& rest) {
-                       for (std::size_t i = 0; i < pending->acls.size(); ++i) {
-                         auto& result = pending->response.results[pending->results[i]];
-                         if (i < changed) {
-                           note_changed(result, pending->acls[i]);
-                         } else {
-                           refuse(result, rest.error());
-                         }
-                       }
-                       pending->responder.send(pending->response);
-                     });
+io::Flow<> change_acls(const Context& context, const Caller& caller, admin::AclChange change,
+                       const RequestedAcls& requested, Response& response) {
+  const admin::ChangedAcls changed =
+      co_await admin::change_some_acls(admin_call(context, caller), change, requested.acls);
+  for (std::size_t i = 0; i < requested.acls.size(); ++i) {
+    auto& result = response.results[requested.results[i]];
+    if (i < changed.count) {
+      note_changed(result, requested.acls[i]);
+    } else {
+      refuse(result, changed.rest.error());
+    }
+  }
 }
 
 }  // namespace
@@ -139,50 +139,46 @@ void handle_describe_acls(const Context& context, const Caller& caller, const De
   responder.send(response);
 }
 
-void handle_create_acls(const Context& context, const Caller& caller, Owned<CreateAclsRequest> request,
-                        Responder responder) {
-  const auto pending =
-      std::make_shared<PendingAclChange<CreateAclsResponse>>(CreateAclsResponse(), std::move(responder));
-  auto check = [&context, caller, request, pending](std::size_t i, Steps&) {
-    CreateAclsResponse::Result& result = pending->response.results.emplace_back();
-    auto acl = acl_of(request->acls[i]);
+io::Flow<> handle_create_acls(const Context& context, const Caller& caller, const CreateAclsRequest& request,
+                              Responder responder) {
+  CreateAclsResponse response;
+  RequestedAcls requested;
+  const auto check = [&](std::size_t i) {
+    CreateAclsResponse::Result& result = response.results.emplace_back();
+    auto acl = acl_of(request.acls[i]);
     const std::string change = acl ? admin::describe(admin::AclChange::kGrant, *acl) : "grant";
     if (!authorize_first(admin_call(context, caller, change), access::Action::kAlterCluster, {}, result)) return;
     if (!acl) return refuse(result, KafkaError::kInvalidRequest, acl.error().message());
-    pending->acls.push_back(*std::move(acl));
-    pending->results.push_back(i);
+    requested.add(*std::move(acl), i);
   };
-  Steps::run(context.loop, caller.connection, request->acls.size(), Concurrency::kLookups, check,
-             [&context, caller, pending] { change_and_respond(context, caller, admin::AclChange::kGrant, pending); });
+  if (!co_await for_each_item(context, caller, request.acls.size(), Concurrency::kLookups, check)) co_return;
+  co_await change_acls(context, caller, admin::AclChange::kGrant, requested, response);
+  responder.send(response);
 }
 
-void handle_delete_acls(const Context& context, const Caller& caller, Owned<DeleteAclsRequest> request,
-                        Responder responder) {
-  const auto pending =
-      std::make_shared<PendingAclChange<DeleteAclsResponse>>(DeleteAclsResponse(), std::move(responder));
-  auto revoke = [&context, caller, request, pending](const Result<metadata::ViewPtr>& view) {
-    if (!view) {
-      pending->response.results.resize(request->filters.size());
-      for (DeleteAclsResponse::Result& result : pending->response.results) refuse(result, view.error());
-      return pending->responder.send(pending->response);
-    }
-    // An ACL that several filters match is listed with the first one.
-    auto find = [request, pending, access = (*view)->access(), left = admin::acls_of(**view)](std::size_t i,
-                                                                                              Steps&) mutable {
-      pending->response.results.emplace_back();
-      std::erase_if(left, [&](const Acl& acl) {
-        if (!matches(request->filters[i], access, acl)) return false;
-        pending->acls.push_back(acl);
-        pending->results.push_back(i);
-        return true;
-      });
-    };
-    Steps::run(
-        context.loop, caller.connection, request->filters.size(), Concurrency::kScans, std::move(find),
-        [&context, caller, pending] { change_and_respond(context, caller, admin::AclChange::kRevoke, pending); });
-  };
+io::Flow<> handle_delete_acls(const Context& context, const Caller& caller, const DeleteAclsRequest& request,
+                              Responder responder) {
+  DeleteAclsResponse response;
+  response.results.resize(request.filters.size());
   // On a node that lags, the filters would match too little.
-  admin::current_view(admin_call(context, caller, "revoke"), access::Action::kAlterCluster, {}, std::move(revoke));
+  const auto view = co_await admin::current_view(admin_call(context, caller, "revoke"), access::Action::kAlterCluster);
+  if (!view) {
+    for (DeleteAclsResponse::Result& result : response.results) refuse(result, view.error());
+    co_return responder.send(response);
+  }
+  RequestedAcls requested;
+  std::vector<Acl> left = admin::acls_of(**view);
+  // An ACL that several filters match is listed with the first one.
+  const auto find = [&](std::size_t i) {
+    std::erase_if(left, [&](const Acl& acl) {
+      if (!matches(request.filters[i], (*view)->access(), acl)) return false;
+      requested.add(acl, i);
+      return true;
+    });
+  };
+  if (!co_await for_each_item(context, caller, request.filters.size(), Concurrency::kScans, find)) co_return;
+  co_await change_acls(context, caller, admin::AclChange::kRevoke, requested, response);
+  responder.send(response);
 }
 
 }  // namespace walrus::kafka

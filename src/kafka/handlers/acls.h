@@ -13,9 +13,9 @@ Result<metadata::Acl> acl_of(const CreateAclsRequest::Acl& acl_request);
 
 void handle_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
                           Responder responder);
-void handle_create_acls(const Context& context, const Caller& caller, Owned<CreateAclsRequest> request,
-                        Responder responder);
-void handle_delete_acls(const Context& context, const Caller& caller, Owned<DeleteAclsRequest> request,
-                        Responder responder);
+io::Flow<> handle_create_acls(const Context& context, const Caller& caller, const CreateAclsRequest& request,
+                              Responder responder);
+io::Flow<> handle_delete_acls(const Context& context, const Caller& caller, const DeleteAclsRequest& request,
+                              Responder responder);
 
 }  // namespace walrus::kafka

@@ -33,12 +33,9 @@ bool authorize_first(const admin::Call& call, access::Action action, std::string
   return allowed.has_value();
 }
 
-/// The callback of a call whose only result is its error.
-io::Done end_step(auto& response_part, Steps& steps, bool topic = false) {
-  return [&response_part, topic, done = steps.call()](const Status& outcome) {
-    if (!outcome) refuse_call(response_part, outcome.error(), topic);
-    done();
-  };
+/// Fills in the error of a call that has no other result, if it has failed.
+void note_outcome(auto& response_part, const Status& outcome, bool topic = false) {
+  if (!outcome) refuse_call(response_part, outcome.error(), topic);
 }
 
 }  // namespace walrus::kafka

@@ -140,24 +140,23 @@ Result<admin::ConfigChange> checked_change_of(const auto& resource) {
   return change_of(resource);
 }
 
-io::Done end_config_step(AlterConfigsResponse::Resource& resource_response, Steps& steps) {
-  return [&resource_response, done = end_step(resource_response, steps, true)](const Status& changed) mutable {
-    const bool invalid = !changed && changed.error().code == ErrorCode::kInvalidArgument;
-    if (invalid) refuse(resource_response, KafkaError::kInvalidConfig, changed.error().message());
-    done(invalid ? Status() : changed);
-  };
+void note_config_outcome(AlterConfigsResponse::Resource& resource_response, const Status& changed) {
+  if (!changed && changed.error().code == ErrorCode::kInvalidArgument) {
+    return refuse(resource_response, KafkaError::kInvalidConfig, changed.error().message());
+  }
+  note_outcome(resource_response, changed, true);
 }
 
-void alter_group(admin::Call call, admin::ConfigChange change, AlterConfigsResponse::Resource& resource_response,
-                 Steps& steps) {
+io::Flow<> alter_group(admin::Call call, admin::ConfigChange change,
+                       AlterConfigsResponse::Resource& resource_response) {
   call.group = resource_response.name;
   if (const Status allowed = call.authorize(access::Action::kAlterGroupConfigs); !allowed) {
-    return refuse(resource_response, KafkaError::kGroupAuthorizationFailed, allowed.error().message());
+    co_return refuse(resource_response, KafkaError::kGroupAuthorizationFailed, allowed.error().message());
   }
   if (call.group.empty() || call.group.size() > metadata::kMaxConsumerGroupBytes) {
-    return refuse(resource_response, KafkaError::kInvalidRequest, "the name of a group has 1 to 1,024 bytes");
+    co_return refuse(resource_response, KafkaError::kInvalidRequest, "the name of a group has 1 to 1,024 bytes");
   }
-  admin::alter_group_configs(call, std::move(change), end_config_step(resource_response, steps));
+  note_config_outcome(resource_response, co_await admin::alter_group_configs(call, std::move(change)));
 }
 
 bool is_replication_throttle(std::string_view name) {
@@ -183,76 +182,80 @@ void alter_node(const Context& context, const Caller& caller, const admin::Confi
          "only those of topics and groups can be changed; a node has settings of walrusd");
 }
 
-void alter_one(const Context& context, const Caller& caller, Result<admin::ConfigChange> change, bool only_validate,
-               AlterConfigsResponse::Resource& resource_response, Steps& steps) {
-  if (!change) return refuse(resource_response, change.error());
+io::Flow<> alter_one(const Context& context, const Caller& caller, Result<admin::ConfigChange> change,
+                     bool only_validate, AlterConfigsResponse::Resource& resource_response) {
+  if (resource_response.error != KafkaError::kNone) co_return;
+  if (!change) co_return refuse(resource_response, change.error());
   if (resource_response.type == ResourceType::kGroup) {
-    return alter_group(admin_call(context, caller, "alter configs of group " + resource_response.name, only_validate),
-                       *std::move(change), resource_response, steps);
+    co_return co_await alter_group(
+        admin_call(context, caller, "alter configs of group " + resource_response.name, only_validate),
+        *std::move(change), resource_response);
   }
-  if (resource_response.type != ResourceType::kTopic) return alter_node(context, caller, *change, resource_response);
+  if (resource_response.type != ResourceType::kTopic) co_return alter_node(context, caller, *change, resource_response);
   const admin::Call call =
       admin_call(context, caller, "alter configs of topic " + resource_response.name, only_validate);
-  if (!authorize_first(call, access::Action::kAlterTopicConfigs, resource_response.name, resource_response)) return;
+  if (!authorize_first(call, access::Action::kAlterTopicConfigs, resource_response.name, resource_response)) co_return;
   if (!valid_topic(resource_response.name)) {
-    return refuse(resource_response,
-                  resource_response.name.empty() ? KafkaError::kInvalidRequest : KafkaError::kInvalidTopic,
-                  "no topic has such a name");
+    co_return refuse(resource_response,
+                     resource_response.name.empty() ? KafkaError::kInvalidRequest : KafkaError::kInvalidTopic,
+                     "no topic has such a name");
   }
-  admin::alter_topic(call, resource_response.name, {.configs = *std::move(change)}, context.options.topic_defaults,
-                     end_config_step(resource_response, steps));
+  const Status changed = co_await admin::alter_topic(call, resource_response.name, {.configs = *std::move(change)},
+                                                     context.options.topic_defaults);
+  note_config_outcome(resource_response, changed);
 }
 
 template <class Request>
-void alter(const Context& context, const Caller& caller, const Owned<Request>& request, Responder responder) {
-  AlterConfigsResponse outline;
-  for (const auto& resource : request->resources) {
-    outline.resources.push_back({.type = resource.type, .name = std::string(resource.name)});
+io::Flow<> alter(const Context& context, const Caller& caller, const Request& request, Responder responder) {
+  AlterConfigsResponse response;
+  for (const auto& resource : request.resources) {
+    response.resources.push_back({.type = resource.type, .name = std::string(resource.name)});
   }
-  refuse_repeated(outline.resources);
-  auto one = [&context, request](const Caller& requester, AlterConfigsResponse& response, std::size_t i, Steps& steps) {
-    AlterConfigsResponse::Resource& resource_response = response.resources[i];
-    if (resource_response.error != KafkaError::kNone) return;
-    alter_one(context, requester, checked_change_of(request->resources[i]), request->only_validate, resource_response,
-              steps);
+  refuse_repeated(response.resources);
+  const auto one = [&](std::size_t i) {
+    return alter_one(context, caller, checked_change_of(request.resources[i]), request.only_validate,
+                     response.resources[i]);
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), request->resources.size(),
-                   Concurrency::kChanges, one);
+  if (co_await for_each_item(context, caller, request.resources.size(), Concurrency::kChanges, one)) {
+    responder.send(response);
+  }
 }
 
 }  // namespace
 
-void handle_describe_configs(const Context& context, const Caller& caller, Owned<DescribeConfigsRequest> request,
-                             Responder responder) {
-  auto one = [&context, request](const Caller& requester, DescribeConfigsResponse& response, std::size_t i, Steps&) {
-    const DescribeConfigsRequest::Resource& resource_request = request->resources[i];
+io::Flow<> handle_describe_configs(const Context& context, const Caller& caller, const DescribeConfigsRequest& request,
+                                   Responder responder) {
+  DescribeConfigsResponse response;
+  const auto one = [&](std::size_t i) {
+    const DescribeConfigsRequest::Resource& resource_request = request.resources[i];
     auto& resource_response = response.resources.emplace_back();
     resource_response.type = resource_request.type;
     resource_response.name = resource_request.name;
     std::set<std::string_view> keys;
     if (resource_request.keys) keys.insert(resource_request.keys->begin(), resource_request.keys->end());
     const auto defaults =
-        request->wants_synonyms ? default_configs(context, resource_request.type) : std::vector<admin::TopicConfig>();
-    for (const admin::TopicConfig& config : configs_of_resource(context, requester, keys, resource_response)) {
+        request.wants_synonyms ? default_configs(context, resource_request.type) : std::vector<admin::TopicConfig>();
+    for (const admin::TopicConfig& config : configs_of_resource(context, caller, keys, resource_response)) {
       if (!keys.empty() && !keys.contains(config.name)) continue;
       auto& described = resource_response.configs.emplace_back(describe(config, resource_request.type));
-      if (request->wants_synonyms) add_synonyms(described, defaults);
+      if (request.wants_synonyms) add_synonyms(described, defaults);
       const std::string_view documentation = config.help.documentation;
-      if (request->wants_documentation && !documentation.empty()) described.documentation = documentation;
+      if (request.wants_documentation && !documentation.empty()) described.documentation = documentation;
     }
   };
-  respond_in_steps(context, caller, DescribeConfigsResponse(), std::move(responder), request->resources.size(),
-                   Concurrency::kLookups, one);
+  if (co_await for_each_item(context, caller, request.resources.size(), Concurrency::kLookups, one)) {
+    responder.send(response);
+  }
 }
 
-void handle_alter_configs(const Context& context, const Caller& caller, Owned<AlterConfigsRequest> request,
-                          Responder responder) {
-  alter(context, caller, request, std::move(responder));
+io::Flow<> handle_alter_configs(const Context& context, const Caller& caller, const AlterConfigsRequest& request,
+                                Responder responder) {
+  return alter(context, caller, request, std::move(responder));
 }
 
-void handle_incremental_alter_configs(const Context& context, const Caller& caller,
-                                      Owned<IncrementalAlterConfigsRequest> request, Responder responder) {
-  alter(context, caller, request, std::move(responder));
+io::Flow<> handle_incremental_alter_configs(const Context& context, const Caller& caller,
+                                            const IncrementalAlterConfigsRequest& request, Responder responder) {
+  return alter(context, caller, request, std::move(responder));
 }
 
 void handle_list_config_resources(const Context& context, const Caller& caller,

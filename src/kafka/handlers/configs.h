@@ -6,9 +6,10 @@
 
 namespace walrus::kafka {
 
-void handle_describe_configs(const Context&, const Caller&, Owned<DescribeConfigsRequest>, Responder);
-void handle_alter_configs(const Context&, const Caller&, Owned<AlterConfigsRequest>, Responder);
-void handle_incremental_alter_configs(const Context&, const Caller&, Owned<IncrementalAlterConfigsRequest>, Responder);
+io::Flow<> handle_describe_configs(const Context&, const Caller&, const DescribeConfigsRequest&, Responder);
+io::Flow<> handle_alter_configs(const Context&, const Caller&, const AlterConfigsRequest&, Responder);
+io::Flow<> handle_incremental_alter_configs(const Context&, const Caller&, const IncrementalAlterConfigsRequest&,
+                                            Responder);
 void handle_list_config_resources(const Context&, const Caller&, const ListConfigResourcesRequest&, Responder);
 
 }  // namespace walrus::kafka

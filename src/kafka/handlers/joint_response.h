@@ -13,6 +13,7 @@
 
 #include "kafka/api.h"
 #include "kafka/errors.h"
+#include "kafka/handlers/items.h"
 #include "kafka/handlers/steps.h"
 #include "kafka/messages/topic.h"
 #include "kafka/partitions.h"

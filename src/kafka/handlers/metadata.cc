@@ -14,6 +14,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/partition_states.h"
 #include "kafka/partitions.h"
+#include "metadata/await_barrier.h"
 
 namespace walrus::kafka {
 namespace {
@@ -84,53 +85,60 @@ class Description {
   std::vector<MetadataResponse::Node> brokers_;
 };
 
-/// A Metadata request in flight. It completes once its unknown topics are created, or are confirmed not to exist.
-struct PendingMetadata {
-  const Context& context;
-  Caller caller;
-  Responder responder;
+/// The topics that a Metadata request asks about.
+struct AskedTopics {
   bool all = false;
-  bool topic_operations = false;
-  bool cluster_operations = false;
-  std::vector<std::string> names = {};
+  std::vector<std::string_view> names = {};
   std::vector<Uuid> ids = {};
-  std::set<std::string, std::less<>> not_creatable = {};  // by this caller
-  std::size_t in_flight = 1;                              // starts at 1 until all calls have begun
+  std::set<std::string_view> not_creatable = {};  // by this caller
+};
 
-  void on_done() {
-    if (--in_flight > 0) return;
-    const Description description(context, caller);
-    MetadataResponse response = description.without_topics();
-    if (cluster_operations) {
-      const bool sees = caller.may(Operation::kDescribe, Resource::kCluster);
-      response.operations = sees ? caller.allowed_operations(Resource::kCluster) : 0;
-    }
-    if (all) {
-      each_topic(description.view(), [&](const metadata::TopicPtr& topic) {
-        if (description.may_see(topic->name)) response.topics.push_back(description.topic(topic, topic_operations));
-      });
-    }
-    for (const std::string& name : names) response.topics.push_back(by_name(description, name));
-    for (const Uuid& id : ids) {
-      const FoundTopic found = find_topic(caller, Operation::kDescribe, description.view(), {}, id);
-      response.topics.push_back(found.topic ? description.topic(found.topic, topic_operations)
-                                            : MetadataResponse::Topic{.error = found.error, .id = id});
-    }
-    responder.send(response);
+Result<AskedTopics> asked_topics(const MetadataRequest& request, std::int16_t version) {
+  if (!request.topics || (version == 0 && request.topics->empty())) return AskedTopics{.all = true};
+  AskedTopics asked;
+  for (const MetadataRequest::Topic& topic : *request.topics) {
+    asked.names.push_back(topic.name.value_or(""));
+    if (topic.name && topic.id.is_nil()) continue;
+    if (version < 12) return fail(ErrorCode::kInvalidArgument, "a topic without a name");
+    if (!topic.id.is_nil()) asked.ids.push_back(topic.id);
   }
+  if (!asked.ids.empty()) asked.names.clear();  // names are ignored when there are ids
+  return asked;
+}
 
-  MetadataResponse::Topic by_name(const Description& description, const std::string& name) const {
-    MetadataResponse::Topic missing{.name = name};
+MetadataResponse metadata_response(const Context& context, const Caller& caller, const MetadataRequest& request,
+                                   const AskedTopics& asked) {
+  const Description description(context, caller);
+  const bool with_operations = request.wants_topic_operations;
+  MetadataResponse response = description.without_topics();
+  if (request.wants_cluster_operations) {
+    const bool sees = caller.may(Operation::kDescribe, Resource::kCluster);
+    response.operations = sees ? caller.allowed_operations(Resource::kCluster) : 0;
+  }
+  if (asked.all) {
+    each_topic(description.view(), [&](const metadata::TopicPtr& topic) {
+      if (description.may_see(topic->name)) response.topics.push_back(description.topic(topic, with_operations));
+    });
+  }
+  for (const std::string_view name : asked.names) {
+    MetadataResponse::Topic missing{.name = std::string(name)};
     if (const metadata::TopicPtr topic = description.find(name, missing.error)) {
-      return description.topic(topic, topic_operations);
+      response.topics.push_back(description.topic(topic, with_operations));
+      continue;
     }
-    if (not_creatable.contains(name)) missing.error = KafkaError::kTopicAuthorizationFailed;
-    if (topic_operations && missing.error != KafkaError::kTopicAuthorizationFailed) {
+    if (asked.not_creatable.contains(name)) missing.error = KafkaError::kTopicAuthorizationFailed;
+    if (with_operations && missing.error != KafkaError::kTopicAuthorizationFailed) {
       missing.operations = caller.allowed_operations(Resource::kTopic, name);
     }
-    return missing;
+    response.topics.push_back(std::move(missing));
   }
-};
+  for (const Uuid& id : asked.ids) {
+    const FoundTopic found = find_topic(caller, Operation::kDescribe, description.view(), {}, id);
+    response.topics.push_back(found.topic ? description.topic(found.topic, with_operations)
+                                          : MetadataResponse::Topic{.error = found.error, .id = id});
+  }
+  return response;
+}
 
 /// False for an unauthorized client: it must not cost a Raft round trip, or learn from timing whether a topic exists.
 bool is_missing(const Caller& caller, const metadata::View& view, std::string_view name) {
@@ -139,18 +147,25 @@ bool is_missing(const Caller& caller, const metadata::View& view, std::string_vi
           caller.may(Operation::kCreate, Resource::kTopic, name));
 }
 
-void create_missing(const std::shared_ptr<PendingMetadata>& pending, const std::vector<std::string_view>& missing) {
-  const Context& context = pending->context;
-  for (const std::string_view name : missing | std::views::take(kMaxTopicsCreated)) {
-    if (!pending->caller.check(Operation::kCreate, Resource::kTopic, name)) {
-      pending->not_creatable.emplace(name);
-      continue;
+/// The missing topics that the caller may create. Notes the others in `asked`.
+std::vector<std::string_view> topics_to_create(const Caller& caller, const metadata::View& view, AskedTopics& asked) {
+  std::vector<std::string_view> creatable;
+  for (const std::string_view name : asked.names) {
+    if (creatable.size() + asked.not_creatable.size() == kMaxTopicsCreated) break;
+    if (!is_missing(caller, view, name)) continue;
+    if (caller.check(Operation::kCreate, Resource::kTopic, name)) {
+      creatable.push_back(name);
+    } else {
+      asked.not_creatable.insert(name);
     }
-    ++pending->in_flight;
-    admin::create_topic(admin_call(context, pending->caller, "create topic " + std::string(name)),
-                        {.name = std::string(name), .if_missing = true}, context.options.topic_defaults,
-                        [pending](const auto&) { pending->on_done(); });
   }
+  return creatable;
+}
+
+/// The response shows whether the topic exists afterwards.
+io::Flow<> create_missing(const Context& context, const Caller& caller, std::string name) {
+  (void)co_await admin::create_topic(admin_call(context, caller, "create topic " + name),
+                                     {.name = name, .if_missing = true}, context.options.topic_defaults);
 }
 
 /// The topic names from the request's cursor on, sorted.
@@ -196,56 +211,45 @@ DescribeTopicPartitionsResponse page_of(const Context& context, const Caller& ca
 
 }  // namespace
 
-void handle_metadata(const Context& context, const Caller& caller, const MetadataRequest& request,
-                     Responder responder) {
-  const std::int16_t version = responder.version();
-  const auto pending = std::make_shared<PendingMetadata>(context, caller, std::move(responder));
-  pending->all = !request.topics || (version == 0 && request.topics->empty());
-  pending->topic_operations = request.wants_topic_operations;
-  pending->cluster_operations = request.wants_cluster_operations;
-  if (pending->all) return pending->on_done();
-  for (const MetadataRequest::Topic& topic : *request.topics) {
-    if (topic.name && topic.id.is_nil()) continue;
-    if (version < 12) {
-      return pending->responder.close_connection({ErrorCode::kInvalidArgument, "a topic without a name"});
-    }
-    if (!topic.id.is_nil()) pending->ids.push_back(topic.id);
+io::Flow<> handle_metadata(const Context& context, const Caller& caller, const MetadataRequest& request,
+                           Responder responder) {
+  Result<AskedTopics> asked = asked_topics(request, responder.version());
+  if (!asked) co_return responder.close_connection(asked.error());
+  std::vector<std::string_view> creatable;
+  if (request.may_create_topics && context.options.creates_topics) {
+    creatable = topics_to_create(caller, *context.metadata.view(), *asked);
   }
-  const metadata::ViewPtr view = context.metadata.view();
-  std::vector<std::string_view> missing;
-  for (const MetadataRequest::Topic& topic : *request.topics) {
-    if (!pending->ids.empty()) break;  // names are ignored when there are ids
-    pending->names.emplace_back(topic.name.value_or(""));
-    if (topic.name && is_missing(caller, *view, *topic.name)) missing.push_back(*topic.name);
+  if (creatable.empty()) {
+    // Another node may have created a topic a moment ago. Without a Raft majority this node's own view has to do.
+    (void)co_await metadata::find_or_catch_up(context.metadata, [&](const metadata::View& view) {
+      return std::ranges::none_of(asked->names,
+                                  [&](std::string_view name) { return is_missing(caller, view, name); }) &&
+             std::ranges::none_of(asked->ids, [&](const Uuid& id) { return is_ahead_of(view, id); });
+    });
+  } else {
+    co_await io::for_each(context.loop, creatable.size(), kMaxTopicsCreated,
+                          [&](std::size_t i) { return create_missing(context, caller, std::string(creatable[i])); });
   }
-  if (request.may_create_topics && context.options.creates_topics) create_missing(pending, missing);
-  const bool lags = std::ranges::any_of(pending->ids, [&](const Uuid& id) { return is_ahead_of(*view, id); });
-  if (pending->in_flight == 1 && (lags || !missing.empty())) {
-    ++pending->in_flight;  // another node may have created the topic a moment ago
-    context.metadata.barrier([pending](const Status&) { pending->on_done(); });
-  }
-  pending->on_done();
+  responder.send(metadata_response(context, caller, request, *asked));
 }
 
-void handle_describe_topic_partitions(const Context& context, const Caller& caller,
-                                      Owned<DescribeTopicPartitionsRequest> request, Responder responder) {
+io::Flow<> handle_describe_topic_partitions(const Context& context, const Caller& caller,
+                                            const DescribeTopicPartitionsRequest& request, Responder responder) {
   const auto named = [&](std::string_view name) {
-    return std::ranges::count(request->topics, name, &DescribeTopicPartitionsRequest::Topic::name) > 0;
+    return std::ranges::count(request.topics, name, &DescribeTopicPartitionsRequest::Topic::name) > 0;
   };
-  if (request->from && (request->from->partition < 0 || (!request->topics.empty() && !named(request->from->topic)))) {
+  if (request.from && (request.from->partition < 0 || (!request.topics.empty() && !named(request.from->topic)))) {
     DescribeTopicPartitionsResponse response;
-    for (const auto& topic : request->topics) {
+    for (const auto& topic : request.topics) {
       response.topics.push_back({.error = KafkaError::kInvalidRequest, .name = std::string(topic.name)});
     }
-    return responder.send(response);
+    co_return responder.send(response);
   }
-  const metadata::ViewPtr view = context.metadata.view();
-  if (std::ranges::none_of(request->topics, [&](const auto& topic) { return is_missing(caller, *view, topic.name); })) {
-    return responder.send(page_of(context, caller, *request));
-  }
-  context.metadata.barrier([&context, caller, request, responder = std::move(responder)](const Status&) mutable {
-    responder.send(page_of(context, caller, *request));
+  (void)co_await metadata::find_or_catch_up(context.metadata, [&](const metadata::View& view) {
+    return std::ranges::none_of(request.topics,
+                                [&](const auto& topic) { return is_missing(caller, view, topic.name); });
   });
+  responder.send(page_of(context, caller, request));
 }
 
 }  // namespace walrus::kafka

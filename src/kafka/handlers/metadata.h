@@ -11,8 +11,9 @@
 
 namespace walrus::kafka {
 
-void handle_metadata(const Context& context, const Caller& caller, const MetadataRequest& request, Responder responder);
-void handle_describe_topic_partitions(const Context& context, const Caller& caller,
-                                      Owned<DescribeTopicPartitionsRequest> request, Responder responder);
+io::Flow<> handle_metadata(const Context& context, const Caller& caller, const MetadataRequest& request,
+                           Responder responder);
+io::Flow<> handle_describe_topic_partitions(const Context& context, const Caller& caller,
+                                            const DescribeTopicPartitionsRequest& request, Responder responder);
 
 }  // namespace walrus::kafka

@@ -63,14 +63,14 @@ Result<std::optional<std::uint64_t>> rate_of(const AlterClientQuotasRequest::Ent
   return rate;
 }
 
-void alter_quota(const Context& context, const Caller& caller, const AlterClientQuotasRequest::Entry& entry,
-                 bool only_validate, AlterClientQuotasResponse::Entry& entry_response, Steps& steps) {
+io::Flow<> alter_quota(const Context& context, const Caller& caller, const AlterClientQuotasRequest::Entry& entry,
+                       bool only_validate, AlterClientQuotasResponse::Entry& entry_response) {
   const auto rate = rate_of(entry);
   const std::string change = rate ? "change the quota of user " + *entry.entity[0].name : "change a quota";
   const admin::Call call = admin_call(context, caller, change, only_validate);
-  if (!authorize_first(call, access::Action::kAlterClusterConfigs, {}, entry_response)) return;
-  if (!rate) return refuse(entry_response, rate.error());
-  if (*rate) admin::set_quota(call, *entry.entity[0].name, **rate, end_step(entry_response, steps));
+  if (!authorize_first(call, access::Action::kAlterClusterConfigs, {}, entry_response)) co_return;
+  if (!rate) co_return refuse(entry_response, rate.error());
+  if (*rate) note_outcome(entry_response, co_await admin::set_quota(call, *entry.entity[0].name, **rate));
 }
 
 }  // namespace
@@ -94,15 +94,16 @@ void handle_describe_quotas(const Context& context, const Caller& caller, const 
   responder.send(response);
 }
 
-void handle_alter_quotas(const Context& context, const Caller& caller, Owned<AlterClientQuotasRequest> request,
-                         Responder responder) {
-  AlterClientQuotasResponse outline;
-  for (const auto& entry : request->entries) outline.entries.push_back({.entity = entry.entity});
-  respond_in_steps(
-      context, caller, std::move(outline), std::move(responder), request->entries.size(), Concurrency::kUserChanges,
-      [&context, request](const Caller& requester, auto& response, std::size_t i, Steps& steps) {
-        alter_quota(context, requester, request->entries[i], request->only_validate, response.entries[i], steps);
-      });
+io::Flow<> handle_alter_quotas(const Context& context, const Caller& caller, const AlterClientQuotasRequest& request,
+                               Responder responder) {
+  AlterClientQuotasResponse response;
+  for (const auto& entry : request.entries) response.entries.push_back({.entity = entry.entity});
+  const auto alter = [&](std::size_t i) {
+    return alter_quota(context, caller, request.entries[i], request.only_validate, response.entries[i]);
+  };
+  if (co_await for_each_item(context, caller, request.entries.size(), Concurrency::kUserChanges, alter)) {
+    responder.send(response);
+  }
 }
 
 }  // namespace walrus::kafka

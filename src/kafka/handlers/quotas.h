@@ -8,6 +8,6 @@
 namespace walrus::kafka {
 
 void handle_describe_quotas(const Context&, const Caller&, const DescribeClientQuotasRequest&, Responder);
-void handle_alter_quotas(const Context&, const Caller&, Owned<AlterClientQuotasRequest>, Responder);
+io::Flow<> handle_alter_quotas(const Context&, const Caller&, const AlterClientQuotasRequest&, Responder);
 
 }  // namespace walrus::kafka

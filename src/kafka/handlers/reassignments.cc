@@ -21,6 +21,7 @@
 #include "kafka/partitions.h"
 #include "kafka/reassignment_progress.h"
 #include "kafka/replica_assignments.h"
+#include "metadata/await_barrier.h"
 
 namespace walrus::kafka {
 namespace {
@@ -95,8 +96,8 @@ bool covers_topic(const metadata::TopicInfo& topic, std::span<const Reassignment
   return partitions.size() == topic.partitions;
 }
 
-void reassign_topic(const Context& context, const Caller& caller, std::string_view name, bool may_change_count,
-                    std::vector<Reassignment> reassignments, Steps& steps) {
+io::Flow<> reassign_topic(const Context& context, const Caller& caller, std::string_view name, bool may_change_count,
+                          std::vector<Reassignment> reassignments) {
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::TopicPtr topic = find_topic(*view, name);
   const std::size_t shown = topic ? shown_replicas(context.options, *view, *topic) : 0;
@@ -106,22 +107,17 @@ void reassign_topic(const Context& context, const Caller& caller, std::string_vi
     const bool valid = each.response.error == KafkaError::kNone;
     if (valid && each.request.nodes->size() != shown) new_count = each.request.nodes->size();
   }
-  if (!topic) return;
-  if (!new_count) return refuse_moves(context, *view, *topic, reassignments);
+  if (!topic) co_return;
+  if (!new_count) co_return refuse_moves(context, *view, *topic, reassignments);
   if (!covers_topic(*topic, reassignments, *new_count)) {
-    return refuse_remaining(reassignments, KafkaError::kInvalidReplicaAssignment,
-                            fmt::format("a topic has one number of replicas: give each of its {} partitions a valid "
-                                        "list of the same length, in one request",
-                                        topic->partitions));
+    co_return refuse_remaining(reassignments, KafkaError::kInvalidReplicaAssignment,
+                               fmt::format("a topic has one number of replicas: give each of its {} partitions a valid "
+                                           "list of the same length, in one request",
+                                           topic->partitions));
   }
   const admin::Call call = admin_call(context, caller, fmt::format("set replicas of topic {} to {}", name, *new_count));
-  admin::set_replicas(call, topic->id, static_cast<std::uint32_t>(*new_count),
-                      [reassignments = std::move(reassignments), done = steps.call()](const Status& set) {
-                        if (!set) {
-                          refuse_remaining(reassignments, change_error(set.error().code), set.error().message());
-                        }
-                        done();
-                      });
+  const Status set = co_await admin::set_replicas(call, topic->id, static_cast<std::uint32_t>(*new_count));
+  if (!set) refuse_remaining(reassignments, change_error(set.error().code), set.error().message());
 }
 
 /// Sets the error for the whole response and for each of its partitions, as Kafka does.
@@ -150,74 +146,58 @@ std::vector<metadata::PartitionPtr> partitions_to_list(const metadata::View& vie
   return partitions;
 }
 
-void list_reassignments(const Context& context, const Caller& caller, const ListPartitionReassignmentsRequest& request,
-                        Responder responder) {
+}  // namespace
+
+io::Flow<> handle_alter_reassignments(const Context& context, const Caller& caller,
+                                      const AlterPartitionReassignmentsRequest& request, Responder responder) {
+  auto response = outline_response<AlterPartitionReassignmentsResponse>(request);
+  const auto current =
+      co_await admin::current_view(admin_call(context, caller, "reassign partitions"), access::Action::kAlterCluster);
+  if (!current) {
+    refuse_reassignments(response, current.error());
+    co_return responder.send(response);
+  }
+  response.may_change_count = request.may_change_count;
+  const std::vector<TopicPositions> topics = positions_by_topic(request);
+  const auto reassign = [&](std::size_t topic) {
+    std::vector<Reassignment> reassignments;
+    for (const std::size_t position : topics[topic]) {
+      const auto& partitions = request.topics[position].partitions;
+      for (std::size_t i = 0; i < partitions.size(); ++i) {
+        reassignments.push_back({partitions[i], response.topics[position].partitions[i]});
+      }
+    }
+    return reassign_topic(context, caller, request.topics[topics[topic].front()].name, request.may_change_count,
+                          std::move(reassignments));
+  };
+  if (co_await for_each_item(context, caller, topics.size(), Concurrency::kChanges, reassign)) responder.send(response);
+}
+
+io::Flow<> handle_list_reassignments(const Context& context, const Caller& caller,
+                                     const ListPartitionReassignmentsRequest& request, Responder responder) {
+  ListPartitionReassignmentsResponse response;
+  if (!may_use_cluster(caller, metadata::Operation::kDescribe, response)) {
+    if (!request.topics) co_return responder.send(response);
+    for (const auto& topic : *request.topics) {
+      response.topics.push_back({.name = std::string(topic.name)});
+      for (const std::int32_t index : topic.partitions) response.topics.back().partitions.push_back({index});
+    }
+    co_return responder.send(response);
+  }
+  // A node that lags must not report a change as complete because it has not heard of it. Without a majority it answers
+  // from its own view, as for Metadata: kafka-topics --describe sends this request, and is needed most during an
+  // outage.
+  if (context.metadata.in_contact()) (void)co_await metadata::await_barrier(context.metadata);
   const metadata::ViewPtr view = context.metadata.view();
-  std::vector<metadata::PartitionPtr> partitions = partitions_to_list(*view, request);
-  const std::size_t count = partitions.size();
-  auto list = [view, partitions = std::move(partitions)](const Caller&, ListPartitionReassignmentsResponse& response,
-                                                         std::size_t i, Steps&) {
+  const std::vector<metadata::PartitionPtr> partitions = partitions_to_list(*view, request);
+  const auto list = [&](std::size_t i) {
     auto progress = find_reassignment(*view, *partitions[i]);
     if (!progress) return;
     const std::string& topic = partitions[i]->topic->name;
     if (response.topics.empty() || response.topics.back().name != topic) response.topics.push_back({.name = topic});
     response.topics.back().partitions.push_back(*std::move(progress));
   };
-  respond_in_steps(context, caller, ListPartitionReassignmentsResponse(), std::move(responder), count,
-                   Concurrency::kLookups, std::move(list));
-}
-
-}  // namespace
-
-void handle_alter_reassignments(const Context& context, const Caller& caller,
-                                Owned<AlterPartitionReassignmentsRequest> request, Responder responder) {
-  auto reassign_all = [&context, caller, request,
-                       responder = std::move(responder)](const Result<metadata::ViewPtr>& current) mutable {
-    auto outline = outline_response<AlterPartitionReassignmentsResponse>(*request);
-    if (!current) {
-      refuse_reassignments(outline, current.error());
-      return responder.send(outline);
-    }
-    outline.may_change_count = request->may_change_count;
-    std::vector<TopicPositions> topics = positions_by_topic(*request);
-    const std::size_t count = topics.size();
-    auto reassign = [&context, request, topics = std::move(topics)](const Caller& requester, auto& response,
-                                                                    std::size_t topic, Steps& steps) {
-      std::vector<Reassignment> reassignments;
-      for (const std::size_t position : topics[topic]) {
-        const auto& partitions = request->topics[position].partitions;
-        for (std::size_t i = 0; i < partitions.size(); ++i) {
-          reassignments.push_back({partitions[i], response.topics[position].partitions[i]});
-        }
-      }
-      reassign_topic(context, requester, request->topics[topics[topic].front()].name, request->may_change_count,
-                     std::move(reassignments), steps);
-    };
-    respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kChanges,
-                     std::move(reassign));
-  };
-  admin::current_view(admin_call(context, caller, "reassign partitions"), access::Action::kAlterCluster, {},
-                      std::move(reassign_all));
-}
-
-void handle_list_reassignments(const Context& context, const Caller& caller,
-                               Owned<ListPartitionReassignmentsRequest> request, Responder responder) {
-  ListPartitionReassignmentsResponse refusal;
-  if (!may_use_cluster(caller, metadata::Operation::kDescribe, refusal)) {
-    if (!request->topics) return responder.send(refusal);
-    for (const auto& topic : *request->topics) {
-      refusal.topics.push_back({.name = std::string(topic.name)});
-      for (const std::int32_t index : topic.partitions) refusal.topics.back().partitions.push_back({index});
-    }
-    return responder.send(refusal);
-  }
-  // A node that lags must not report a change as complete because it has not heard of it. Without a majority it answers
-  // from its own view, as for Metadata: kafka-topics --describe sends this request, and is needed most during an
-  // outage.
-  if (!context.metadata.in_contact()) return list_reassignments(context, caller, *request, std::move(responder));
-  context.metadata.barrier([&context, caller, request, responder = std::move(responder)](const Status&) mutable {
-    list_reassignments(context, caller, *request, std::move(responder));
-  });
+  if (co_await for_each_item(context, caller, partitions.size(), Concurrency::kLookups, list)) responder.send(response);
 }
 
 }  // namespace walrus::kafka

@@ -9,7 +9,9 @@
 
 namespace walrus::kafka {
 
-void handle_alter_reassignments(const Context&, const Caller&, Owned<AlterPartitionReassignmentsRequest>, Responder);
-void handle_list_reassignments(const Context&, const Caller&, Owned<ListPartitionReassignmentsRequest>, Responder);
+io::Flow<> handle_alter_reassignments(const Context&, const Caller&, const AlterPartitionReassignmentsRequest&,
+                                      Responder);
+io::Flow<> handle_list_reassignments(const Context&, const Caller&, const ListPartitionReassignmentsRequest&,
+                                     Responder);
 
 }  // namespace walrus::kafka

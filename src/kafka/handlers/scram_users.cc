@@ -64,20 +64,18 @@ void add(UserChange& change, const AlterUserScramCredentialsRequest::Upsertion& 
   change.name(upsertion.mechanism);
 }
 
-void alter_user(const Context& context, const Caller& caller, metadata::SetUser change,
-                AlterUserScramCredentialsResponse::Result& user_response, Steps& steps) {
+io::Flow<> alter_user(const Context& context, const Caller& caller, metadata::SetUser change,
+                      AlterUserScramCredentialsResponse::Result& user_response) {
   const admin::Call call = admin_call(context, caller, "change passwords of user " + user_response.user);
-  if (!authorize_first(call, access::Action::kAlterCluster, {}, user_response)) return;
+  if (!authorize_first(call, access::Action::kAlterCluster, {}, user_response)) co_return;
   if (user_response.user.empty() || !is_utf8(user_response.user)) {
     user_response.error = KafkaError::kUnacceptableCredential;
   }
-  if (user_response.error != KafkaError::kNone) return;
+  if (user_response.error != KafkaError::kNone) co_return;
   change.set_name(user_response.user);
-  admin::set_user(call, std::move(change), [&user_response, done = steps.call()](const Status& outcome) {
-    if (!outcome) refuse(user_response, outcome.error());
-    if (!outcome && outcome.error().code == ErrorCode::kNotFound) user_response.error = KafkaError::kResourceNotFound;
-    done();
-  });
+  const Status outcome = co_await admin::set_user(call, std::move(change));
+  note_outcome(user_response, outcome);
+  if (!outcome && outcome.error().code == ErrorCode::kNotFound) user_response.error = KafkaError::kResourceNotFound;
 }
 
 }  // namespace
@@ -106,21 +104,19 @@ void handle_describe_scram_users(const Context& context, const Caller& caller,
   responder.send(response);
 }
 
-void handle_alter_scram_users(const Context& context, const Caller& caller,
-                              const AlterUserScramCredentialsRequest& request, Responder responder) {
+io::Flow<> handle_alter_scram_users(const Context& context, const Caller& caller,
+                                    const AlterUserScramCredentialsRequest& request, Responder responder) {
   std::map<std::string, UserChange> changes;
   for (const auto& deletion : request.deletions) add(changes[std::string(deletion.name)], deletion);
   for (const auto& upsertion : request.upsertions) add(changes[std::string(upsertion.name)], upsertion);
-  AlterUserScramCredentialsResponse outline;
-  for (const auto& [name, change] : changes) outline.results.push_back({.user = name, .error = change.error});
-  const std::size_t count = outline.results.size();
-  auto alter = [&context, changes = std::move(changes)](const Caller& requester,
-                                                        AlterUserScramCredentialsResponse& response, std::size_t i,
-                                                        Steps& steps) mutable {
-    alter_user(context, requester, std::move(changes[response.results[i].user].command), response.results[i], steps);
+  AlterUserScramCredentialsResponse response;
+  for (const auto& [name, change] : changes) response.results.push_back({.user = name, .error = change.error});
+  const auto alter = [&](std::size_t i) {
+    return alter_user(context, caller, std::move(changes[response.results[i].user].command), response.results[i]);
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kUserChanges,
-                   std::move(alter));
+  if (co_await for_each_item(context, caller, response.results.size(), Concurrency::kUserChanges, alter)) {
+    responder.send(response);
+  }
 }
 
 }  // namespace walrus::kafka

@@ -7,16 +7,9 @@
 #include <memory>
 
 #include "io/loop.h"
+#include "kafka/handlers/items.h"
 
 namespace walrus::kafka {
-
-/// Max items per loop iteration, and max calls in flight, by the cost of an item.
-enum class Concurrency : std::size_t {
-  kUserChanges = 1,  ///< each item makes every node copy all users and ACLs
-  kScans = 4,        ///< each item is a scan, for example of all ACLs
-  kChanges = 64,     ///< each item is a Raft command, or another asynchronous call
-  kLookups = 256,
-};
 
 class Steps : public std::enable_shared_from_this<Steps> {
  public:

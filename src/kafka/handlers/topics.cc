@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,6 +18,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/partitions.h"
 #include "kafka/replica_assignments.h"
+#include "metadata/await_barrier.h"
 #include "metadata/state/backup/backup.h"
 #include "metadata/state/nodes/health.h"
 
@@ -121,29 +123,26 @@ void describe_new_topic(const Context& context, const Caller& caller, const meta
   }
 }
 
-void create_one(const Context& context, const Caller& caller, const CreateTopicsRequest::Topic& topic_request,
-                bool only_validate, CreateTopicsResponse::Topic& topic_response, Steps& steps) {
+io::Flow<> create_one(const Context& context, const Caller& caller, const CreateTopicsRequest::Topic& topic_request,
+                      bool only_validate, CreateTopicsResponse::Topic& topic_response) {
+  if (topic_response.error != KafkaError::kNone) co_return;
   const admin::Call call = admin_call(context, caller, "create topic " + topic_response.name, only_validate);
-  if (!authorize_first(call, Action::kCreateTopic, topic_response.name, topic_response)) return;
+  if (!authorize_first(call, Action::kCreateTopic, topic_response.name, topic_response)) co_return;
   auto topic = new_topic(*context.metadata.view(), topic_request, topic_response);
   const bool assigned = !topic_request.assignments.empty();
-  if (!topic || !has_enough_nodes(context, *context.metadata.view(), *topic, assigned, topic_response)) return;
-  auto on_created = [&context, caller, &topic_response,
-                     done = steps.call()](const Result<metadata::TopicPtr>& created) {
-    const metadata::ViewPtr view = context.metadata.view();
-    if (created) {
-      describe_new_topic(context, caller, **created, topic_response);
-    } else {
-      refuse_call(topic_response, created.error(), true);
-    }
-    if (created && (*created)->id != PartitionId()) topic_response.id = topic_uuid(*view, **created);
-    // Scripts match Kafka's wording.
-    if (topic_response.error == KafkaError::kTopicAlreadyExists && find_topic(*view, topic_response.name)) {
-      topic_response.message = "Topic '" + topic_response.name + "' already exists.";
-    }
-    done();
-  };
-  admin::create_topic(call, *std::move(topic), context.options.topic_defaults, std::move(on_created));
+  if (!topic || !has_enough_nodes(context, *context.metadata.view(), *topic, assigned, topic_response)) co_return;
+  const auto created = co_await admin::create_topic(call, *std::move(topic), context.options.topic_defaults);
+  const metadata::ViewPtr view = context.metadata.view();
+  if (created) {
+    describe_new_topic(context, caller, **created, topic_response);
+    if ((*created)->id != PartitionId()) topic_response.id = topic_uuid(*view, **created);
+    co_return;
+  }
+  refuse_call(topic_response, created.error(), true);
+  // Scripts match Kafka's wording.
+  if (topic_response.error == KafkaError::kTopicAlreadyExists && find_topic(*view, topic_response.name)) {
+    topic_response.message = "Topic '" + topic_response.name + "' already exists.";
+  }
 }
 
 /// One response entry for each distinct topic of the request.
@@ -165,146 +164,142 @@ DeleteTopicsResponse outline_deletions(const DeleteTopicsRequest& request) {
   return outline;
 }
 
-/// REQUIRES: the view has all changes that were acknowledged before the request.
-void delete_one(const Context& context, const Caller& caller, DeleteTopicsResponse::Topic& topic_response,
-                Steps& steps) {
+/// `caught_up`: whether the view has all changes that were acknowledged before the request.
+io::Flow<> delete_one(const Context& context, const Caller& caller, const Status& caught_up,
+                      DeleteTopicsResponse::Topic& topic_response) {
+  if (topic_response.error != KafkaError::kNone) co_return;
+  if (!caught_up) co_return refuse(topic_response, caught_up.error());
   const metadata::ViewPtr view = context.metadata.view();
   const metadata::TopicPtr topic =
       topic_response.name ? find_topic(*view, *topic_response.name) : find_topic(*view, topic_response.id);
   if (!topic_response.name && !topic) {
-    return refuse(topic_response, KafkaError::kUnknownTopicId, "there is no topic with this id");
+    co_return refuse(topic_response, KafkaError::kUnknownTopicId, "there is no topic with this id");
   }
   const std::string name = topic_response.name ? *topic_response.name : topic->name;
   const bool sees =
       caller.may(Operation::kDelete, Resource::kCluster) || caller.may(Operation::kDescribe, Resource::kTopic, name);
   if (sees) topic_response.name = name;
-  if (sees && !topic) return refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});
+  if (sees && !topic) co_return refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});
   const admin::Call call = admin_call(context, caller, "delete topic " + name);
   if (!authorize_first(call, Action::kDeleteTopic, name, topic_response) ||
       (!sees && !authorize_first(call, Action::kDescribeTopic, name, topic_response))) {
     if (!topic_response.name) topic_response.message.reset();  // the message would reveal the name
-    return;
+    co_return;
   }
-  if (!topic) return refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});
+  if (!topic) co_return refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});
   topic_response.id = topic_uuid(*view, *topic);
-  admin::delete_topic(call, name, topic->id, end_step(topic_response, steps, true));
+  note_outcome(topic_response, co_await admin::delete_topic(call, name, topic->id), true);
+}
+
+io::Flow<> add_partitions(const Context& context, const Caller& caller,
+                          const CreatePartitionsRequest::Topic& topic_request, bool only_validate,
+                          CreatePartitionsResponse::Topic& topic_response) {
+  if (topic_response.error != KafkaError::kNone) co_return;
+  const metadata::TopicPtr topic = find_topic(*context.metadata.view(), topic_request.name);
+  const admin::Call call = admin_call(context, caller, "add partitions to topic " + topic_response.name);
+  if (!authorize_first(call, Action::kAlterTopic, topic_request.name, topic_response)) co_return;
+  const bool in_range = std::cmp_greater(topic_request.count, topic ? topic->partitions : 0) &&
+                        std::cmp_less_equal(topic_request.count, limits::kMaxPartitions);
+  if (!topic && (!valid_topic(topic_request.name) || only_validate || !in_range || topic_request.assignments)) {
+    refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});
+  } else if (!in_range) {
+    refuse(topic_response, KafkaError::kInvalidPartitions,
+           fmt::format("the topic has {} partitions, and can only get more, up to {}", topic->partitions,
+                       limits::kMaxPartitions));
+  } else if (const Status fits = check_assignment(*context.metadata.view(), topic, topic_request); !fits) {
+    refuse(topic_response, KafkaError::kInvalidReplicaAssignment, fits.error().detail);
+  } else if (!only_validate) {
+    const admin::TopicChange change{.partitions = static_cast<std::uint32_t>(topic_request.count)};
+    note_outcome(topic_response,
+                 co_await admin::alter_topic(call, topic_response.name, change, context.options.topic_defaults), true);
+  }
+}
+
+io::Flow<> delete_records(const Context& context, const Caller& caller, std::string_view topic,
+                          const DeleteRecordsRequest::Partition& partition_request,
+                          DeleteRecordsResponse::Partition& partition_response) {
+  const admin::Call call = admin_call(
+      context, caller, fmt::format("delete records of topic {} partition {}", topic, partition_request.index));
+  if (!authorize_first(call, Action::kDeleteRecords, topic, partition_response)) co_return;
+  const metadata::PartitionPtr partition = find_partition(*context.metadata.view(), topic, partition_request.index);
+  if (!partition) co_return refuse(partition_response, KafkaError::kUnknownTopicOrPartition, {});
+  const auto end = co_await io::completion<Result<broker::PartitionReader::Found>>(
+      [&](auto done) { context.reader.find_end(partition->name, done); });
+  if (!end) co_return refuse_call(partition_response, end.error(), true);
+  // Clients also pass their own negative markers for "no offset" and "the beginning". As unsigned numbers they lie past
+  // the end, and are rejected.
+  const bool all = partition_request.before == DeleteRecordsRequest::kHighWatermark;
+  const admin::RecordDeletion deletion{
+      .partition = partition->name,
+      .before = all ? end->offset : Offset(static_cast<std::uint64_t>(partition_request.before)),
+      .high_watermark = end->offset,
+      .id = partition->id};
+  const Result<Offset> start = co_await admin::delete_records(call, deletion);
+  if (!start) co_return refuse_call(partition_response, start.error(), true);
+  partition_response.start_offset = static_cast<std::int64_t>(start->value());
 }
 
 }  // namespace
 
-void handle_create_topics(const Context& context, const Caller& caller, Owned<CreateTopicsRequest> request,
-                          Responder responder) {
-  CreateTopicsResponse outline;
+io::Flow<> handle_create_topics(const Context& context, const Caller& caller, const CreateTopicsRequest& request,
+                                Responder responder) {
+  CreateTopicsResponse response;
   std::vector<std::size_t> request_indexes;  // one for each topic of the response
   std::map<std::string_view, std::size_t> index_by_topic;
-  for (std::size_t i = 0; i < request->topics.size(); ++i) {
-    const auto [entry, first] = index_by_topic.try_emplace(request->topics[i].name, request_indexes.size());
+  for (std::size_t i = 0; i < request.topics.size(); ++i) {
+    const auto [entry, first] = index_by_topic.try_emplace(request.topics[i].name, request_indexes.size());
     if (!first) {
-      refuse(outline.topics[entry->second], KafkaError::kInvalidRequest, "the request names it more than once");
+      refuse(response.topics[entry->second], KafkaError::kInvalidRequest, "the request names it more than once");
       continue;
     }
     request_indexes.push_back(i);
-    outline.topics.push_back({.name = std::string(entry->first)});
+    response.topics.push_back({.name = std::string(entry->first)});
   }
-  const std::size_t count = request_indexes.size();
-  auto create = [&context, request, request_indexes = std::move(request_indexes)](
-                    const Caller& requester, CreateTopicsResponse& response, std::size_t i, Steps& steps) {
-    if (response.topics[i].error != KafkaError::kNone) return;
-    create_one(context, requester, request->topics[request_indexes[i]], request->only_validate, response.topics[i],
-               steps);
+  const auto create = [&](std::size_t i) {
+    return create_one(context, caller, request.topics[request_indexes[i]], request.only_validate, response.topics[i]);
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kChanges,
-                   std::move(create));
+  if (co_await for_each_item(context, caller, response.topics.size(), Concurrency::kChanges, create)) {
+    responder.send(response);
+  }
 }
 
-void handle_delete_topics(const Context& context, const Caller& caller, const DeleteTopicsRequest& request,
-                          Responder responder) {
+io::Flow<> handle_delete_topics(const Context& context, const Caller& caller, const DeleteTopicsRequest& request,
+                                Responder responder) {
   // An unauthorized client must not cost a Raft round trip.
-  const metadata::ViewPtr view = context.metadata.view();
   const bool needs_barrier = std::ranges::any_of(request.topics, [&](const DeleteTopicsRequest::Topic& topic) {
     if (caller.may(Operation::kDelete, Resource::kCluster)) return true;
-    return topic.name ? caller.may(Operation::kDelete, Resource::kTopic, *topic.name) : is_ahead_of(*view, topic.id);
+    return topic.name ? caller.may(Operation::kDelete, Resource::kTopic, *topic.name)
+                      : is_ahead_of(*context.metadata.view(), topic.id);
   });
-  auto remove_all = [&context, caller, outline = outline_deletions(request),
-                     responder = std::move(responder)](const Status& current) mutable {
-    const std::size_t count = outline.topics.size();
-    respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kChanges,
-                     [&context, current](const Caller& requester, auto& response, std::size_t i, Steps& steps) {
-                       DeleteTopicsResponse::Topic& topic_response = response.topics[i];
-                       if (topic_response.error != KafkaError::kNone) return;
-                       if (!current) return refuse(topic_response, current.error());
-                       delete_one(context, requester, topic_response, steps);
-                     });
-  };
-  if (needs_barrier) return context.metadata.barrier(std::move(remove_all));
-  remove_all({});
+  Status caught_up;
+  if (needs_barrier) caught_up = co_await metadata::await_barrier(context.metadata);
+  DeleteTopicsResponse response = outline_deletions(request);
+  const auto remove = [&](std::size_t i) { return delete_one(context, caller, caught_up, response.topics[i]); };
+  if (co_await for_each_item(context, caller, response.topics.size(), Concurrency::kChanges, remove)) {
+    responder.send(response);
+  }
 }
 
-void handle_create_partitions(const Context& context, const Caller& caller, Owned<CreatePartitionsRequest> request,
-                              Responder responder) {
-  CreatePartitionsResponse outline;
-  for (const auto& topic : request->topics) outline.topics.push_back({.name = std::string(topic.name)});
-  refuse_repeated(outline.topics);
-  auto grow = [&context, request](const Caller& requester, CreatePartitionsResponse& response, std::size_t i,
-                                  Steps& steps) {
-    const CreatePartitionsRequest::Topic& topic_request = request->topics[i];
-    CreatePartitionsResponse::Topic& topic_response = response.topics[i];
-    if (topic_response.error != KafkaError::kNone) return;
-    const metadata::TopicPtr topic = find_topic(*context.metadata.view(), topic_request.name);
-    const admin::Call call = admin_call(context, requester, "add partitions to topic " + topic_response.name);
-    if (!authorize_first(call, Action::kAlterTopic, topic_request.name, topic_response)) return;
-    const bool in_range = std::cmp_greater(topic_request.count, topic ? topic->partitions : 0) &&
-                          std::cmp_less_equal(topic_request.count, limits::kMaxPartitions);
-    if (!topic &&
-        (!valid_topic(topic_request.name) || request->only_validate || !in_range || topic_request.assignments)) {
-      refuse(topic_response, Error{ErrorCode::kTopicNotFound, {}});
-    } else if (!in_range) {
-      refuse(topic_response, KafkaError::kInvalidPartitions,
-             fmt::format("the topic has {} partitions, and can only get more, up to {}", topic->partitions,
-                         limits::kMaxPartitions));
-    } else if (const Status fits = check_assignment(*context.metadata.view(), topic, topic_request); !fits) {
-      refuse(topic_response, KafkaError::kInvalidReplicaAssignment, fits.error().detail);
-    } else if (!request->only_validate) {
-      admin::alter_topic(call, topic_response.name, {.partitions = static_cast<std::uint32_t>(topic_request.count)},
-                         context.options.topic_defaults, end_step(topic_response, steps, true));
-    }
+io::Flow<> handle_create_partitions(const Context& context, const Caller& caller,
+                                    const CreatePartitionsRequest& request, Responder responder) {
+  CreatePartitionsResponse response;
+  for (const auto& topic : request.topics) response.topics.push_back({.name = std::string(topic.name)});
+  refuse_repeated(response.topics);
+  const auto grow = [&](std::size_t i) {
+    return add_partitions(context, caller, request.topics[i], request.only_validate, response.topics[i]);
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), request->topics.size(),
-                   Concurrency::kChanges, grow);
+  if (co_await for_each_item(context, caller, request.topics.size(), Concurrency::kChanges, grow)) {
+    responder.send(response);
+  }
 }
 
-void handle_delete_records(const Context& context, const Caller& caller, Owned<DeleteRecordsRequest> request,
-                           Responder responder) {
-  auto trim = [&context](const Caller& requester, std::string_view topic,
-                         const DeleteRecordsRequest::Partition& partition_request,
-                         DeleteRecordsResponse::Partition& partition_response, Steps& steps) {
-    const admin::Call call = admin_call(
-        context, requester, fmt::format("delete records of topic {} partition {}", topic, partition_request.index));
-    if (!authorize_first(call, Action::kDeleteRecords, topic, partition_response)) return;
-    const metadata::PartitionPtr partition = find_partition(*context.metadata.view(), topic, partition_request.index);
-    if (!partition) return refuse(partition_response, KafkaError::kUnknownTopicOrPartition, {});
-    auto on_deleted = [&partition_response, end = steps.call()](const Result<Offset>& start) {
-      if (start) partition_response.start_offset = static_cast<std::int64_t>(start->value());
-      if (!start) refuse_call(partition_response, start.error(), true);
-      end();
-    };
-    context.reader.find_end(
-        partition->name, [call, partition, before = partition_request.before,
-                          done = std::move(on_deleted)](const Result<broker::PartitionReader::Found>& found) {
-          if (!found) return done(fail(found.error()));
-          // Clients also pass their own negative markers for "no offset" and "the beginning". As unsigned numbers they
-          // lie past the end, and are rejected.
-          const bool all = before == DeleteRecordsRequest::kHighWatermark;
-          admin::delete_records(call,
-                                {.partition = partition->name,
-                                 .before = all ? found->offset : Offset(static_cast<std::uint64_t>(before)),
-                                 .high_watermark = found->offset,
-                                 .id = partition->id},
-                                done);
-        });
-  };
-  respond_per_partition<DeleteRecordsResponse>(context, caller, std::move(request), std::move(responder),
-                                               Concurrency::kChanges, trim);
+io::Flow<> handle_delete_records(const Context& context, const Caller& caller, const DeleteRecordsRequest& request,
+                                 Responder responder) {
+  auto response = outline_response<DeleteRecordsResponse>(request);
+  const auto trim = std::bind_front(delete_records, std::cref(context), std::cref(caller));
+  if (co_await for_each_partition(context, caller, request, response, Concurrency::kChanges, trim)) {
+    responder.send(response);
+  }
 }
 
 }  // namespace walrus::kafka

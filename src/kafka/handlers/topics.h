@@ -6,16 +6,16 @@
 
 namespace walrus::kafka {
 
-void handle_create_topics(const Context& context, const Caller& caller, Owned<CreateTopicsRequest> request,
-                          Responder responder);
+io::Flow<> handle_create_topics(const Context& context, const Caller& caller, const CreateTopicsRequest& request,
+                                Responder responder);
 
-void handle_delete_topics(const Context& context, const Caller& caller, const DeleteTopicsRequest& request,
-                          Responder responder);
+io::Flow<> handle_delete_topics(const Context& context, const Caller& caller, const DeleteTopicsRequest& request,
+                                Responder responder);
 
-void handle_create_partitions(const Context& context, const Caller& caller, Owned<CreatePartitionsRequest> request,
-                              Responder responder);
+io::Flow<> handle_create_partitions(const Context& context, const Caller& caller,
+                                    const CreatePartitionsRequest& request, Responder responder);
 
-void handle_delete_records(const Context& context, const Caller& caller, Owned<DeleteRecordsRequest> request,
-                           Responder responder);
+io::Flow<> handle_delete_records(const Context& context, const Caller& caller, const DeleteRecordsRequest& request,
+                                 Responder responder);
 
 }  // namespace walrus::kafka

@@ -39,10 +39,11 @@ void abort_in_partition(const Context& context, const Caller& caller, const Writ
     return refuse(result, KafkaError::kInvalidProducerEpoch, {});
   }
   const admin::Call call = admin_call(context, caller, "abort the transaction of " + *open.transactional_id);
-  context.transactions.abort(open, admin::audited(call, [&result, end = steps.call()](const Status& aborted) {
-                               if (!aborted) refuse(result, aborted.error());
-                               end();
-                             }));
+  context.transactions.abort(open, [call, &result, end = steps.call()](const Status& aborted) {
+    call.audit(aborted);
+    if (!aborted) refuse(result, aborted.error());
+    end();
+  });
 }
 
 std::vector<DescribeProducersResponse::Producer> producers_in(const peer::ProducersReply& table, std::int64_t now_ms) {

@@ -96,14 +96,13 @@ Result<MirrorsQuery> parse_mirrors_query(std::string_view text) {
   }
 }
 
-void list_mirrors(const admin::Call& call, std::string_view options, const io::Loop& loop, TextDone done) {
-  const auto query = parse_mirrors_query(options);
-  if (!query) return done(fail(query.error()));
-  auto encode = [call, query = *query, &loop](const metadata::ViewPtr& view) {
-    if (query.promotions) return api::json_text(api::promotions_json(admin::list_promotions(call, *view, query.topic)));
-    return api::json_text(api::mirrors_json(admin::describe_mirrors(call, *view, loop.wall_ms(), query.topic)));
-  };
-  admin::current_view(call, access::Action::kDescribeCluster, {}, encoded_by(std::move(encode), std::move(done)));
+TextFlow list_mirrors(const admin::Call& call, std::string_view options, const io::Loop& loop) {
+  WALRUS_CO_ASSIGN(const MirrorsQuery query, parse_mirrors_query(options));
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kDescribeCluster));
+  if (query.promotions) {
+    co_return api::json_text(api::promotions_json(admin::list_promotions(call, *view, query.topic)));
+  }
+  co_return api::json_text(api::mirrors_json(admin::describe_mirrors(call, *view, loop.wall_ms(), query.topic)));
 }
 
 }  // namespace
@@ -145,50 +144,44 @@ Result<admin::Verification> parse_verification(std::string_view text) {
   return verification;
 }
 
-void execute_mirror_request(const admin::Call& call, const protocol::Request& request, admin::MirrorSources* sources,
-                            const io::Loop& loop, TextDone done) {
-  if (request.verb == protocol::Verb::kMirrors) return list_mirrors(call, request.payload, loop, std::move(done));
-  if (sources == nullptr) return done(fail(ErrorCode::kUnsupported, "MIRROR"));
+TextFlow execute_mirror_request(const admin::Call& call, const protocol::Request& request,
+                                admin::MirrorSources* sources, const io::Loop& loop) {
+  if (request.verb == protocol::Verb::kMirrors) co_return co_await list_mirrors(call, request.payload, loop);
+  if (sources == nullptr) co_return fail(ErrorCode::kUnsupported, "MIRROR");
   std::string_view rest = request.payload;
   const std::string action = upper_case(protocol::take_word(rest));
   if (action == "PROMOTE") {
-    auto promotion = parse_promotion(rest);
-    if (!promotion) return done(fail(promotion.error()));
-    auto encode = [](const admin::Promoted& promoted) { return api::json_text(api::promoted_json(promoted)); };
-    auto now_ms = [&loop] { return loop.wall_ms(); };
-    return admin::promote_topics(call, *sources, *std::move(promotion), now_ms, encoded_by(encode, std::move(done)));
+    WALRUS_CO_ASSIGN(const admin::Promotion promotion, parse_promotion(rest));
+    WALRUS_CO_ASSIGN(const admin::Promoted promoted, co_await admin::promote_topics(call, *sources, promotion, loop));
+    co_return api::json_text(api::promoted_json(promoted));
   }
   if (action == "VERIFY") {
-    auto verification = parse_verification(rest);
-    if (!verification) return done(fail(verification.error()));
-    auto encode = [](const admin::VerifyReport& report) { return api::json_text(api::verify_report_json(report)); };
-    return admin::verify_topics(call, *sources, *std::move(verification), encoded_by(encode, std::move(done)));
+    WALRUS_CO_ASSIGN(const admin::Verification verification, parse_verification(rest));
+    WALRUS_CO_ASSIGN(const admin::VerifyReport report, co_await admin::verify_topics(call, *sources, verification));
+    co_return api::json_text(api::verify_report_json(report));
   }
-  std::string name(protocol::take_word(rest));
+  const std::string name(protocol::take_word(rest));
   if (action == "ADD" || action == "ALTER") {
-    auto change = parse_mirror_change(rest);
-    if (!change) return done(fail(change.error()));
-    change->is_new = action == "ADD";
-    if (change->start_ms == kStartAtLatest) change->start_ms = loop.wall_ms();
-    if (change->start_ms > loop.wall_ms()) return done(fail(ErrorCode::kInvalidArgument, "start_at is in the future"));
-    auto encode = [](std::size_t topics) { return std::to_string(topics); };
-    return admin::configure_mirror(call, *sources, std::move(name), *std::move(change),
-                                   encoded_by(encode, std::move(done)));
+    WALRUS_CO_ASSIGN(admin::MirrorChange change, parse_mirror_change(rest));
+    change.is_new = action == "ADD";
+    if (change.start_ms == kStartAtLatest) change.start_ms = loop.wall_ms();
+    if (change.start_ms > loop.wall_ms()) co_return fail(ErrorCode::kInvalidArgument, "start_at is in the future");
+    WALRUS_CO_ASSIGN(const std::size_t topics, co_await admin::configure_mirror(call, *sources, name, change));
+    co_return std::to_string(topics);
   }
   if (action == "REVERSE") {
-    auto options = parse_reverse_options(rest);
-    if (!options) return done(fail(options.error()));
-    auto encode = [](const admin::ReversalReport& report) { return api::json_text(api::reversal_report_json(report)); };
-    return admin::reverse_mirror(call, *sources, std::move(name), std::move(options->change), options->timeout,
-                                 encoded_by(encode, std::move(done)));
+    WALRUS_CO_ASSIGN(const ReverseOptions options, parse_reverse_options(rest));
+    WALRUS_CO_ASSIGN(const admin::ReversalReport report,
+                     co_await admin::reverse_mirror(call, *sources, name, options.change, options.timeout));
+    co_return api::json_text(api::reversal_report_json(report));
   }
-  if (const std::string_view more = protocol::take_word(rest); !more.empty()) return done(protocol::unknown_word(more));
-  if (action == "PAUSE") return admin::pause_mirror(call, std::move(name), plain_ok(std::move(done)));
-  if (action == "RESUME") return admin::resume_mirror(call, std::move(name), plain_ok(std::move(done)));
-  if (action == "REMOVE") return admin::remove_mirror(call, std::move(name), plain_ok(std::move(done)));
-  if (action == "SKIP") return admin::skip_missing(call, std::move(name), plain_ok(std::move(done)));
-  done(fail(ErrorCode::kInvalidArgument,
-            "MIRROR takes ADD, ALTER, PAUSE, RESUME, SKIP, VERIFY, PROMOTE, REVERSE or REMOVE"));
+  if (const std::string_view more = protocol::take_word(rest); !more.empty()) co_return protocol::unknown_word(more);
+  if (action == "PAUSE") co_return plain_ok(co_await admin::pause_mirror(call, name));
+  if (action == "RESUME") co_return plain_ok(co_await admin::resume_mirror(call, name));
+  if (action == "REMOVE") co_return plain_ok(co_await admin::remove_mirror(call, name));
+  if (action == "SKIP") co_return plain_ok(co_await admin::skip_missing(call, name));
+  co_return fail(ErrorCode::kInvalidArgument,
+                 "MIRROR takes ADD, ALTER, PAUSE, RESUME, SKIP, VERIFY, PROMOTE, REVERSE or REMOVE");
 }
 
 }  // namespace walrus::text

@@ -49,16 +49,16 @@ std::string nodes_json(const metadata::ViewPtr& view) {
 
 }  // namespace
 
-void execute_node_request(const admin::Call& call, const protocol::Request& request, TextDone done) {
+TextFlow execute_node_request(const admin::Call& call, const protocol::Request& request) {
   const auto options = request.get<protocol::NodeOptions>();
-  switch (request.verb) {
-    case protocol::Verb::kDrain:
-      return admin::set_draining(call, options.node, !options.cancel, plain_ok(std::move(done)));
-    case protocol::Verb::kRemove:
-      return admin::remove_node(call, options.node, options.lose_data, plain_ok(std::move(done)));
-    default:
-      return admin::current_view(call, access::Action::kDescribeCluster, {}, encoded_by(nodes_json, std::move(done)));
+  if (request.verb == protocol::Verb::kDrain) {
+    co_return plain_ok(co_await admin::set_draining(call, options.node, !options.cancel));
   }
+  if (request.verb == protocol::Verb::kRemove) {
+    co_return plain_ok(co_await admin::remove_node(call, options.node, options.lose_data));
+  }
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kDescribeCluster));
+  co_return nodes_json(view);
 }
 
 }  // namespace walrus::text

@@ -1,9 +1,8 @@
 // The verbs with which operators see and change the cluster: each is decoded into a call of admin/, and its result is
-// encoded as the text after "OK ". Loop thread only.
+// encoded as the text after "OK ". The arguments outlive the flows. Loop thread only.
 #pragma once
 
 #include <chrono>
-#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -16,41 +15,22 @@
 #include "io/loop.h"
 #include "metadata/state/access/access.h"
 #include "protocol/text.h"
+#include "text/request_flow.h"
 
 namespace walrus::text {
 
-/// An empty text is a plain OK.
-using TextDone = std::move_only_function<void(Result<std::string>)>;
-
-/// For a call whose only result is that it succeeded.
-inline io::Done plain_ok(TextDone done) {
-  return [done = std::move(done)](const Status& status) mutable {
-    if (!status) return done(fail(status.error()));
-    done(std::string());
-  };
-}
-
-/// For a call with a result: `encode(value)` gives the text.
-auto encoded_by(auto encode, TextDone done) {
-  return [encode = std::move(encode), done = std::move(done)](const auto& result) mutable {
-    if (!result) return done(fail(result.error()));
-    done(encode(*result));
-  };
-}
-
 /// REGISTER, TOPICS, DESCRIBE, ALTER, TRIM, DELETE, RECOVER
-void execute_topic_request(const admin::Call& call, const protocol::Request& request,
-                           const admin::TopicDefaults& defaults, TextDone done);
+TextFlow execute_topic_request(const admin::Call& call, const protocol::Request& request,
+                               admin::TopicDefaults defaults);
 /// NODES, DRAIN, REMOVE
-void execute_node_request(const admin::Call& call, const protocol::Request& request, TextDone done);
+TextFlow execute_node_request(const admin::Call& call, const protocol::Request& request);
 /// TRANSACTIONS, ABORT
-void execute_transaction_request(const admin::Call& call, const protocol::Request& request, const io::Loop& loop,
-                                 TextDone done);
+TextFlow execute_transaction_request(const admin::Call& call, const protocol::Request& request, const io::Loop& loop);
 /// MIRRORS, MIRROR. Without `sources` nothing can be changed.
-void execute_mirror_request(const admin::Call& call, const protocol::Request& request, admin::MirrorSources* sources,
-                            const io::Loop& loop, TextDone done);
+TextFlow execute_mirror_request(const admin::Call& call, const protocol::Request& request,
+                                admin::MirrorSources* sources, const io::Loop& loop);
 /// USERS, SETUSER, DELUSER, RIGHTS, GRANT, REVOKE
-void execute_user_request(const admin::Call& call, const protocol::Request& request, TextDone done);
+TextFlow execute_user_request(const admin::Call& call, const protocol::Request& request);
 
 /// What MIRROR ADD and MIRROR ALTER say after the name.
 Result<admin::MirrorChange> parse_mirror_change(std::string_view text);

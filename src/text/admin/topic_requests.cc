@@ -71,45 +71,50 @@ Result<std::string> partition_json(const metadata::View& view, const std::string
 
 }  // namespace
 
-void execute_topic_request(const admin::Call& call, const protocol::Request& request,
-                           const admin::TopicDefaults& defaults, TextDone done) {
-  std::string name(request.topic);
+TextFlow execute_topic_request(const admin::Call& call, const protocol::Request& request,
+                               admin::TopicDefaults defaults) {
+  const std::string name(request.topic);
   const auto options = request.get<protocol::TopicOptions>();
-  const auto change = api::change_from(options, protocol::parse_topic_configs(request.payload));
-  if (!change) return done(fail(change.error()));
+  WALRUS_CO_ASSIGN(const admin::TopicChange change,
+                   api::change_from(options, protocol::parse_topic_configs(request.payload)));
   switch (request.verb) {
-    case protocol::Verb::kRegister:
-      return admin::create_topic(call,
-                                 {.name = std::move(name),
-                                  .partitions = options.partitions,
-                                  .replicas = options.replicas,
-                                  .segment_entries = options.segment_entries.value_or(0),
-                                  .settings = change->settings,
-                                  .configs = change->configs ? change->configs->set : metadata::TopicConfigs(),
-                                  .rotates_leader = true,
-                                  .if_missing = true},
-                                 defaults, encoded_by([](const auto&) { return std::string(); }, std::move(done)));
-    case protocol::Verb::kTopics:
-      return admin::list_topics(call, std::string(request.name), request.get<protocol::TopicPage>().max,
-                                encoded_by(topics_json, std::move(done)));
-    case protocol::Verb::kDescribe:
-      return admin::current_view(
-          call, access::Action::kDescribeTopic, name,
-          encoded_by([name](const metadata::ViewPtr& view) { return partition_json(*view, name); }, std::move(done)));
+    case protocol::Verb::kRegister: {
+      admin::NewTopic topic{.name = name,
+                            .partitions = options.partitions,
+                            .replicas = options.replicas,
+                            .segment_entries = options.segment_entries.value_or(0),
+                            .settings = change.settings,
+                            .configs = change.configs ? change.configs->set : metadata::TopicConfigs(),
+                            .rotates_leader = true,
+                            .if_missing = true};
+      co_return plain_ok(co_await admin::create_topic(call, std::move(topic), defaults));
+    }
+    case protocol::Verb::kTopics: {
+      WALRUS_CO_ASSIGN(
+          const admin::TopicPage page,
+          co_await admin::list_topics(call, std::string(request.name), request.get<protocol::TopicPage>().max));
+      co_return topics_json(page);
+    }
+    case protocol::Verb::kDescribe: {
+      WALRUS_CO_ASSIGN(const metadata::ViewPtr view,
+                       co_await admin::current_view(call, access::Action::kDescribeTopic, name));
+      co_return partition_json(*view, name);
+    }
     case protocol::Verb::kAlter:
-      if (change->configs && options != protocol::TopicOptions{}) {
-        return done(fail(ErrorCode::kInvalidArgument,
-                         "ALTER changes either options or Kafka's configs: send one request for each"));
+      if (change.configs && options != protocol::TopicOptions{}) {
+        co_return fail(ErrorCode::kInvalidArgument,
+                       "ALTER changes either options or Kafka's configs: send one request for each");
       }
-      return admin::alter_topic(call, std::move(name), *change, defaults, plain_ok(std::move(done)));
-    case protocol::Verb::kTrim:
-      return admin::delete_records(
-          call, {.partition = std::move(name), .before = request.get<protocol::TrimOptions>().before},
-          encoded_by([](Offset start) { return std::to_string(start.value()); }, std::move(done)));
+      co_return plain_ok(co_await admin::alter_topic(call, name, change, defaults));
+    case protocol::Verb::kTrim: {
+      const admin::RecordDeletion deletion{.partition = name, .before = request.get<protocol::TrimOptions>().before};
+      WALRUS_CO_ASSIGN(const Offset start, co_await admin::delete_records(call, deletion));
+      co_return std::to_string(start.value());
+    }
     case protocol::Verb::kDelete:
-      return admin::delete_topic(call, std::move(name), std::nullopt, plain_ok(std::move(done)));
+      co_return plain_ok(co_await admin::delete_topic(call, name, std::nullopt));
     default:
-      return admin::recover_partition(call, std::move(name), plain_ok(std::move(done)));
+      co_return plain_ok(co_await admin::recover_partition(call, name));
   }
 }
 

@@ -9,15 +9,12 @@
 
 namespace walrus::text {
 
-void execute_transaction_request(const admin::Call& call, const protocol::Request& request, const io::Loop& loop,
-                                 TextDone done) {
+TextFlow execute_transaction_request(const admin::Call& call, const protocol::Request& request, const io::Loop& loop) {
   if (request.verb == protocol::Verb::kAbort) {
-    return admin::abort_transaction(call, std::string(request.name), std::nullopt, plain_ok(std::move(done)));
+    co_return plain_ok(co_await admin::abort_transaction(call, std::string(request.name), std::nullopt));
   }
-  auto encode = [call, &loop](const metadata::ViewPtr& view) {
-    return api::json_text(api::transactions_json(admin::list_transactions(call, *view), loop.wall_ms()));
-  };
-  admin::current_view(call, access::Action::kListTopics, {}, encoded_by(std::move(encode), std::move(done)));
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kListTopics));
+  co_return api::json_text(api::transactions_json(admin::list_transactions(call, *view), loop.wall_ms()));
 }
 
 }  // namespace walrus::text

@@ -72,27 +72,21 @@ Status parse_resource(std::string_view word, Acl& acl) {
 }
 
 /// Refuses a change whose arguments are invalid, and audits the refusal.
-void reject(const admin::Call& call, const Error& error, TextDone done) {
-  admin::audited(call, plain_ok(std::move(done)))(fail(error));
+Result<std::string> reject(const admin::Call& call, const Error& error) {
+  return call.audited<std::string>(fail(error));
 }
 
-void change_acls(const admin::Call& call, admin::AclChange change, Result<std::vector<Acl>> acls, TextDone done) {
-  if (!acls) return reject(call, acls.error(), std::move(done));
-  admin::change_acls(call, change, *std::move(acls),
-                     [done = plain_ok(std::move(done))](std::size_t, const Status& outcome) mutable { done(outcome); });
+TextFlow change_acls(const admin::Call& call, admin::AclChange change, Result<std::vector<Acl>> acls) {
+  if (!acls) co_return reject(call, acls.error());
+  co_return plain_ok(co_await admin::change_acls(call, change, *std::move(acls)));
 }
 
-void revoke_all(const admin::Call& call, std::string user, TextDone done) {
-  auto revoke = [call, user = std::move(user), done = std::move(done)](const Result<metadata::ViewPtr>& view) mutable {
-    if (!view) return done(fail(view.error()));
-    std::vector<Acl> acls = admin::acls_of(**view);
-    std::erase_if(acls, [&](const Acl& acl) { return acl.user != user; });
-    if (acls.empty()) {
-      return reject(call, {ErrorCode::kNotFound, fmt::format("user {} has no rights", user)}, std::move(done));
-    }
-    change_acls(call, admin::AclChange::kRevoke, std::move(acls), std::move(done));
-  };
-  admin::current_view(call, access::Action::kAlterCluster, {}, std::move(revoke));
+TextFlow revoke_all(const admin::Call& call, std::string user) {
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kAlterCluster));
+  std::vector<Acl> acls = admin::acls_of(*view);
+  std::erase_if(acls, [&](const Acl& acl) { return acl.user != user; });
+  if (acls.empty()) co_return reject(call, {ErrorCode::kNotFound, fmt::format("user {} has no rights", user)});
+  co_return plain_ok(co_await admin::change_acls(call, admin::AclChange::kRevoke, std::move(acls)));
 }
 
 }  // namespace
@@ -154,33 +148,27 @@ Result<std::vector<Acl>> parse_acls(std::string_view user, std::string_view text
   return acls;
 }
 
-void execute_user_request(const admin::Call& call, const protocol::Request& request, TextDone done) {
+TextFlow execute_user_request(const admin::Call& call, const protocol::Request& request) {
   switch (request.verb) {
     case Verb::kSetUser: {
       auto user = parse_user_change(request.name, request.payload);
-      if (!user) return reject(call, user.error(), std::move(done));
-      return admin::set_user(call, *std::move(user), plain_ok(std::move(done)));
+      if (!user) co_return reject(call, user.error());
+      co_return plain_ok(co_await admin::set_user(call, *std::move(user)));
     }
     case Verb::kDelUser:
-      return admin::delete_user(call, std::string(request.name), plain_ok(std::move(done)));
+      co_return plain_ok(co_await admin::delete_user(call, std::string(request.name)));
     case Verb::kGrant:
-      return change_acls(call, admin::AclChange::kGrant, parse_acls(request.name, request.payload), std::move(done));
+      co_return co_await change_acls(call, admin::AclChange::kGrant, parse_acls(request.name, request.payload));
     case Verb::kRevoke:
-      if (request.payload.empty()) return revoke_all(call, user_named(request.name), std::move(done));
-      return change_acls(call, admin::AclChange::kRevoke, parse_acls(request.name, request.payload), std::move(done));
-    case Verb::kUsers: {
-      auto encode = [requires_login = call.authorizer != nullptr &&
-                                      call.authorizer->requires_login()](const metadata::ViewPtr& view) {
-        return api::json_text(api::users_json(view->access(), requires_login));
-      };
-      return admin::current_view(call, access::Action::kDescribeCluster, {}, encoded_by(encode, std::move(done)));
-    }
+      if (request.payload.empty()) co_return co_await revoke_all(call, user_named(request.name));
+      co_return co_await change_acls(call, admin::AclChange::kRevoke, parse_acls(request.name, request.payload));
     default:
-      return admin::current_view(
-          call, access::Action::kDescribeCluster, {},
-          encoded_by([](const metadata::ViewPtr& view) { return api::json_text(api::acls_json(*view)); },
-                     std::move(done)));
+      break;
   }
+  WALRUS_CO_ASSIGN(const metadata::ViewPtr view, co_await admin::current_view(call, access::Action::kDescribeCluster));
+  if (request.verb != Verb::kUsers) co_return api::json_text(api::acls_json(*view));
+  const bool requires_login = call.authorizer != nullptr && call.authorizer->requires_login();
+  co_return api::json_text(api::users_json(view->access(), requires_login));
 }
 
 }  // namespace walrus::text

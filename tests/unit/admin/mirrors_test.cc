@@ -34,7 +34,8 @@ class PausedMirror : public testing::Test {
                     .change = "MIRROR resume east"};
     Status outcome = fail(ErrorCode::kTimedOut);
     testing::internal::CaptureStderr();
-    resume_mirror(call, "east", [&](Status given) { outcome = std::move(given); });
+    io::RunningFlow flow;
+    flow.start(io::then(resume_mirror(call, "east"), [&](Status given) { outcome = std::move(given); }));
     world_.run_ready();
     logged_ = testing::internal::GetCapturedStderr();
     return outcome;

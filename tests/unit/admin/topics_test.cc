@@ -19,11 +19,10 @@ class TopicsOfAnyProtocol : public testing::Test {
     for (const std::uint64_t node : {1, 2, 3}) cluster_.add_node(NodeId(node));
   }
   Result<metadata::TopicPtr> create(NewTopic topic, const TopicDefaults& defaults = {}) {
-    return answer<metadata::TopicPtr>(
-        [&](auto done) { create_topic(call(), std::move(topic), defaults, std::move(done)); });
+    return answer(create_topic(call(), std::move(topic), defaults));
   }
   Result<metadata::TopicPtr> alter(const std::string& topic, TopicChange change) {
-    WALRUS_TRY(answer<void>([&](auto done) { alter_topic(call(), topic, std::move(change), {}, std::move(done)); }));
+    WALRUS_TRY(answer(alter_topic(call(), topic, std::move(change), {})));
     return cluster_.view()->find_topic(topic);
   }
   Result<metadata::TopicPtr> grow(const std::string& topic, std::uint32_t partitions) {
@@ -33,19 +32,16 @@ class TopicsOfAnyProtocol : public testing::Test {
     return alter(topic, {.configs = std::move(change)});
   }
   Result<Offset> delete_before(const std::string& partition, std::uint64_t before, std::uint64_t committed) {
-    return answer<Offset>([&](auto done) {
-      delete_records(call(), {.partition = partition, .before = Offset(before), .high_watermark = Offset(committed)},
-                     std::move(done));
-    });
+    return answer(delete_records(
+        call(), {.partition = partition, .before = Offset(before), .high_watermark = Offset(committed)}));
   }
-  Status remove(const std::string& topic) {
-    return answer<void>([&](auto done) { delete_topic(call(), topic, std::nullopt, std::move(done)); });
-  }
+  Status remove(const std::string& topic) { return answer(delete_topic(call(), topic, std::nullopt)); }
   Call call() { return Call::of_node(client_); }
-  template <class T, class Start>
-  Result<T> answer(Start start) {
+  template <class T>
+  Result<T> answer(io::Flow<Result<T>> flow) {
     std::optional<Result<T>> result;
-    start([&](Result<T> given) { result = std::move(given); });
+    io::RunningFlow running;
+    running.start(io::then(std::move(flow), [&](Result<T> given) { result = std::move(given); }));
     world_.run_ready();
     return result ? std::move(*result) : fail(ErrorCode::kTimedOut);
   }

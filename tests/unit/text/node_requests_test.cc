@@ -37,8 +37,11 @@ class NodesTest : public BrokerTest {
   }
   Result<std::string> ask(Verb verb, protocol::NodeOptions options = {}) {
     std::optional<Result<std::string>> answer;
-    text::execute_node_request(admin::Call::of_node(view_), {.verb = verb, .arguments = options},
-                               [&](Result<std::string> result) { answer = std::move(result); });
+    const admin::Call call = admin::Call::of_node(view_);
+    const protocol::Request request{.verb = verb, .arguments = options};
+    io::FlowSet flows;
+    flows.start(text::execute_node_request(call, request),
+                [&](Result<std::string> result) { answer = std::move(result); });
     run();
     return answer ? std::move(*answer) : fail(ErrorCode::kTimedOut);
   }

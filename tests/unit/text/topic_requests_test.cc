@@ -15,19 +15,25 @@ class TopicsTest : public BrokerTest {
  protected:
   explicit TopicsTest(std::uint64_t segment_entries = 1000) : BrokerTest(2, segment_entries), view_(cluster_, loop_) {}
 
+  void start(const protocol::Request& request, auto done) {
+    const auto serve = [call = admin::Call::of_node(view_)](const protocol::Request& own) {
+      return text::execute_topic_request(call, own, {});
+    };
+    flows_.start(text::with_own_request(request, serve), std::move(done));
+  }
   /// A request as a client writes it.
   Result<std::string> ask(std::string_view text) {
     const auto request = protocol::parse_request(text);
     if (!request) return fail(request.error());
     std::optional<Result<std::string>> answer;
-    text::execute_topic_request(admin::Call::of_node(view_), *request, {},
-                                [&](Result<std::string> result) { answer = std::move(result); });
+    start(*request, [&](Result<std::string> result) { answer = std::move(result); });
     run();
     return answer ? std::move(*answer) : fail(ErrorCode::kTimedOut);
   }
   json ask_json(std::string_view text) { return json::parse(ask(text).value()); }
 
   testing_fakes::FakeMetadataClient view_;
+  io::FlowSet flows_;
 };
 
 class SmallSegments : public TopicsTest {
@@ -118,11 +124,10 @@ TEST_F(TopicsTest, TwoChangesAtATimeBothTakeEffect) {
   int answered = 0;
   for (const char* text :
        {"ALTER logs retention_ms=1", "ALTER logs retention_bytes=2", "ALTER logs retention_records=3"}) {
-    text::execute_topic_request(admin::Call::of_node(view_), *protocol::parse_request(text), {},
-                                [&](const Result<std::string>& done) {
-                                  EXPECT_TRUE(done);
-                                  ++answered;
-                                });
+    start(*protocol::parse_request(text), [&](const Result<std::string>& done) {
+      EXPECT_TRUE(done);
+      ++answered;
+    });
   }
   run();
   ASSERT_EQ(answered, 3);
