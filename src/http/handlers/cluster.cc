@@ -17,21 +17,6 @@
 namespace walrus::http {
 namespace {
 
-/// Audits a change when its handler ends, also when the handler is cancelled because its connection was closed.
-class AuditAtEnd {
- public:
-  explicit AuditAtEnd(admin::Call call) : call_(std::move(call)) {}
-  ~AuditAtEnd() { call_.audit(outcome_); }
-  AuditAtEnd(const AuditAtEnd&) = delete;
-  AuditAtEnd& operator=(const AuditAtEnd&) = delete;
-
-  void set_outcome(Status outcome) { outcome_ = std::move(outcome); }
-
- private:
-  const admin::Call call_;
-  Status outcome_ = fail(ErrorCode::kOutcomeUnknown, "the request's own connection was closed first");
-};
-
 Result<NodeId> node_in_path(const Exchange& exchange) {
   WALRUS_ASSIGN(const std::uint64_t id,
                 protocol::number_of({.name = "the node", .value = exchange.node}, 1, UINT32_MAX));

@@ -151,10 +151,11 @@ Partitions partitions_of(const std::vector<Standing>& standings) {
 }
 
 Handled change_groups(Exchange& exchange, const Partitions& partitions, cursors::GroupCall call) {
+  AuditAtEnd audit(exchange.call());
   const auto results = co_await call_groups(exchange, partitions, std::move(call));
   PartitionOutcomes outcomes;
   for (std::size_t i = 0; i < results.size(); ++i) outcomes.add(partitions[i]->index, results[i]);
-  exchange.call().audit(outcomes.status());
+  audit.set_outcome(outcomes.status());
   co_return outcomes.status() ? no_content() : outcomes.response(Json::object());
 }
 
@@ -250,7 +251,11 @@ Handled seek_group(Exchange& exchange) {
   }
   WALRUS_CO_ASSIGN(const std::vector<Offset> targets, co_await resolve_parameter(exchange, partitions, "to"));
   std::vector<Result<cursors::GroupResponse>> results(partitions.size());
-  if (!dry_run) results = co_await call_groups(exchange, partitions, {.verb = GroupVerb::kSeek}, targets);
+  std::optional<AuditAtEnd> audit;
+  if (!dry_run) {
+    audit.emplace(exchange.call());
+    results = co_await call_groups(exchange, partitions, {.verb = GroupVerb::kSeek}, targets);
+  }
   PartitionOutcomes outcomes;
   std::uint64_t again = 0;
   std::uint64_t skipped = 0;
@@ -262,7 +267,7 @@ Handled seek_group(Exchange& exchange) {
     if (results[i]) (to < from ? again : skipped) += std::max(from, to) - std::min(from, to);
     outcomes.add(partitions[i]->index, results[i], {{"from", from.value()}, {"to", to.value()}});
   }
-  if (!dry_run) exchange.call().audit(outcomes.status());
+  if (audit) audit->set_outcome(outcomes.status());
   Json json{{"again", again}, {"skipped", skipped}};
   if (standings.known.empty()) json["creates"] = true;
   co_return outcomes.response(std::move(json));

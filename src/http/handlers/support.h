@@ -79,6 +79,22 @@ class PartitionOutcomes {
 /// Runs a change of admin/, which outlives the request, and responds with 204.
 Handled changed_by(Exchange& exchange, io::Flow<Status> change);
 
+/// Audits a change that is no call of admin/ when its handler ends, also when the handler is cancelled because its
+/// connection was closed.
+class AuditAtEnd {
+ public:
+  explicit AuditAtEnd(admin::Call call) : call_(std::move(call)) {}
+  ~AuditAtEnd() { call_.audit(outcome_); }
+  AuditAtEnd(const AuditAtEnd&) = delete;
+  AuditAtEnd& operator=(const AuditAtEnd&) = delete;
+
+  void set_outcome(Status outcome) { outcome_ = std::move(outcome); }
+
+ private:
+  const admin::Call call_;
+  Status outcome_ = fail(ErrorCode::kOutcomeUnknown, "the request's own connection was closed first");
+};
+
 /// The part of a list that `skip=` and `max=` ask for.
 struct Page {
   std::size_t skip = 0;

@@ -245,8 +245,9 @@ Handled redrive(Exchange& exchange) {
   if (!dead) co_return fail(ErrorCode::kTopicNotFound, dead_topic);
   TopicWrite write(exchange, partitions);
   WALRUS_CO_TRY(co_await add_dead_letters(exchange, dead, arguments.spans, write));
+  AuditAtEnd audit(exchange.call());
   Result<Response> response = co_await write.write();
-  exchange.call().audit(response ? Status() : fail(response.error()));
+  audit.set_outcome(response ? Status() : fail(response.error()));
   co_return response;
 }
 
