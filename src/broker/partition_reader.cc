@@ -36,12 +36,13 @@ void append_part(Result<PartitionReader::Part> more, Result<PartitionReader::Par
   std::ranges::copy(more->aborted, std::back_inserter(to->aborted));
 }
 
-void search_at_owner(io::Loop& loop, const ShardDirectory& directory, OffsetQuery query,
-                     PartitionReader::FoundDone done) {
+io::Flow<Result<PartitionReader::Found>> search_at_owner(io::Loop& loop, const ShardDirectory& directory,
+                                                         OffsetQuery query) {
   const std::uint32_t owner = directory.shard_of(query.partition);
-  directory.post(owner, [query = std::move(query), done = io::on_loop(loop, std::move(done))](Broker& broker) mutable {
-    broker.find_offset(std::move(query), std::move(done));
-  });
+  co_return co_await directory.call<Result<PartitionReader::Found>>(
+      loop, owner, [query = std::move(query)](Broker& broker, auto done) mutable {
+        broker.find_offset(std::move(query), std::move(done));
+      });
 }
 
 }  // namespace
@@ -183,55 +184,51 @@ void PartitionReader::stop_waiting() {
   }
 }
 
-void PartitionReader::find_start(const std::string& partition, FoundDone done) {
-  search_at_owner(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kStart}, std::move(done));
+io::Flow<Result<PartitionReader::Found>> PartitionReader::find_start(std::string partition) {
+  return search_at_owner(loop_, directory_, {.partition = std::move(partition), .what = OffsetQuery::What::kStart});
 }
 
-void PartitionReader::find_end(const std::string& partition, FoundDone done, Isolation isolation) {
-  search_at_owner(loop_, directory_, {.partition = partition, .what = OffsetQuery::What::kEnd, .isolation = isolation},
-                  std::move(done));
+io::Flow<Result<PartitionReader::Found>> PartitionReader::find_end(std::string partition, Isolation isolation) {
+  return search_at_owner(loop_, directory_,
+                         {.partition = std::move(partition), .what = OffsetQuery::What::kEnd, .isolation = isolation});
 }
 
-void PartitionReader::find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done,
-                                Isolation isolation) {
-  search_at_owner(loop_, directory_,
-                  {.partition = partition,
-                   .what = OffsetQuery::What::kTime,
-                   .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0),
-                   .isolation = isolation},
-                  std::move(done));
+io::Flow<Result<PartitionReader::Found>> PartitionReader::find_time(std::string partition, std::int64_t timestamp_ms,
+                                                                    Isolation isolation) {
+  return search_at_owner(loop_, directory_,
+                         {.partition = std::move(partition),
+                          .what = OffsetQuery::What::kTime,
+                          .timestamp_ms = std::max<std::int64_t>(timestamp_ms, 0),
+                          .isolation = isolation});
 }
 
-void PartitionReader::find_max_time(const std::string& partition, FoundDone done, Isolation isolation) {
-  search_at_owner(loop_, directory_,
-                  {.partition = partition, .what = OffsetQuery::What::kMaxTime, .isolation = isolation},
-                  std::move(done));
+io::Flow<Result<PartitionReader::Found>> PartitionReader::find_max_time(std::string partition, Isolation isolation) {
+  return search_at_owner(
+      loop_, directory_,
+      {.partition = std::move(partition), .what = OffsetQuery::What::kMaxTime, .isolation = isolation});
 }
 
-void PartitionReader::await_appended(const metadata::PartitionInfo& partition, metadata::Version version,
-                                     storage::OffsetDone done) {
-  auto ask = [id = partition.id, version, done = io::on_loop(loop_, std::move(done))](Broker& broker) mutable {
-    const metadata::ViewPtr view = broker.tails().context().metadata.view();
+io::Flow<Result<Offset>> PartitionReader::await_appended(metadata::PartitionPtr partition, metadata::Version version) {
+  const auto ask = [id = partition->id, version](Broker& broker, auto done) {
+    const metadata::ViewPtr view = broker.metadata().view();
     const metadata::PartitionPtr current = view->find_partition(id);
     if (!current || view->version() < version) return done(Result<Offset>(fail(ErrorCode::kUnavailable)));
     broker.tails().context().leader.await_appended(*current, std::move(done));
   };
-  directory_.post_to_owner(partition.name, std::move(ask));
+  co_return co_await directory_.call_owner<Result<Offset>>(loop_, partition->name, ask);
 }
 
-void PartitionReader::describe_producers(const metadata::PartitionPtr& partition,
-                                         leader::LeaderClient::ProducersDone done) {
-  directory_.post_to_owner(partition->name,
-                           [partition, done = io::on_loop(loop_, std::move(done))](Broker& broker) mutable {
-                             broker.tails().context().leader.describe_producers(*partition, std::move(done));
-                           });
+io::Flow<Result<peer::ProducersReply>> PartitionReader::describe_producers(metadata::PartitionPtr partition) {
+  const auto ask = [partition](Broker& broker, auto done) {
+    broker.tails().context().leader.describe_producers(*partition, std::move(done));
+  };
+  co_return co_await directory_.call_owner<Result<peer::ProducersReply>>(loop_, partition->name, ask);
 }
 
-void PartitionReader::measure(const std::string& partition, std::move_only_function<void(std::uint64_t)> done) {
-  directory_.post_to_owner(partition, [partition, done = io::on_loop(loop_, std::move(done))](Broker& broker) mutable {
-    const QueueContext& context = broker.tails().context();
-    const metadata::PartitionPtr found = context.metadata.view()->find_partition(partition);
-    done(found ? context.reader.bytes_here(*found) : 0);
+io::Flow<std::uint64_t> PartitionReader::measure(std::string partition) {
+  co_return co_await directory_.call_owner<std::uint64_t>(loop_, partition, [partition](Broker& broker, auto done) {
+    const metadata::PartitionPtr found = broker.metadata().view()->find_partition(partition);
+    done(found ? broker.sealed_reader().bytes_here(*found) : std::uint64_t{0});
   });
 }
 

@@ -24,6 +24,7 @@
 #include "base/result.h"
 #include "base/transaction.h"
 #include "broker/shard_directory.h"
+#include "io/flow.h"
 #include "io/loop.h"
 #include "metadata/state/view.h"
 #include "peer.pb.h"
@@ -79,24 +80,25 @@ class PartitionReader {
   bool is_stopping() const { return stopped_; }
   const ShardDirectory& brokers() const { return directory_; }
 
+  // Searches (offset_search.h), as steps of a flow on this reader's loop.
+
   /// The first record that is kept.
-  void find_start(const std::string& partition, FoundDone done);
+  io::Flow<Result<Found>> find_start(std::string partition);
   /// The high watermark, or the last stable offset.
-  void find_end(const std::string& partition, FoundDone done, Isolation isolation = Isolation::kReadUncommitted);
+  io::Flow<Result<Found>> find_end(std::string partition, Isolation isolation = Isolation::kReadUncommitted);
   /// The first record that is not older than `timestamp_ms`; the end, without a timestamp, when there is none.
-  void find_time(const std::string& partition, std::int64_t timestamp_ms, FoundDone done,
-                 Isolation isolation = Isolation::kReadUncommitted);
+  io::Flow<Result<Found>> find_time(std::string partition, std::int64_t timestamp_ms,
+                                    Isolation isolation = Isolation::kReadUncommitted);
   /// The first record with the greatest timestamp; the end, without a timestamp, when there is no record.
-  void find_max_time(const std::string& partition, FoundDone done, Isolation isolation = Isolation::kReadUncommitted);
+  io::Flow<Result<Found>> find_max_time(std::string partition, Isolation isolation = Isolation::kReadUncommitted);
 
   /// The end of the log once all that the leader has accepted is committed. The leader's view has at least this
   /// `version`; kUnavailable until it has.
-  void await_appended(const metadata::PartitionInfo& partition, metadata::Version version, storage::OffsetDone done);
+  io::Flow<Result<Offset>> await_appended(metadata::PartitionPtr partition, metadata::Version version);
   /// What the leader knows of the partition's producers.
-  void describe_producers(const metadata::PartitionPtr& partition,
-                          std::move_only_function<void(Result<peer::ProducersReply>)> done);
+  io::Flow<Result<peer::ProducersReply>> describe_producers(metadata::PartitionPtr partition);
   /// The size of the partition on this node, in bytes. Never fails: 0 for an unknown partition.
-  void measure(const std::string& partition, std::move_only_function<void(std::uint64_t)> done);
+  io::Flow<std::uint64_t> measure(std::string partition);
 
   /// The number of partitions in all reads, including reads that wait.
   std::size_t partitions_in_flight() const { return partitions_in_flight_; }

@@ -303,7 +303,7 @@ void Coordinator::heartbeat(const std::string& group, const MemberName& member, 
   });
 }
 
-void Coordinator::heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done) {
+void Coordinator::assigned_heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done) {
   if (metadata_.view()->level() < metadata::kAssignedGroupsLevel) {
     return done({.error = GroupError::kCoordinatorNotAvailable, .message = "this needs the upgrade of all nodes"});
   }

@@ -60,7 +60,7 @@ class Coordinator {
   void sync(const std::string& group, SyncRequest request, SyncDone done);
   void heartbeat(const std::string& group, const MemberName& member, std::int32_t generation, Done done);
   /// The heartbeat of a member of a consumer group of KIP-848, or of a share group.
-  void heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done);
+  void assigned_heartbeat(const std::string& group, MemberHeartbeat request, HeartbeatDone done);
   /// Receives the error of the whole request, or else one for each member.
   using LeaveDone = std::move_only_function<void(GroupError, std::vector<GroupError>)>;
   void leave(const std::string& group, std::vector<MemberName> members, LeaveDone done);

@@ -26,4 +26,10 @@ void call_queue(const Context& context, const std::string& partition, cursors::G
                                          });
 }
 
+io::Flow<Result<cursors::GroupResponse>> await_queue(const Context& context, std::string partition,
+                                                     cursors::GroupCall call, protocol::Position position) {
+  co_return co_await io::completion<Result<cursors::GroupResponse>>(
+      [&](auto done) { call_queue(context, partition, std::move(call), std::move(done), position); });
+}
+
 }  // namespace walrus::kafka

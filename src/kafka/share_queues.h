@@ -21,5 +21,8 @@ using QueueDone = std::function<void(const Result<cursors::GroupResponse>&)>;
 /// offset. `done` runs on the context's loop, never before this returns.
 void call_queue(const Context& context, const std::string& partition, cursors::GroupCall call, QueueDone done,
                 protocol::Position position = {});
+/// call_queue() as a step of a flow.
+io::Flow<Result<cursors::GroupResponse>> await_queue(const Context& context, std::string partition,
+                                                     cursors::GroupCall call, protocol::Position position = {});
 
 }  // namespace walrus::kafka

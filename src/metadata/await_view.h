@@ -1,25 +1,23 @@
-// Waits until the view meets a condition. Loop thread only.
+// Waits until the view meets a condition, as a step of a flow (io/flow.h). Loop thread only.
 #pragma once
 
-#include <functional>
+#include <utility>
 
+#include "io/flow.h"
 #include "metadata/metadata_client.h"
 
 namespace walrus::metadata {
 
-/// `done` runs once `condition` holds, possibly before the call returns. kTimedOut at the deadline.
-inline void await_view(io::Loop& loop, MetadataClient& metadata, io::TimePoint deadline,
-                       std::move_only_function<bool(const View&)> condition, io::Done done) {
-  const ViewPtr view = metadata.view();
-  if (condition(*view)) return done({});
-  const io::Duration left = deadline - loop.now();
-  if (left <= io::Duration(0)) return done(fail(ErrorCode::kTimedOut));
-  metadata.wait_for(
-      view->version() + 1, left,
-      [&loop, &metadata, deadline, condition = std::move(condition), done = std::move(done)](Status changed) mutable {
-        if (!changed) return done(std::move(changed));
-        await_view(loop, metadata, deadline, std::move(condition), std::move(done));
-      });
+/// Ends once `condition(view)` is true. kTimedOut after `timeout`.
+template <class Condition>
+io::Flow<Status> await_view(io::Loop& loop, MetadataClient& metadata, io::Duration timeout, Condition condition) {
+  for (const io::TimePoint deadline = loop.now() + timeout; !condition(*metadata.view());) {
+    const io::Duration left = deadline - loop.now();
+    if (left <= io::Duration(0)) co_return fail(ErrorCode::kTimedOut);
+    WALRUS_CO_TRY(co_await io::completion<Status>(
+        [&](auto done) { metadata.wait_for(metadata.view()->version() + 1, left, std::move(done)); }));
+  }
+  co_return Status();
 }
 
 }  // namespace walrus::metadata

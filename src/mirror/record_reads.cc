@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "io/flow_set.h"
 #include "mirror/batch_converter.h"
 #include "mirror/pacer.h"
 #include "storage/transaction_batch.h"
@@ -46,23 +47,15 @@ io::Flow<std::vector<Result<broker::PartitionReader::Part>>> read_copies(Context
 io::Flow<std::vector<std::optional<Offset>>> await_ends(Context& context,
                                                         std::span<const metadata::PartitionPtr> partitions,
                                                         metadata::Version version) {
-  struct Responses {
-    std::vector<std::optional<Offset>> ends;
-    std::size_t missing = 0;
+  const auto ask = [&](std::size_t i) {
+    return io::with_timeout(context.loop, limits::kCallTimeout, context.reader.await_appended(partitions[i], version));
   };
-  const auto responses =
-      std::make_shared<Responses>(std::vector<std::optional<Offset>>(partitions.size()), partitions.size());
-  io::Timer timeout;
-  co_await io::completion<void>([&](auto done) {
-    timeout = context.loop.after(partitions.empty() ? io::Duration() : limits::kCallTimeout, done);
-    for (std::size_t i = 0; i < partitions.size(); ++i) {
-      context.reader.await_appended(*partitions[i], version, [responses, i, done](const Result<Offset>& end) {
-        if (end) responses->ends[i] = *end;
-        if (--responses->missing == 0) done();
-      });
-    }
-  });
-  co_return responses->ends;
+  std::vector<std::optional<Offset>> ends;
+  ends.reserve(partitions.size());
+  for (const auto& end : co_await io::when_all<std::optional<Result<Offset>>>(partitions.size(), ask)) {
+    ends.push_back(end && *end ? std::optional(**end) : std::nullopt);
+  }
+  co_return ends;
 }
 
 }  // namespace walrus::mirror

@@ -4,6 +4,7 @@
 
 #include "base/limits.h"
 #include "base/planted_bug.h"
+#include "metadata/await_barrier.h"
 #include "metadata/await_view.h"
 #include "metadata/state/transactions/transaction_table.h"
 
@@ -57,47 +58,41 @@ bool all_admitted(const Coordinator::Tickets& tickets) {
 
 }  // namespace
 
-void Coordinator::init(const Producer& producer, bool resumes, std::uint32_t timeout_ms, const Origin& origin,
-                       ChangeProposer::Done done) {
+io::Flow<Result<metadata::ProducerEpoch>> Coordinator::init(const Producer& producer, bool resumes,
+                                                            std::uint32_t timeout_ms, const Origin& origin) {
   ChangeProposer::Change change = change_by(producer, origin);
   change.mutable_init()->set_resumes(resumes);
   change.mutable_init()->set_timeout_ms(timeout_ms);
-  proposer_.propose(std::move(change), std::move(done));
+  return propose(std::move(change));
 }
 
-void Coordinator::add_partitions(const Producer& producer, Partitions partitions, const Origin& origin, io::Done done) {
-  ChangeProposer::Change change = addition(producer, partitions, origin);
-  auto is_marked = [producer, partitions = std::move(partitions)](const metadata::View& view) {
+io::Flow<Status> Coordinator::add_partitions(Producer producer, Partitions partitions, Origin origin) {
+  WALRUS_CO_TRY(co_await propose(addition(producer, partitions, origin)));
+  const auto is_marked = [&](const metadata::View& view) {
     return earlier_are_marked(view, producer, partitions) || planted(PlantedBug::kAddSkipsMarkers);
   };
-  propose(std::move(change), [this, is_marked = std::move(is_marked), done = std::move(done)](Status added) mutable {
-    if (!added) return done(std::move(added));
-    metadata::await_view(
-        loop_, metadata_, loop_.now() + limits::kQuorumTimeout, std::move(is_marked),
-        [done = std::move(done)](const Status& marked) mutable {
-          done(marked ? Status() : fail(ErrorCode::kOverloaded, "the last transaction waits for its markers"));
-        });
-  });
+  if (co_await metadata::await_view(loop_, metadata_, limits::kQuorumTimeout, is_marked)) co_return Status();
+  co_return fail(ErrorCode::kOverloaded, "the last transaction waits for its markers");
 }
 
-void Coordinator::add_group(const Producer& producer, std::string group, const Origin& origin, io::Done done) {
+io::Flow<Status> Coordinator::add_group(const Producer& producer, std::string group, const Origin& origin) {
   ChangeProposer::Change change = addition(producer, {}, origin);
   change.mutable_add()->set_group(std::move(group));
-  propose(std::move(change), std::move(done));
+  return apply(std::move(change));
 }
 
-void Coordinator::end(const Producer& producer, bool commit, const std::optional<Origin>& origin,
-                      ChangeProposer::Done done) {
+io::Flow<Result<metadata::ProducerEpoch>> Coordinator::end(const Producer& producer, bool commit,
+                                                           const std::optional<Origin>& origin) {
   ChangeProposer::Change change = change_by(producer, origin);
   change.mutable_end()->set_commit(commit);
   change.mutable_end()->set_raises_epoch(!origin);
-  proposer_.propose(std::move(change), std::move(done));
+  return propose(std::move(change));
 }
 
-void Coordinator::abort(const metadata::ListedTransaction& transaction, io::Done done) {
+io::Flow<Status> Coordinator::abort(const metadata::ListedTransaction& transaction) {
   auto change = change_by(metadata::producer_message(*transaction.transactional_id, transaction.producer), {});
   change.mutable_abort()->set_serial(transaction.serial);
-  propose(std::move(change), std::move(done));
+  return apply(std::move(change));
 }
 
 void Coordinator::admit(const Producer& producer, const Partitions& partitions, bool adds,
@@ -105,21 +100,22 @@ void Coordinator::admit(const Producer& producer, const Partitions& partitions, 
   if (Tickets tickets = tickets_in(*metadata_.view(), producer, partitions, adds); all_admitted(tickets)) {
     return done(std::move(tickets));
   }
-  auto decide =
-      guard_.wrap([this, producer, partitions, adds, done = std::move(done)](const Status& is_current) mutable {
-        done(is_current ? tickets_in(*metadata_.view(), producer, partitions, adds)
-                        : Tickets(partitions.size(), fail(is_current.error())));
-      });
-  if (adds) return propose(addition(producer, partitions, {}), std::move(decide));
-  metadata::await_view(
-      loop_, metadata_, loop_.now() + kUsualViewLag,
-      [producer, partitions](const metadata::View& view) {
-        return all_admitted(tickets_in(view, producer, partitions, false));
-      },
-      guard_.wrap([this, decide = std::move(decide)](const Status& listed) mutable {
-        if (listed) return decide(listed);
-        metadata_.barrier(std::move(decide));
-      }));
+  admissions_.start(await_tickets(producer, partitions, adds),
+                    [count = partitions.size(), done = std::move(done)](Result<Tickets> tickets) mutable {
+                      done(tickets ? *std::move(tickets) : Tickets(count, fail(tickets.error())));
+                    });
+}
+
+io::Flow<Result<Coordinator::Tickets>> Coordinator::await_tickets(Producer producer, Partitions partitions, bool adds) {
+  const auto has_all = [&](const metadata::View& view) {
+    return all_admitted(tickets_in(view, producer, partitions, adds));
+  };
+  if (adds) {
+    WALRUS_CO_TRY(co_await propose(addition(producer, partitions, {})));
+  } else if (!co_await metadata::await_view(loop_, metadata_, kUsualViewLag, has_all)) {
+    WALRUS_CO_TRY(co_await metadata::find_or_catch_up(metadata_, has_all));
+  }
+  co_return tickets_in(*metadata_.view(), producer, partitions, adds);
 }
 
 ChangeProposer::Change Coordinator::addition(const Producer& producer, const Partitions& partitions,
@@ -130,11 +126,14 @@ ChangeProposer::Change Coordinator::addition(const Producer& producer, const Par
   return change;
 }
 
-void Coordinator::propose(ChangeProposer::Change change, io::Done done) {
-  proposer_.propose(std::move(change),
-                    guard_.wrap([done = std::move(done)](const Result<metadata::ProducerEpoch>& result) mutable {
-                      done(result ? Status() : fail(result.error()));
-                    }));
+io::Flow<Result<metadata::ProducerEpoch>> Coordinator::propose(ChangeProposer::Change change) {
+  co_return co_await io::completion<Result<metadata::ProducerEpoch>>(
+      [&](auto done) { proposer_.propose(std::move(change), std::move(done)); });
+}
+
+io::Flow<Status> Coordinator::apply(ChangeProposer::Change change) {
+  WALRUS_CO_TRY(co_await propose(std::move(change)));
+  co_return Status();
 }
 
 }  // namespace walrus::transactions

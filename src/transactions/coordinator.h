@@ -2,13 +2,14 @@
 // serve any transactional id. A call that takes an origin belongs to protocol v1; v2 is that of KIP-890.
 //
 // Failure: the errors of metadata/state/transactions/transaction_table.h, and of a proposal. Every call may be
-// repeated. Loop thread only; `done` may run before the call returns.
+// repeated. Loop thread only.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <vector>
 
+#include "io/flow_set.h"
 #include "transactions/change_proposer.h"
 
 namespace walrus::transactions {
@@ -26,32 +27,37 @@ class Coordinator {
 
   /// Aborts the open transaction and gives the next epoch. Without `resumes` the caller is a new instance, and only its
   /// transactional id counts.
-  void init(const Producer& producer, bool resumes, std::uint32_t timeout_ms, const Origin& origin,
-            ChangeProposer::Done done);
+  io::Flow<Result<metadata::ProducerEpoch>> init(const Producer& producer, bool resumes, std::uint32_t timeout_ms,
+                                                 const Origin& origin);
   /// Completes once the producer's earlier transactions have their markers in these partitions. Those transactions had
   /// the same epoch, so a leader that has not seen their end would put the next batch into them. kOverloaded if that
   /// takes too long.
-  void add_partitions(const Producer& producer, Partitions partitions, const Origin& origin, io::Done done);
-  void add_group(const Producer& producer, std::string group, const Origin& origin, io::Done done);
-  /// The outcome is durable when `done` runs; the markers follow. Without an origin the epoch is raised.
-  void end(const Producer& producer, bool commit, const std::optional<Origin>& origin, ChangeProposer::Done done);
+  io::Flow<Status> add_partitions(Producer producer, Partitions partitions, Origin origin);
+  io::Flow<Status> add_group(const Producer& producer, std::string group, const Origin& origin);
+  /// The outcome is durable when the flow ends; the markers follow. Without an origin the epoch is raised.
+  io::Flow<Result<metadata::ProducerEpoch>> end(const Producer& producer, bool commit,
+                                                const std::optional<Origin>& origin);
   /// For an operator: aborts the whole transaction, and fences its producer.
-  void abort(const metadata::ListedTransaction& transaction, io::Done done);
+  io::Flow<Status> abort(const metadata::ListedTransaction& transaction);
 
   /// Before batches are written: a ticket for each of their partitions, or kInvalidTransactionState for a partition
-  /// that is not in the producer's open transaction. With `adds` (v2) missing partitions are added.
+  /// that is not in the producer's open transaction. With `adds` (v2) missing partitions are added. This is on the path
+  /// of each transactional batch, and usually `done` runs before the call returns.
   void admit(const Producer& producer, const Partitions& partitions, bool adds,
              std::move_only_function<void(Tickets)> done);
 
  private:
   ChangeProposer::Change addition(const Producer& producer, const Partitions& partitions,
                                   const std::optional<Origin>& origin) const;
-  void propose(ChangeProposer::Change change, io::Done done);
+  io::Flow<Result<metadata::ProducerEpoch>> propose(ChangeProposer::Change change);
+  /// As propose(), for a change that leaves the producer as it is.
+  io::Flow<Status> apply(ChangeProposer::Change change);
+  io::Flow<Result<Tickets>> await_tickets(Producer producer, Partitions partitions, bool adds);
 
   io::Loop& loop_;
   metadata::MetadataClient& metadata_;
   ChangeProposer& proposer_;
-  io::CallbackGuard guard_;
+  io::FlowSet admissions_;
 };
 
 }  // namespace walrus::transactions

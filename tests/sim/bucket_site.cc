@@ -159,8 +159,9 @@ io::Flow<> BucketSite::write_numbered(std::string topic, std::uint64_t end, std:
         co_await write(topic, {.bytes = builder.finish(Offset()), .records = 1, .expected_end = Offset(next)});
     if (written) {
       acknowledged_[topic][now_ms()] = ++next;
-    } else if (const auto found = co_await call<broker::PartitionReader::Found>(
-                   [&](SimNode& node, auto done) { node.reader().find_end(topic, std::move(done)); })) {
+    } else if (const auto found = co_await call<broker::PartitionReader::Found>([&](SimNode& node, auto done) {
+                 node.flows().start(node.reader().find_end(topic), std::move(done));
+               })) {
       next = found->offset.value();
     }
   }
@@ -174,7 +175,8 @@ io::Flow<> BucketSite::transact(std::string name) {
   for (std::uint64_t count = 0; !stopping_;) {
     auto producer = metadata::producer_message(name, {});
     const auto epoch = co_await call<metadata::ProducerEpoch>([&](SimNode& node, auto done) {
-      node.broker_of(name).transactions().init(producer, false, 5'000, {}, std::move(done));
+      broker::Broker& broker = node.broker_of(name);
+      broker.flows().start(broker.transactions().init(producer, false, 5'000, {}), std::move(done));
     });
     if (!epoch) continue;
     producer = metadata::producer_message(name, *epoch);
@@ -205,7 +207,8 @@ io::Flow<Status> BucketSite::transfer(metadata::TransactionalProducer& producer,
   const bool commit = cluster.world().random().chance(0.5);
   if (commit) committed_[number] = INT64_MAX;
   const auto end = [&](SimNode& node, auto done) {
-    node.broker_of(number).transactions().end(producer, commit, std::nullopt, std::move(done));
+    broker::Broker& broker = node.broker_of(number);
+    broker.flows().start(broker.transactions().end(producer, commit, std::nullopt), std::move(done));
   };
   WALRUS_CO_ASSIGN(const auto epoch, co_await call<metadata::ProducerEpoch>(end));
   if (commit) committed_[number] = now_ms();

@@ -144,8 +144,9 @@ TEST_F(CompactedTopic, RecordsOfMergedSegmentsHaveTheEpochOfTheLastOne) {
     found.emplace_back(result.value().offset.value(), result->epoch.value());
   };
   cluster_.world().run_for(1s);
-  cluster_.node(NodeId(1))->reader().find_start("t", note);
-  cluster_.node(NodeId(1))->reader().find_time("t", 1, note);
+  SimNode& node = *cluster_.node(NodeId(1));
+  node.flows().start(node.reader().find_start("t"), note);
+  node.flows().start(node.reader().find_time("t", 1), note);
   cluster_.world().run_for(1s);
   EXPECT_THAT(found, testing::UnorderedElementsAre(testing::Pair(0, 2), testing::Pair(4, 2)));
 }

@@ -77,6 +77,8 @@ class SimNode {
     return shards_[0].parts->broker().partition_reader();
   }
   /// For Kafka's requests as bytes, on this node's loop. All connections belong to one shard.
+  /// Owns a flow that a test runs on the first shard; it ends with the node.
+  io::FlowSet& flows() { return *kafka().flows; }
   kafka::Context& kafka() { return shards_[0].parts->kafka(); }
   /// Both for all shards; see FaultyMetadata.
   void freeze_view(io::Duration time) {

@@ -19,13 +19,11 @@ constexpr std::size_t kTimelineBuckets = 40;
 /// The most partitions that a timeline counts. Each costs one search by time for each histogram bucket.
 constexpr std::size_t kTimelinePartitions = 12;
 
-/// The end offset of each partition; null where the leader cannot tell it.
-io::Flow<std::vector<Json>> known_ends(Exchange& exchange, const metadata::View& view, const Partitions& partitions) {
-  co_return co_await io::gather<Json>(partitions.size(), [&](std::size_t i, auto done) {
-    if (!metadata::is_available(view, *partitions[i])) return done(Json());
-    exchange.context.reader.find_end(partitions[i]->name,
-                                     [done](const auto& end) { done(end ? Json(end->offset.value()) : Json()); });
-  });
+/// The partition's end offset; null if the leader cannot tell it.
+io::Flow<Json> known_end(Exchange& exchange, const metadata::View& view, const metadata::PartitionInfo& partition) {
+  if (!metadata::is_available(view, partition)) co_return Json();
+  const auto end = co_await exchange.context.reader.find_end(partition.name);
+  co_return end ? Json(end->offset.value()) : Json();
 }
 
 Json positions_json(const Exchange& exchange, const metadata::View& view, const metadata::PartitionInfo& partition) {
@@ -47,13 +45,12 @@ Json positions_json(const Exchange& exchange, const metadata::View& view, const 
 /// The timestamps of the first record and of the latest. Without records, the first value is greater than the second.
 io::Flow<Result<std::pair<std::int64_t, std::int64_t>>> time_span(Exchange& exchange, const Partitions& partitions) {
   using Found = broker::PartitionReader::Found;
-  const auto find_first_or_latest = [&](std::size_t i, auto done) {
+  const auto find_first_or_latest = [&](std::size_t i) {
     const std::string& name = partitions[i / 2]->name;
-    if (i % 2 == 0) return exchange.context.reader.find_time(name, 0, done);
-    exchange.context.reader.find_max_time(name, done);
+    return i % 2 == 0 ? exchange.context.reader.find_time(name, 0) : exchange.context.reader.find_max_time(name);
   };
-  WALRUS_CO_ASSIGN(const std::vector<Found> found,
-                   all_or_first_error(co_await io::gather<Result<Found>>(2 * partitions.size(), find_first_or_latest)));
+  WALRUS_CO_ASSIGN(const std::vector<Found> found, all_or_first_error(co_await io::when_all<Result<Found>>(
+                                                       2 * partitions.size(), find_first_or_latest)));
   std::pair<std::int64_t, std::int64_t> span{INT64_MAX, 0};
   for (const Found& one : found) {
     // Producers may set any time; this bound keeps sums of times in range.
@@ -70,7 +67,8 @@ Handled list_partitions(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const Partitions all, co_await chosen_partitions(exchange));
   const Partitions shown(page.in(all).begin(), page.in(all).end());
   const metadata::ViewPtr view = exchange.context.metadata.view();
-  const std::vector<Json> ends = co_await known_ends(exchange, *view, shown);
+  const std::vector<Json> ends =
+      co_await io::when_all<Json>(shown.size(), [&](std::size_t i) { return known_end(exchange, *view, *shown[i]); });
   Json rows = Json::array();
   for (std::size_t i = 0; i < shown.size(); ++i) {
     const metadata::PartitionInfo& partition = *shown[i];
@@ -91,7 +89,7 @@ Handled list_segments(Exchange& exchange) {
   WALRUS_CO_ASSIGN(const std::uint64_t before, exchange.parameters.number("before", 0, UINT64_MAX, UINT64_MAX));
   WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await chosen_partition(exchange));
   const metadata::ViewPtr view = exchange.context.metadata.view();
-  const std::vector<Json> ends = co_await known_ends(exchange, *view, {partition});
+  const Json end_offset = co_await known_end(exchange, *view, *partition);
   const metadata::SegmentList& all = partition->segments;
   const auto end = all.from_number(SegmentId(before));
   const auto begin = end - std::min<std::ptrdiff_t>(end - all.begin(), static_cast<std::ptrdiff_t>(page.max));
@@ -104,7 +102,7 @@ Handled list_segments(Exchange& exchange) {
   }
   co_return json_response({{"partition", partition->index},
                            {"start", partition->start().value()},
-                           {"end", ends.front()},
+                           {"end", end_offset},
                            {"replicas", partition->topic->replicas_wanted},
                            {"segments", std::move(segments)},
                            {"more", begin != all.begin()},
@@ -122,12 +120,12 @@ Handled get_timeline(Exchange& exchange) {
       is_empty ? 0 : (span.second - span.first) / static_cast<std::int64_t>(kTimelineBuckets) + 1;
   std::vector<std::uint64_t> counts(is_empty ? 0 : kTimelineBuckets);
   for (std::size_t next = 0; next < partitions.size() && !is_empty; ++next) {
-    WALRUS_CO_ASSIGN(
-        const std::vector<Found> bounds,
-        all_or_first_error(co_await io::gather<Result<Found>>(counts.size() + 1, [&](std::size_t i, auto done) {
-          exchange.context.reader.find_time(partitions[next]->name, span.first + static_cast<std::int64_t>(i) * step_ms,
-                                            done);
-        })));
+    const auto find_bound = [&](std::size_t i) {
+      return exchange.context.reader.find_time(partitions[next]->name,
+                                               span.first + static_cast<std::int64_t>(i) * step_ms);
+    };
+    WALRUS_CO_ASSIGN(const std::vector<Found> bounds,
+                     all_or_first_error(co_await io::when_all<Result<Found>>(counts.size() + 1, find_bound)));
     for (std::size_t i = 0; i < counts.size(); ++i) {
       counts[i] += std::max(bounds[i + 1].offset, bounds[i].offset) - bounds[i].offset;
     }
@@ -153,14 +151,11 @@ Handled fence_partition(Exchange& exchange) {
   WALRUS_CO_TRY(exchange.parameters.required("token"));
   WALRUS_CO_ASSIGN(const std::uint64_t token, exchange.parameters.number("token", 0, UINT64_MAX, 0));
   WALRUS_CO_ASSIGN(const metadata::PartitionPtr partition, co_await chosen_partition(exchange));
-  WALRUS_CO_ASSIGN(const Offset end, co_await io::completion<Result<Offset>>([&](auto done) {
-                     exchange.context.shards.post_to_owner(
-                         partition->name, [partition, token, done = io::on_loop(exchange.context.loop, done)](
-                                              broker::Broker& broker) mutable {
-                           broker.fence(partition->name, token, std::move(done));
-                           broker.flush();
-                         });
-                   }));
+  const auto fence = [partition, token](broker::Broker& broker, auto done) {
+    broker.fence(partition->name, token, std::move(done));
+  };
+  WALRUS_CO_ASSIGN(const Offset end, co_await exchange.context.shards.call_owner<Result<Offset>>(
+                                         exchange.context.loop, partition->name, fence));
   co_return json_response({{"partition", partition->index}, {"end", end.value()}});
 }
 

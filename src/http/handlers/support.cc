@@ -17,8 +17,9 @@ using Found = broker::PartitionReader::Found;
 constexpr std::size_t kPageRows = 100;
 constexpr std::size_t kMaxPageRows = 1'000;
 
-Result<Offset> offset_in(const Result<Found>& found) {
-  return found ? Result<Offset>(found->offset) : fail(found.error());
+io::Flow<Result<Offset>> offset_in(io::Flow<Result<Found>> search) {
+  WALRUS_CO_ASSIGN(const Found found, co_await search);
+  co_return found.offset;
 }
 
 Offset offset_at(const metadata::PartitionInfo& partition, const TopicPosition& position, Offset end) {
@@ -75,9 +76,8 @@ Handled changed_by(Exchange& exchange, io::Flow<Status> change) {
 }
 
 io::Flow<std::vector<Result<Offset>>> find_ends(Exchange& exchange, const Partitions& partitions, Isolation isolation) {
-  co_return co_await io::gather<Result<Offset>>(partitions.size(), [&](std::size_t i, auto done) {
-    exchange.context.reader.find_end(
-        partitions[i]->name, [done](const Result<Found>& end) { done(offset_in(end)); }, isolation);
+  co_return co_await io::when_all<Result<Offset>>(partitions.size(), [&](std::size_t i) {
+    return offset_in(exchange.context.reader.find_end(partitions[i]->name, isolation));
   });
 }
 
@@ -94,13 +94,15 @@ io::Flow<Result<std::vector<Offset>>> resolve(Exchange& exchange, const Partitio
         ErrorCode::kInvalidArgument,
         fmt::format("the cursor names partition {}, which the topic does not have", position.cursor.rbegin()->first));
   }
-  co_return all_or_first_error(co_await io::gather<Result<Offset>>(partitions.size(), [&](std::size_t i, auto done) {
-    if (!position.in_each || position.in_each->kind != Kind::kTime) {
-      return done(offset_at(*partitions[i], position, ends[i]));
-    }
-    exchange.context.reader.find_time(partitions[i]->name, static_cast<std::int64_t>(position.in_each->value),
-                                      [done](const Result<Found>& found) { done(offset_in(found)); });
-  }));
+  if (position.in_each && position.in_each->kind == Kind::kTime) {
+    const auto time_ms = static_cast<std::int64_t>(position.in_each->value);
+    co_return all_or_first_error(co_await io::when_all<Result<Offset>>(partitions.size(), [&](std::size_t i) {
+      return offset_in(exchange.context.reader.find_time(partitions[i]->name, time_ms));
+    }));
+  }
+  std::vector<Offset> offsets(partitions.size());
+  for (std::size_t i = 0; i < partitions.size(); ++i) offsets[i] = offset_at(*partitions[i], position, ends[i]);
+  co_return offsets;
 }
 
 io::Flow<Result<std::vector<Offset>>> resolve_parameter(Exchange& exchange, const Partitions& partitions,

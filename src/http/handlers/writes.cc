@@ -225,12 +225,9 @@ Handled register_producer(Exchange& exchange) {
   }
   // Registering a name fences its previous producer, so names are scoped by user, as in the text protocol.
   const std::string name = exchange.caller->logged_in() ? exchange.caller->user + ' ' + exchange.name : exchange.name;
-  WALRUS_CO_ASSIGN(const ProducerStamp stamp, co_await io::completion<Result<ProducerStamp>>([&](auto done) {
-                     exchange.context.shards.post(
-                         0, [name, done = io::on_loop(exchange.context.loop, done)](broker::Broker& broker) mutable {
-                           broker.register_producer(name, {}, std::move(done));
-                         });
-                   }));
+  const auto ask = [name](broker::Broker& broker, auto done) { broker.register_producer(name, {}, std::move(done)); };
+  WALRUS_CO_ASSIGN(const ProducerStamp stamp,
+                   co_await exchange.context.shards.call<Result<ProducerStamp>>(exchange.context.loop, 0, ask));
   co_return json_response({{"producer", fmt::format("{}:{}", stamp.id, stamp.epoch)}});
 }
 

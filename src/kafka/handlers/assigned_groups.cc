@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ranges>
+#include <tuple>
 #include <utility>
 
 #include "admin/name_pattern.h"
@@ -145,36 +146,29 @@ GroupHeartbeatResponse heartbeat_response(const metadata::View& view, const std:
   return response;
 }
 
-/// Patterns are matched here, where the member's ACLs can be checked.
-void send_heartbeat(const Context& context, const Caller& caller, const std::string& group, MemberHeartbeat heartbeat,
-                    const std::optional<std::string>& pattern, Responder responder) {
-  if (pattern) {
-    auto matched = matching_topics(caller, *context.metadata.view(), *pattern);
-    if (!matched) {
-      return responder.send(
-          GroupHeartbeatResponse{.error = KafkaError::kInvalidRegularExpression, .message = matched.error().detail});
-    }
-    heartbeat.matched = *std::move(matched);
-  }
-  auto done = io::on_loop(context.loop, [&context, caller, group, heartbeat, responder = std::move(responder)](
-                                            const consumer_groups::HeartbeatResult& result) mutable {
-    if (result.pattern_to_match.empty()) {
-      return responder.send(heartbeat_response(*context.metadata.view(), heartbeat.member.id, result));
-    }
-    send_heartbeat(context, caller, group, std::move(heartbeat), result.pattern_to_match, std::move(responder));
-  });
-  context.coordinators.post_to_owner(
-      group, [group, heartbeat = std::move(heartbeat), done = std::move(done)](Coordinator& coordinator) mutable {
-        coordinator.heartbeat(group, std::move(heartbeat), std::move(done));
-      });
-}
-
-void handle_group_heartbeat(const Context& context, const Caller& caller, const ConsumerGroupHeartbeatRequest& request,
-                            GroupType type, Responder responder) {
+io::Flow<> handle_group_heartbeat(const Context& context, const Caller& caller,
+                                  const ConsumerGroupHeartbeatRequest& request, GroupType type, Responder responder) {
   const GroupHeartbeatResponse refusal = check_heartbeat(caller, request, type, responder.version());
-  if (refusal.error != KafkaError::kNone) return responder.send(refusal);
-  const MemberHeartbeat heartbeat = heartbeat_from(context, caller, request, type);
-  send_heartbeat(context, caller, std::string(request.group), heartbeat, heartbeat.pattern, std::move(responder));
+  if (refusal.error != KafkaError::kNone) co_return responder.send(refusal);
+  MemberHeartbeat heartbeat = heartbeat_from(context, caller, request, type);
+  // Patterns are matched here, where the member's ACLs can be checked. The coordinator asks for that when topics
+  // change.
+  for (std::optional<std::string> pattern = heartbeat.pattern;;) {
+    if (pattern) {
+      auto matched = matching_topics(caller, *context.metadata.view(), *pattern);
+      if (!matched) {
+        co_return responder.send(
+            GroupHeartbeatResponse{.error = KafkaError::kInvalidRegularExpression, .message = matched.error().detail});
+      }
+      heartbeat.matched = *std::move(matched);
+    }
+    const auto result = co_await ask_coordinator<consumer_groups::HeartbeatResult>(
+        context, request.group, &Coordinator::assigned_heartbeat, heartbeat);
+    if (result.pattern_to_match.empty()) {
+      co_return responder.send(heartbeat_response(*context.metadata.view(), heartbeat.member.id, result));
+    }
+    pattern = result.pattern_to_match;
+  }
 }
 
 // Descriptions.
@@ -210,69 +204,69 @@ bool describe_members(const Caller& caller, const metadata::View& view, const As
   return allowed;
 }
 
-template <class Response>
-void describe_assigned_groups(const Context& context, const Caller& caller, const GroupDescribeRequest& request,
-                              GroupType type, Responder responder) {
-  Response outline;
-  for (const std::string_view name : request.groups) outline.groups.push_back({.name = std::string(name)});
-  auto describe = [&context, type, with_operations = request.with_operations](
-                      const Caller& requester, Response& response, std::size_t i, Steps& steps) {
-    typename Response::Group& to = response.groups[i];
-    to.error = group_error(requester, Operation::kDescribe, to.name);
-    if (to.error != KafkaError::kNone) return;
-    auto done = io::on_loop(
-        context.loop, [&requester, &to, type, with_operations, end = steps.call()](
-                          GroupError error, const std::optional<AssignedGroup>& group, const metadata::ViewPtr& view) {
-          if (error != GroupError::kNone) {
-            to.error = code_of(error);
-          } else if (!group) {
-            refuse(to, KafkaError::kGroupIdNotFound, std::string("there is no such ") + name_of(type) + " group");
-          } else if (!describe_members(requester, *view, *group, to.members)) {
-            refuse(to, KafkaError::kTopicAuthorizationFailed, "the group has topics that the client may not describe");
-          } else {
-            to.state = group->state_name();
-            to.epoch = group->epoch;
-            to.assignment_epoch = group->assignment_epoch;
-            to.assignor = group->assignor();
-            if (with_operations) to.operations = requester.allowed_operations(metadata::Resource::kGroup, to.name);
-          }
-          end();
-        });
-    inspect_group(
-        context, to.name,
-        [type, done = std::move(done)](GroupError error, const consumer_groups::Membership* members,
-                                       const metadata::ViewPtr& view) mutable {
-          done(error,
-               members != nullptr && members->type() == type ? std::optional(*members->assigned()) : std::nullopt,
-               view);
-        });
+template <class GroupResponse>
+io::Flow<> describe_assigned_group(const Context& context, const Caller& caller, GroupType type, bool with_operations,
+                                   GroupResponse& to) {
+  to.error = group_error(caller, Operation::kDescribe, to.name);
+  if (to.error != KafkaError::kNone) co_return;
+  using Inspected = std::tuple<GroupError, std::optional<AssignedGroup>, metadata::ViewPtr>;
+  const auto copy = [type](GroupError error, const consumer_groups::Membership* members,
+                           const metadata::ViewPtr& view) {
+    return Inspected(error,
+                     members != nullptr && members->type() == type ? std::optional(*members->assigned()) : std::nullopt,
+                     view);
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), request.groups.size(),
-                   Concurrency::kChanges, describe);
+  const auto [error, group, view] = co_await inspect_group<Inspected>(context, to.name, copy);
+  if (error != GroupError::kNone) {
+    to.error = code_of(error);
+  } else if (!group) {
+    refuse(to, KafkaError::kGroupIdNotFound, std::string("there is no such ") + name_of(type) + " group");
+  } else if (!describe_members(caller, *view, *group, to.members)) {
+    refuse(to, KafkaError::kTopicAuthorizationFailed, "the group has topics that the client may not describe");
+  } else {
+    to.state = group->state_name();
+    to.epoch = group->epoch;
+    to.assignment_epoch = group->assignment_epoch;
+    to.assignor = group->assignor();
+    if (with_operations) to.operations = caller.allowed_operations(metadata::Resource::kGroup, to.name);
+  }
+}
+
+template <class Response>
+io::Flow<> describe_assigned_groups(const Context& context, const Caller& caller, const GroupDescribeRequest& request,
+                                    GroupType type, Responder responder) {
+  Response response;
+  for (const std::string_view name : request.groups) response.groups.push_back({.name = std::string(name)});
+  const auto describe = [&](std::size_t i) {
+    return describe_assigned_group(context, caller, type, request.with_operations, response.groups[i]);
+  };
+  if (co_await for_each_item(context, caller, request.groups.size(), Concurrency::kChanges, describe)) {
+    responder.send(response);
+  }
 }
 
 }  // namespace
 
-void handle_consumer_group_heartbeat(const Context& context, const Caller& caller,
-                                     const ConsumerGroupHeartbeatRequest& request, Responder responder) {
-  handle_group_heartbeat(context, caller, request, GroupType::kConsumer, std::move(responder));
+io::Flow<> handle_consumer_group_heartbeat(const Context& context, const Caller& caller,
+                                           const ConsumerGroupHeartbeatRequest& request, Responder responder) {
+  return handle_group_heartbeat(context, caller, request, GroupType::kConsumer, std::move(responder));
 }
 
-void handle_share_group_heartbeat(const Context& context, const Caller& caller,
-                                  const ShareGroupHeartbeatRequest& request, Responder responder) {
-  handle_group_heartbeat(context, caller, request, GroupType::kShare, std::move(responder));
+io::Flow<> handle_share_group_heartbeat(const Context& context, const Caller& caller,
+                                        const ShareGroupHeartbeatRequest& request, Responder responder) {
+  return handle_group_heartbeat(context, caller, request, GroupType::kShare, std::move(responder));
 }
 
-void handle_consumer_group_describe(const Context& context, const Caller& caller, const GroupDescribeRequest& request,
-                                    Responder responder) {
-  describe_assigned_groups<ConsumerGroupDescribeResponse>(context, caller, request, GroupType::kConsumer,
-                                                          std::move(responder));
+io::Flow<> handle_consumer_group_describe(const Context& context, const Caller& caller,
+                                          const GroupDescribeRequest& request, Responder responder) {
+  return describe_assigned_groups<ConsumerGroupDescribeResponse>(context, caller, request, GroupType::kConsumer,
+                                                                 std::move(responder));
 }
 
-void handle_share_group_describe(const Context& context, const Caller& caller, const GroupDescribeRequest& request,
-                                 Responder responder) {
-  describe_assigned_groups<ShareGroupDescribeResponse>(context, caller, request, GroupType::kShare,
-                                                       std::move(responder));
+io::Flow<> handle_share_group_describe(const Context& context, const Caller& caller,
+                                       const GroupDescribeRequest& request, Responder responder) {
+  return describe_assigned_groups<ShareGroupDescribeResponse>(context, caller, request, GroupType::kShare,
+                                                              std::move(responder));
 }
 
 }  // namespace walrus::kafka

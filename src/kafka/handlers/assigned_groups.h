@@ -6,9 +6,10 @@
 
 namespace walrus::kafka {
 
-void handle_consumer_group_heartbeat(const Context&, const Caller&, const ConsumerGroupHeartbeatRequest&, Responder);
-void handle_share_group_heartbeat(const Context&, const Caller&, const ShareGroupHeartbeatRequest&, Responder);
-void handle_consumer_group_describe(const Context&, const Caller&, const GroupDescribeRequest&, Responder);
-void handle_share_group_describe(const Context&, const Caller&, const GroupDescribeRequest&, Responder);
+io::Flow<> handle_consumer_group_heartbeat(const Context&, const Caller&, const ConsumerGroupHeartbeatRequest&,
+                                           Responder);
+io::Flow<> handle_share_group_heartbeat(const Context&, const Caller&, const ShareGroupHeartbeatRequest&, Responder);
+io::Flow<> handle_consumer_group_describe(const Context&, const Caller&, const GroupDescribeRequest&, Responder);
+io::Flow<> handle_share_group_describe(const Context&, const Caller&, const GroupDescribeRequest&, Responder);
 
 }  // namespace walrus::kafka

@@ -93,10 +93,10 @@ void handle_describe_cluster(const Context& context, const Caller& caller, const
   responder.send(response);
 }
 
-void handle_describe_quorum(const Context& context, const Caller& caller, const DescribeQuorumRequest& request,
-                            Responder responder) {
+io::Flow<> handle_describe_quorum(const Context& context, const Caller& caller, const DescribeQuorumRequest& request,
+                                  Responder responder) {
   DescribeQuorumResponse response;
-  if (!may_use_cluster(caller, Operation::kDescribe, response)) return responder.send(response);
+  if (!may_use_cluster(caller, Operation::kDescribe, response)) co_return responder.send(response);
   const bool of_metadata = request.topics.size() == 1 && request.topics[0].name == kMetadataTopic &&
                            request.topics[0].partitions.size() == 1 && request.topics[0].partitions[0].index == 0;
   if (!of_metadata) {
@@ -104,53 +104,47 @@ void handle_describe_quorum(const Context& context, const Caller& caller, const 
     for (auto& topic : response.topics) {
       for (auto& partition : topic.partitions) partition.error = KafkaError::kUnknownTopicOrPartition;
     }
-    return responder.send(response);
+    co_return responder.send(response);
   }
-  context.query_quorum([&context, responder = std::move(responder)](const Result<Quorum>& quorum) mutable {
-    if (quorum) return responder.send(described_quorum(*context.metadata.view(), *quorum));
-    responder.send(DescribeQuorumResponse{.error = KafkaError::kRequestTimedOut, .message = quorum.error().message()});
-  });
+  const Result<Quorum> quorum = co_await io::completion<Result<Quorum>>(context.query_quorum);
+  if (quorum) co_return responder.send(described_quorum(*context.metadata.view(), *quorum));
+  responder.send(DescribeQuorumResponse{.error = KafkaError::kRequestTimedOut, .message = quorum.error().message()});
 }
 
-void handle_describe_log_dirs(const Context& context, const Caller& caller, const DescribeLogDirsRequest& request,
-                              Responder responder) {
-  DescribeLogDirsResponse outline;
-  if (!may_use_cluster(caller, Operation::kDescribe, outline)) return responder.send(outline);
+io::Flow<> handle_describe_log_dirs(const Context& context, const Caller& caller, const DescribeLogDirsRequest& request,
+                                    Responder responder) {
+  DescribeLogDirsResponse response;
+  if (!may_use_cluster(caller, Operation::kDescribe, response)) co_return responder.send(response);
   const metadata::ViewPtr view = context.metadata.view();
   const DiskSpace space = context.disk_space();
-  auto& directory = outline.directories.emplace_back(
+  auto& directory = response.directories.emplace_back(
       DescribeLogDirsResponse::Directory{.path = context.options.directory,
                                          .total_bytes = space.total_bytes,
                                          .usable_bytes = space.free_bytes,
                                          .cordoned = view->is_up(context.self) && !view->stays(context.self)});
-  struct Held {
-    std::string partition_name;
+  struct LocalPartition {
+    std::string name;
     std::size_t topic;  // in the response
     std::size_t partition;
   };
-  std::vector<Held> held;
+  std::vector<LocalPartition> local;
   for (const auto& [name, partitions] : named_or_all(*view, request.topics)) {
     DescribeLogDirsResponse::Topic topic{.name = std::string(name)};
     for (const std::int32_t index : partitions) {
       const metadata::PartitionPtr partition = find_partition(*view, name, index);
       const auto is_here = [&](const metadata::SegmentInfo& segment) { return segment.has_replica(context.self); };
       if (!partition || std::ranges::none_of(partition->segments.local(), is_here)) continue;
-      held.push_back({partition->name, directory.topics.size(), topic.partitions.size()});
+      local.push_back({partition->name, directory.topics.size(), topic.partitions.size()});
       topic.partitions.push_back({.index = index});
     }
     if (!topic.partitions.empty()) directory.topics.push_back(std::move(topic));
   }
-  const std::size_t count = held.size();
-  auto measure = [&context, held = std::move(held)](const Caller&, DescribeLogDirsResponse& response, std::size_t i,
-                                                    Steps& steps) {
-    auto& partition_response = response.directories.front().topics[held[i].topic].partitions[held[i].partition];
-    context.reader.measure(held[i].partition_name, [&partition_response, end = steps.call()](std::uint64_t bytes) {
-      partition_response.bytes = static_cast<std::int64_t>(bytes);
-      end();
+  const auto measure = [&](std::size_t i) {
+    return io::then(context.reader.measure(local[i].name), [&, i](std::uint64_t bytes) {
+      directory.topics[local[i].topic].partitions[local[i].partition].bytes = static_cast<std::int64_t>(bytes);
     });
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kChanges,
-                   std::move(measure));
+  if (co_await for_each_item(context, caller, local.size(), Concurrency::kChanges, measure)) responder.send(response);
 }
 
 void handle_elect_leaders(const Context& context, const Caller& caller, const ElectLeadersRequest& request,

@@ -9,9 +9,9 @@ namespace walrus::kafka {
 
 void handle_describe_cluster(const Context&, const Caller&, const DescribeClusterRequest&, Responder);
 /// Describes the Raft group of the metadata.
-void handle_describe_quorum(const Context&, const Caller&, const DescribeQuorumRequest&, Responder);
+io::Flow<> handle_describe_quorum(const Context&, const Caller&, const DescribeQuorumRequest&, Responder);
 /// Describes this node's only data directory.
-void handle_describe_log_dirs(const Context&, const Caller&, const DescribeLogDirsRequest&, Responder);
+io::Flow<> handle_describe_log_dirs(const Context&, const Caller&, const DescribeLogDirsRequest&, Responder);
 void handle_elect_leaders(const Context&, const Caller&, const ElectLeadersRequest&, Responder);
 
 }  // namespace walrus::kafka

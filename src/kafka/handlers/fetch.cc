@@ -13,9 +13,8 @@
 #include "broker/partition_reader.h"
 #include "kafka/brokers.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/read_fields.h"
 #include "kafka/partitions.h"
-#include "kafka/tiered_offsets.h"
-#include "metadata/state/partitions/leader_epochs.h"
 #include "storage/record_batch.h"
 
 namespace walrus::kafka {
@@ -23,17 +22,7 @@ namespace {
 
 using broker::PartitionReader;
 
-std::int64_t number(Offset offset) { return static_cast<std::int64_t>(offset.value()); }
-std::int32_t number(SegmentId segment) { return static_cast<std::int32_t>(segment.value()); }
 std::size_t positive(std::int32_t bytes) { return static_cast<std::size_t>(std::max(bytes, 0)); }
-
-std::optional<SegmentId> epoch_from(std::int32_t epoch) {
-  return epoch < 0 ? std::nullopt : std::optional(SegmentId(static_cast<std::uint64_t>(epoch)));
-}
-
-Isolation isolation_from(std::int8_t level) {
-  return level == 1 ? Isolation::kReadCommitted : Isolation::kReadUncommitted;
-}
 
 /// The aborted transactions that overlap the first `count` batches of the part.
 std::vector<FetchResponse::Aborted> aborted_in(const PartitionReader::Part& part, std::size_t count) {
@@ -254,47 +243,6 @@ class PendingFetch : public std::enable_shared_from_this<PendingFetch> {
   std::vector<std::size_t> batches_sent_;                       // a count for each of reads_
 };
 
-/// The first version of ListOffsets that supports this special timestamp.
-std::int16_t first_version_with(std::int64_t timestamp) {
-  switch (timestamp) {
-    case ListOffsetsRequest::kMaxTimestamp:
-      return 7;
-    case ListOffsetsRequest::kEarliestLocal:
-      return 8;
-    case ListOffsetsRequest::kLatestTiered:
-      return 9;
-    case ListOffsetsRequest::kEarliestPendingUpload:
-      return 11;
-    default:
-      return timestamp >= ListOffsetsRequest::kEarliest ? 0 : std::numeric_limits<std::int16_t>::max();
-  }
-}
-
-/// `which`: kEarliestLocal, kLatestTiered or kEarliestPendingUpload.
-void fill_tiered_offset(const metadata::View& view, const metadata::PartitionInfo& partition, std::int64_t which,
-                        ListOffsetsResponse::Partition& partition_response) {
-  std::optional<Offset> offset;
-  if (which == ListOffsetsRequest::kEarliestLocal) offset = earliest_local_offset(partition);
-  if (which == ListOffsetsRequest::kLatestTiered) offset = latest_tiered_offset(view, partition);
-  if (which == ListOffsetsRequest::kEarliestPendingUpload) offset = earliest_pending_upload_offset(view, partition);
-  if (!offset) return;
-  partition_response.offset = number(*offset);
-  partition_response.leader_epoch = number(partition.leader_epoch(*partition.holding(*offset)));
-}
-
-/// For an epoch that has not begun, the response gets no end offset.
-void fill_epoch_end(const metadata::View& view, PartitionId id, SegmentId epoch,
-                    OffsetForLeaderEpochResponse::Partition& partition_response) {
-  const metadata::PartitionPtr partition = view.find_partition(id);
-  const Result<Offset> end = partition ? metadata::epoch_end(view, *partition, epoch) : fail(ErrorCode::kTopicNotFound);
-  if (end) {
-    partition_response.epoch = number(epoch);
-    partition_response.end = number(*end);
-  } else if (end.error().code != ErrorCode::kOffsetOutOfRange) {
-    partition_response.error = read_error(end.error().code);
-  }
-}
-
 }  // namespace
 
 void handle_fetch(const Context& context, const Caller& caller, const FetchRequest& request, Responder responder) {
@@ -308,82 +256,6 @@ void handle_fetch(const Context& context, const Caller& caller, const FetchReque
   FetchRequest whole = request;
   whole.topics = *std::move(begun.topics);
   std::make_shared<PendingFetch>(context, caller, whole, std::move(responder))->read_available();
-}
-
-void handle_list_offsets(const Context& context, const Caller& caller, Owned<ListOffsetsRequest> request,
-                         Responder responder) {
-  auto find = [&context, version = responder.version(), isolation = isolation_from(request->isolation)](
-                  const Caller& requester, std::string_view topic,
-                  const ListOffsetsRequest::Partition& partition_request,
-                  ListOffsetsResponse::Partition& partition_response, Steps& steps) {
-    const FoundPartition partition = find_partition(requester, metadata::Operation::kDescribe, *context.metadata.view(),
-                                                    topic, partition_request.index);
-    if (partition.error == KafkaError::kTopicAuthorizationFailed) {
-      return refuse(partition_response, partition.error, {});
-    }
-    if (version < first_version_with(partition_request.timestamp)) {
-      return refuse(partition_response, KafkaError::kUnsupportedVersion, {});
-    }
-    partition_response.error = partition ? epoch_error(*partition, partition_request.leader_epoch) : partition.error;
-    if (partition_response.error != KafkaError::kNone) return;
-    if (partition_request.timestamp <= ListOffsetsRequest::kEarliestLocal) {
-      return fill_tiered_offset(*context.metadata.view(), *partition, partition_request.timestamp, partition_response);
-    }
-    const bool by_time =
-        partition_request.timestamp >= 0 || partition_request.timestamp == ListOffsetsRequest::kMaxTimestamp;
-    auto found = [&partition_response, by_time, end = steps.call()](const Result<PartitionReader::Found>& result) {
-      if (!result) {
-        partition_response.error = read_error(result.error().code);
-      } else if (!by_time || result->timestamp_ms >= 0) {  // otherwise all records are older
-        partition_response.offset = number(result->offset);
-        partition_response.offsets = {partition_response.offset};
-        partition_response.leader_epoch = number(result->epoch);
-        if (by_time) partition_response.timestamp = result->timestamp_ms;
-      }
-      end();
-    };
-    if (partition_request.timestamp == ListOffsetsRequest::kMaxTimestamp) {
-      return context.reader.find_max_time(partition->name, std::move(found), isolation);
-    }
-    if (by_time) {
-      return context.reader.find_time(partition->name, partition_request.timestamp, std::move(found), isolation);
-    }
-    if (partition_request.timestamp == ListOffsetsRequest::kLatest) {
-      return context.reader.find_end(partition->name, std::move(found), isolation);
-    }
-    context.reader.find_start(partition->name, std::move(found));
-  };
-  respond_per_partition<ListOffsetsResponse>(context, caller, std::move(request), std::move(responder),
-                                             Concurrency::kLookups, find);
-}
-
-void handle_offset_for_leader_epoch(const Context& context, const Caller& caller,
-                                    Owned<OffsetForLeaderEpochRequest> request, Responder responder) {
-  auto find = [&context](const Caller& requester, std::string_view topic,
-                         const OffsetForLeaderEpochRequest::Partition& partition_request,
-                         OffsetForLeaderEpochResponse::Partition& partition_response, Steps& steps) {
-    const metadata::ViewPtr view = context.metadata.view();
-    const FoundPartition partition =
-        find_partition(requester, metadata::Operation::kDescribe, *view, topic, partition_request.index);
-    partition_response.error = partition ? epoch_error(*partition, partition_request.current_epoch) : partition.error;
-    const std::optional<SegmentId> epoch = epoch_from(partition_request.epoch);
-    if (partition_response.error != KafkaError::kNone || !epoch) return;
-    if (partition_request.epoch <= leader_epoch(*partition)) {
-      return fill_epoch_end(*view, partition->id, *epoch, partition_response);
-    }
-    // The client may have read from a node that is ahead of this one. Given no end, it would reset its position.
-    context.metadata.barrier(
-        [&context, &partition_response, id = partition->id, epoch, end = steps.call()](const Status& caught_up) {
-          if (caught_up) {
-            fill_epoch_end(*context.metadata.view(), id, *epoch, partition_response);
-          } else {
-            partition_response.error = KafkaError::kNotLeaderOrFollower;
-          }
-          end();
-        });
-  };
-  respond_per_partition<OffsetForLeaderEpochResponse>(context, caller, std::move(request), std::move(responder),
-                                                      Concurrency::kLookups, find);
 }
 
 }  // namespace walrus::kafka

@@ -11,10 +11,10 @@ namespace walrus::kafka {
 
 void handle_fetch(const Context& context, const Caller& caller, const FetchRequest& request, Responder responder);
 
-void handle_list_offsets(const Context& context, const Caller& caller, Owned<ListOffsetsRequest> request,
-                         Responder responder);
+io::Flow<> handle_list_offsets(const Context& context, const Caller& caller, const ListOffsetsRequest& request,
+                               Responder responder);
 
-void handle_offset_for_leader_epoch(const Context& context, const Caller& caller,
-                                    Owned<OffsetForLeaderEpochRequest> request, Responder responder);
+io::Flow<> handle_offset_for_leader_epoch(const Context& context, const Caller& caller,
+                                          const OffsetForLeaderEpochRequest& request, Responder responder);
 
 }  // namespace walrus::kafka

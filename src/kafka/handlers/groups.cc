@@ -5,6 +5,7 @@
 #include <chrono>
 #include <memory>
 #include <set>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -97,18 +98,72 @@ GroupError plan_deletion(const consumer_groups::Membership& members, consumer_gr
   return members.size() == 0 ? GroupError::kNone : GroupError::kNonEmptyGroup;
 }
 
+io::Flow<> await_join(const Context& context, std::string group, consumer_groups::JoinRequest join,
+                      Responder responder) {
+  responder.wait();
+  const auto result =
+      co_await ask_coordinator<consumer_groups::JoinResponse>(context, group, &Coordinator::join, std::move(join));
+  responder.send(join_response(result, responder.version()));
+}
+
+io::Flow<> await_sync(const Context& context, std::string group, consumer_groups::SyncRequest sync,
+                      Responder responder) {
+  responder.wait();
+  const auto result =
+      co_await ask_coordinator<consumer_groups::SyncResponse>(context, group, &Coordinator::sync, std::move(sync));
+  if (result.error != GroupError::kNone) co_return responder.send(SyncGroupResponse{.error = code_of(result.error)});
+  responder.send(SyncGroupResponse{
+      .assignment = {result.assignment}, .protocol_type = result.protocol_type, .protocol = result.protocol});
+}
+
+/// The groups of one shard that this node coordinates, from every `step`th hash bucket of the view, beginning with
+/// `first`.
+io::Flow<std::vector<consumer_groups::GroupSummary>> list_some_groups(const Context& context, std::size_t shard,
+                                                                      std::size_t first, std::size_t step) {
+  using Groups = std::vector<consumer_groups::GroupSummary>;
+  co_return co_await context.coordinators.call<Groups>(
+      context.loop, shard, [first, step](Coordinator& coordinator, auto done) {
+        Groups listed;
+        for (std::size_t bucket = first; bucket < metadata::View::kBuckets; bucket += step)
+          coordinator.list(bucket, listed);
+        done(std::move(listed));
+      });
+}
+
+/// The strings of `group_response` are views into `kept`.
+io::Flow<> describe_group(const Context& context, const Caller& caller, std::int16_t version, bool with_operations,
+                          consumer_groups::GroupDescription& kept, DescribeGroupsResponse::Group& group_response) {
+  const std::string_view name = group_response.name;
+  group_response.error = group_error(caller, Operation::kDescribe, name);
+  if (group_response.error != KafkaError::kNone) co_return;
+  GroupError error = GroupError::kNone;
+  std::tie(error, kept) = co_await ask_coordinator<std::pair<GroupError, consumer_groups::GroupDescription>>(
+      context, name, &Coordinator::describe);
+  if (error == GroupError::kNone) group_response = described(kept);
+  group_response.name = name;
+  group_response.error = code_of(error);
+  if (group_response.state == "Dead" && version >= 6) {
+    refuse(group_response, KafkaError::kGroupIdNotFound, "there is no such classic group");
+  }
+  if (group_response.error != KafkaError::kNone) co_return;
+  group_response.operations =
+      with_operations ? caller.allowed_operations(metadata::Resource::kGroup, name) : kOperationsNotKnown;
+}
+
+io::Flow<> delete_group(const Context& context, const Caller& caller, DeleteGroupsResponse::Group& group_response) {
+  group_response.error = group_error(caller, Operation::kDelete, group_response.name);
+  if (group_response.error != KafkaError::kNone) co_return;
+  group_response.error = co_await delete_share_queues(context, group_response.name);
+  if (group_response.error != KafkaError::kNone) co_return;
+  group_response.error =
+      code_of(co_await ask_coordinator<GroupError>(context, group_response.name, &Coordinator::change, plan_deletion));
+}
+
 }  // namespace
 
 consumer_groups::Sender sender_of(const Caller& caller) {
   return {.source = caller.user ? caller.address + " (user " + caller.user->user + ")" : caller.address,
           .connection = caller.origin->connection};
-}
-
-void inspect_group(const Context& context, const std::string& group, Coordinator::InspectDone done, bool confirmed) {
-  context.coordinators.post_to_owner(group,
-                                     [group, confirmed, done = std::move(done)](Coordinator& coordinator) mutable {
-                                       coordinator.inspect(group, std::move(done), confirmed);
-                                     });
 }
 
 void handle_find_coordinator(const Context& context, const Caller& caller, const FindCoordinatorRequest& request,
@@ -150,11 +205,7 @@ void handle_join_group(const Context& context, const Caller& caller, const JoinG
   for (const JoinGroupRequest::Protocol& protocol : request.protocols) {
     join.protocols.push_back({.name = std::string(protocol.name), .metadata = std::string(protocol.metadata.view)});
   }
-  responder.wait();
-  auto done = [responder = std::move(responder)](const consumer_groups::JoinResponse& result) mutable {
-    responder.send(join_response(result, responder.version()));
-  };
-  call_coordinator(context, request.group, &Coordinator::join, std::move(done), std::move(join));
+  context.rebalances->start(await_join(context, std::string(request.group), std::move(join), std::move(responder)));
 }
 
 void handle_sync_group(const Context& context, const Caller& caller, const SyncGroupRequest& request,
@@ -173,136 +224,82 @@ void handle_sync_group(const Context& context, const Caller& caller, const SyncG
   for (const SyncGroupRequest::Assignment& one : request.assignments) {
     sync.assignments.push_back({.member = std::string(one.member), .bytes = std::string(one.bytes.view)});
   }
-  responder.wait();
-  auto done = [responder = std::move(responder)](const consumer_groups::SyncResponse& result) mutable {
-    if (result.error != GroupError::kNone) return responder.send(SyncGroupResponse{.error = code_of(result.error)});
-    responder.send(SyncGroupResponse{
-        .assignment = {result.assignment}, .protocol_type = result.protocol_type, .protocol = result.protocol});
-  };
-  call_coordinator(context, request.group, &Coordinator::sync, std::move(done), std::move(sync));
+  context.rebalances->start(await_sync(context, std::string(request.group), std::move(sync), std::move(responder)));
 }
 
-void handle_heartbeat(const Context& context, const Caller& caller, const HeartbeatRequest& request,
-                      Responder responder) {
+io::Flow<> handle_heartbeat(const Context& context, const Caller& caller, const HeartbeatRequest& request,
+                            Responder responder) {
   if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
-    return responder.send(HeartbeatResponse{.error = error});
+    co_return responder.send(HeartbeatResponse{.error = error});
   }
-  auto done = io::on_loop(context.loop, [responder = std::move(responder)](GroupError error) mutable {
-    responder.send(HeartbeatResponse{.error = code_of(error)});
-  });
-  context.coordinators.post_to_owner(
-      request.group, [group = std::string(request.group), member = member_name(request.member, request.instance),
-                      generation = request.generation, done = std::move(done)](Coordinator& coordinator) mutable {
-        coordinator.heartbeat(group, member, generation, std::move(done));
-      });
+  const GroupError error =
+      co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::heartbeat,
+                                           member_name(request.member, request.instance), request.generation);
+  responder.send(HeartbeatResponse{.error = code_of(error)});
 }
 
-void handle_leave_group(const Context& context, const Caller& caller, const LeaveGroupRequest& request,
-                        Responder responder) {
+io::Flow<> handle_leave_group(const Context& context, const Caller& caller, const LeaveGroupRequest& request,
+                              Responder responder) {
   if (const KafkaError error = group_error(caller, Operation::kRead, request.group); error != KafkaError::kNone) {
-    return responder.send(LeaveGroupResponse{.error = error});
+    co_return responder.send(LeaveGroupResponse{.error = error});
   }
   std::vector<consumer_groups::MemberName> members;
   if (responder.version() <= 2) members.push_back(member_name(request.member, {}));
   for (const LeaveGroupRequest::Member& member : request.members) {
     members.push_back(member_name(member.member, member.instance));
   }
-  auto done = [responder = std::move(responder), members](GroupError top_level_error,
-                                                          const std::vector<GroupError>& errors) mutable {
-    LeaveGroupResponse response{.error = code_of(top_level_error)};
-    for (std::size_t i = 0; i < errors.size(); ++i) {
-      if (responder.version() <= 2) response.error = code_of(errors[i]);
-      response.members.push_back({.member = std::move(members[i].id),
-                                  .instance = std::move(members[i].instance),
-                                  .error = code_of(errors[i])});
-    }
-    responder.send(response);
-  };
-  call_coordinator(context, request.group, &Coordinator::leave, std::move(done), std::move(members));
+  const auto [top_level_error, errors] = co_await ask_coordinator<std::pair<GroupError, std::vector<GroupError>>>(
+      context, request.group, &Coordinator::leave, members);
+  LeaveGroupResponse response{.error = code_of(top_level_error)};
+  for (std::size_t i = 0; i < errors.size(); ++i) {
+    if (responder.version() <= 2) response.error = code_of(errors[i]);
+    response.members.push_back(
+        {.member = std::move(members[i].id), .instance = std::move(members[i].instance), .error = code_of(errors[i])});
+  }
+  responder.send(response);
 }
 
-void handle_list_groups(const Context& context, const Caller& caller, const ListGroupsRequest& request,
-                        Responder responder) {
+io::Flow<> handle_list_groups(const Context& context, const Caller& caller, const ListGroupsRequest& request,
+                              Responder responder) {
   constexpr std::size_t kGroupsPerStep = 1'000;
-  constexpr std::size_t kBuckets = metadata::View::kBuckets;
   const std::size_t groups = context.metadata.view()->counted_usage()[metadata::Table::kConsumerGroups].entries;
-  const std::size_t slices = std::min(1 + groups / kGroupsPerStep, kBuckets);
-  const auto filters = std::make_shared<const std::pair<WordFilter, WordFilter>>(request.states, request.types);
-  auto list_slice = [&context, filters, slices](const Caller& requester, ListGroupsResponse& response, std::size_t i,
-                                                Steps& steps) {
-    auto add = io::on_loop(context.loop, [&requester, &response, filters,
-                                          end = steps.call()](std::vector<consumer_groups::GroupSummary> listed) {
-      const bool sees_all = requester.may(Operation::kDescribe, metadata::Resource::kCluster);
-      for (consumer_groups::GroupSummary& group : listed) {
-        if (!filters->first.passes(group.state) || !filters->second.passes(group.type)) continue;
-        if (!sees_all && !requester.may(Operation::kDescribe, metadata::Resource::kGroup, group.name)) continue;
-        response.groups.push_back({std::move(group.name), std::move(group.protocol_type), group.state, group.type});
-      }
-      end();
-    });
-    context.coordinators.post(i / slices, [add, first = i % slices, slices](Coordinator& coordinator) mutable {
-      std::vector<consumer_groups::GroupSummary> listed;
-      for (std::size_t bucket = first; bucket < kBuckets; bucket += slices) coordinator.list(bucket, listed);
-      add(std::move(listed));
-    });
+  const std::size_t slices = std::min(1 + groups / kGroupsPerStep, metadata::View::kBuckets);
+  const WordFilter states(request.states);
+  const WordFilter types(request.types);
+  ListGroupsResponse response;
+  const auto add = [&](std::vector<consumer_groups::GroupSummary> listed) {
+    const bool sees_all = caller.may(Operation::kDescribe, metadata::Resource::kCluster);
+    for (consumer_groups::GroupSummary& group : listed) {
+      if (!states.passes(group.state) || !types.passes(group.type)) continue;
+      if (!sees_all && !caller.may(Operation::kDescribe, metadata::Resource::kGroup, group.name)) continue;
+      response.groups.push_back({std::move(group.name), std::move(group.protocol_type), group.state, group.type});
+    }
   };
-  respond_in_steps(context, caller, ListGroupsResponse(), std::move(responder),
-                   slices * context.coordinators.shards.size(), Concurrency::kScans, std::move(list_slice));
+  const auto list = [&](std::size_t i) {
+    return io::then(list_some_groups(context, i / slices, i % slices, slices), add);
+  };
+  if (co_await for_each_item(context, caller, slices * context.coordinators.shards.size(), Concurrency::kScans, list))
+    responder.send(response);
 }
 
-void handle_describe_groups(const Context& context, const Caller& caller, Owned<DescribeGroupsRequest> request,
-                            Responder responder) {
-  const std::size_t count = request->groups.size();
-  DescribeGroupsResponse outline;
-  for (const std::string_view name : request->groups) outline.groups.push_back({.name = name});
-  auto describe = [&context, request, version = responder.version(),
-                   kept = std::vector<consumer_groups::GroupDescription>(count)](
-                      const Caller& requester, DescribeGroupsResponse& response, std::size_t i, Steps& steps) mutable {
-    DescribeGroupsResponse::Group& group_response = response.groups[i];
-    group_response.error = group_error(requester, Operation::kDescribe, group_response.name);
-    if (group_response.error != KafkaError::kNone) return;
-    const std::int32_t operations = request->with_operations
-                                        ? requester.allowed_operations(metadata::Resource::kGroup, group_response.name)
-                                        : kOperationsNotKnown;
-    auto done = [&group_response, &own = kept[i], name = group_response.name, version, operations, end = steps.call()](
-                    GroupError error, consumer_groups::GroupDescription group) {
-      own = std::move(group);
-      if (error == GroupError::kNone) group_response = described(own);
-      group_response.name = name;
-      group_response.error = code_of(error);
-      if (group_response.state == "Dead" && version >= 6) {
-        refuse(group_response, KafkaError::kGroupIdNotFound, "there is no such classic group");
-      }
-      if (group_response.error == KafkaError::kNone) group_response.operations = operations;
-      end();
-    };
-    call_coordinator(context, group_response.name, &Coordinator::describe, std::move(done));
+io::Flow<> handle_describe_groups(const Context& context, const Caller& caller, const DescribeGroupsRequest& request,
+                                  Responder responder) {
+  DescribeGroupsResponse response;
+  for (const std::string_view name : request.groups) response.groups.push_back({.name = name});
+  std::vector<consumer_groups::GroupDescription> kept(request.groups.size());
+  const auto describe = [&](std::size_t i) {
+    return describe_group(context, caller, responder.version(), request.with_operations, kept[i], response.groups[i]);
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kLookups,
-                   std::move(describe));
+  if (co_await for_each_item(context, caller, kept.size(), Concurrency::kLookups, describe)) responder.send(response);
 }
 
-void handle_delete_groups(const Context& context, const Caller& caller, Owned<DeleteGroupsRequest> request,
-                          Responder responder) {
-  DeleteGroupsResponse outline;
-  for (const std::string_view name : request->groups) outline.groups.push_back({.name = std::string(name)});
-  auto remove = [&context](const Caller& requester, DeleteGroupsResponse& response, std::size_t i, Steps& steps) {
-    DeleteGroupsResponse::Group& group_response = response.groups[i];
-    group_response.error = group_error(requester, Operation::kDelete, group_response.name);
-    if (group_response.error != KafkaError::kNone) return;
-    delete_share_queues(
-        context, requester, group_response.name, [&context, &group_response, end = steps.call()](KafkaError of_queues) {
-          group_response.error = of_queues;
-          if (of_queues != KafkaError::kNone) return end();
-          auto done = [&group_response, end = end](GroupError error) {
-            group_response.error = code_of(error);
-            end();
-          };
-          call_coordinator(context, group_response.name, &Coordinator::change, std::move(done), plan_deletion);
-        });
-  };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), request->groups.size(),
-                   Concurrency::kChanges, remove);
+io::Flow<> handle_delete_groups(const Context& context, const Caller& caller, const DeleteGroupsRequest& request,
+                                Responder responder) {
+  DeleteGroupsResponse response;
+  for (const std::string_view name : request.groups) response.groups.push_back({.name = std::string(name)});
+  const auto remove = [&](std::size_t i) { return delete_group(context, caller, response.groups[i]); };
+  if (co_await for_each_item(context, caller, request.groups.size(), Concurrency::kChanges, remove))
+    responder.send(response);
 }
 
 }  // namespace walrus::kafka

@@ -1,6 +1,7 @@
 // Handles the requests about consumer groups, by translating them into calls to the consumer_groups module.
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -32,31 +33,42 @@ inline consumer_groups::MemberName member_name(std::string_view id, std::optiona
 
 consumer_groups::Sender sender_of(const Caller& caller);
 
-/// Calls `method(group, arguments…, done)` of the group's coordinator, on its loop. `done` runs on the caller's loop.
-void call_coordinator(const Context& context, std::string_view group, auto method, auto done, auto... arguments) {
-  context.coordinators.post_to_owner(
-      group, [method, name = std::string(group), back = io::on_loop(context.loop, std::move(done)),
-              ... arguments = std::move(arguments)](consumer_groups::Coordinator& coordinator) mutable {
-        (coordinator.*method)(name, std::move(arguments)..., std::move(back));
+/// A step that calls `method(group, arguments…, done)` of the group's coordinator, on its loop, and gives the T that
+/// `done` gets. `method` is a member of the coordinator, or a function that takes it first.
+template <class T>
+auto ask_coordinator(const Context& context, std::string_view group, auto method, auto... arguments) {
+  return context.coordinators.call_owner<T>(
+      context.loop, group,
+      [method = std::move(method), name = std::string(group), ... arguments = std::move(arguments)](
+          consumer_groups::Coordinator& coordinator, auto done) mutable {
+        std::invoke(method, coordinator, name, std::move(arguments)..., std::move(done));
       });
 }
 
-/// As Coordinator::inspect(); `done` runs on the coordinator's loop.
-void inspect_group(const Context& context, const std::string& group, consumer_groups::Coordinator::InspectDone done,
-                   bool confirmed = false);
+/// A step that gives `look(error, members, view)`, which runs on the coordinator's loop. See Coordinator::inspect().
+template <class T>
+auto inspect_group(const Context& context, std::string_view group, auto look, bool confirmed = false) {
+  return ask_coordinator<T>(
+      context, group, [look, confirmed](consumer_groups::Coordinator& coordinator, const std::string& name, auto done) {
+        coordinator.inspect(
+            name, [look, done = std::move(done)](const auto&... found) mutable { done(look(found...)); }, confirmed);
+      });
+}
 
 void handle_find_coordinator(const Context&, const Caller&, const FindCoordinatorRequest&, Responder);
+// These two may wait for minutes. They start their flows themselves, so that the bytes of the request are not kept.
 void handle_join_group(const Context&, const Caller&, const JoinGroupRequest&, Responder);
 void handle_sync_group(const Context&, const Caller&, const SyncGroupRequest&, Responder);
-void handle_heartbeat(const Context&, const Caller&, const HeartbeatRequest&, Responder);
-void handle_leave_group(const Context&, const Caller&, const LeaveGroupRequest&, Responder);
-void handle_offset_commit(const Context&, const Caller&, const OffsetCommitRequest&, Responder);
-void handle_txn_offset_commit(const Context&, const Caller&, const TxnOffsetCommitRequest&, Responder);
-void handle_offset_fetch(const Context&, const Caller&, Owned<OffsetFetchRequest>, Responder);
-void handle_offset_delete(const Context&, const Caller&, const OffsetDeleteRequest&, Responder);
+
+io::Flow<> handle_heartbeat(const Context&, const Caller&, const HeartbeatRequest&, Responder);
+io::Flow<> handle_leave_group(const Context&, const Caller&, const LeaveGroupRequest&, Responder);
+io::Flow<> handle_offset_commit(const Context&, const Caller&, const OffsetCommitRequest&, Responder);
+io::Flow<> handle_txn_offset_commit(const Context&, const Caller&, const TxnOffsetCommitRequest&, Responder);
+io::Flow<> handle_offset_fetch(const Context&, const Caller&, const OffsetFetchRequest&, Responder);
+io::Flow<> handle_offset_delete(const Context&, const Caller&, const OffsetDeleteRequest&, Responder);
 /// Lists only the groups that this node coordinates: clients ask every node.
-void handle_list_groups(const Context&, const Caller&, const ListGroupsRequest&, Responder);
-void handle_describe_groups(const Context&, const Caller&, Owned<DescribeGroupsRequest>, Responder);
-void handle_delete_groups(const Context&, const Caller&, Owned<DeleteGroupsRequest>, Responder);
+io::Flow<> handle_list_groups(const Context&, const Caller&, const ListGroupsRequest&, Responder);
+io::Flow<> handle_describe_groups(const Context&, const Caller&, const DescribeGroupsRequest&, Responder);
+io::Flow<> handle_delete_groups(const Context&, const Caller&, const DeleteGroupsRequest&, Responder);
 
 }  // namespace walrus::kafka

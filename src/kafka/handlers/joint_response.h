@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstddef>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,7 +13,6 @@
 #include "kafka/api.h"
 #include "kafka/errors.h"
 #include "kafka/handlers/items.h"
-#include "kafka/handlers/steps.h"
 #include "kafka/messages/topic.h"
 #include "kafka/partitions.h"
 #include "kafka/responder.h"
@@ -40,19 +38,6 @@ bool may_use_cluster(const Caller& caller, metadata::Operation operation, auto& 
   const Status allowed = caller.check(operation, metadata::Resource::kCluster);
   if (!allowed) refuse(response, allowed.error());
   return allowed.has_value();
-}
-
-/// Runs `item(caller, response, index, steps)` for each of `count` items (steps.h), then sends the response.
-template <class Response>
-void respond_in_steps(const Context& context, const Caller& caller, Response outline, Responder responder,
-                      std::size_t count, Concurrency concurrency, auto item) {
-  const auto response = std::make_shared<Response>(std::move(outline));
-  Steps::run(
-      context.loop, caller.connection, count, concurrency,
-      [caller, response, item = std::move(item)](std::size_t index, Steps& steps) mutable {
-        item(caller, *response, index, steps);
-      },
-      [response, responder = std::move(responder)]() mutable { responder.send(*response); });
 }
 
 /// Rejects every part whose name occurs more than once, as Kafka does: the request is ambiguous.
@@ -97,25 +82,6 @@ void each_partition(const Caller& caller, metadata::Operation operation, const m
       visit(found, topic_request.partitions[i], response.topics[topic].partitions[i]);
     }
   }
-}
-
-/// Runs `item(caller, topic name, partition request, partition response, steps)` for each partition.
-template <class Response, class Request>
-void respond_per_partition(const Context& context, const Caller& caller, Owned<Request> request, Responder responder,
-                           Concurrency concurrency, auto item) {
-  std::vector<std::pair<std::size_t, std::size_t>> indexes;  // topic, and partition in it
-  for (std::size_t topic = 0; topic < request->topics.size(); ++topic) {
-    for (std::size_t i = 0; i < request->topics[topic].partitions.size(); ++i) indexes.emplace_back(topic, i);
-  }
-  const std::size_t count = indexes.size();
-  respond_in_steps(context, caller, outline_response<Response>(*request), std::move(responder), count, concurrency,
-                   [request, indexes = std::move(indexes), item = std::move(item)](
-                       const Caller& requester, Response& response, std::size_t index, Steps& steps) {
-                     const auto [topic, i] = indexes[index];
-                     const auto& topic_request = request->topics[topic];
-                     item(requester, topic_request.name, topic_request.partitions[i],
-                          response.topics[topic].partitions[i], steps);
-                   });
 }
 
 }  // namespace walrus::kafka

@@ -21,20 +21,21 @@ void handle_sasl_handshake(const Context&, const Caller& caller, const SaslHands
   responder.send(response);
 }
 
-void handle_sasl_authenticate(const Context&, const Caller& caller, const SaslAuthenticateRequest& request,
-                              Responder responder) {
+io::Flow<> handle_sasl_authenticate(const Context&, const Caller& caller, const SaslAuthenticateRequest& request,
+                                    Responder responder) {
   if (!caller.login || !caller.login->in_flight()) {
-    return responder.send(SaslAuthenticateResponse{.error = KafkaError::kIllegalSaslState, .why = "no handshake"});
+    co_return responder.send(SaslAuthenticateResponse{.error = KafkaError::kIllegalSaslState, .why = "no handshake"});
   }
-  caller.login->on_message(request.message.view, [responder = std::move(responder)](const auto& result) mutable {
-    if (result) {
-      return responder.send(SaslAuthenticateResponse{.message = {result->message}, .lifetime_ms = result->lifetime_ms});
-    }
-    // Clients give up at an error code here, but retry when the connection is closed.
-    if (result.error().code != ErrorCode::kLoginFailed) return responder.close_connection(result.error());
-    responder.send(
-        SaslAuthenticateResponse{.error = KafkaError::kSaslAuthenticationFailed, .why = result.error().message()});
-  });
+  const auto result = co_await io::completion<Result<access::Login::Response>>(
+      [&](auto done) { caller.login->on_message(request.message.view, std::move(done)); });
+  if (result) {
+    co_return responder.send(
+        SaslAuthenticateResponse{.message = {result->message}, .lifetime_ms = result->lifetime_ms});
+  }
+  // Clients give up at an error code here, but retry when the connection is closed.
+  if (result.error().code != ErrorCode::kLoginFailed) co_return responder.close_connection(result.error());
+  responder.send(
+      SaslAuthenticateResponse{.error = KafkaError::kSaslAuthenticationFailed, .why = result.error().message()});
 }
 
 }  // namespace walrus::kafka

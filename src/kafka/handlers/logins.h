@@ -8,7 +8,7 @@ namespace walrus::kafka {
 
 void handle_sasl_handshake(const Context& context, const Caller& caller, const SaslHandshakeRequest& request,
                            Responder responder);
-void handle_sasl_authenticate(const Context& context, const Caller& caller, const SaslAuthenticateRequest& request,
-                              Responder responder);
+io::Flow<> handle_sasl_authenticate(const Context& context, const Caller& caller,
+                                    const SaslAuthenticateRequest& request, Responder responder);
 
 }  // namespace walrus::kafka

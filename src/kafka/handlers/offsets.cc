@@ -1,7 +1,6 @@
 // OffsetCommit, TxnOffsetCommit, OffsetFetch and OffsetDelete (groups.h).
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <utility>
 #include <vector>
@@ -10,9 +9,9 @@
 #include "consumer_groups/coordinator.h"
 #include "kafka/handlers/groups.h"
 #include "kafka/handlers/joint_response.h"
-#include "kafka/handlers/steps.h"
 #include "kafka/handlers/transactions.h"
 #include "kafka/partitions.h"
+#include "metadata/await_barrier.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 
 namespace walrus::kafka {
@@ -171,8 +170,8 @@ struct CommitRules {
 };
 
 template <class Response>
-void commit_offsets(const Context& context, const Caller& caller, const auto& request, CommitRules rules,
-                    Responder responder) {
+io::Flow<> commit_offsets(const Context& context, const Caller& caller, const auto& request, CommitRules rules,
+                          Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   if (rules.refused == KafkaError::kNone) rules.refused = group_error(caller, Operation::kRead, request.group);
   auto response = outline_response<Response>(request);
@@ -190,21 +189,17 @@ void commit_offsets(const Context& context, const Caller& caller, const auto& re
     position.set_metadata(std::string(partition.metadata.value_or("")));
   };
   each_partition(caller, Operation::kRead, *view, rules.by_id, request, response, add);
-  if (!needs_coordinator) return responder.send(response);
+  if (!needs_coordinator) co_return responder.send(response);
   ChangeWriter::Change change = change_with(std::move(positions));
   change.MergeFrom(rules.transaction);
-  const bool classic_only = rules.classic_only;
-  auto done = io::on_loop(context.loop, [responder = std::move(responder), response = std::move(response),
-                                         rules = std::move(rules)](GroupError error) mutable {
-    set_errors(response.topics, rules.error_for(error));
-    responder.send(response);
-  });
-  context.coordinators.post_to_owner(
-      request.group, [group = std::string(request.group), member = member_name(request.member, request.instance),
-                      generation = request.generation, classic_only, change = std::move(change),
-                      done = std::move(done)](Coordinator& coordinator) mutable {
-        coordinator.commit(group, std::move(member), generation, std::move(change), std::move(done), classic_only);
-      });
+  const auto commit = [classic_only = rules.classic_only](Coordinator& coordinator, auto&&... arguments) {
+    coordinator.commit(std::forward<decltype(arguments)>(arguments)..., classic_only);
+  };
+  const GroupError error = co_await ask_coordinator<GroupError>(context, request.group, commit,
+                                                                member_name(request.member, request.instance),
+                                                                request.generation, std::move(change));
+  set_errors(response.topics, rules.error_for(error));
+  responder.send(response);
 }
 
 /// For `require_stable`: withholds the offsets that an open transaction may replace.
@@ -222,18 +217,43 @@ void withhold_unstable(const metadata::View& view, OffsetFetchResponse::Group& r
   }
 }
 
+/// Sets `caught_up` to false if this node cannot know the offsets.
+io::Flow<> fetch_group_offsets(const Context& context, const Caller& caller,
+                               const OffsetFetchRequest::Group& group_request, std::int16_t version, bool stable,
+                               OffsetFetchResponse::Group& group_response, bool& caught_up) {
+  group_response.name = group_request.name;
+  group_response.error = group_error(caller, Operation::kDescribe, group_request.name);
+  if (group_response.error != KafkaError::kNone || !caught_up) {
+    co_return fetch_offsets(caller, *context.metadata.view(), group_request, version, group_response);
+  }
+  using Checked = std::pair<GroupError, metadata::ViewPtr>;
+  const auto check = [&group_request](GroupError error, const consumer_groups::Membership* members,
+                                      const metadata::ViewPtr& view) {
+    return Checked(error != GroupError::kNone ? error : check_fetcher(members, group_request), view);
+  };
+  auto [error, view] = co_await inspect_group<Checked>(context, group_request.name, check, /*confirmed=*/true);
+  if (error == GroupError::kNotCoordinator || error == GroupError::kCoordinatorNotAvailable) {
+    if (!co_await metadata::await_barrier(context.metadata)) caught_up = false;
+    view = context.metadata.view();
+  } else {
+    group_response.error = code_of(error);
+  }
+  fetch_offsets(caller, *view, group_request, version, group_response);
+  if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(*view, group_response);
+}
+
 }  // namespace
 
-void handle_offset_commit(const Context& context, const Caller& caller, const OffsetCommitRequest& request,
-                          Responder responder) {
+io::Flow<> handle_offset_commit(const Context& context, const Caller& caller, const OffsetCommitRequest& request,
+                                Responder responder) {
   CommitRules rules{.by_id = responder.version() >= kOffsetsByIdSince,
                     .knows_group_not_found = responder.version() >= 9,
                     .classic_only = responder.version() < 9};
-  commit_offsets<OffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
+  return commit_offsets<OffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
 }
 
-void handle_txn_offset_commit(const Context& context, const Caller& caller, const TxnOffsetCommitRequest& request,
-                              Responder responder) {
+io::Flow<> handle_txn_offset_commit(const Context& context, const Caller& caller, const TxnOffsetCommitRequest& request,
+                                    Responder responder) {
   const std::int16_t version = responder.version();
   CommitRules rules{.refused = transactional_id_error(context, caller, request.transactional_id),
                     .by_id = version >= TxnOffsetCommitRequest::kByIdSince,
@@ -241,82 +261,45 @@ void handle_txn_offset_commit(const Context& context, const Caller& caller, cons
                     .knows_abortable = version >= 4};
   *rules.transaction.mutable_transaction() = producer_in(request.transactional_id, request);
   rules.transaction.set_adds_group(version >= TxnOffsetCommitRequest::kAddsGroupSince);
-  commit_offsets<TxnOffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
+  return commit_offsets<TxnOffsetCommitResponse>(context, caller, request, std::move(rules), std::move(responder));
 }
 
 /// No client is told NOT_COORDINATOR: librdkafka would not ask again, and never read the partitions that it was
 /// assigned. Any node that has caught up knows the offsets. A node that cannot catch up closes the connection, and all
 /// clients retry. The coordinator catches up, too: it may have been replaced, and a member would then go back to old
 /// offsets.
-void handle_offset_fetch(const Context& context, const Caller& caller, Owned<OffsetFetchRequest> request,
-                         Responder responder) {
-  struct Pending {
-    OffsetFetchResponse response;
-    Status caught_up;
+io::Flow<> handle_offset_fetch(const Context& context, const Caller& caller, const OffsetFetchRequest& request,
+                               Responder responder) {
+  const bool many = responder.version() >= OffsetFetchRequest::kManySince;
+  OffsetFetchResponse response;
+  response.groups.resize(request.groups.size());
+  bool caught_up = true;
+  const auto fetch = [&](std::size_t i) {
+    return fetch_group_offsets(context, caller, many ? request.groups[i] : request.only, responder.version(),
+                               request.stable, many ? response.groups[i] : response.only, caught_up);
   };
-  const std::int16_t version = responder.version();
-  const bool many = version >= OffsetFetchRequest::kManySince;
-  const auto pending = std::make_shared<Pending>();
-  pending->response.groups.resize(request->groups.size());
-  auto fetch = [&context, caller, request, version, many, pending](std::size_t i, Steps& steps) {
-    const OffsetFetchRequest::Group& group_request = many ? request->groups[i] : request->only;
-    OffsetFetchResponse::Group& group_response = many ? pending->response.groups[i] : pending->response.only;
-    group_response.name = group_request.name;
-    group_response.error = group_error(caller, Operation::kDescribe, group_request.name);
-    if (group_response.error != KafkaError::kNone || !pending->caught_up) {
-      return fetch_offsets(caller, *context.metadata.view(), group_request, version, group_response);
-    }
-    auto fill = [&caller, &group_request, version, &group_response, stable = request->stable,
-                 end = steps.call()](const metadata::View& view) {
-      fetch_offsets(caller, view, group_request, version, group_response);
-      if (stable && !planted(PlantedBug::kPendingOffsetIsStable)) withhold_unstable(view, group_response);
-      end();
-    };
-    auto done = io::on_loop(context.loop, [&context, &group_response, &caught_up = pending->caught_up, fill](
-                                              GroupError error, const metadata::ViewPtr& view) {
-      if (error != GroupError::kNotCoordinator && error != GroupError::kCoordinatorNotAvailable) {
-        group_response.error = code_of(error);
-        return fill(*view);
-      }
-      context.metadata.barrier([&context, &caught_up, fill](const Status& status) {
-        if (!status) caught_up = status;
-        fill(*context.metadata.view());
-      });
-    });
-    inspect_group(
-        context, group_response.name,
-        [&group_request, done = std::move(done)](GroupError error, const consumer_groups::Membership* members,
-                                                 const metadata::ViewPtr& view) mutable {
-          done(error != GroupError::kNone ? error : check_fetcher(members, group_request), view);
-        },
-        /*confirmed=*/true);
-  };
-  Steps::run(context.loop, caller.connection, many ? request->groups.size() : 1, Concurrency::kChanges,
-             std::move(fetch), [pending, responder = std::move(responder)]() mutable {
-               if (pending->caught_up) return responder.send(pending->response);
-               responder.close_connection({ErrorCode::kUnavailable, "this node cannot know the offsets of groups now"});
-             });
+  if (!co_await for_each_item(context, caller, many ? request.groups.size() : 1, Concurrency::kChanges, fetch)) {
+    co_return;
+  }
+  if (caught_up) co_return responder.send(response);
+  responder.close_connection({ErrorCode::kUnavailable, "this node cannot know the offsets of groups now"});
 }
 
-void handle_offset_delete(const Context& context, const Caller& caller, const OffsetDeleteRequest& request,
-                          Responder responder) {
+io::Flow<> handle_offset_delete(const Context& context, const Caller& caller, const OffsetDeleteRequest& request,
+                                Responder responder) {
+  const KafkaError denied = group_error(caller, Operation::kDelete, request.group);
+  if (denied != KafkaError::kNone) co_return responder.send(OffsetDeleteResponse{.error = denied});
   const metadata::ViewPtr view = context.metadata.view();
-  const auto deletion = std::make_shared<OffsetDeletion>();
-  OffsetDeleteResponse& response = deletion->response;
-  response.error = group_error(caller, Operation::kDelete, request.group);
-  if (response.error != KafkaError::kNone) return responder.send(response);
-  response = outline_response<OffsetDeleteResponse>(request);
+  OffsetDeletion deletion{.response = outline_response<OffsetDeleteResponse>(request)};
   const auto add = [&](const FoundTopic& topic, const OffsetDeleteRequest::Partition&, PartitionError& result) {
     const FoundPartition partition = topic.partition(*view, result.index);
     result.error = partition.error;
-    if (partition) deletion->offsets.push_back({partition->id, topic.topic->name, &result});
+    if (partition) deletion.offsets.push_back({partition->id, topic.topic->name, &result});
   };
-  each_partition(caller, Operation::kRead, *view, false, request, response, add);
-  auto done = [responder = std::move(responder), deletion](GroupError error) mutable {
-    responder.send(error == GroupError::kNone ? deletion->response : OffsetDeleteResponse{.error = code_of(error)});
-  };
-  call_coordinator(context, request.group, &Coordinator::change, std::move(done),
-                   std::bind_front(&OffsetDeletion::plan, deletion));
+  each_partition(caller, Operation::kRead, *view, false, request, deletion.response, add);
+  const GroupError error = co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::change,
+                                                                std::bind_front(&OffsetDeletion::plan, &deletion));
+  responder.send(error == GroupError::kNone ? deletion.response : OffsetDeleteResponse{.error = code_of(error)});
 }
 
 }  // namespace walrus::kafka

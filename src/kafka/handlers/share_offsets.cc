@@ -8,6 +8,7 @@
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/share.h"
 #include "kafka/share_queues.h"
+#include "metadata/await_barrier.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::kafka {
@@ -32,40 +33,28 @@ struct ShareGroupState {
   }
 };
 
-void find_share_group(const Context& context, const std::string& group,
-                      std::move_only_function<void(const ShareGroupState&)> done) {
-  auto catch_up = io::on_loop(context.loop, [&context, done = std::move(done)](ShareGroupState state) mutable {
-    context.metadata.barrier(
-        [&context, state = std::move(state), done = std::move(done)](const Status& status) mutable {
-          if (!status) state.error = KafkaError::kCoordinatorNotAvailable;
-          state.view = context.metadata.view();
-          done(state);
-        });
-  });
-  inspect_group(context, group,
-                [catch_up = std::move(catch_up)](GroupError error, const consumer_groups::Membership* members,
-                                                 const auto&) mutable {
-                  const bool exists = members != nullptr && members->type() == metadata::GroupType::kShare;
-                  catch_up(ShareGroupState{
-                      .error = code_of(error), .exists = exists, .has_members = exists && members->size() > 0});
-                });
+io::Flow<ShareGroupState> find_share_group(const Context& context, std::string_view group) {
+  const auto look = [](GroupError error, const consumer_groups::Membership* members, const metadata::ViewPtr&) {
+    const bool exists = members != nullptr && members->type() == metadata::GroupType::kShare;
+    return ShareGroupState{.error = code_of(error), .exists = exists, .has_members = exists && members->size() > 0};
+  };
+  ShareGroupState state = co_await inspect_group<ShareGroupState>(context, group, look);
+  if (!co_await metadata::await_barrier(context.metadata)) state.error = KafkaError::kCoordinatorNotAvailable;
+  state.view = context.metadata.view();
+  co_return state;
 }
 
-/// `done` gets the error of any partition.
-void forget_queues(const Context& context, const Caller& caller, const std::string& group,
-                   const std::vector<metadata::PartitionPtr>& partitions, std::function<void(KafkaError)> done) {
-  const auto error = std::make_shared<KafkaError>(KafkaError::kNone);
-  const auto forget = [&context, group, partitions, error](std::size_t i, Steps& steps) {
-    call_queue(context, partitions[i]->name, {.verb = QueueVerb::kForget, .group = group},
-               [error, end = steps.call()](const auto& result) {
-                 if (!result && result.error().code != ErrorCode::kTopicNotFound) {
-                   *error = KafkaError::kCoordinatorNotAvailable;
-                 }
-                 end();
-               });
+/// Gives the error of any partition. It is one change, so it goes on when the client disconnects.
+io::Flow<KafkaError> forget_queues(const Context& context, const std::string& group,
+                                   const std::vector<metadata::PartitionPtr>& partitions) {
+  KafkaError error = KafkaError::kNone;
+  const auto note = [&error](const Result<cursors::GroupResponse>& result) {
+    if (!result && result.error().code != ErrorCode::kTopicNotFound) error = KafkaError::kCoordinatorNotAvailable;
   };
-  Steps::run(context.loop, caller.connection, partitions.size(), Concurrency::kChanges, forget,
-             [error, done = std::move(done)] { done(*error); });
+  co_await io::for_each(context.loop, partitions.size(), std::to_underlying(Concurrency::kChanges), [&](std::size_t i) {
+    return io::then(await_queue(context, partitions[i]->name, {.verb = QueueVerb::kForget, .group = group}), note);
+  });
+  co_return error;
 }
 
 /// Adds the topics and partitions that the request is about.
@@ -92,99 +81,62 @@ void outline_offsets(const Caller& caller, const metadata::View& view,
   }
 }
 
-void fill_offsets(const Context& context, const Caller& caller, const metadata::ViewPtr& view,
-                  DescribedShareGroup& group, io::Task done) {
-  std::vector<std::pair<metadata::PartitionPtr, DescribeShareGroupOffsetsResponse::Partition*>> queues;
-  for (auto& topic : group.topics) {
-    for (auto& part : topic.partitions) {
-      const auto partition = part.error == KafkaError::kNone ? find_partition(*view, topic.name, part.index) : nullptr;
-      if (partition && metadata::find_queue(*view, *partition, group.name) != nullptr) {
-        queues.emplace_back(partition, &part);
-      }
-    }
-  }
-  const auto fill = [&context, &group, view, queues](std::size_t i, Steps& steps) {
-    const auto& [partition, part] = queues[i];
-    const metadata::GroupInfo& state = *metadata::find_queue(*view, *partition, group.name);
-    part->offset = static_cast<std::int64_t>(state.offset.value());
-    part->leader_epoch = leader_epoch(*partition);
-    context.reader.find_end(partition->name,
-                            [&state, part, start = partition->start(), end = steps.call()](const auto& found) {
-                              if (found) {
-                                part->lag = static_cast<std::int64_t>(metadata::lag_of(state, start, found->offset));
-                              }
-                              end();
-                            });
-  };
-  Steps::run(context.loop, caller.connection, queues.size(), Concurrency::kChanges, fill, std::move(done));
+io::Flow<> fill_offset(const Context& context, const metadata::View& view, const std::string& group,
+                       const std::string& topic, DescribeShareGroupOffsetsResponse::Partition& part) {
+  const auto partition = part.error == KafkaError::kNone ? find_partition(view, topic, part.index) : nullptr;
+  const metadata::GroupInfo* const queue = partition ? metadata::find_queue(view, *partition, group) : nullptr;
+  if (queue == nullptr) co_return;
+  part.offset = static_cast<std::int64_t>(queue->offset.value());
+  part.leader_epoch = leader_epoch(*partition);
+  const auto end = co_await context.reader.find_end(partition->name);
+  if (end) part.lag = static_cast<std::int64_t>(metadata::lag_of(*queue, partition->start(), end->offset));
 }
 
-void move_queue(const Context& context, const std::string& partition, cursors::GroupCall call,
-                AlterShareGroupOffsetsResponse::Partition& part, Steps& steps) {
-  const auto finish = [&part, end = steps.call()](const Result<cursors::GroupResponse>& result) {
-    if (!result) refuse(part, result.error());
-    end();
-  };
-  call.verb = QueueVerb::kShare;
-  call_queue(context, partition, call, [&context, partition, call, finish](const auto& opened) mutable {
-    if (!opened) return finish(opened);
-    call.verb = QueueVerb::kSeek;
-    call_queue(context, partition, call, finish);
-  });
+io::Flow<> describe_share_group(const Context& context, const Caller& caller,
+                                const DescribeShareGroupOffsetsRequest::Group& request, DescribedShareGroup& group) {
+  group.error = group_error(caller, Operation::kDescribe, group.name);
+  if (group.error != KafkaError::kNone) co_return;
+  const ShareGroupState state = co_await find_share_group(context, group.name);
+  group.error = state.error;
+  if (state.error != KafkaError::kNone) co_return;
+  outline_offsets(caller, *state.view, request, group);
+  co_await for_each_partition(context, caller, group, group, Concurrency::kChanges,
+                              [&](const std::string& topic, const auto&, auto& part) {
+                                return fill_offset(context, *state.view, group.name, topic, part);
+                              });
 }
 
-void move_queues(const Context& context, const Caller& caller, const AlterShareGroupOffsetsRequest& request,
-                 Responder responder) {
-  struct Move {
-    std::size_t topic, index;  // in the response
-    std::string partition;
-    Offset offset;
-  };
-  const metadata::ViewPtr view = context.metadata.view();
-  AlterShareGroupOffsetsResponse outline;
-  std::vector<Move> moves;
-  for (const auto& topic : request.topics) {
-    const FoundTopic found = find_topic(caller, Operation::kRead, *view, topic.name);
-    outline.topics.push_back({std::string(topic.name), found.topic ? topic_uuid(*view, *found.topic) : Uuid()});
-    auto& parts = outline.topics.back().partitions;
-    for (const auto& [index, offset] : topic.partitions) {
-      const FoundPartition partition = found.partition(*view, index);
-      parts.push_back({index, partition && offset < 0 ? KafkaError::kOffsetOutOfRange : partition.error});
-      if (parts.back().error != KafkaError::kNone) continue;
-      moves.push_back(
-          {outline.topics.size() - 1, parts.size() - 1, partition->name, Offset(static_cast<std::uint64_t>(offset))});
-    }
-  }
-  respond_in_steps(
-      context, caller, std::move(outline), std::move(responder), moves.size(), Concurrency::kChanges,
-      [&context, moves, group = std::string(request.group)](const Caller& requester, auto& response, std::size_t i,
-                                                            Steps& steps) {
-        const Move& move = moves[i];
-        const auto user = requester.user ? std::make_shared<const Principal>(requester.user->principal()) : nullptr;
-        move_queue(context, move.partition, {.group = group, .offset = move.offset, .queue = {.user = user}},
-                   response.topics[move.topic].partitions[move.index], steps);
-      });
+io::Flow<> move_queue(const Context& context, const Caller& caller, std::string_view group,
+                      metadata::PartitionPtr partition, std::int64_t offset,
+                      AlterShareGroupOffsetsResponse::Partition& part) {
+  if (part.error != KafkaError::kNone) co_return;
+  cursors::GroupCall call{
+      .verb = QueueVerb::kShare, .group = std::string(group), .offset = Offset(static_cast<std::uint64_t>(offset))};
+  if (caller.user) call.queue.user = std::make_shared<const Principal>(caller.user->principal());
+  const auto opened = co_await await_queue(context, partition->name, call);
+  if (!opened) co_return refuse(part, opened.error());
+  call.verb = QueueVerb::kSeek;
+  const auto moved = co_await await_queue(context, partition->name, call);
+  if (!moved) refuse(part, moved.error());
 }
 
 /// The group starts anew in the topic, also in partitions that were added since it first subscribed.
-void forget_subscription(const Context& context, const std::string& group, PartitionId topic,
-                         std::function<void(KafkaError)> done) {
+io::Flow<KafkaError> forget_subscription(const Context& context, const std::string& group, PartitionId topic) {
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*context.metadata.view(), group);
-  if (!known || !known->subscribes_to(topic)) return done(KafkaError::kNone);
+  if (!known || !known->subscribes_to(topic)) co_return KafkaError::kNone;
   const auto plan = [topic](const consumer_groups::Membership&, consumer_groups::ChangeWriter::Change& change) {
     change.set_if_empty(true);
     change.add_forgotten_topics(topic.value());
     return GroupError::kNone;
   };
-  auto respond = [done = std::move(done)](GroupError error) { done(code_of(error)); };
-  call_coordinator(context, group, &Coordinator::change, std::move(respond), plan);
+  co_return code_of(co_await ask_coordinator<GroupError>(context, group, &Coordinator::change, plan));
 }
 
-void forget_topic(const Context& context, const Caller& caller, const std::string& group,
-                  DeleteShareGroupOffsetsResponse::Topic& part, Steps& steps) {
+io::Flow<> forget_topic(const Context& context, const Caller& caller, const std::string& group,
+                        DeleteShareGroupOffsetsResponse::Topic& part) {
   const metadata::ViewPtr view = context.metadata.view();
   const FoundTopic found = find_topic(caller, Operation::kRead, *view, part.name);
-  if (!found.topic) return refuse(part, found.error, found.message);
+  if (!found.topic) co_return refuse(part, found.error, found.message);
   std::vector<metadata::PartitionPtr> partitions;
   for (std::uint32_t index = 0; index < found.topic->partitions; ++index) {
     metadata::PartitionPtr partition = view->find_partition(*found.topic, index);
@@ -192,84 +144,75 @@ void forget_topic(const Context& context, const Caller& caller, const std::strin
   }
   const metadata::ConsumerGroupPtr known = metadata::find_consumer_group(*view, group);
   if (partitions.empty() && !(known && known->subscribes_to(found.topic->id))) {
-    return refuse(part, KafkaError::kUnknownTopicOrPartition, "the group has no offsets there");
+    co_return refuse(part, KafkaError::kUnknownTopicOrPartition, "the group has no offsets there");
   }
   part.id = topic_uuid(*view, *found.topic);
-  const auto finish = [&part, end = steps.call()](KafkaError error) {
-    part.error = error;
-    end();
-  };
-  forget_queues(context, caller, group, partitions,
-                [&context, group, topic = found.topic->id, finish](KafkaError error) {
-                  if (error == KafkaError::kNone) return forget_subscription(context, group, topic, finish);
-                  finish(error);
-                });
+  part.error = co_await forget_queues(context, group, partitions);
+  if (part.error == KafkaError::kNone) part.error = co_await forget_subscription(context, group, found.topic->id);
 }
 
 }  // namespace
 
-void handle_describe_share_offsets(const Context& context, const Caller& caller,
-                                   Owned<DescribeShareGroupOffsetsRequest> request, Responder responder) {
-  DescribeShareGroupOffsetsResponse outline;
-  for (const auto& group : request->groups) outline.groups.push_back({.name = std::string(group.name)});
-  auto describe = [&context, request](const Caller& requester, auto& response, std::size_t i, Steps& steps) {
-    DescribedShareGroup& group = response.groups[i];
-    group.error = group_error(requester, Operation::kDescribe, group.name);
-    if (group.error != KafkaError::kNone) return;
-    find_share_group(
-        context, group.name,
-        [&context, &requester, &group, &asked = request->groups[i], end = steps.call()](const ShareGroupState& state) {
-          group.error = state.error;
-          if (state.error != KafkaError::kNone) return end();
-          outline_offsets(requester, *state.view, asked, group);
-          fill_offsets(context, requester, state.view, group, end);
-        });
+io::Flow<> handle_describe_share_offsets(const Context& context, const Caller& caller,
+                                         const DescribeShareGroupOffsetsRequest& request, Responder responder) {
+  DescribeShareGroupOffsetsResponse response;
+  for (const auto& group : request.groups) response.groups.push_back({.name = std::string(group.name)});
+  const auto describe = [&](std::size_t i) {
+    return describe_share_group(context, caller, request.groups[i], response.groups[i]);
   };
-  respond_in_steps(context, caller, std::move(outline), std::move(responder), request->groups.size(),
-                   Concurrency::kScans, describe);
-}
-
-void handle_alter_share_offsets(const Context& context, const Caller& caller,
-                                Owned<AlterShareGroupOffsetsRequest> request, Responder responder) {
-  KafkaError refused = group_error(caller, Operation::kRead, request->group);
-  if (refused == KafkaError::kNone && !valid_share_group(request->group)) refused = KafkaError::kInvalidGroupId;
-  if (refused != KafkaError::kNone) return responder.send(AlterShareGroupOffsetsResponse{.error = refused});
-  auto done = [&context, caller, request, responder = std::move(responder)](GroupError error) mutable {
-    if (error != GroupError::kNone) {
-      return responder.send(AlterShareGroupOffsetsResponse{.error = code_of(error)});
-    }
-    move_queues(context, caller, *request, std::move(responder));
-  };
-  call_coordinator(context, request->group, &Coordinator::ensure_empty_share_group, std::move(done));
-}
-
-void handle_delete_share_offsets(const Context& context, const Caller& caller,
-                                 Owned<DeleteShareGroupOffsetsRequest> request, Responder responder) {
-  if (const KafkaError error = group_error(caller, Operation::kDelete, request->group); error != KafkaError::kNone) {
-    return responder.send(DeleteShareGroupOffsetsResponse{.error = error});
+  if (co_await for_each_item(context, caller, request.groups.size(), Concurrency::kScans, describe)) {
+    responder.send(response);
   }
-  const std::string group(request->group);
-  find_share_group(
-      context, group,
-      [&context, caller, request, group, responder = std::move(responder)](const ShareGroupState& state) mutable {
-        DeleteShareGroupOffsetsResponse outline{.error = state.error_unless_empty()};
-        if (outline.error != KafkaError::kNone) return responder.send(outline);
-        for (const auto& topic : request->topics) outline.topics.push_back({.name = std::string(topic.name)});
-        respond_in_steps(context, caller, std::move(outline), std::move(responder), request->topics.size(),
-                         Concurrency::kScans,
-                         [&context, group](const Caller& requester, auto& response, std::size_t i, Steps& steps) {
-                           forget_topic(context, requester, group, response.topics[i], steps);
-                         });
-      });
 }
 
-void delete_share_queues(const Context& context, const Caller& caller, const std::string& group,
-                         std::function<void(KafkaError)> done) {
-  find_share_group(context, group, [&context, caller, group, done = std::move(done)](const ShareGroupState& state) {
-    if (!state.exists) return done(state.error);
-    if (const KafkaError error = state.error_unless_empty(); error != KafkaError::kNone) return done(error);
-    forget_queues(context, caller, group, share_partitions(*state.view, group), done);
-  });
+io::Flow<> handle_alter_share_offsets(const Context& context, const Caller& caller,
+                                      const AlterShareGroupOffsetsRequest& request, Responder responder) {
+  AlterShareGroupOffsetsResponse response{.error = group_error(caller, Operation::kRead, request.group)};
+  if (response.error == KafkaError::kNone && !valid_share_group(request.group)) {
+    response.error = KafkaError::kInvalidGroupId;
+  }
+  if (response.error != KafkaError::kNone) co_return responder.send(response);
+  response.error =
+      code_of(co_await ask_coordinator<GroupError>(context, request.group, &Coordinator::ensure_empty_share_group));
+  if (response.error != KafkaError::kNone) co_return responder.send(response);
+  const metadata::ViewPtr view = context.metadata.view();
+  for (const auto& topic : request.topics) {
+    const FoundTopic found = find_topic(caller, Operation::kRead, *view, topic.name);
+    response.topics.push_back({std::string(topic.name), found.topic ? topic_uuid(*view, *found.topic) : Uuid()});
+    for (const auto& [index, offset] : topic.partitions) {
+      const FoundPartition partition = found.partition(*view, index);
+      response.topics.back().partitions.push_back(
+          {index, partition && offset < 0 ? KafkaError::kOffsetOutOfRange : partition.error});
+    }
+  }
+  const auto move = [&](std::string_view topic, const auto& partition_request, auto& part) {
+    const auto& [index, offset] = partition_request;
+    return move_queue(context, caller, request.group, find_partition(*view, topic, index), offset, part);
+  };
+  if (co_await for_each_partition(context, caller, request, response, Concurrency::kChanges, move)) {
+    responder.send(response);
+  }
+}
+
+io::Flow<> handle_delete_share_offsets(const Context& context, const Caller& caller,
+                                       const DeleteShareGroupOffsetsRequest& request, Responder responder) {
+  DeleteShareGroupOffsetsResponse response{.error = group_error(caller, Operation::kDelete, request.group)};
+  if (response.error != KafkaError::kNone) co_return responder.send(response);
+  const std::string group(request.group);
+  response.error = (co_await find_share_group(context, group)).error_unless_empty();
+  if (response.error != KafkaError::kNone) co_return responder.send(response);
+  for (const auto& topic : request.topics) response.topics.push_back({.name = std::string(topic.name)});
+  const auto forget = [&](std::size_t i) { return forget_topic(context, caller, group, response.topics[i]); };
+  if (co_await for_each_item(context, caller, request.topics.size(), Concurrency::kScans, forget)) {
+    responder.send(response);
+  }
+}
+
+io::Flow<KafkaError> delete_share_queues(const Context& context, const std::string& group) {
+  const ShareGroupState state = co_await find_share_group(context, group);
+  if (!state.exists) co_return state.error;
+  if (const KafkaError error = state.error_unless_empty(); error != KafkaError::kNone) co_return error;
+  co_return co_await forget_queues(context, group, share_partitions(*state.view, group));
 }
 
 }  // namespace walrus::kafka

@@ -223,8 +223,7 @@ io::Flow<> delete_records(const Context& context, const Caller& caller, std::str
   if (!authorize_first(call, Action::kDeleteRecords, topic, partition_response)) co_return;
   const metadata::PartitionPtr partition = find_partition(*context.metadata.view(), topic, partition_request.index);
   if (!partition) co_return refuse(partition_response, KafkaError::kUnknownTopicOrPartition, {});
-  const auto end = co_await io::completion<Result<broker::PartitionReader::Found>>(
-      [&](auto done) { context.reader.find_end(partition->name, done); });
+  const auto end = co_await context.reader.find_end(partition->name);
   if (!end) co_return refuse_call(partition_response, end.error(), true);
   // Clients also pass their own negative markers for "no offset" and "the beginning". As unsigned numbers they lie past
   // the end, and are rejected.

@@ -1,5 +1,6 @@
 // The requests of kafka-transactions and similar tools (transactions.h).
 #include <array>
+#include <functional>
 #include <map>
 #include <set>
 
@@ -8,6 +9,7 @@
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
 #include "kafka/handlers/transactions.h"
+#include "metadata/await_barrier.h"
 #include "transactions/coordinator.h"
 
 namespace walrus::kafka {
@@ -21,29 +23,27 @@ constexpr std::array<std::string_view, 8> kTransactionStates = {"Empty",        
                                                                 "PrepareAbort", "CompleteCommit",   "CompleteAbort",
                                                                 "Dead",         "PrepareEpochFence"};
 
-void abort_in_partition(const Context& context, const Caller& caller, const WriteTxnMarkersRequest::Marker& marker,
-                        std::string_view topic, PartitionError& result, Steps& steps) {
+io::Flow<> abort_in_partition(const Context& context, const Caller& caller,
+                              const WriteTxnMarkersRequest::Marker& marker, std::string_view topic,
+                              PartitionError& result) {
   const metadata::ViewPtr view = context.metadata.view();
   if (!caller.may(Operation::kClusterAction, Resource::kCluster) &&
       !caller.check(Operation::kAlter, Resource::kCluster)) {
-    return refuse(result, KafkaError::kClusterAuthorizationFailed, {});
+    co_return refuse(result, KafkaError::kClusterAuthorizationFailed, {});
   }
   const metadata::PartitionPtr partition = find_partition(*view, topic, result.index);
-  if (!partition) return refuse(result, KafkaError::kUnknownTopicOrPartition, {});
-  if (marker.commit) return refuse(result, KafkaError::kInvalidRequest, {});
+  if (!partition) co_return refuse(result, KafkaError::kUnknownTopicOrPartition, {});
+  if (marker.commit) co_return refuse(result, KafkaError::kInvalidRequest, {});
   const auto there = view->transactions().partitions.find(partition->id);
   const ProducerId producer(static_cast<std::uint64_t>(marker.producer_id));
-  if (!there || there->of(producer).empty() || !there->of(producer).back().open()) return;  // nothing to abort
+  if (!there || there->of(producer).empty() || !there->of(producer).back().open()) co_return;  // nothing to abort
   const metadata::ListedTransaction& open = there->of(producer).back();
   if (std::cmp_not_equal(open.producer.epoch, marker.producer_epoch)) {
-    return refuse(result, KafkaError::kInvalidProducerEpoch, {});
+    co_return refuse(result, KafkaError::kInvalidProducerEpoch, {});
   }
   const admin::Call call = admin_call(context, caller, "abort the transaction of " + *open.transactional_id);
-  context.transactions.abort(open, [call, &result, end = steps.call()](const Status& aborted) {
-    call.audit(aborted);
-    if (!aborted) refuse(result, aborted.error());
-    end();
-  });
+  const Status aborted = call.audited(co_await context.transactions.abort(open));
+  if (!aborted) refuse(result, aborted.error());
 }
 
 std::vector<DescribeProducersResponse::Producer> producers_in(const peer::ProducersReply& table, std::int64_t now_ms) {
@@ -102,101 +102,98 @@ struct TransactionFilter {
   }
 };
 
-/// As respond_in_steps(), once the view has every change that any node has acknowledged. If that fails, `item` gets
-/// false.
-template <class Response>
-void respond_after_barrier(const Context& context, const Caller& caller, Response outline, Responder responder,
-                           std::size_t count, auto item) {
-  context.metadata.barrier([&context, caller, outline = std::move(outline), responder = std::move(responder), count,
-                            item = std::move(item)](const Status& caught_up) mutable {
-    respond_in_steps(context, caller, std::move(outline), std::move(responder), count, Concurrency::kChanges,
-                     std::bind_front(std::move(item), caught_up.has_value()));
-  });
+io::Flow<> write_marker(const Context& context, const Caller& caller, const WriteTxnMarkersRequest::Marker& marker,
+                        WriteTxnMarkersResponse::Marker& result) {
+  co_await for_each_partition(context, caller, marker, result, Concurrency::kChanges,
+                              [&](std::string_view topic, std::int32_t, PartitionError& partition) {
+                                return abort_in_partition(context, caller, marker, topic, partition);
+                              });
+}
+
+io::Flow<> describe_producers(const Context& context, const Caller& caller, std::string_view topic, std::int32_t index,
+                              DescribeProducersResponse::Partition& result) {
+  if (!valid_topic(topic)) co_return refuse(result, KafkaError::kInvalidTopic, {});
+  const FoundPartition partition = find_partition(caller, Operation::kRead, *context.metadata.view(), topic, index);
+  if (!partition) co_return refuse(result, partition.error, {});
+  const Result<peer::ProducersReply> table = co_await context.reader.describe_producers(partition.info);
+  if (!table) co_return refuse(result, read_error(table.error().code), table.error().message());
+  result.producers = producers_in(*table, context.loop.wall_ms());
 }
 
 }  // namespace
 
-void handle_write_txn_markers(const Context& context, const Caller& caller, Owned<WriteTxnMarkersRequest> request,
-                              Responder responder) {
-  WriteTxnMarkersResponse outline;
-  for (const WriteTxnMarkersRequest::Marker& marker : request->markers) {
-    outline.markers.emplace_back(outline_response<WriteTxnMarkersResponse::Marker>(marker)).producer_id =
+io::Flow<> handle_write_txn_markers(const Context& context, const Caller& caller, const WriteTxnMarkersRequest& request,
+                                    Responder responder) {
+  WriteTxnMarkersResponse response;
+  for (const WriteTxnMarkersRequest::Marker& marker : request.markers) {
+    response.markers.emplace_back(outline_response<WriteTxnMarkersResponse::Marker>(marker)).producer_id =
         marker.producer_id;
   }
-  auto write = [&context, request](bool caught_up, const Caller& requester, WriteTxnMarkersResponse& response,
-                                   std::size_t i, Steps& steps) {
-    for (auto& topic : response.markers[i].topics) {
-      for (PartitionError& result : topic.partitions) {
-        if (caught_up) {
-          abort_in_partition(context, requester, request->markers[i], topic.name, result, steps);
-        } else {
-          refuse(result, KafkaError::kNotLeaderOrFollower, {});
-        }
+  if (!co_await metadata::await_barrier(context.metadata)) {
+    for (auto& marker : response.markers) {
+      for (auto& topic : marker.topics) {
+        for (PartitionError& result : topic.partitions) result.error = KafkaError::kNotLeaderOrFollower;
       }
     }
+    co_return responder.send(response);
+  }
+  const auto write = [&](std::size_t i) {
+    return write_marker(context, caller, request.markers[i], response.markers[i]);
   };
-  respond_after_barrier(context, caller, std::move(outline), std::move(responder), request->markers.size(),
-                        std::move(write));
+  if (co_await for_each_item(context, caller, request.markers.size(), Concurrency::kChanges, write))
+    responder.send(response);
 }
 
-void handle_describe_producers(const Context& context, const Caller& caller, Owned<DescribeProducersRequest> request,
-                               Responder responder) {
-  auto describe = [&context](const Caller& requester, std::string_view topic, std::int32_t index,
-                             DescribeProducersResponse::Partition& result, Steps& steps) {
-    if (!valid_topic(topic)) return refuse(result, KafkaError::kInvalidTopic, {});
-    const FoundPartition partition =
-        find_partition(requester, Operation::kRead, *context.metadata.view(), topic, index);
-    if (!partition) return refuse(result, partition.error, {});
-    context.reader.describe_producers(
-        partition.info, [&context, &result, end = steps.call()](const Result<peer::ProducersReply>& table) {
-          if (table) result.producers = producers_in(*table, context.loop.wall_ms());
-          if (!table) refuse(result, read_error(table.error().code), table.error().message());
-          end();
-        });
-  };
-  respond_per_partition<DescribeProducersResponse>(context, caller, std::move(request), std::move(responder),
-                                                   Concurrency::kLookups, describe);
+io::Flow<> handle_describe_producers(const Context& context, const Caller& caller,
+                                     const DescribeProducersRequest& request, Responder responder) {
+  auto response = outline_response<DescribeProducersResponse>(request);
+  const auto describe = std::bind_front(describe_producers, std::cref(context), std::cref(caller));
+  if (co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, describe))
+    responder.send(response);
 }
 
-void handle_describe_transactions(const Context& context, const Caller& caller,
-                                  Owned<DescribeTransactionsRequest> request, Responder responder) {
-  auto describe = [&context, request](bool caught_up, const Caller& requester, DescribeTransactionsResponse& response,
-                                      std::size_t i, Steps&) {
+io::Flow<> handle_describe_transactions(const Context& context, const Caller& caller,
+                                        const DescribeTransactionsRequest& request, Responder responder) {
+  const Status caught_up = co_await metadata::await_barrier(context.metadata);
+  DescribeTransactionsResponse response;
+  const auto describe = [&](std::size_t i) {
     auto& transaction = response.transactions.emplace_back();
-    transaction.transactional_id = request->transactional_ids[i];
+    transaction.transactional_id = request.transactional_ids[i];
     if (!caught_up) return refuse(transaction, KafkaError::kCoordinatorNotAvailable, {});
-    describe_transaction(requester, *context.metadata.view(), transaction);
+    describe_transaction(caller, *context.metadata.view(), transaction);
   };
-  respond_after_barrier(context, caller, DescribeTransactionsResponse(), std::move(responder),
-                        request->transactional_ids.size(), std::move(describe));
+  if (co_await for_each_item(context, caller, request.transactional_ids.size(), Concurrency::kChanges, describe))
+    responder.send(response);
 }
 
-void handle_list_transactions(const Context& context, const Caller& caller, const ListTransactionsRequest& request,
-                              Responder responder) {
-  ListTransactionsResponse outline;
+io::Flow<> handle_list_transactions(const Context& context, const Caller& caller,
+                                    const ListTransactionsRequest& request, Responder responder) {
+  ListTransactionsResponse response;
   TransactionFilter filter{.states = {request.states.begin(), request.states.end()},
                            .producers = {request.producer_ids.begin(), request.producer_ids.end()}};
-  std::ranges::copy_if(filter.states, std::back_inserter(outline.unknown_states),
+  std::ranges::copy_if(filter.states, std::back_inserter(response.unknown_states),
                        [](std::string_view state) { return std::ranges::count(kTransactionStates, state) == 0; });
   if (request.min_duration_ms >= 0) filter.begun_before_ms = context.loop.wall_ms() - request.min_duration_ms;
   if (!request.id_pattern.value_or("").empty()) {
     const auto pattern = admin::NamePattern::compile(*request.id_pattern);
-    if (!pattern) return responder.send(ListTransactionsResponse{.error = KafkaError::kInvalidRegularExpression});
+    if (!pattern) co_return responder.send(ListTransactionsResponse{.error = KafkaError::kInvalidRegularExpression});
     filter.pattern = *pattern;
   }
-  auto list_bucket = [&context, filter = std::move(filter)](bool caught_up, const Caller& requester,
-                                                            ListTransactionsResponse& response, std::size_t i, Steps&) {
-    if (!caught_up) return refuse(response, KafkaError::kCoordinatorLoadInProgress, {});
+  if (!co_await metadata::await_barrier(context.metadata)) {
+    response.error = KafkaError::kCoordinatorLoadInProgress;
+    co_return responder.send(response);
+  }
+  const auto list = [&](std::size_t i) {
     const metadata::ViewPtr view = context.metadata.view();
     for (const auto& [name, id] : view->transactions().ids.bucket(i)) {
       if (transaction_coordinator(*view, *id->name) != context.self) continue;
-      if (!requester.may(Operation::kDescribe, Resource::kTransactionalId, *id->name) || !filter.passes(*id)) continue;
+      if (!caller.may(Operation::kDescribe, Resource::kTransactionalId, *id->name) || !filter.passes(*id)) continue;
       response.transactions.push_back(
           {*id->name, static_cast<std::int64_t>(id->producer.id.value()), std::string(id->state_name())});
     }
   };
-  respond_after_barrier(context, caller, std::move(outline), std::move(responder), metadata::TransactionalIds::kBuckets,
-                        std::move(list_bucket));
+  if (co_await for_each_item(context, caller, metadata::TransactionalIds::kBuckets, Concurrency::kChanges, list))
+    responder.send(response);
 }
 
 }  // namespace walrus::kafka

@@ -45,30 +45,29 @@ void set_partition_errors(AddPartitionsToTxnResponse& response, KafkaError error
   }
 }
 
-/// The callback that completes and sends `response`. A request that may have been delayed on its way (kConflict) gets
-/// no response: its connection is closed, and a client that is alive repeats the request on a new connection.
+/// Completes and sends `response`. A request that may have been delayed on its way (kConflict) gets no response: its
+/// connection is closed, and a client that is alive repeats the request on a new connection.
 template <class Response>
-auto responding(Response response, Responder responder, std::int16_t fenced_since = kFencedSince) {
-  return [response = std::move(response), responder = std::move(responder), fenced_since](const auto& result) mutable {
-    if (!result && result.error().code == ErrorCode::kConflict) return responder.close_connection(result.error());
-    if (!result && (result.error().code == ErrorCode::kMetadataFull || result.error().code == ErrorCode::kDiskFull)) {
-      log_refusal("a new transactional id is refused: " + result.error().message());  // the response has no message
+void respond_with(const auto& result, Response response, Responder& responder,
+                  std::int16_t fenced_since = kFencedSince) {
+  if (!result && result.error().code == ErrorCode::kConflict) return responder.close_connection(result.error());
+  if (!result && (result.error().code == ErrorCode::kMetadataFull || result.error().code == ErrorCode::kDiskFull)) {
+    log_refusal("a new transactional id is refused: " + result.error().message());  // the response has no message
+  }
+  const KafkaError error =
+      result ? KafkaError::kNone : coordinator_error(result.error().code, responder.version() >= fenced_since);
+  if constexpr (requires { response.error; }) {
+    response.error = error;
+  } else {
+    set_partition_errors(response, error);
+  }
+  if constexpr (requires { response.producer_id; }) {
+    if (result) {
+      response.producer_id = static_cast<std::int64_t>(result->id.value());
+      response.producer_epoch = static_cast<std::int16_t>(result->epoch);
     }
-    const KafkaError error =
-        result ? KafkaError::kNone : coordinator_error(result.error().code, responder.version() >= fenced_since);
-    if constexpr (requires(Response any) { any.error; }) {
-      response.error = error;
-    } else {
-      set_partition_errors(response, error);
-    }
-    if constexpr (requires(Response any) { any.producer_id; }) {
-      if (result) {
-        response.producer_id = static_cast<std::int64_t>(result->id.value());
-        response.producer_epoch = static_cast<std::int16_t>(result->epoch);
-      }
-    }
-    responder.send(response);
-  };
+  }
+  responder.send(response);
 }
 
 KafkaError init_error(const Context& context, const Caller& caller, const InitProducerIdRequest& request) {
@@ -102,25 +101,26 @@ KafkaError transactional_id_error(const Context& context, const Caller& caller, 
                                                                          : KafkaError::kNone;
 }
 
-void handle_init_producer_id(const Context& context, const Caller& caller, const InitProducerIdRequest& request,
-                             Responder responder) {
+io::Flow<> handle_init_producer_id(const Context& context, const Caller& caller, const InitProducerIdRequest& request,
+                                   Responder responder) {
   if (const KafkaError error = init_error(context, caller, request); error != KafkaError::kNone) {
-    return responder.send(InitProducerIdResponse{.error = error});
+    co_return responder.send(InitProducerIdResponse{.error = error});
   }
   if (request.transactional_id) {
-    return context.transactions.init(producer_in(*request.transactional_id, request), request.producer_id != -1,
-                                     static_cast<std::uint32_t>(request.transaction_timeout_ms), *caller.origin,
-                                     responding(InitProducerIdResponse(), std::move(responder), kFencedSinceInit));
+    const auto producer =
+        co_await context.transactions.init(producer_in(*request.transactional_id, request), request.producer_id != -1,
+                                           static_cast<std::uint32_t>(request.transaction_timeout_ms), *caller.origin);
+    co_return respond_with(producer, InitProducerIdResponse(), responder, kFencedSinceInit);
   }
-  context.producer_ids.give([responder = std::move(responder)](const Result<ProducerId>& id) mutable {
-    // At COORDINATOR_NOT_AVAILABLE the Java producer would look up the coordinator of a null transactional id.
-    if (!id) return responder.send(InitProducerIdResponse{.error = KafkaError::kCoordinatorLoadInProgress});
-    responder.send(InitProducerIdResponse{.producer_id = static_cast<std::int64_t>(id->value()), .producer_epoch = 0});
-  });
+  const auto id =
+      co_await io::completion<Result<ProducerId>>([&](auto done) { context.producer_ids.give(std::move(done)); });
+  // At COORDINATOR_NOT_AVAILABLE the Java producer would look up the coordinator of a null transactional id.
+  if (!id) co_return responder.send(InitProducerIdResponse{.error = KafkaError::kCoordinatorLoadInProgress});
+  responder.send(InitProducerIdResponse{.producer_id = static_cast<std::int64_t>(id->value()), .producer_epoch = 0});
 }
 
-void handle_add_partitions_to_txn(const Context& context, const Caller& caller,
-                                  const AddPartitionsToTxnRequest& request, Responder responder) {
+io::Flow<> handle_add_partitions_to_txn(const Context& context, const Caller& caller,
+                                        const AddPartitionsToTxnRequest& request, Responder responder) {
   const metadata::ViewPtr view = context.metadata.view();
   auto response = outline_response<AddPartitionsToTxnResponse>(request);
   KafkaError error = transactional_id_error(context, caller, request.transactional_id);
@@ -136,31 +136,35 @@ void handle_add_partitions_to_txn(const Context& context, const Caller& caller,
   }
   if (error != KafkaError::kNone) {
     set_partition_errors(response, error);
-    return responder.send(response);
+    co_return responder.send(response);
   }
-  context.transactions.add_partitions(producer_in(request.transactional_id, request), std::move(partitions),
-                                      *caller.origin, responding(std::move(response), std::move(responder)));
+  const Status added = co_await context.transactions.add_partitions(producer_in(request.transactional_id, request),
+                                                                    std::move(partitions), *caller.origin);
+  respond_with(added, std::move(response), responder);
 }
 
-void handle_add_offsets_to_txn(const Context& context, const Caller& caller, const AddOffsetsToTxnRequest& request,
-                               Responder responder) {
+io::Flow<> handle_add_offsets_to_txn(const Context& context, const Caller& caller,
+                                     const AddOffsetsToTxnRequest& request, Responder responder) {
   KafkaError error = transactional_id_error(context, caller, request.transactional_id);
   if (error == KafkaError::kNone) error = group_error(caller, metadata::Operation::kRead, request.group);
   if (error == KafkaError::kNone && request.group.size() > metadata::kMaxConsumerGroupBytes) {
     error = KafkaError::kInvalidGroupId;
   }
-  if (error != KafkaError::kNone) return responder.send(AddOffsetsToTxnResponse{.error = error});
-  context.transactions.add_group(producer_in(request.transactional_id, request), std::string(request.group),
-                                 *caller.origin, responding(AddOffsetsToTxnResponse(), std::move(responder)));
+  if (error != KafkaError::kNone) co_return responder.send(AddOffsetsToTxnResponse{.error = error});
+  const Status added = co_await context.transactions.add_group(producer_in(request.transactional_id, request),
+                                                               std::string(request.group), *caller.origin);
+  respond_with(added, AddOffsetsToTxnResponse(), responder);
 }
 
-void handle_end_txn(const Context& context, const Caller& caller, const EndTxnRequest& request, Responder responder) {
+io::Flow<> handle_end_txn(const Context& context, const Caller& caller, const EndTxnRequest& request,
+                          Responder responder) {
   const KafkaError error = transactional_id_error(context, caller, request.transactional_id);
-  if (error != KafkaError::kNone) return responder.send(EndTxnResponse{.error = error});
+  if (error != KafkaError::kNone) co_return responder.send(EndTxnResponse{.error = error});
   const auto origin =
       responder.version() < EndTxnRequest::kRaisesEpochSince ? std::optional(*caller.origin) : std::nullopt;
-  context.transactions.end(producer_in(request.transactional_id, request), request.commit, origin,
-                           responding(EndTxnResponse(), std::move(responder)));
+  const auto producer =
+      co_await context.transactions.end(producer_in(request.transactional_id, request), request.commit, origin);
+  respond_with(producer, EndTxnResponse(), responder);
 }
 
 }  // namespace walrus::kafka

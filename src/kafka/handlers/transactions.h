@@ -20,17 +20,17 @@ metadata::TransactionalProducer producer_in(std::string_view transactional_id, c
 }
 
 // The requests of producers (transactions.cc). InitProducerId also serves producers that are only idempotent.
-void handle_init_producer_id(const Context&, const Caller&, const InitProducerIdRequest&, Responder);
-void handle_add_partitions_to_txn(const Context&, const Caller&, const AddPartitionsToTxnRequest&, Responder);
-void handle_add_offsets_to_txn(const Context&, const Caller&, const AddOffsetsToTxnRequest&, Responder);
-void handle_end_txn(const Context&, const Caller&, const EndTxnRequest&, Responder);
+io::Flow<> handle_init_producer_id(const Context&, const Caller&, const InitProducerIdRequest&, Responder);
+io::Flow<> handle_add_partitions_to_txn(const Context&, const Caller&, const AddPartitionsToTxnRequest&, Responder);
+io::Flow<> handle_add_offsets_to_txn(const Context&, const Caller&, const AddOffsetsToTxnRequest&, Responder);
+io::Flow<> handle_end_txn(const Context&, const Caller&, const EndTxnRequest&, Responder);
 
 // The requests of tools (transaction_tools.cc).
 /// Aborts whole transactions. Commit markers are refused.
-void handle_write_txn_markers(const Context&, const Caller&, Owned<WriteTxnMarkersRequest>, Responder);
-void handle_describe_producers(const Context&, const Caller&, Owned<DescribeProducersRequest>, Responder);
-void handle_describe_transactions(const Context&, const Caller&, Owned<DescribeTransactionsRequest>, Responder);
+io::Flow<> handle_write_txn_markers(const Context&, const Caller&, const WriteTxnMarkersRequest&, Responder);
+io::Flow<> handle_describe_producers(const Context&, const Caller&, const DescribeProducersRequest&, Responder);
+io::Flow<> handle_describe_transactions(const Context&, const Caller&, const DescribeTransactionsRequest&, Responder);
 /// Lists only the ids whose coordinator is this node: clients ask every node.
-void handle_list_transactions(const Context&, const Caller&, const ListTransactionsRequest&, Responder);
+io::Flow<> handle_list_transactions(const Context&, const Caller&, const ListTransactionsRequest&, Responder);
 
 }  // namespace walrus::kafka

@@ -109,7 +109,7 @@ class TransactionStory : public testing::TestWithParam<std::tuple<Protocol, Dist
       const metadata::PartitionPtr now = bed_.partition(topic);
       if (now->last().epoch != epoch) return true;
       SimNode& node = *cluster_.node(leader(topic));
-      node.reader().find_end(topic, [](const auto&) {});  // opens the leader
+      node.flows().start(node.reader().find_end(topic), [](const auto&) {});  // opens the leader
       node.for_each_leader([&](leader::PartitionLeader& open) {
         if (open.partition() == now->id && open.epoch() == epoch) open.move_elsewhere(avoid);
       });

@@ -62,7 +62,7 @@ class ConsumerGroupsWorkload : public PollingClients {
       request.epoch = consumer_groups::kLeaveEpoch;
       begin_again(member);
     }
-    node.coordinator_of(kName).heartbeat(
+    node.coordinator_of(kName).assigned_heartbeat(
         kName, std::move(request), on_response(member, 1s, [this, &member, leaves, sent = now()](const auto& result) {
           if (!leaves) on_heartbeat(member, result, sent);
         }));

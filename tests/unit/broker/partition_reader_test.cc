@@ -50,10 +50,10 @@ class PartitionReaderTest : public BrokerTest {
     }
     return all;
   }
-  template <class Find>
-  Result<Found> found(Find find) {
+  Result<Found> found(io::Flow<Result<Found>> search) {
     std::optional<Result<Found>> answer;
-    find([&](Result<Found> result) { answer = std::move(result); });
+    io::FlowSet flows;
+    flows.start(std::move(search), [&](Result<Found> result) { answer = std::move(result); });
     settle();
     return answer ? *answer : fail(ErrorCode::kTimedOut);
   }
@@ -308,21 +308,21 @@ TEST_F(PartitionReaderTest, FindsPositions) {
     world_.run_for(10ms);
   }
   PartitionReader& any = reader(2);
-  const auto start = found([&](auto done) { any.find_start("a", std::move(done)); });
+  const auto start = found(any.find_start("a"));
   EXPECT_EQ(start->offset, Offset(0));
-  const auto end = found([&](auto done) { any.find_end("a", std::move(done)); });
+  const auto end = found(any.find_end("a"));
   EXPECT_EQ(end->offset, Offset(6));
   EXPECT_EQ(end->epoch, SegmentId(1));
   for (std::uint64_t i = 0; i < 6; ++i) {
-    const auto at = found([&](auto done) { any.find_time("a", times[i], std::move(done)); });
+    const auto at = found(any.find_time("a", times[i]));
     EXPECT_EQ(at->offset, Offset(i));
     EXPECT_EQ(at->timestamp_ms, times[i]);
     EXPECT_EQ(at->epoch, SegmentId(i / 4));
   }
-  const auto none = found([&](auto done) { any.find_time("a", times.back() + 1000, std::move(done)); });
+  const auto none = found(any.find_time("a", times.back() + 1000));
   EXPECT_EQ(none->offset, Offset(6));
   EXPECT_EQ(none->timestamp_ms, -1);
-  EXPECT_EQ(found([&](auto done) { any.find_end("none", std::move(done)); }).error().code, ErrorCode::kTopicNotFound);
+  EXPECT_EQ(found(any.find_end("none")).error().code, ErrorCode::kTopicNotFound);
 }
 
 TEST_F(PartitionReaderTest, FindsTheTimeOfARecordInACompressedBatch) {
@@ -340,7 +340,7 @@ TEST_F(PartitionReaderTest, FindsTheTimeOfARecordInACompressedBatch) {
                          [&](Result<io::Message> reply) { appended = std::move(reply); });
   settle();
   ASSERT_TRUE(appended && *appended);
-  const auto at = found([&](auto done) { reader(1).find_time("a", 1005, std::move(done)); });
+  const auto at = found(reader(1).find_time("a", 1005));
   ASSERT_TRUE(at);
   EXPECT_EQ(at->offset, Offset(1));
   EXPECT_EQ(at->timestamp_ms, 1010);

@@ -301,7 +301,7 @@ TEST_F(CoordinatorTest, ACleanStopCostsNoRebalance) {
 TEST_F(CoordinatorTest, AReplacedCoordinatorExpelsNoMemberOfItsSuccessor) {
   const auto beat = [&](Coordinator& at, const std::string& id, std::int32_t epoch) {
     return await<HeartbeatResult>([&](auto done) {
-      at.heartbeat(kGroup, {.member = {id}, .epoch = epoch, .session_timeout = 1h, .topics = TopicNames{"logs"}},
+      at.assigned_heartbeat(kGroup, {.member = {id}, .epoch = epoch, .session_timeout = 1h, .topics = TopicNames{"logs"}},
                    std::move(done));
     });
   };

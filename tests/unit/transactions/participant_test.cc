@@ -104,7 +104,7 @@ class Transactions : public testing::Test {
   Client init(const std::string& name) {
     Client client{name};
     client.producer = await<Result<metadata::ProducerEpoch>>([&](auto done) {
-                        coordinator_.init(client.message(), false, 60'000, origin(), done);
+                        flows_.start(coordinator_.init(client.message(), false, 60'000, origin()), done);
                       }).value();
     return client;
   }
@@ -128,7 +128,7 @@ class Transactions : public testing::Test {
   }
   void end(Client& client, bool commit, const std::optional<Coordinator::Origin>& v1 = {}) {
     client.producer = await<Result<metadata::ProducerEpoch>>([&](auto done) {
-                        coordinator_.end(client.message(), commit, v1, done);
+                        flows_.start(coordinator_.end(client.message(), commit, v1), done);
                       }).value();
   }
 
@@ -155,6 +155,7 @@ class Transactions : public testing::Test {
   bool writable_ = true;
   bool readable_ = true;
   std::uint64_t requests_ = 0;
+  io::FlowSet flows_;
 };
 
 TEST_F(Transactions, ACommitIsVisibleBeforeItsMarkerIsOnAQuorumAndFinishedOnlyThen) {
@@ -289,7 +290,7 @@ TEST_F(Transactions, InProtocolV1APartitionIsAddedFirstAndOnlyAfterItsLastMarker
   Client x = init("x");
   const auto add = [&] {
     return await<Status>(
-        [&](auto done) { coordinator_.add_partitions(x.message(), {partition_->id}, origin(), done); });
+        [&](auto done) { flows_.start(coordinator_.add_partitions(x.message(), {partition_->id}, origin()), done); });
   };
   EXPECT_EQ(code_of(admit(x, false)), ErrorCode::kInvalidTransactionState);
   ASSERT_TRUE(add());

@@ -1,0 +1,135 @@
+// ListOffsets and OffsetForLeaderEpoch (fetch.h).
+#include <cstdint>
+#include <functional>
+#include <limits>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "broker/partition_reader.h"
+#include "kafka/handlers/fetch.h"
+#include "kafka/handlers/joint_response.h"
+#include "kafka/handlers/read_fields.h"
+#include "kafka/partitions.h"
+#include "kafka/tiered_offsets.h"
+#include "metadata/await_barrier.h"
+#include "metadata/state/partitions/leader_epochs.h"
+
+namespace walrus::kafka {
+namespace {
+
+/// The first version of ListOffsets that supports this special timestamp.
+std::int16_t first_version_with(std::int64_t timestamp) {
+  switch (timestamp) {
+    case ListOffsetsRequest::kMaxTimestamp:
+      return 7;
+    case ListOffsetsRequest::kEarliestLocal:
+      return 8;
+    case ListOffsetsRequest::kLatestTiered:
+      return 9;
+    case ListOffsetsRequest::kEarliestPendingUpload:
+      return 11;
+    default:
+      return timestamp >= ListOffsetsRequest::kEarliest ? 0 : std::numeric_limits<std::int16_t>::max();
+  }
+}
+
+/// `which`: kEarliestLocal, kLatestTiered or kEarliestPendingUpload.
+void fill_tiered_offset(const metadata::View& view, const metadata::PartitionInfo& partition, std::int64_t which,
+                        ListOffsetsResponse::Partition& partition_response) {
+  std::optional<Offset> offset;
+  if (which == ListOffsetsRequest::kEarliestLocal) offset = earliest_local_offset(partition);
+  if (which == ListOffsetsRequest::kLatestTiered) offset = latest_tiered_offset(view, partition);
+  if (which == ListOffsetsRequest::kEarliestPendingUpload) offset = earliest_pending_upload_offset(view, partition);
+  if (!offset) return;
+  partition_response.offset = number(*offset);
+  partition_response.leader_epoch = number(partition.leader_epoch(*partition.holding(*offset)));
+}
+
+/// For an epoch that has not begun, the response gets no end offset.
+void fill_epoch_end(const metadata::View& view, PartitionId id, SegmentId epoch,
+                    OffsetForLeaderEpochResponse::Partition& partition_response) {
+  const metadata::PartitionPtr partition = view.find_partition(id);
+  const Result<Offset> end = partition ? metadata::epoch_end(view, *partition, epoch) : fail(ErrorCode::kTopicNotFound);
+  if (end) {
+    partition_response.epoch = number(epoch);
+    partition_response.end = number(*end);
+  } else if (end.error().code != ErrorCode::kOffsetOutOfRange) {
+    partition_response.error = read_error(end.error().code);
+  }
+}
+
+io::Flow<Result<broker::PartitionReader::Found>> search(const Context& context, const std::string& partition,
+                                                        std::int64_t timestamp, Isolation isolation) {
+  if (timestamp == ListOffsetsRequest::kMaxTimestamp) return context.reader.find_max_time(partition, isolation);
+  if (timestamp == ListOffsetsRequest::kLatest) return context.reader.find_end(partition, isolation);
+  if (timestamp == ListOffsetsRequest::kEarliest) return context.reader.find_start(partition);
+  return context.reader.find_time(partition, timestamp, isolation);
+}
+
+io::Flow<> list_offset(const Context& context, const Caller& caller, std::int16_t version, Isolation isolation,
+                       std::string_view topic, const ListOffsetsRequest::Partition& partition_request,
+                       ListOffsetsResponse::Partition& partition_response) {
+  const std::int64_t timestamp = partition_request.timestamp;
+  const FoundPartition partition =
+      find_partition(caller, metadata::Operation::kDescribe, *context.metadata.view(), topic, partition_request.index);
+  if (partition.error == KafkaError::kTopicAuthorizationFailed) {
+    co_return refuse(partition_response, partition.error, {});
+  }
+  if (version < first_version_with(timestamp)) {
+    co_return refuse(partition_response, KafkaError::kUnsupportedVersion, {});
+  }
+  partition_response.error = partition ? epoch_error(*partition, partition_request.leader_epoch) : partition.error;
+  if (partition_response.error != KafkaError::kNone) co_return;
+  if (timestamp <= ListOffsetsRequest::kEarliestLocal) {
+    co_return fill_tiered_offset(*context.metadata.view(), *partition, timestamp, partition_response);
+  }
+  const auto found = co_await search(context, partition->name, timestamp, isolation);
+  if (!found) co_return refuse(partition_response, read_error(found.error().code), {});
+  const bool by_time = timestamp >= 0 || timestamp == ListOffsetsRequest::kMaxTimestamp;
+  if (by_time && found->timestamp_ms < 0) co_return;  // all records are older
+  partition_response.offset = number(found->offset);
+  partition_response.offsets = {partition_response.offset};
+  partition_response.leader_epoch = number(found->epoch);
+  if (by_time) partition_response.timestamp = found->timestamp_ms;
+}
+
+io::Flow<> find_epoch_end(const Context& context, const Caller& caller, std::string_view topic,
+                          const OffsetForLeaderEpochRequest::Partition& partition_request,
+                          OffsetForLeaderEpochResponse::Partition& partition_response) {
+  const FoundPartition partition =
+      find_partition(caller, metadata::Operation::kDescribe, *context.metadata.view(), topic, partition_request.index);
+  partition_response.error = partition ? epoch_error(*partition, partition_request.current_epoch) : partition.error;
+  const std::optional<SegmentId> epoch = epoch_from(partition_request.epoch);
+  if (partition_response.error != KafkaError::kNone || !epoch) co_return;
+  // The client may have read from a node that is ahead of this one. Given no end, it would reset its position.
+  const auto looked = co_await metadata::find_or_catch_up(context.metadata, [&](const metadata::View& view) {
+    const metadata::PartitionPtr current = view.find_partition(partition->id);
+    return current && partition_request.epoch <= leader_epoch(*current);
+  });
+  if (!looked) co_return refuse(partition_response, KafkaError::kNotLeaderOrFollower, {});
+  fill_epoch_end(*context.metadata.view(), partition->id, *epoch, partition_response);
+}
+
+}  // namespace
+
+io::Flow<> handle_list_offsets(const Context& context, const Caller& caller, const ListOffsetsRequest& request,
+                               Responder responder) {
+  auto response = outline_response<ListOffsetsResponse>(request);
+  const auto list = std::bind_front(list_offset, std::cref(context), std::cref(caller), responder.version(),
+                                    isolation_from(request.isolation));
+  if (co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, list)) {
+    responder.send(response);
+  }
+}
+
+io::Flow<> handle_offset_for_leader_epoch(const Context& context, const Caller& caller,
+                                          const OffsetForLeaderEpochRequest& request, Responder responder) {
+  auto response = outline_response<OffsetForLeaderEpochResponse>(request);
+  const auto find = std::bind_front(find_epoch_end, std::cref(context), std::cref(caller));
+  if (co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, find)) {
+    responder.send(response);
+  }
+}
+
+}  // namespace walrus::kafka
