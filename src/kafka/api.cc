@@ -43,18 +43,6 @@ void decode_and_handle(const Context& context, const Caller& caller, Reader& rea
 }
 
 template <class Request>
-void decode_and_handle(const Context& context, const Caller& caller, Reader& reader, Responder responder,
-                       void (*handler)(const Context&, const Caller&, Owned<Request>, Responder)) {
-  const auto kept = std::make_shared<std::pair<std::string, Request>>(reader.rest(), Request());
-  Reader copy_reader(kept->first, reader.version(), reader.flexible());
-  if (!reader.status()) return responder.close_connection(reader.status().error());
-  if (const Status read = read_request(context, copy_reader, kept->second); !read) {
-    return responder.close_connection(read.error());
-  }
-  handler(context, caller, Owned<Request>(kept, &kept->second), std::move(responder));
-}
-
-template <class Request>
 using FlowHandler = io::Flow<> (*)(const Context&, const Caller&, const Request&, Responder);
 
 template <class Request>

@@ -165,7 +165,4 @@ struct Api {
 std::span<const Api> apis();
 ApiVersionsResponse served_versions(KafkaError error);
 
-template <class Request>
-using Owned = std::shared_ptr<const Request>;
-
 }  // namespace walrus::kafka

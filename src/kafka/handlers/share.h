@@ -9,8 +9,9 @@
 
 namespace walrus::kafka {
 
+/// A fetch may wait for long. It starts its flow itself, so that the bytes of the request are not kept.
 void handle_share_fetch(const Context&, const Caller&, const ShareFetchRequest&, Responder);
-void handle_share_acknowledge(const Context&, const Caller&, Owned<ShareAcknowledgeRequest>, Responder);
+io::Flow<> handle_share_acknowledge(const Context&, const Caller&, const ShareAcknowledgeRequest&, Responder);
 
 io::Flow<> handle_describe_share_offsets(const Context&, const Caller&, const DescribeShareGroupOffsetsRequest&,
                                          Responder);
