@@ -24,19 +24,11 @@ class ShardWrites : public std::enable_shared_from_this<ShardWrites> {
     report_ = std::move(report);
     missing_ = writes_.size();
     for (auto& [number, write] : std::exchange(writes_, {})) {
-      const storage::BatchHeader header = write.batch.header();
-      broker.write(write.partition,
-                   {.bytes = std::move(write.batch).take_bytes(),
-                    .records = header.records,
-                    .producer = storage::producer_of(header),
-                    .done = [self = shared_from_this(),
-                             number](Result<Offset> first) { self->on_written({number, std::move(first)}); },
-                    .client = client,
-                    .outcome_wait = write.outcome_wait,
-                    .needs_min_insync = write.needs_min_insync,
-                    .partition = write.id,
-                    .source = FrontEnd::kKafka,
-                    .transaction = write.transaction});
+      write.batch.done = [self = shared_from_this(), number](Result<Offset> first) {
+        self->on_written({number, std::move(first)});
+      };
+      write.batch.client = client;
+      broker.write(write.partition, std::move(write.batch));
     }
     broker.flush();
   }
@@ -66,6 +58,12 @@ struct CallResults {
 };
 
 }  // namespace
+
+FinishedBatch finished_batch(storage::CheckedBatch batch) {
+  const leader::AppendConditions conditions{.records = batch.header().records,
+                                            .producer = storage::producer_of(batch.header())};
+  return {.bytes = std::move(batch).take_bytes(), .conditions = conditions, .source = FrontEnd::kKafka};
+}
 
 void BatchWriter::write(std::vector<Write> writes, Done done, std::optional<Client> client) {
   if (writes.empty()) return loop_.post([done = std::move(done)]() mutable { done({}); });

@@ -17,22 +17,21 @@
 
 #include "base/ids.h"
 #include "base/result.h"
-#include "base/transaction.h"
+#include "broker/requests.h"
 #include "broker/shard_directory.h"
 #include "io/loop.h"
 #include "storage/checked_batch.h"
 
 namespace walrus::broker {
 
+/// A Kafka client's batch, with the conditions that its header states.
+FinishedBatch finished_batch(storage::CheckedBatch batch);
+
 class BatchWriter {
  public:
   struct Write {
     std::string partition;  ///< its name: "logs", or "logs#3" for its partition 3
-    storage::CheckedBatch batch;
-    io::Duration outcome_wait{0};  ///< how long to try to resolve an unknown outcome before reporting it
-    bool needs_min_insync = true;  ///< refused while the partition has fewer replicas than its min.insync.replicas
-    PartitionId id = {};           ///< kTopicNotFound if the partition was re-created since; none: any
-    TransactionTicket transaction = {};  ///< of a transactional batch; see transactions::Coordinator::admit()
+    FinishedBatch batch;    ///< write() sets its `done` and `client`
   };
   /// The offset of each batch's first record, in the order of the writes.
   using Done = std::move_only_function<void(std::vector<Result<Offset>>)>;

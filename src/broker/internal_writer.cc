@@ -14,7 +14,7 @@ io::Flow<Status> create_and_append(Broker& broker, std::string partition, std::s
       admin::Call::of_node(broker.metadata()),
       {.name = partition, .partitions = 1, .rotates_leader = true, .if_missing = true}, broker.topic_defaults()));
   WALRUS_CO_TRY(co_await io::completion<Result<Offset>>([&](auto done) {
-    broker.write(partition, {.bytes = std::move(batch), .records = 1, .done = std::move(done)});
+    broker.write(partition, {.bytes = std::move(batch), .conditions = {.records = 1}, .done = std::move(done)});
     broker.flush();
   }));
   co_return Status();

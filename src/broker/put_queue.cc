@@ -40,12 +40,7 @@ void PutQueue::add(FinishedBatch finished) {
   if (open_batch_) close_open_batch();
   PutBatchPtr batch = fresh_batch();
   *batch->bytes = std::move(finished.bytes);
-  batch->conditions.records = finished.records;
-  batch->conditions.producer = finished.producer;
-  batch->conditions.expected_end = finished.expected_end;
-  batch->conditions.token = finished.token;
-  batch->conditions.transaction = finished.transaction;
-  batch->conditions.outcome_wait = finished.outcome_wait;
+  batch->conditions = finished.conditions;
   if (finished.waiter.sink) batch->waiters.push_back(std::move(finished.waiter));
   batch->needs_min_insync = finished.needs_min_insync;
   batch->partition = finished.partition;

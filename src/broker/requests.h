@@ -13,6 +13,7 @@
 #include "base/counters.h"
 #include "cursors/group_call.h"
 #include "cursors/requester.h"
+#include "leader/append_conditions.h"
 #include "leader/leader_client.h"
 #include "protocol/read_requests.h"
 
@@ -40,20 +41,15 @@ using ResultDone = std::move_only_function<void(const Result<T>&)>;
 /// A batch that is written as it is, and never joined with others.
 struct FinishedBatch {
   std::string bytes;
-  std::uint32_t records = 0;
-  std::optional<ProducerStamp> producer = {};  ///< as in the batch's header
-  std::optional<Offset> expected_end = {};     ///< nothing is written unless the partition ends here
-  std::optional<std::uint64_t> token = {};     ///< nothing is written if the partition was fenced with a higher one
+  leader::AppendConditions conditions = {};  ///< they go to the leader as they are
   /// Either `waiter` or `done` gets the offset of the first record.
   Waiter waiter = {};
   std::move_only_function<void(Result<Offset>)> done = {};
   /// When `client` expires, the batch is dropped if it still waits for the topic's rate limit.
   std::optional<std::weak_ptr<const void>> client = {};
-  io::Duration outcome_wait{0};         ///< as in BatchWriter::Write
-  bool needs_min_insync = true;         ///< as in BatchWriter::Write
-  PartitionId partition = {};           ///< as in BatchWriter::Write::id
+  bool needs_min_insync = true;         ///< refused while the partition has fewer replicas than its min.insync.replicas
+  PartitionId partition = {};           ///< kTopicNotFound if the partition was re-created since; none: any
   std::optional<FrontEnd> source = {};  ///< whose traffic it counts as; none for the node's own writes
-  TransactionTicket transaction = {};   ///< of a transactional batch
 };
 
 struct Fetched {

@@ -77,10 +77,10 @@ broker::FinishedBatch batch_of(broker::Broker& broker, const protocol::Request& 
   WALRUS_ASSERT(builder.records() == options.records, "the parser has counted them");
   if (options.producer) builder.set_producer(*options.producer);
   return {.bytes = builder.finish(Offset(0)),
-          .records = options.records,
-          .producer = options.producer,
-          .expected_end = options.expected_end,
-          .token = options.token,
+          .conditions = {.records = options.records,
+                         .expected_end = options.expected_end,
+                         .token = options.token,
+                         .producer = options.producer},
           .waiter = std::move(waiter),
           .source = FrontEnd::kText};
 }

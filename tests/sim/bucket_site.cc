@@ -155,8 +155,8 @@ io::Flow<> BucketSite::write_numbered(std::string topic, std::uint64_t end, std:
     if (value) value->append(bytes, ' ');
     storage::BatchBuilder builder;
     builder.add(std::to_string(next % kNumberedKeys), value, {}, static_cast<std::int64_t>(next) + 1);
-    const auto written =
-        co_await write(topic, {.bytes = builder.finish(Offset()), .records = 1, .expected_end = Offset(next)});
+    const auto written = co_await write(
+        topic, {.bytes = builder.finish(Offset()), .conditions = {.records = 1, .expected_end = Offset(next)}});
     if (written) {
       acknowledged_[topic][now_ms()] = ++next;
     } else if (const auto found = co_await call<broker::PartitionReader::Found>([&](SimNode& node, auto done) {
@@ -201,7 +201,8 @@ io::Flow<Status> BucketSite::transfer(metadata::TransactionalProducer& producer,
     storage::BatchHeader header = *storage::parse_batch_header(batch);
     header.attributes |= storage::kTransactionalBit;
     storage::store_batch_header(batch, header);
-    WALRUS_CO_TRY(co_await write(topic, {.bytes = batch, .records = 1, .producer = stamp, .transaction = ticket}));
+    WALRUS_CO_TRY(co_await write(
+        topic, {.bytes = batch, .conditions = {.records = 1, .producer = stamp, .transaction = ticket}}));
     co_await io::delay(cluster.world().environment(), cluster.world().random().between(0ms, 150ms));
   }
   const bool commit = cluster.world().random().chance(0.5);

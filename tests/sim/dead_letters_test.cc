@@ -56,9 +56,9 @@ TEST_F(DeadLetters, KeepAHeaderWithALongName) {
   builder.add("key", "value", headers, 1);
   std::optional<Result<Offset>> written;
   broker::Broker& broker = cluster_.node(NodeId(1))->broker_of("jobs");
-  broker.write("jobs", {.bytes = builder.finish(Offset(0)), .records = 1, .done = [&](Result<Offset> first) {
-                          written = std::move(first);
-                        }});
+  broker.write("jobs", {.bytes = builder.finish(Offset(0)),
+                        .conditions = {.records = 1},
+                        .done = [&](Result<Offset> first) { written = std::move(first); }});
   broker.flush();
   ASSERT_TRUE(cluster_.world().run_until([&] { return written.has_value(); }, 30s));
   ASSERT_TRUE(*written);

@@ -101,8 +101,9 @@ io::Flow<> KeyedClients::produce(std::uint64_t number) {
 
 io::Flow<Offset> KeyedClients::write(std::string batch) {
   const auto send = [batch](SimNode& node, auto done) {
-    broker::BatchWriter(node.loop(), node.directory())
-        .write({{.partition = kKeyedTopic, .batch = *storage::CheckedBatch::check(batch, {})}}, done);
+    std::vector<broker::BatchWriter::Write> writes;
+    writes.push_back({kKeyedTopic, broker::finished_batch(*storage::CheckedBatch::check(batch, {}))});
+    broker::BatchWriter(node.loop(), node.directory()).write(std::move(writes), done);
   };
   for (;;) {
     const Result<Offset> first = co_await call_any_node<Offset>(500ms, send);

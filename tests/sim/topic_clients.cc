@@ -257,8 +257,9 @@ class TopicClients::KafkaClient : public IdempotentClient {
     storage::BatchBuilder builder;
     builder.add(payload(), 1);
     builder.set_producer(*stamp_);
-    write_batch(node, topic().name, {.bytes = builder.finish(Offset(0)), .records = 1, .producer = stamp_, .done = {}},
-                std::move(sink), request);
+    write_batch(node, topic().name,
+                {.bytes = builder.finish(Offset(0)), .conditions = {.records = 1, .producer = stamp_}}, std::move(sink),
+                request);
   }
 
  private:
@@ -275,8 +276,9 @@ class TopicClients::WaitingClient : public Client {
     make_payload();
     storage::BatchBuilder builder;
     builder.add(payload(), 1);
-    write_batch(node, topic().name, {.bytes = builder.finish(Offset(0)), .records = 1, .done = {}, .outcome_wait = 5s},
-                std::move(sink), request);
+    write_batch(node, topic().name,
+                {.bytes = builder.finish(Offset(0)), .conditions = {.records = 1, .outcome_wait = 5s}}, std::move(sink),
+                request);
   }
   void take(text::Reply::Kind kind, const std::string& answer) override {
     kind == text::Reply::Kind::kOkPayload ? note(Fate::kAcknowledged, std::stoull(answer)) : Client::take(kind, answer);

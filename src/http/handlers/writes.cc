@@ -67,10 +67,10 @@ class TopicWrite {
       const std::uint32_t records = batch.records();
       targets.push_back(partitions_[chosen]);
       finished.push_back({.bytes = batch.finish(Offset(0)),
-                          .records = records,
-                          .producer = options.producer,
-                          .expected_end = options.expected_end,
-                          .token = options.token,
+                          .conditions = {.records = records,
+                                         .expected_end = options.expected_end,
+                                         .token = options.token,
+                                         .producer = options.producer},
                           .client = alive,
                           .partition = targets.back()->id,
                           .source = FrontEnd::kHttp});
@@ -89,7 +89,7 @@ class TopicWrite {
     PartitionOutcomes outcomes;
     std::uint64_t written = 0;
     for (std::size_t i = 0; i < targets.size(); ++i) {
-      const std::uint32_t records = finished[i].records;
+      const std::uint32_t records = finished[i].conditions.records;
       if (offsets[i]) written += records;
       outcomes.add(targets[i]->index, offsets[i],
                    {{"offset", offsets[i].value_or(Offset()).value()}, {"records", records}});

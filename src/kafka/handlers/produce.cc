@@ -131,7 +131,7 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
     std::string_view records;
     std::string kept = {};                            // owns `records` once the request is gone
     std::optional<storage::CheckedBatch> batch = {};  // none: not checked yet, or refused
-    PartitionId id = {};                              // see BatchWriter::Write::id
+    PartitionId id = {};                              // see FinishedBatch::partition
     TransactionTicket ticket = {};
     std::optional<PartitionId> ordered = {};  // the partition, if the batch is idempotent
   };
@@ -281,12 +281,14 @@ class PendingProduce : public std::enable_shared_from_this<PendingProduce> {
         part.ticket.starts_at_zero |= awaits_first(part);
         part.ordered = part.partition->id;
       }
-      writes.push_back({.partition = std::exchange(part.partition, nullptr)->name,
-                        .batch = *std::move(part.batch),
-                        .outcome_wait = idempotent || acks_ == 0 ? io::Duration(0) : timeout_,
-                        .needs_min_insync = acks_ == -1,
-                        .id = part.id,
-                        .transaction = part.ticket});
+      broker::FinishedBatch& batch = writes
+                                         .emplace_back(std::exchange(part.partition, nullptr)->name,
+                                                       broker::finished_batch(*std::move(part.batch)))
+                                         .batch;
+      batch.conditions.outcome_wait = idempotent || acks_ == 0 ? io::Duration(0) : timeout_;
+      batch.conditions.transaction = part.ticket;
+      batch.needs_min_insync = acks_ == -1;
+      batch.partition = part.id;
     }
     context_.writer.write(
         std::move(writes),

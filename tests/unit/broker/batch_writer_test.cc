@@ -23,7 +23,7 @@ class BatchWriterTest : public BrokerTest {
     for (std::uint32_t i = 0; i < records; ++i) builder.add("x", 1);
     auto batch = storage::CheckedBatch::check(builder.finish(Offset(0)), {});
     EXPECT_TRUE(batch);
-    return {.partition = topic, .batch = *std::move(batch)};
+    return {.partition = topic, .batch = finished_batch(*std::move(batch))};
   }
   /// The answer to one call: offsets, or the texts of errors.
   std::shared_ptr<std::vector<std::string>> write(std::vector<BatchWriter::Write> writes) {

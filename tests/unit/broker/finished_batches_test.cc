@@ -40,8 +40,7 @@ class FinishedBatches : public BrokerTest {
       client->answers[slot] = first ? std::to_string(first->value()) : error_text(first.error().code);
     };
     node(at).broker.write(topic, {.bytes = batch_of(records, producer),
-                                  .records = records,
-                                  .producer = producer,
+                                  .conditions = {.records = records, .producer = producer},
                                   .done = std::move(written),
                                   .client = std::move(owner)});
     node(at).broker.flush();
@@ -190,8 +189,9 @@ TEST_F(FinishedBatches, AreDeadLettersWithAllPartsOfTheirRecords) {
                                                    {.key = "null", .null_value = true}};
   builder.add("key", std::nullopt, headers, 1);
   Result<Offset> first = fail(ErrorCode::kNotFound);
-  node(1).broker.write(
-      "logs", {.bytes = builder.finish(Offset(0)), .records = 1, .done = [&](Result<Offset> at) { first = at; }});
+  node(1).broker.write("logs", {.bytes = builder.finish(Offset(0)),
+                                .conditions = {.records = 1},
+                                .done = [&](Result<Offset> at) { first = at; }});
   node(1).broker.flush();
   settle();
   ASSERT_TRUE(first);

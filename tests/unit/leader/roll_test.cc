@@ -189,9 +189,9 @@ TEST_F(RollTest, OldTimesOfRecordsDoNotRollTheirSegment) {
     storage::BatchBuilder builder;
     builder.add("from 2001", 1'000'000'000'000);
     std::optional<Result<Offset>> written;
-    node(1).broker.write("logs", {.bytes = builder.finish(Offset(0)), .records = 1, .done = [&](Result<Offset> first) {
-                                    written = std::move(first);
-                                  }});
+    node(1).broker.write("logs", {.bytes = builder.finish(Offset(0)),
+                                  .conditions = {.records = 1},
+                                  .done = [&](Result<Offset> first) { written = std::move(first); }});
     node(1).broker.flush();
     settle();
     ASSERT_TRUE(written && *written);
