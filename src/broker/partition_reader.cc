@@ -106,7 +106,7 @@ void PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bo
 
 void PartitionReader::begin(const ReadPtr& read, std::vector<PartitionRead> requests, const Bounds& bounds) {
   const std::size_t max_bytes = std::min(bounds.max_bytes, kMaxBytes);
-  std::vector<std::vector<ShardRead::PartitionState>> by_shard(directory_.shards.size());
+  std::vector<std::vector<PartitionFetch>> by_shard(directory_.shards.size());
   for (std::uint32_t i = 0; i < requests.size(); ++i) {
     PartitionRead& request = requests[i];
     const std::uint32_t shard = directory_.shard_of(request.partition);

@@ -8,6 +8,20 @@
 namespace walrus::broker {
 namespace {
 
+/// Wraps the callback of a read that ends at the last stable offset: it gets the aborted ranges, too.
+leader::TailReadDone adding_aborted(sealed::SealedReader& reader, PartitionId partition, leader::TailReadDone done) {
+  return [&reader, partition, done = std::move(done)](Result<leader::TailRead> read) mutable {
+    if (!read || !storage::any_transactional(read->batches)) return done(std::move(read));
+    const auto kept = std::make_shared<leader::TailRead>(*std::move(read));
+    reader.aborts().find(partition, kept->batches, kept->aborts_version,
+                         [kept, done = std::move(done)](Result<AbortedRanges> aborted) mutable {
+                           if (!aborted) return done(fail(aborted.error()));
+                           kept->aborted = *std::move(aborted);
+                           done(std::move(*kept));
+                         });
+  };
+}
+
 /// `marks` may reach past the segment.
 void read_sealed_up_to(sealed::SealedReader& reader, const metadata::PartitionInfo& partition, Offset from,
                        std::size_t bytes, Isolation isolation, Watermarks marks, leader::TailReadDone done) {
@@ -62,17 +76,16 @@ void read_partition(const QueueContext& context, const metadata::PartitionInfo& 
       });
 }
 
-leader::TailReadDone adding_aborted(sealed::SealedReader& reader, PartitionId partition, leader::TailReadDone done) {
-  return [&reader, partition, done = std::move(done)](Result<leader::TailRead> read) mutable {
-    if (!read || !storage::any_transactional(read->batches)) return done(std::move(read));
-    const auto kept = std::make_shared<leader::TailRead>(*std::move(read));
-    reader.aborts().find(partition, kept->batches, kept->aborts_version,
-                         [kept, done = std::move(done)](Result<AbortedRanges> aborted) mutable {
-                           if (!aborted) return done(fail(aborted.error()));
-                           kept->aborted = *std::move(aborted);
-                           done(std::move(*kept));
-                         });
+void read_own_replica(const QueueContext& context, const metadata::PartitionPtr& partition, storage::Segment& replica,
+                      const Watermarks& marks, Offset from, std::size_t bytes, Isolation isolation,
+                      leader::TailReadDone done) {
+  auto on_batches = [&context, partition, marks, from, bytes, isolation,
+                     done = std::move(done)](Result<storage::Batches> batches) mutable {
+    if (!batches) return read_partition(context, *partition, from, bytes, isolation, std::move(done));
+    if (isolation == Isolation::kReadCommitted) done = adding_aborted(context.reader, partition->id, std::move(done));
+    done(leader::TailRead::of(std::move(*batches), marks));
   };
+  replica.read(from, std::min(marks.readable_end(isolation), replica.end()), bytes, std::move(on_batches));
 }
 
 }  // namespace walrus::broker

@@ -21,7 +21,10 @@ inline Offset partition_start(const metadata::PartitionInfo& partition) {
 void read_partition(const QueueContext& context, const metadata::PartitionInfo& partition, Offset from,
                     std::size_t bytes, Isolation isolation, leader::TailReadDone done);
 
-/// Wraps the callback of a read that ends at the last stable offset: it gets the aborted ranges, too.
-leader::TailReadDone adding_aborted(sealed::SealedReader& reader, PartitionId partition, leader::TailReadDone done);
+/// As read_partition(), from this node's `replica` of the open segment, up to the leader's watermarks `marks`. If the
+/// replica cannot be read, the leader is asked. `context` outlives the call. REQUIRES: `from` is below both ends.
+void read_own_replica(const QueueContext& context, const metadata::PartitionPtr& partition, storage::Segment& replica,
+                      const Watermarks& marks, Offset from, std::size_t bytes, Isolation isolation,
+                      leader::TailReadDone done);
 
 }  // namespace walrus::broker

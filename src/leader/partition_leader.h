@@ -34,26 +34,12 @@
 #include "leader/partition_state.h"
 #include "leader/roll_policy.h"
 #include "leader/segment_placement.h"
+#include "leader/tail_read.h"
 #include "producers/partition_producers.h"
 #include "replication/segment_leader.h"
 #include "transactions/participant.h"
 
 namespace walrus::leader {
-
-/// Batches of one segment, and how far it could be read at that moment.
-struct TailRead {
-  storage::Batches batches;
-  Offset end;
-  Offset last_stable = end;  ///< this and aborts_version are as in Watermarks
-  std::uint64_t aborts_version = 0;
-  AbortedRanges aborted = {};  ///< filled in by broker::read_partition()
-
-  static TailRead of(storage::Batches read, const Watermarks& marks) {
-    return {std::move(read), marks.high, marks.last_stable, marks.aborts_version};
-  }
-  Watermarks watermarks() const { return {end, last_stable, aborts_version}; }
-};
-using TailReadDone = std::move_only_function<void(Result<TailRead>)>;
 
 class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
  public:
