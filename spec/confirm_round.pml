@@ -56,7 +56,7 @@ inline clear(m) {
 }
 
 /* A GET at the end comes.
-   implemented by: leader/partition_leader.cc, take(); replication/segment_leader.cc, confirm() */
+   implemented by: leader/leader_reads.cc, take(); replication/segment_leader.cc, confirm() */
 inline request() {
   atomic {
     !asked && !ended ->

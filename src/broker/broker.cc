@@ -378,7 +378,7 @@ void Broker::stop(io::Duration timeout, io::Done done) {
   const Error stopping{ErrorCode::kShuttingDown, {}};
   for (auto& [name, entry] : partitions_) entry->queues.drop_unsent(stopping);
   partition_reader_.stop_waiting();
-  leaders_.for_each([](leader::PartitionLeader& leader) { leader.fail_waiters(); });
+  leaders_.for_each([](leader::PartitionLeader& leader) { leader.reads().fail_waiters(); });
   await_idle(loop_.now() + timeout, std::move(done));
 }
 
@@ -387,7 +387,7 @@ void Broker::await_idle(io::TimePoint deadline, io::Done done) {
   if ((idle && leader_queries_.empty() && leaders_.drained()) || loop_.now() >= deadline) {
     // No read may move a cursor after this commit, not even one that is in flight from another node.
     leaders_.give_up();
-    leaders_.for_each([](leader::PartitionLeader& leader) { leader.freeze_groups(); });
+    leaders_.for_each([](leader::PartitionLeader& leader) { leader.reads().groups().freeze(); });
     return cursor_flusher_.flush(std::move(done));
   }
   idle_poll_ = loop_.after(std::chrono::milliseconds(5), [this, deadline, done = std::move(done)]() mutable {

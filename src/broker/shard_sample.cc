@@ -28,7 +28,7 @@ ShardSample take_sample(Broker& broker, const std::vector<PartitionId>& idle, No
                                .segment = leader.segment(),
                                .end = leader.high_watermark(),
                                .bytes = leader.segment_bytes(),
-                               .leases = leader.groups().leases()});
+                               .leases = leader.reads().groups().leases()});
   });
   return sample;
 }

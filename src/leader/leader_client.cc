@@ -119,15 +119,15 @@ std::optional<Watermarks> LeaderClient::local_watermarks(const metadata::Partiti
                                                          Isolation isolation) {
   if (!local(partition)) return std::nullopt;
   const auto leader = leaders_.find(partition);
-  if (!leader || !(*leader)->serves(isolation)) return std::nullopt;
-  return (*leader)->watermarks();
+  if (!leader || !(*leader)->reads().serves(isolation)) return std::nullopt;
+  return (*leader)->reads().watermarks();
 }
 
 std::optional<Offset> LeaderClient::local_end(const metadata::PartitionInfo& partition) {
   if (!local(partition)) return std::nullopt;
   const auto leader = leaders_.find(partition);
-  if (!leader || (*leader)->lacks_records()) return std::nullopt;
-  return (*leader)->watermarks().high;
+  if (!leader || (*leader)->missing_records()) return std::nullopt;
+  return (*leader)->reads().watermarks().high;
 }
 
 void LeaderClient::append(const metadata::PartitionInfo& partition, const std::shared_ptr<std::string>& batch,
@@ -199,7 +199,9 @@ void LeaderClient::take(const metadata::PartitionInfo& partition, std::uint32_t 
                         cursors::TakeDone done) {
   ask<peer::Take>(
       partition, peer::TAKE, std::move(done),
-      [&](PartitionLeader& leader, cursors::TakeDone taken) { leader.take(max_records, max_bytes, std::move(taken)); },
+      [&](PartitionLeader& leader, cursors::TakeDone taken) {
+        leader.reads().take(max_records, max_bytes, std::move(taken));
+      },
       [&](peer::Take& request) {
         request.set_max_records(max_records);
         request.set_max_bytes(static_cast<std::uint32_t>(max_bytes));
@@ -219,7 +221,7 @@ void LeaderClient::state(const metadata::PartitionInfo& partition, StateDone don
   };
   ask<peer::State>(
       partition, peer::STATE, OpenStateDone(guard_.wrap(std::move(add_segments))),
-      [](PartitionLeader& leader, OpenStateDone callback) { leader.state(std::move(callback)); },
+      [](PartitionLeader& leader, OpenStateDone callback) { leader.reads().state(std::move(callback)); },
       [](peer::State& request) { request.set_typed(true); }, open_state_from);
 }
 
@@ -227,7 +229,9 @@ void LeaderClient::read(const metadata::PartitionInfo& partition, Offset from, s
                         Isolation isolation, TailReadDone done) {
   ask<peer::Fetch>(
       partition, peer::FETCH, std::move(done),
-      [&](PartitionLeader& leader, TailReadDone read) { leader.read(from, max_bytes, isolation, std::move(read)); },
+      [&](PartitionLeader& leader, TailReadDone read) {
+        leader.reads().read(from, max_bytes, isolation, std::move(read));
+      },
       [&](peer::Fetch& request) {
         request.set_from(from.value());
         request.set_read_committed(isolation == Isolation::kReadCommitted);
@@ -241,7 +245,7 @@ void LeaderClient::await_end(const metadata::PartitionInfo& partition, Isolation
   ask<peer::Watch>(
       partition, peer::WATCH, std::move(done),
       [&](PartitionLeader& leader, WatermarksDone moved) {
-        leader.await_end(isolation, beyond, hold, std::move(moved));
+        leader.reads().await_end(isolation, beyond, hold, std::move(moved));
       },
       [&](peer::Watch& request) {
         request.set_beyond(beyond.value());
@@ -255,7 +259,9 @@ void LeaderClient::group(const metadata::PartitionInfo& partition, cursors::Grou
   const io::Duration timeout = call.wait + limits::kCallTimeout;
   ask<peer::Group>(
       partition, peer::GROUP, std::move(done),
-      [&](PartitionLeader& leader, cursors::GroupDone callback) { leader.group(std::move(call), std::move(callback)); },
+      [&](PartitionLeader& leader, cursors::GroupDone callback) {
+        leader.reads().group(std::move(call), std::move(callback));
+      },
       [&](peer::Group& request) { cursors::write_call(call, request); }, cursors::group_response_from, timeout);
 }
 
@@ -270,7 +276,7 @@ void LeaderClient::describe_producers(const metadata::PartitionInfo& partition, 
 void LeaderClient::find_end(const metadata::PartitionInfo& partition, Isolation isolation, storage::OffsetDone done) {
   ask<peer::Locate>(
       partition, peer::LOCATE, std::move(done),
-      [&](PartitionLeader& leader, storage::OffsetDone found) { leader.find_end(isolation, std::move(found)); },
+      [&](PartitionLeader& leader, storage::OffsetDone found) { leader.reads().find_end(isolation, std::move(found)); },
       [&](peer::Locate& request) {
         request.set_end(true);
         request.set_read_committed(isolation == Isolation::kReadCommitted);
@@ -282,7 +288,9 @@ void LeaderClient::find_time(const metadata::PartitionInfo& partition, std::int6
                              storage::OffsetDone done) {
   ask<peer::Locate>(
       partition, peer::LOCATE, std::move(done),
-      [&](PartitionLeader& leader, storage::OffsetDone found) { leader.find_time(timestamp_ms, std::move(found)); },
+      [&](PartitionLeader& leader, storage::OffsetDone found) {
+        leader.reads().find_time(timestamp_ms, std::move(found));
+      },
       [&](peer::Locate& request) { request.set_timestamp_ms(timestamp_ms); },
       offset_reader(peer::LOCATE_REPLY, &peer::LocateReply::offset));
 }
@@ -290,7 +298,7 @@ void LeaderClient::find_time(const metadata::PartitionInfo& partition, std::int6
 void LeaderClient::find_max_time(const metadata::PartitionInfo& partition, TimeDone done) {
   ask<peer::Locate>(
       partition, peer::LOCATE, std::move(done),
-      [](PartitionLeader& leader, TimeDone callback) { callback(leader.max_time()); },
+      [](PartitionLeader& leader, TimeDone callback) { callback(leader.reads().max_time()); },
       [](peer::Locate& request) { request.set_max_time(true); },
       [](const io::Message& message) -> Result<std::int64_t> {
         WALRUS_ASSIGN(const auto reply, io::parse_header<peer::LocateReply>(message, peer::LOCATE_REPLY));
@@ -302,7 +310,7 @@ void LeaderClient::find_max_time(const metadata::PartitionInfo& partition, TimeD
 void LeaderClient::await_appended(const metadata::PartitionInfo& partition, storage::OffsetDone done) {
   ask<peer::Settle>(
       partition, peer::SETTLE, std::move(done),
-      [](PartitionLeader& leader, storage::OffsetDone callback) { leader.await_appended(std::move(callback)); },
+      [](PartitionLeader& leader, storage::OffsetDone callback) { leader.reads().await_appended(std::move(callback)); },
       [](peer::Settle&) {},
       [](const io::Message& reply) -> Result<Offset> {
         const auto end = offset_reader(peer::SETTLE_REPLY, &peer::SettleReply::end)(reply);

@@ -95,7 +95,7 @@ void LeaderTable::follow(PartitionId id, const metadata::PartitionInfo* partitio
   std::shared_ptr<PartitionLeader> leader = it->second;
   if (partition != nullptr && partition->last().epoch == leader->epoch() &&
       partition->last().state == metadata::SegmentState::kOpen) {
-    leader->on_trim(partition->start());
+    leader->reads().groups().on_trim(partition->start());
     return leader->follow(*partition);
   }
   if (partition != nullptr &&

@@ -12,8 +12,7 @@
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/known_end.h"
 #include "peer.pb.h"
-#include "storage/record_search.h"
-#include "storage/transaction_batch.h"
+#include "storage/record_batch.h"
 
 namespace walrus::leader {
 
@@ -109,32 +108,8 @@ PartitionLeader::PartitionLeader(const LeaderContext& context, const metadata::P
                      .epoch = partition.last().epoch,
                      .append = [this](std::string marker) { return append_marker(std::move(marker)); },
                      .high_watermark = [this] { return high_watermark(); },
-                     .last_stable_moved = [this] { wake_readers(); }}),
-      groups_(cursors::GroupContext{.loop = context.loop,
-                                    .partition = partition.id,
-                                    .topic = partition.topic->name,
-                                    .index = partition.index,
-                                    .epoch = partition.last().epoch,
-                                    .records = records(),
-                                    .changed = context.group_changed,
-                                    .append = context.append_elsewhere,
-                                    .confirm = [this](io::Done done) { leader_.confirm(std::move(done)); },
-                                    .on_dead_letter =
-                                        [this](const std::string& group, bool dropped) {
-                                          DeadLetterCount& count =
-                                              context_.options.counters->dead_letters[{name_, group}];
-                                          ++count.all;
-                                          if (dropped) ++count.dropped;
-                                        }},
-              context.metadata),
-      waiters_(context.loop) {}
-
-cursors::GroupCursor::Source PartitionLeader::records() {
-  return {.readable_end = [this] { return watermarks().last_stable; },
-          .read = [this](Offset from, storage::BatchesDone done) { read_anywhere(from, std::move(done)); },
-          .moved = [] {},
-          .high_watermark = [this] { return high_watermark(); }};
-}
+                     .last_stable_moved = [this] { reads_.wake(); }}),
+      reads_(*this, context_, partition, leader_, segment, transactions_) {}
 
 void PartitionLeader::report_missing_records() {
   const Offset end = segment_.durable_end();
@@ -154,15 +129,6 @@ void PartitionLeader::report_missing_records() {
   log::error("topic {}: put the right files back, or give up the rest with RECOVER {} lose-data", name_, name_);
 }
 
-Status PartitionLeader::may_read(std::string_view group) const {
-  if (!missing_records_) return serves(Isolation::kReadCommitted);
-  const metadata::ViewPtr view = context_.metadata.view();
-  const metadata::PartitionPtr partition = view->find_partition(partition_);
-  if (!partition) return fail(ErrorCode::kNotLeader);
-  if (!metadata::knows_past(view->groups(*partition)->get(group), leader_.high_watermark())) return {};
-  return fail(*missing_records_);
-}
-
 Status PartitionLeader::append(std::string& batch, const AppendConditions& conditions,
                                replication::SegmentLeader::AppendDone& done) {
   if (conditions.transaction) {
@@ -174,7 +140,7 @@ Status PartitionLeader::append(std::string& batch, const AppendConditions& condi
   if (conditions.mirrored == topic_->mirror.empty()) return fail(metadata::wrong_writer(*topic_));
   if (conditions.mirrored) policy_.note_gap(conditions.records - storage::record_count(batch));
   if (conditions.conditional()) {
-    WALRUS_ASSIGN(const bool handled, refuse_or_deduplicate(conditions, done));
+    WALRUS_ASSIGN(const bool handled, conditional_.refuse_or_deduplicate(conditions, done));
     if (handled) return {};
   }
   if (followers_full_) WALRUS_TRY(admit_on_full_followers(batch));
@@ -231,191 +197,9 @@ replication::SegmentLeader::AppendDone PartitionLeader::awaiting_outcome(const A
   };
 }
 
-Result<bool> PartitionLeader::refuse_or_deduplicate(const AppendConditions& conditions,
-                                                    replication::SegmentLeader::AppendDone& done) {
-  std::optional<Error> refused;
-  if (conditions.producer) {
-    const auto found = producers_.check(*conditions.producer, conditions.records);
-    if (!found && !is_verdict(found.error().code)) return fail(found.error());
-    // A batch that was written stays acknowledged, even if its producer or token was fenced since.
-    if (found && *found) {
-      leader_.when_committed(**found + conditions.records,
-                             [first = **found, done = std::move(done)](Status status) mutable {
-                               if (!status) return done(fail(status.error()));
-                               done(first);
-                             });
-      return true;
-    }
-    const Status accepted =
-        found ? transactions_.check(*conditions.producer, conditions.transaction) : fail(found.error());
-    if (!accepted && !is_verdict(accepted.error().code)) return fail(accepted.error());
-    if (!accepted) refused = accepted.error();
-  }
-  if (conditions.token && !(refused && refused->code == ErrorCode::kDuplicate)) {
-    const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(partition_);
-    if (partition && *conditions.token < partition->token) {
-      return fail(ErrorCode::kTokenFenced, fmt::format("at least {}", partition->token));
-    }
-  }
-  if (refused) {
-    refuse(*std::move(refused), std::move(done));
-    return true;
-  }
-  if (!conditions.expected_end || *conditions.expected_end == leader_.end()) return false;
-  // The error names the end, so everything before it has to be committed first.
-  leader_.when_committed(leader_.end(), [weak = weak_from_this(), end = leader_.end(),
-                                         done = std::move(done)](const Status& committed) mutable {
-    const auto self = weak.lock();
-    if (!self || !committed) return done(fail(ErrorCode::kNotLeader));  // nothing was written; the next leader decides
-    self->refuse({ErrorCode::kUnexpectedEnd, fmt::format("the topic ends at {}", end)}, std::move(done));
-  });
-  return true;
-}
-
-/// A quorum confirms first that this node leads: a leader that was replaced without knowing it would refuse batches
-/// based on stale state.
-void PartitionLeader::refuse(Error verdict, replication::SegmentLeader::AppendDone done) {
-  leader_.confirm([verdict = std::move(verdict), done = std::move(done)](const Status& confirmed) mutable {
-    if (!confirmed) return done(fail(confirmed.error()));
-    done(fail(std::move(verdict)));
-  });
-}
-
-void PartitionLeader::when_confirmed(auto done, auto then) {
-  leader_.confirm(
-      [weak = weak_from_this(), done = std::move(done), then = std::move(then)](const Status& confirmed) mutable {
-        const auto self = weak.lock();
-        if (!self || (confirmed && self->sealing_or_retired())) return done(fail(ErrorCode::kNotLeader));
-        if (!confirmed) return done(fail(confirmed.error()));
-        then(std::move(done));
-      });
-}
-
-void PartitionLeader::await_appended(storage::OffsetDone done) {
-  when_confirmed(std::move(done), [this](storage::OffsetDone respond) {
-    if (missing_records_) return respond(fail(*missing_records_));
-    const Offset end = leader_.end();
-    leader_.when_committed(end, [end, respond = std::move(respond)](const Status& status) mutable {
-      if (!status) return respond(fail(status.error()));
-      respond(end);
-    });
-  });
-}
-
-void PartitionLeader::take(std::uint32_t max_records, std::size_t max_bytes, cursors::TakeDone done) {
-  when_confirmed(std::move(done), [this, max_records, max_bytes](cursors::TakeDone respond) {
-    if (Status may = may_read(metadata::kSharedGroup); !may) return respond(fail(may.error()));
-    groups_.shared().cursor().take(max_records, max_bytes, std::move(respond));
-  });
-}
-
-void PartitionLeader::group(cursors::GroupCall call, cursors::GroupDone done) {
-  if (sealing_or_retired()) return done(fail(ErrorCode::kNotLeader));
-  // Moving or deleting the group would hide that there were more records.
-  if (Status may = may_read(call.group); !may) return done(fail(may.error()));
-  if (call.never_confirmed()) return groups_.execute(call, std::move(done));
-  if (!call.confirmed_first()) return change_group(call, std::move(done));
-  when_confirmed(std::move(done), [this, call = std::move(call)](cursors::GroupDone respond) {
-    groups_.execute(call, std::move(respond));
-  });
-}
-
-/// A change that goes through Raft needs no confirmation: the epoch keeps a replaced leader out. An immediate response
-/// (a refusal, or "already so") comes from this node's state alone, so a quorum confirms first that this node leads.
-void PartitionLeader::change_group(const cursors::GroupCall& call, cursors::GroupDone done) {
-  const auto at_once = std::make_shared<bool>(true);
-  groups_.execute(call, [weak = weak_from_this(), at_once,
-                         done = std::move(done)](Result<cursors::GroupResponse> response) mutable {
-    const auto self = weak.lock();
-    if (!*at_once || !self) return done(std::move(response));
-    self->when_confirmed(std::move(done), [response = std::move(response)](cursors::GroupDone respond) mutable {
-      respond(std::move(response));
-    });
-  });
-  *at_once = false;
-}
-
-void PartitionLeader::state(OpenStateDone done) {
-  when_confirmed(std::move(done), [this](OpenStateDone respond) {
-    respond(OpenSegmentState{.high_watermark = high_watermark(),
-                             .cursor = groups_.shared().position(),
-                             .default_fsync = context_.options.fsync,
-                             .damage = missing_records_ ? missing_records_->detail : std::string(),
-                             .last_stable = watermarks().last_stable,
-                             .held_back_by = std::string(transactions_.oldest_unstable()),
-                             .version = context_.metadata.view()->version()});
-  });
-}
-
-void PartitionLeader::read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done) {
-  if (from < leader_.base()) return done(fail(ErrorCode::kNotLeader, "an earlier segment holds it"));
-  if (Status served = serves(isolation); !served) return done(fail(served.error()));
-  if (missing_records_ && from > high_watermark()) return done(fail(*missing_records_));  // not out of range
-  if (from < watermarks().readable_end(isolation)) return read_up_to_end(from, max_bytes, isolation, std::move(done));
-  when_confirmed(std::move(done), [this, from, max_bytes, isolation](TailReadDone respond) {
-    read_up_to_end(from, max_bytes, isolation, std::move(respond));
-  });
-}
-
-void PartitionLeader::read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done) {
-  const Watermarks marks = watermarks();
-  if (from >= marks.readable_end(isolation)) return done(TailRead::of({}, marks));
-  segment_.read(from, marks.readable_end(isolation), max_bytes,
-                [marks, done = std::move(done)](Result<storage::Batches> batches) mutable {
-                  if (!batches) return done(fail(batches.error()));
-                  done(TailRead::of(std::move(*batches), marks));
-                });
-}
-
-void PartitionLeader::await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done) {
-  if (sealing_or_retired()) return done(fail(ErrorCode::kNotLeader));
-  if (Status served = serves(isolation); !served) return done(fail(served.error()));
-  waiters_.add(isolation, beyond, hold, watermarks(), std::move(done));
-}
-
-void PartitionLeader::find_end(Isolation isolation, storage::OffsetDone done) {
-  if (Status served = serves(isolation); !served) return done(fail(served.error()));
-  const auto tell = [this, isolation](storage::OffsetDone respond) {
-    transactions_.follow();
-    respond(watermarks().readable_end(isolation));
-  };
-  if (watermarks().readable_end(isolation) == high_watermark()) return when_confirmed(std::move(done), tell);
-  // The transaction that holds the last stable offset back may have been committed a moment ago.
-  context_.metadata.barrier([weak = weak_from_this(), tell, done = std::move(done)](const Status& caught_up) mutable {
-    const auto self = weak.lock();
-    if (self && caught_up) return self->when_confirmed(std::move(done), tell);
-    done(fail(ErrorCode::kNotLeader));
-  });
-}
-
-void PartitionLeader::find_time(std::int64_t timestamp_ms, storage::OffsetDone done) {
-  when_confirmed(std::move(done), [this, timestamp_ms](storage::OffsetDone respond) {
-    storage::find_record(segment_, timestamp_ms, high_watermark(), context_.reader.decompressed(), std::move(respond));
-  });
-}
-
-void PartitionLeader::read_anywhere(Offset from, storage::BatchesDone on_plain) {
-  auto done = [&reader = context_.reader, id = partition_, marks = watermarks(),
-               on_plain = std::move(on_plain)](Result<storage::Batches> batches) mutable {
-    if (batches && marks.last_stable < marks.high) storage::drop_from(marks.last_stable, *batches);
-    reader.empty_aborted(
-        id, std::move(batches), marks.aborts_version,
-        [&reader, on_plain = std::move(on_plain)](Result<storage::Batches> committed) mutable {
-          on_plain(committed ? storage::plain(std::move(*committed), reader.decompressed()) : std::move(committed));
-        });
-  };
-  if (from >= leader_.base()) return leader_.read(from, limits::kGroupReadBytes, std::move(done));
-  const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(partition_);
-  const metadata::SegmentInfo* segment = partition ? partition->holding(from) : nullptr;
-  if (segment == nullptr || !segment->sealed()) {
-    return done(fail(ErrorCode::kUnavailable, "the segment at the cursor is not known here yet"));
-  }
-  context_.reader.read_sealed(*partition, *segment, from, limits::kGroupReadBytes, std::move(done));
-}
-
 void PartitionLeader::follow(const metadata::PartitionInfo& partition) {
   if (topic_ != partition.topic) {
-    if (topic_ && !topic_->mirror.empty()) groups_.drop_mirrored();
+    if (topic_ && !topic_->mirror.empty()) reads_.groups().drop_mirrored();
     topic_ = partition.topic;
     policy_.follow(*topic_);
     min_insync_ = topic_->effective.min_insync_replicas;

@@ -1,4 +1,5 @@
-// The leader of a partition's open segment: it accepts appends, owns the partition's groups and rolls the segment.
+// The leader of a partition's open segment. It accepts appends (partition_leader.cc) and rolls the segment
+// (partition_roll.cc). Readers ask its LeaderReads, which also has the partition's groups.
 //
 // The roll (docs/internals/paths/roll.md) begins when RollPolicy says so, at an append or at a check of the monitor.
 // From then on appends are refused with kNotLeader; callers keep them until the view changes. When everything appended
@@ -25,16 +26,14 @@
 #include <span>
 #include <string>
 
-#include "cursors/group_table.h"
 #include "io/flow.h"
 #include "leader/append_conditions.h"
-#include "leader/high_watermark_waiters.h"
+#include "leader/conditional_appends.h"
 #include "leader/leader_context.h"
 #include "leader/leader_problems.h"
-#include "leader/partition_state.h"
+#include "leader/leader_reads.h"
 #include "leader/roll_policy.h"
 #include "leader/segment_placement.h"
-#include "leader/tail_read.h"
 #include "producers/partition_producers.h"
 #include "replication/segment_leader.h"
 #include "transactions/participant.h"
@@ -56,41 +55,19 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// changed. If is_verdict(error), the batch is refused permanently.
   Status append(std::string& batch, const AppendConditions& conditions, replication::SegmentLeader::AppendDone& done);
 
-  // The calls below complete after a quorum has confirmed that this node still leads, unless they say otherwise.
-
-  /// The next records of GET's cursor; see GroupCursor::take.
-  void take(std::uint32_t max_records, std::size_t max_bytes, cursors::TakeDone done);
-  /// A call to one of the partition's groups; see Group. Changes that go through Raft need no confirmation.
-  void group(cursors::GroupCall call, cursors::GroupDone done);
-  Offset high_watermark() const { return leader_.high_watermark(); }
-  Watermarks watermarks() const { return transactions_.watermarks(high_watermark()); }
-  /// kUnavailable for committed readers while the last stable offset is not known.
-  Status serves(Isolation isolation) const {
-    return isolation == Isolation::kReadCommitted ? transactions_.knows_last_stable() : Status();
-  }
-  bool lacks_records() const { return missing_records_.has_value(); }
+  LeaderReads& reads() { return reads_; }
+  const LeaderReads& reads() const { return reads_; }
   transactions::Participant& transactions() { return transactions_; }
-  /// The partition's producers and their open transactions, without confirmation. kUnavailable while they are loaded.
+  /// The partition's producers and their open transactions. kUnavailable while they are loaded.
   Result<peer::ProducersReply> describe_producers();
+
+  const std::string& name() const { return name_; }
+  Offset high_watermark() const { return leader_.high_watermark(); }
   std::uint64_t segment_bytes() const { return segment_.bytes(); }
-  const cursors::GroupTable& groups() const { return groups_; }
-  /// Batches of the open segment from `from` up to the readable end. Only an empty result needs confirmation.
-  void read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
-  /// `done` runs once the readable end is past `beyond`, or after the timeout `hold`, without confirmation. kNotLeader
-  /// if this leader ends before.
-  void await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done);
-  /// The readable end. The last stable offset is past every commit that was acknowledged before the call.
-  void find_end(Isolation isolation, storage::OffsetDone done);
-  /// The greatest timestamp in the open segment, committed or not; -1 without a record.
-  std::int64_t max_time() const { return segment_.times() ? segment_.times()->latest_ms : -1; }
-  /// The first committed record of the open segment that is not older than `timestamp_ms`, or the high watermark.
-  void find_time(std::int64_t timestamp_ms, storage::OffsetDone done);
-
-  /// kNotLeader while the next segment is being opened: records may have been acknowledged in it already.
-  void state(OpenStateDone done);
-
-  /// Waits until everything appended so far is committed, and returns its end. Later appends get no lower offset.
-  void await_appended(storage::OffsetDone done);
+  /// The error of appends, if records are missing here.
+  const std::optional<Error>& missing_records() const { return missing_records_; }
+  /// The next segment may be open already, so this leader cannot tell the end of the partition any more.
+  bool sealing_or_retired() const { return state_ == State::kSealing || state_ == State::kRetired; }
 
   /// Applies the topic's options, which may have changed.
   void follow(const metadata::PartitionInfo& partition);
@@ -104,8 +81,6 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// This node leads more than its share: the next segment is better led by a node that is not in `avoid`.
   /// True if a roll has begun.
   bool move_elsewhere(std::vector<NodeId> avoid);
-  /// The partition now begins at `start`.
-  void on_trim(Offset start) { groups_.on_trim(start); }
   /// The view shows another open segment, or a recoverer for this one. `partition` is from that view; null if it was
   /// deleted.
   void retire(const metadata::PartitionInfo* partition);
@@ -113,34 +88,17 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   void fence();
   bool drained() const { return leader_.drained(); }
   bool is_on_all_but(NodeId node) const { return leader_.is_on_all_but(node); }
-  /// The node is about to stop: calls that wait for records get kUnavailable, and are repeated elsewhere.
-  void fail_waiters() {
-    groups_.fail_waiters();
-    waiters_.end({ErrorCode::kUnavailable, "the node is stopping"});
-  }
-  /// After this call the positions of groups do not change.
-  void freeze_groups() { groups_.freeze(); }
 
  private:
   friend void report_problems(const PartitionLeader& leader, const metadata::View& view, Problems& problems);
 
   PartitionLeader(const LeaderContext& context, const metadata::PartitionInfo& partition, storage::Segment& segment);
-  cursors::GroupCursor::Source records();
   Result<Offset> append_marker(std::string marker);
-  /// The high watermark or the last stable offset may have moved.
-  void wake_readers();
-  /// Plain, committed batches of any segment, for the partition's groups.
-  void read_anywhere(Offset from, storage::BatchesDone on_plain);
-  /// True if the batch was handled without being appended: refused, or found in the partition. Then `done` is used up.
-  Result<bool> refuse_or_deduplicate(const AppendConditions& conditions, replication::SegmentLeader::AppendDone& done);
   /// Wraps `done` of the next append: an unknown outcome is reported only after conditions.outcome_wait.
   replication::SegmentLeader::AppendDone awaiting_outcome(const AppendConditions& conditions,
                                                           replication::SegmentLeader::AppendDone done);
-  void refuse(Error verdict, replication::SegmentLeader::AppendDone done);
   /// From now on the leader serves reads only.
   void report_missing_records();
-  /// kCorrupt if records are missing and the group is past the end of the remaining ones. Otherwise as serves().
-  Status may_read(std::string_view group) const;
   std::uint64_t entries() const { return leader_.end() - leader_.base(); }
   SegmentFill fill() const {
     const auto age = std::chrono::floor<std::chrono::milliseconds>(context_.loop.turn_time() - filled_since_);
@@ -160,12 +118,6 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   /// Rolls the segment and returns kNotLeader, if the next one would have space; else returns `refusal`.
   Status leave_full_disks(Error refusal, bool own_is_full);
   bool replicated() const { return leader_.replicas() > 1; }
-  /// The next segment may be open already, so this leader cannot tell the end of the partition any more.
-  bool sealing_or_retired() const { return state_ == State::kSealing || state_ == State::kRetired; }
-  void change_group(const cursors::GroupCall& call, cursors::GroupDone done);
-  /// Runs `then(done)` once a quorum has confirmed that this leader still exists and leads. Else `done` gets the error.
-  void when_confirmed(auto done, auto then);
-  void read_up_to_end(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
   /// The high watermark has moved, or the segment has failed, stalled or recovered: continues the roll, or asks another
   /// replica to find the end.
   void on_progress();
@@ -205,10 +157,10 @@ class PartitionLeader : public std::enable_shared_from_this<PartitionLeader> {
   SegmentPlacement placement_{context_, partition_, leader_};
   producers::PartitionProducers producers_;
   transactions::Participant transactions_;
-  cursors::GroupTable groups_;
-  HighWatermarkWaiters waiters_;
-  std::optional<Error> missing_records_;  // the error of appends, if records are missing here
-  std::vector<NodeId> avoid_;             // nodes that should not lead the next segment
+  ConditionalAppends conditional_{*this, context_.metadata, leader_, producers_, transactions_};
+  LeaderReads reads_;
+  std::optional<Error> missing_records_;
+  std::vector<NodeId> avoid_;  // nodes that should not lead the next segment
   State state_ = State::kLeading;
   io::TimePoint leading_until_{};  // when the last roll began
   io::TimePoint no_roll_before_{};

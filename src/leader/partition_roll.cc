@@ -20,7 +20,7 @@ constexpr std::uint64_t kPromiseAttempts = 10;
 }  // namespace
 
 bool PartitionLeader::check(io::Duration regrow_delay, std::span<const NodeId> restarting) {
-  groups_.drop_idle();
+  reads_.groups().drop_idle();
   producers_.forget_silent(context_.options.producer_life);
   producers_.retry_failed_read();
   policy_.follow_budget(*context_.metadata.view(), partition_);
@@ -84,14 +84,9 @@ void PartitionLeader::start_roll(bool only_for_leader) {
   on_progress();
 }
 
-void PartitionLeader::wake_readers() {
-  if (!waiters_.empty()) waiters_.moved(watermarks());
-  groups_.wake();
-}
-
 void PartitionLeader::on_progress() {
   transactions_.on_high_watermark();
-  wake_readers();
+  reads_.wake();
   if (sealing_or_retired()) return;
   if (leader_.fenced()) return fence();
   if (missing_records_) return;
@@ -123,9 +118,9 @@ io::Flow<> PartitionLeader::roll() {
   while (!leader_.drained()) co_await drained_.next();  // signalled by on_progress() once all appends are committed
 
   leader_.close();
-  groups_.freeze();
+  reads_.groups().freeze();
   state_ = State::kSealing;
-  waiters_.end({ErrorCode::kNotLeader, {}});
+  reads_.end_waiters();
   log::debug("topic {}: segment {} is complete with {} records, opening the next", name_, segment_id_, entries());
 
   std::uint64_t failures = 0;
@@ -137,9 +132,9 @@ io::Flow<> PartitionLeader::roll() {
   }
 
   // The proposal carries the position of GET's cursor. The positions of all other groups must be in Raft first.
-  while (groups_.unwritten()) {
+  while (reads_.groups().unwritten()) {
     co_await io::completion<Status>([this](auto done) { context_.flush_groups(std::move(done)); });
-    if (groups_.unwritten()) co_await io::delay(context_.loop, kSealRetryDelay);
+    if (reads_.groups().unwritten()) co_await io::delay(context_.loop, kSealRetryDelay);
   }
 
   for (;;) {
@@ -214,7 +209,7 @@ metadata::Command PartitionLeader::seal_command() const {
   seal.set_segment_id(segment_id_.value());
   seal.set_epoch(leader_.epoch().value());
   seal.set_end(leader_.high_watermark().value());
-  seal.set_shared_cursor(groups_.shared().position().value());
+  seal.set_shared_cursor(reads_.groups().shared().position().value());
   seal.set_hash(leader_.hash());
   seal.set_bytes(segment_.bytes());
   seal.set_latest_ms(segment_.times().value_or(storage::TimeRange{}).latest_ms);
@@ -235,15 +230,13 @@ void PartitionLeader::retire(const metadata::PartitionInfo* partition) {
   leader_.close();
   // A recovery, a follower or the next leader watches the segment from now on.
   if (missing_records_ || (sealed != nullptr && sealed->epoch != epoch())) leader_.fence();
-  groups_.end();
-  waiters_.end({ErrorCode::kNotLeader, {}});
+  reads_.end();
   if (!replicated()) segment_.seal();  // with followers, ReplicaTable seals the file at the decided end
 }
 
 void PartitionLeader::fence() {
   stop_rolling();
-  groups_.end();
-  waiters_.end({ErrorCode::kNotLeader, {}});
+  reads_.end();
   leader_.fence();
 }
 

@@ -125,25 +125,26 @@ void PeerService::execute(NodeId from, const io::Message& message, io::Reply rep
       return producers(message, std::move(reply));
     case peer::TAKE:
       return ask_leader<peer::Take>(message, reply, [&](PartitionLeader& leader, const peer::Take& request) {
-        leader.take(request.max_records(), request.max_bytes(),
-                    replying<cursors::Taken>(std::move(reply), taken_message));
+        leader.reads().take(request.max_records(), request.max_bytes(),
+                            replying<cursors::Taken>(std::move(reply), taken_message));
       });
     case peer::WATCH:
       return ask_leader<peer::Watch>(message, reply, [&](PartitionLeader& leader, const peer::Watch& request) {
         const auto hold = std::min<io::Duration>(std::chrono::milliseconds(request.hold_ms()), limits::kWatchHold);
-        leader.await_end(isolation_of(request), Offset(request.beyond()), hold,
-                         replying<Watermarks>(std::move(reply), watermarks_message));
+        leader.reads().await_end(isolation_of(request), Offset(request.beyond()), hold,
+                                 replying<Watermarks>(std::move(reply), watermarks_message));
       });
     case peer::GROUP:
       return ask_leader<peer::Group>(message, reply, [&](PartitionLeader& leader, const peer::Group& request) {
         auto call = cursors::read_call(request);
         if (!call) return reply(fail(call.error()));
         if (message.caller) call->reader = std::make_shared<RequestingNode>(*message.caller);
-        leader.group(std::move(*call), replying<cursors::GroupResponse>(std::move(reply), cursors::group_reply));
+        leader.reads().group(std::move(*call),
+                             replying<cursors::GroupResponse>(std::move(reply), cursors::group_reply));
       });
     case peer::SETTLE:
       return ask_leader<peer::Settle>(message, reply, [&](PartitionLeader& leader, const peer::Settle&) {
-        leader.await_appended(
+        leader.reads().await_appended(
             replying<Offset>(std::move(reply), offset_message(peer::SETTLE_REPLY, &peer::SettleReply::set_end)));
       });
     default:
@@ -154,14 +155,14 @@ void PeerService::execute(NodeId from, const io::Message& message, io::Reply rep
 }
 
 void PeerService::state(PartitionLeader& leader, const peer::State& request, io::Reply reply) {
-  if (request.typed()) return leader.state(replying<OpenSegmentState>(std::move(reply), state_message));
+  if (request.typed()) return leader.reads().state(replying<OpenSegmentState>(std::move(reply), state_message));
   // A node of an earlier version passes the body on to its client.
   const auto make_message = [this, id = leader.partition(),
                              epoch = leader.epoch()](OpenSegmentState open) -> Result<io::Message> {
     WALRUS_ASSIGN(const PartitionState whole, PartitionState::in(*metadata_.view(), id, epoch, std::move(open)));
     return io::Message{.type = peer::STATE_REPLY, .body = SharedBytes(state_texts_.json(whole.partition, whole.open))};
   };
-  leader.state(replying<OpenSegmentState>(std::move(reply), make_message));
+  leader.reads().state(replying<OpenSegmentState>(std::move(reply), make_message));
 }
 
 void PeerService::fetch(const io::Message& message, io::Reply reply) {
@@ -189,10 +190,10 @@ void PeerService::fetch(const io::Message& message, io::Reply reply) {
   }
   auto leader = leaders_.find(*partition);
   if (!leader) return reply(fail(leader.error()));
-  (*leader)->read(from, max_bytes, isolation_of(*request),
-                  replying<TailRead>(std::move(reply), [](const TailRead& read) {
-                    return batches_message(read.batches, read.watermarks());
-                  }));
+  (*leader)->reads().read(from, max_bytes, isolation_of(*request),
+                          replying<TailRead>(std::move(reply), [](const TailRead& read) {
+                            return batches_message(read.batches, read.watermarks());
+                          }));
 }
 
 void PeerService::locate(const io::Message& message, io::Reply reply) {
@@ -205,7 +206,7 @@ void PeerService::locate(const io::Message& message, io::Reply reply) {
     auto leader = segment->sealed() ? fail(ErrorCode::kNotLeader) : leaders_.find(*partition);
     if (!leader) return reply(fail(leader.error()));
     peer::LocateReply located;
-    located.set_max_time_ms((*leader)->max_time());
+    located.set_max_time_ms((*leader)->reads().max_time());
     return reply(io::make_message(peer::LOCATE_REPLY, located));
   }
   storage::OffsetDone done =
@@ -216,8 +217,8 @@ void PeerService::locate(const io::Message& message, io::Reply reply) {
   }
   auto leader = leaders_.find(*partition);
   if (!leader) return done(fail(leader.error()));
-  if (request->end()) return (*leader)->find_end(isolation_of(*request), std::move(done));
-  (*leader)->find_time(request->timestamp_ms(), std::move(done));
+  if (request->end()) return (*leader)->reads().find_end(isolation_of(*request), std::move(done));
+  (*leader)->reads().find_time(request->timestamp_ms(), std::move(done));
 }
 
 void PeerService::producers(const io::Message& message, io::Reply reply) {

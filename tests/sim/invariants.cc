@@ -114,8 +114,8 @@ void Invariants::check_leaders(const SimNode& node, WatchedNode& watched) {
     const LeaderState now{.segment = {leader.partition(), leader.segment()},
                           .epoch = leader.epoch(),
                           .high_watermark = leader.high_watermark(),
-                          .last_stable = leader.watermarks().last_stable,
-                          .serves_committed = leader.serves(Isolation::kReadCommitted).has_value()};
+                          .last_stable = leader.reads().watermarks().last_stable,
+                          .serves_committed = leader.reads().serves(Isolation::kReadCommitted).has_value()};
     if (checked == now) return;
     checked = check_leader(watched.disk, leader) ? std::optional(now) : std::nullopt;
   };

@@ -32,8 +32,9 @@ void Testbed::create_topic(const std::string& name, bool compacted) {
 
 void Testbed::check_leader(const leader::PartitionLeader& leader) {
   const auto name = names_.find(leader.partition());
-  if (name == names_.end() || !leader.serves(Isolation::kReadCommitted)) return;
-  ledger.last_stable(name->second, leader.epoch(), static_cast<std::int64_t>(leader.watermarks().last_stable.value()));
+  if (name == names_.end() || !leader.reads().serves(Isolation::kReadCommitted)) return;
+  ledger.last_stable(name->second, leader.epoch(),
+                     static_cast<std::int64_t>(leader.reads().watermarks().last_stable.value()));
 }
 
 void Testbed::await(io::Flow<> flow, std::string_view what) {
