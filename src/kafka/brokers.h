@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "kafka/api.h"
-#include "kafka/messages/metadata.h"
+#include "kafka_protocol/metadata.h"
 #include "metadata/state/view.h"
 
 namespace walrus::kafka {

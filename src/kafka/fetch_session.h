@@ -16,8 +16,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "kafka/errors.h"
-#include "kafka/messages/fetch.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/fetch.h"
 
 namespace walrus::kafka {
 

@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "kafka/messages/metadata.h"
+#include "kafka_protocol/metadata.h"
 #include "metadata/state/view.h"
 
 namespace walrus::kafka {

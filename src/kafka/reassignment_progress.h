@@ -7,7 +7,7 @@
 
 #include <optional>
 
-#include "kafka/messages/reassignments.h"
+#include "kafka_protocol/reassignments.h"
 #include "metadata/state/view.h"
 
 namespace walrus::kafka {

@@ -10,7 +10,7 @@
 #include <span>
 
 #include "base/result.h"
-#include "kafka/messages/topics.h"
+#include "kafka_protocol/topics.h"
 #include "metadata/state/view.h"
 
 namespace walrus::kafka {

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "kafka/api_keys.h"
-#include "kafka/messages/api_versions.h"
+#include "kafka_protocol/api_versions.h"
 
 namespace walrus::kafka {
 namespace {

@@ -14,7 +14,7 @@
 #include "base/bytes.h"
 #include "base/counters.h"
 #include "base/result.h"
-#include "kafka/messages/wire.h"
+#include "kafka_protocol/wire.h"
 
 namespace walrus::kafka {
 

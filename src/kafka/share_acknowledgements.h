@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "cursors/group_call.h"
-#include "kafka/messages/share.h"
+#include "kafka_protocol/share.h"
 
 namespace walrus::kafka {
 

@@ -14,9 +14,9 @@
 #include "cursors/group_call.h"
 #include "io/flow_set.h"
 #include "kafka/api.h"
-#include "kafka/messages/share.h"
 #include "kafka/partitions.h"
 #include "kafka/share_session.h"
+#include "kafka_protocol/share.h"
 
 namespace walrus::kafka {
 

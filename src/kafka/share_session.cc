@@ -6,8 +6,8 @@
 #include "base/name_hash.h"
 #include "broker/partition_reader.h"
 #include "kafka/api.h"
-#include "kafka/messages/share.h"
 #include "kafka/share_queues.h"
+#include "kafka_protocol/share.h"
 
 namespace walrus::kafka {
 namespace {

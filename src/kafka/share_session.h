@@ -23,10 +23,10 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "kafka/errors.h"
 #include "kafka/share_deliveries.h"
 #include "kafka/share_session_index.h"
 #include "kafka/share_turn.h"
+#include "kafka_protocol/errors.h"
 #include "metadata/state/cursors/cursors.h"
 
 namespace walrus::kafka {

@@ -11,7 +11,7 @@
 #include "admin/name_pattern.h"
 #include "admin/users.h"
 #include "base/log.h"
-#include "kafka/handlers/acls.h"
+#include "kafka_protocol/acls.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/access/access_changes.h"
 
@@ -29,16 +29,23 @@ struct AclDifference {
 
 constexpr auto kSecurityDisabled = static_cast<kafka::KafkaError>(54);
 
+/// kInvalidArgument for an ACL that this cluster cannot have.
+Result<Acl> checked_acl(const kafka::CreateAclsRequest::Acl& told) {
+  WALRUS_ASSIGN(Acl acl, kafka::acl_of(told));
+  WALRUS_TRY(admin::check_new_acl(acl));
+  return acl;
+}
+
 /// A DENY for a network, or for a host that is no address, is widened to all hosts, so that it lets nobody in.
 std::optional<Acl> acl_here(kafka::CreateAclsRequest::Acl told, Notices& notices) {
-  auto acl = kafka::acl_of(told);
+  auto acl = checked_acl(told);
   if (acl) return *std::move(acl);
   const bool denies = told.permission == kafka::Permission::kDeny;
   const std::string what =
       fmt::format("{} for {} from {} on {} (operation {}, resource type {})", denies ? "a DENY" : "an ALLOW",
                   told.principal, told.host, told.name, told.operation, told.resource);
   told.host = metadata::kAny;
-  if (auto widened = kafka::acl_of(told); widened && denies) {
+  if (auto widened = checked_acl(told); widened && denies) {
     notices.add_warning(what + " applies to all hosts here, since an ACL can name only one address");
     return *std::move(widened);
   }

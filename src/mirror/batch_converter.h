@@ -15,7 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "kafka/messages/fetch.h"
+#include "kafka_protocol/fetch.h"
 #include "storage/record_batch.h"
 
 namespace walrus::mirror {

@@ -7,7 +7,7 @@
 
 #include "admin/topic_defaults.h"
 #include "base/result.h"
-#include "kafka/messages/configs.h"
+#include "kafka_protocol/configs.h"
 #include "metadata/state/partitions/topics.h"
 
 namespace walrus::mirror {

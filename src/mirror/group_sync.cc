@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "admin/name_pattern.h"
-#include "kafka/messages/groups.h"
-#include "kafka/messages/offsets.h"
-#include "kafka/messages/security.h"
-#include "kafka/partitions.h"
+#include "kafka_protocol/groups.h"
+#include "kafka_protocol/offsets.h"
+#include "kafka_protocol/security.h"
+#include "kafka_protocol/topic_names.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 #include "metadata/state/mirrors/copied_offsets.h"

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "admin/reversals.h"
-#include "kafka/partitions.h"
+#include "kafka_protocol/topic_names.h"
 #include "metadata/await_proposal.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "metadata/state/uuid_bytes.h"

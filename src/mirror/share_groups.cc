@@ -4,7 +4,7 @@
 
 #include <set>
 
-#include "kafka/messages/configs.h"
+#include "kafka_protocol/configs.h"
 #include "metadata/state/consumer_groups/group_configs.h"
 
 namespace walrus::mirror {

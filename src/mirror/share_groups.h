@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "io/flow.h"
-#include "kafka/messages/share.h"
+#include "kafka_protocol/share.h"
 #include "metadata/state/view.h"
 #include "mirror/source_connection.h"
 

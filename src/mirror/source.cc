@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <ranges>
 
-#include "kafka/partitions.h"
+#include "kafka_protocol/topic_names.h"
 
 namespace walrus::mirror {
 namespace {

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "kafka/messages/fetch.h"
+#include "kafka_protocol/fetch.h"
 #include "mirror/context.h"
 #include "mirror/source_connection.h"
 

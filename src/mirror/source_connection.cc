@@ -7,7 +7,7 @@
 #include <chrono>
 
 #include "base/text_encoding.h"
-#include "kafka/messages/security.h"
+#include "kafka_protocol/security.h"
 #include "security/scram.h"
 
 namespace walrus::mirror {

@@ -14,8 +14,8 @@
 
 #include "base/limits.h"
 #include "io/flow.h"
-#include "kafka/messages/api_versions.h"
-#include "kafka/messages/wire.h"
+#include "kafka_protocol/api_versions.h"
+#include "kafka_protocol/wire.h"
 #include "metadata.pb.h"
 #include "mirror/apis.h"
 #include "mirror/network.h"

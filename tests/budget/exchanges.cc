@@ -5,8 +5,8 @@
 
 #include "base/assert.h"
 #include "base/bytes.h"
-#include "kafka/messages/fetch.h"
-#include "kafka/messages/produce.h"
+#include "kafka_protocol/fetch.h"
+#include "kafka_protocol/produce.h"
 #include "protocol/frame.h"
 #include "storage/record_batch.h"
 #include "tests/golden/kafka_messages.h"

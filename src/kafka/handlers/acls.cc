@@ -12,6 +12,7 @@
 #include "admin/users.h"
 #include "kafka/handlers/admin_call.h"
 #include "kafka/handlers/joint_response.h"
+#include "kafka_protocol/acls.h"
 
 namespace walrus::kafka {
 
@@ -20,8 +21,6 @@ using metadata::Operation;
 using metadata::Resource;
 
 namespace {
-
-constexpr std::string_view kPrincipalType = "User:";
 
 PatternType pattern_of(const Acl& acl) { return acl.prefixed ? PatternType::kPrefixed : PatternType::kLiteral; }
 Permission permission_of(const Acl& acl) { return acl.deny ? Permission::kDeny : Permission::kAllow; }
@@ -91,33 +90,14 @@ io::Flow<> change_acls(const Context& context, const Caller& caller, admin::AclC
   }
 }
 
-}  // namespace
-
-Result<Acl> acl_of(const CreateAclsRequest::Acl& acl_request) {
-  const auto refuse_acl = [](const char* why) { return fail(ErrorCode::kInvalidArgument, why); };
-  const bool of_group = acl_request.principal.starts_with(metadata::kGroupPrefix);
-  if (!of_group && !acl_request.principal.starts_with(kPrincipalType)) {
-    return refuse_acl("a principal is User:NAME or Group:NAME");
-  }
-  const bool known_resource = acl_request.resource >= static_cast<std::int8_t>(Resource::kTopic) &&
-                              acl_request.resource <= static_cast<std::int8_t>(Resource::kTransactionalId);
-  if (!known_resource) return refuse_acl("there are rights to topics, groups, transactional ids and the cluster");
-  if (acl_request.pattern != PatternType::kLiteral && acl_request.pattern != PatternType::kPrefixed) {
-    return refuse_acl("a pattern is literal or prefixed");
-  }
-  if (acl_request.permission != Permission::kAllow && acl_request.permission != Permission::kDeny) {
-    return refuse_acl("a right is allowed or denied");
-  }
-  Acl acl{.resource = static_cast<Resource>(acl_request.resource),
-          .prefixed = acl_request.pattern == PatternType::kPrefixed,
-          .name = std::string(acl_request.name),
-          .user = std::string(acl_request.principal.substr(of_group ? 0 : kPrincipalType.size())),
-          .host = std::string(acl_request.host),
-          .operation = static_cast<Operation>(acl_request.operation),
-          .deny = acl_request.permission == Permission::kDeny};
+/// kInvalidArgument for an ACL that this cluster cannot have.
+Result<Acl> new_acl_of(const CreateAclsRequest::Acl& acl_request) {
+  WALRUS_ASSIGN(Acl acl, acl_of(acl_request));
   WALRUS_TRY(admin::check_new_acl(acl));
   return acl;
 }
+
+}  // namespace
 
 void handle_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
                           Responder responder) {
@@ -145,7 +125,7 @@ io::Flow<> handle_create_acls(const Context& context, const Caller& caller, cons
   RequestedAcls requested;
   const auto check = [&](std::size_t i) {
     CreateAclsResponse::Result& result = response.results.emplace_back();
-    auto acl = acl_of(request.acls[i]);
+    auto acl = new_acl_of(request.acls[i]);
     const std::string change = acl ? admin::describe(admin::AclChange::kGrant, *acl) : "grant";
     if (!authorize_first(admin_call(context, caller, change), access::Action::kAlterCluster, {}, result)) return;
     if (!acl) return refuse(result, KafkaError::kInvalidRequest, acl.error().message());

@@ -3,13 +3,9 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/security.h"
-#include "metadata/state/access/access.h"
+#include "kafka_protocol/security.h"
 
 namespace walrus::kafka {
-
-/// kInvalidArgument for an ACL that this cluster cannot have.
-Result<metadata::Acl> acl_of(const CreateAclsRequest::Acl& acl_request);
 
 void handle_describe_acls(const Context& context, const Caller& caller, const DescribeAclsRequest& request,
                           Responder responder);

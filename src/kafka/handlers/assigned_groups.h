@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/assigned_groups.h"
+#include "kafka_protocol/assigned_groups.h"
 
 namespace walrus::kafka {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/cluster.h"
+#include "kafka_protocol/cluster.h"
 
 namespace walrus::kafka {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/configs.h"
+#include "kafka_protocol/configs.h"
 
 namespace walrus::kafka {
 

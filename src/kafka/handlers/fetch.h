@@ -5,7 +5,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/fetch.h"
+#include "kafka_protocol/fetch.h"
 
 namespace walrus::kafka {
 

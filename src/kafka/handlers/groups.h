@@ -10,9 +10,9 @@
 #include "consumer_groups/coordinator.h"
 #include "io/shard_directory.h"
 #include "kafka/api.h"
-#include "kafka/errors.h"
-#include "kafka/messages/groups.h"
-#include "kafka/messages/offsets.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/groups.h"
+#include "kafka_protocol/offsets.h"
 
 namespace walrus::kafka {
 

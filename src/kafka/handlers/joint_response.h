@@ -11,11 +11,11 @@
 #include <vector>
 
 #include "kafka/api.h"
-#include "kafka/errors.h"
 #include "kafka/handlers/items.h"
-#include "kafka/messages/topic.h"
 #include "kafka/partitions.h"
 #include "kafka/responder.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/topic.h"
 
 namespace walrus::kafka {
 

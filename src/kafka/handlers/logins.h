@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/security.h"
+#include "kafka_protocol/security.h"
 
 namespace walrus::kafka {
 

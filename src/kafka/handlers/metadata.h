@@ -7,7 +7,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/metadata.h"
+#include "kafka_protocol/metadata.h"
 
 namespace walrus::kafka {
 

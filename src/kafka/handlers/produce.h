@@ -5,7 +5,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/produce.h"
+#include "kafka_protocol/produce.h"
 
 namespace walrus::kafka {
 

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/quotas.h"
+#include "kafka_protocol/quotas.h"
 
 namespace walrus::kafka {
 

@@ -5,7 +5,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/reassignments.h"
+#include "kafka_protocol/reassignments.h"
 
 namespace walrus::kafka {
 

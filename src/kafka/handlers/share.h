@@ -5,7 +5,7 @@
 #include <string>
 
 #include "kafka/api.h"
-#include "kafka/messages/share.h"
+#include "kafka_protocol/share.h"
 
 namespace walrus::kafka {
 

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/topics.h"
+#include "kafka_protocol/topics.h"
 
 namespace walrus::kafka {
 

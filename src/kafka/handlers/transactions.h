@@ -2,8 +2,8 @@
 #pragma once
 
 #include "kafka/api.h"
-#include "kafka/messages/produce.h"
-#include "kafka/messages/transactions.h"
+#include "kafka_protocol/produce.h"
+#include "kafka_protocol/transactions.h"
 
 namespace walrus::kafka {
 

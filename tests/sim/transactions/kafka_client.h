@@ -8,7 +8,7 @@
 #include <string>
 
 #include "io/flow.h"
-#include "kafka/messages/wire.h"
+#include "kafka_protocol/wire.h"
 #include "tests/sim/sim_cluster.h"
 
 namespace walrus::sim {

@@ -2,9 +2,9 @@
 
 #include <fmt/core.h>
 
-#include "kafka/messages/offsets.h"
-#include "kafka/messages/produce.h"
-#include "kafka/messages/transactions.h"
+#include "kafka_protocol/offsets.h"
+#include "kafka_protocol/produce.h"
+#include "kafka_protocol/transactions.h"
 
 namespace walrus::sim {
 namespace {

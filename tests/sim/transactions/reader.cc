@@ -4,7 +4,7 @@
 
 #include <sstream>
 
-#include "kafka/messages/offsets.h"
+#include "kafka_protocol/offsets.h"
 #include "protocol/record.h"
 #include "replication/batch_body.h"
 

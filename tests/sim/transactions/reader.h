@@ -5,7 +5,7 @@
 #include <map>
 #include <string>
 
-#include "kafka/messages/fetch.h"
+#include "kafka_protocol/fetch.h"
 #include "tests/sim/transactions/kafka_client.h"
 #include "tests/sim/transactions/ledger.h"
 

@@ -2,7 +2,7 @@
 
 #include <gmock/gmock.h>
 
-#include "kafka/messages/groups.h"
+#include "kafka_protocol/groups.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "tests/sim/chaos.h"
 #include "tests/sim/transactions/story.h"

@@ -2,7 +2,7 @@
 
 #include <fmt/core.h>
 
-#include "kafka/messages/topics.h"
+#include "kafka_protocol/topics.h"
 
 namespace walrus::sim {
 

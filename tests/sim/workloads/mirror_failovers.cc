@@ -11,7 +11,7 @@
 #include <optional>
 #include <span>
 
-#include "kafka/messages/offsets.h"
+#include "kafka_protocol/offsets.h"
 #include "metadata/state/consumer_groups/consumer_groups.h"
 #include "tests/sim/nemesis.h"
 #include "tests/sim/text_client.h"

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "kafka/errors.h"
+#include "kafka_protocol/errors.h"
 
 namespace walrus::kafka {
 

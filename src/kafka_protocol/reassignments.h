@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "kafka/errors.h"
-#include "kafka/messages/topic.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/topic.h"
 
 namespace walrus::kafka {
 

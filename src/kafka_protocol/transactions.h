@@ -2,9 +2,9 @@
 // TxnOffsetCommit in offsets.h.
 #pragma once
 
-#include "kafka/errors.h"
-#include "kafka/messages/topic.h"
-#include "kafka/messages/wire.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/topic.h"
+#include "kafka_protocol/wire.h"
 
 namespace walrus::kafka {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "kafka/errors.h"
+#include "kafka_protocol/errors.h"
 
 namespace walrus::kafka {
 

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "kafka/errors.h"
-#include "kafka/messages/metadata.h"
-#include "kafka/messages/topic.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/metadata.h"
+#include "kafka_protocol/topic.h"
 
 namespace walrus::kafka {
 

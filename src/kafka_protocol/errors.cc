@@ -1,4 +1,4 @@
-#include "kafka/errors.h"
+#include "kafka_protocol/errors.h"
 
 namespace walrus::kafka {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "kafka/errors.h"
-#include "kafka/messages/topic.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/topic.h"
 
 namespace walrus::kafka {
 

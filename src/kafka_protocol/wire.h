@@ -39,7 +39,7 @@
 #include "base/bytes.h"
 #include "base/ids.h"
 #include "base/result.h"
-#include "kafka/errors.h"
+#include "kafka_protocol/errors.h"
 
 namespace walrus::kafka {
 

@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "kafka/errors.h"
-#include "kafka/messages/metadata.h"
-#include "kafka/messages/topic.h"
-#include "kafka/messages/wire.h"
+#include "kafka_protocol/errors.h"
+#include "kafka_protocol/metadata.h"
+#include "kafka_protocol/topic.h"
+#include "kafka_protocol/wire.h"
 
 namespace walrus::kafka {
 

@@ -1,0 +1,1 @@
+walrus_module(kafka_protocol PUBLIC walrus_metadata)
