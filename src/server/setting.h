@@ -13,10 +13,10 @@
 namespace walrus::server {
 
 struct Setting {
-  std::string name;      ///< "client-port": flag --client-port, and the key in the file
-  std::string variable;  ///< "WALRUS_CLIENT_PORT"
-  std::string value;     ///< what kind of value, for the help: "PORT"; empty: a switch
-  std::string default_text;
+  std::string name;           ///< "client-port": flag --client-port, and the key in the file
+  std::string variable = {};  ///< "WALRUS_CLIENT_PORT"; settings() derives it from the name
+  std::string value = {};     ///< what kind of value, for the help: "PORT"; empty: a switch
+  std::string default_text = {};
   std::string help;
   /// Parses one value into the configuration; the error lists the valid values.
   std::function<Status(Config& config, const std::string& text)> assign;
