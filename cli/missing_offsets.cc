@@ -119,10 +119,8 @@ std::vector<std::string> MissingOffsets::find(
     const std::function<bool(const metadata::PartitionInfo*)>& is_wanted) const {
   if (catalog_) return find_in_store(*catalog_);
   std::map<std::pair<std::string, std::uint32_t>, metadata::PartitionPtr> partitions;
-  for (const auto& bucket : view_->buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      if (is_wanted(partition.get())) partitions[{partition->topic->name, partition->index}] = partition;
-    }
+  for (const auto& [name, partition] : view_->partitions()) {
+    if (is_wanted(partition.get())) partitions[{partition->topic->name, partition->index}] = partition;
   }
   std::vector<std::string> lines;
   for (const auto& [name, partition] : partitions) {

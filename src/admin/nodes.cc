@@ -23,16 +23,14 @@ Status name_node(const metadata::View& view, NodeId id, auto& command) {
 
 std::map<NodeId, NodeLoad> node_loads(const metadata::View& view) {
   std::map<NodeId, NodeLoad> result;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      for (const metadata::SegmentInfo& segment : partition->segments.local()) {
-        if (!segment.sealed()) ++result[segment.leader].leads;
-        for (const NodeId replica : segment.replicas) {
-          ++result[replica].replicas;
-          if (!segment.sealed()) continue;
-          result[replica].records += segment.end - segment.base;
-          result[replica].bytes += segment.bytes;
-        }
+  for (const auto& [name, partition] : view.partitions()) {
+    for (const metadata::SegmentInfo& segment : partition->segments.local()) {
+      if (!segment.sealed()) ++result[segment.leader].leads;
+      for (const NodeId replica : segment.replicas) {
+        ++result[replica].replicas;
+        if (!segment.sealed()) continue;
+        result[replica].records += segment.end - segment.base;
+        result[replica].bytes += segment.bytes;
       }
     }
   }

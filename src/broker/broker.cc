@@ -132,14 +132,17 @@ void Broker::wake_leaders() {
   const metadata::ViewPtr view = metadata_.view();
   std::size_t woken = 0;
   const io::TimePoint deadline = loop_.now() + kMaxWakeTime;
-  for (; next_to_wake_ < metadata::View::kBuckets && woken < kWokenAtATime && loop_.now() < deadline; ++next_to_wake_) {
-    if (!leaders_.may_begin_roll()) break;
-    for (const auto& [name, partition] : view->bucket(next_to_wake_).partitions) {
-      if (leads(*partition) && leaders_.wake(*view, *partition)) ++woken;
+  bool whole_round = true;
+  std::string_view last = last_woken_;
+  for (const auto& [name, partition] : view->partitions(last_woken_)) {
+    if (leads(*partition)) {
+      whole_round = woken < kWokenAtATime && leaders_.may_begin_roll() && loop_.now() < deadline;
+      if (!whole_round) break;
+      if (leaders_.wake(*view, *partition)) ++woken;
     }
+    last = name;
   }
-  const bool whole_round = next_to_wake_ == metadata::View::kBuckets;
-  if (whole_round) next_to_wake_ = 0;
+  last_woken_ = whole_round ? std::string() : std::string(last);
   const io::Duration interval = monitor_interval();
   waking_ =
       loop_.after(whole_round ? std::max(interval, round_interval()) : std::min<io::Duration>(interval, kHandOverPause),
@@ -334,7 +337,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
 void Broker::check_placement() {
   settling_until_ = loop_.now() + limits::kRegrowDelay;
   next_round_ = {};
-  next_to_wake_ = 0;
+  last_woken_.clear();
   leaders_.restart_checks();
   check_leaders();
   arm_monitor();

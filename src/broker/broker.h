@@ -179,7 +179,7 @@ class Broker {
   io::TimePoint settling_until_{};
   io::TimePoint next_round_{};  // when check_leaders() may begin its next round
   LeaderBalance balance_{options_.self};
-  std::size_t next_to_wake_ = 0;  // the hash bucket of the view at which wake_leaders() continues
+  std::string last_woken_;  // wake_leaders() continues after this partition
   io::Timer idle_poll_;
   bool pump_posted_ = false;
   bool all_checked_ = true;  // the last check_leaders() has finished its round

@@ -28,10 +28,8 @@ bool is_ahead_of(const metadata::View& view, const Uuid& id);
 
 /// Calls `visit` with each topic that Kafka clients can name.
 void each_topic(const metadata::View& view, auto visit) {
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      if (valid_topic(name)) visit(partition->topic);
-    }
+  for (const auto& [name, partition] : view.partitions()) {
+    if (valid_topic(name)) visit(partition->topic);
   }
 }
 

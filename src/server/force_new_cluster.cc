@@ -151,15 +151,13 @@ Result<std::string> force_new_cluster(const Config& config) {
   WALRUS_ASSIGN(const storage::Inspection found, storage::inspect(disk, directory, {}));
 
   std::map<std::string, std::string> lines;  // by partition
-  for (const auto& bucket : made.continued->buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      const metadata::SegmentInfo& known = made.stored->find_partition(partition->id)->last();
-      if (partition->last().id != known.id) {
-        lines[name] = fmt::format("topic {}: its segments from offset {} on were found by their files\n", name,
-                                  partition->after(*partition->find(known.id)).base);
-      }
-      lines[name] += losses_of(*made.continued, *partition, found, config.node_id);
+  for (const auto& [name, partition] : made.continued->partitions()) {
+    const metadata::SegmentInfo& known = made.stored->find_partition(partition->id)->last();
+    if (partition->last().id != known.id) {
+      lines[name] = fmt::format("topic {}: its segments from offset {} on were found by their files\n", name,
+                                partition->after(*partition->find(known.id)).base);
     }
+    lines[name] += losses_of(*made.continued, *partition, found, config.node_id);
   }
   std::string report = fmt::format("Node {} is the only node of its cluster now. Topics: {}.\n", config.node_id,
                                    made.continued->topic_count());

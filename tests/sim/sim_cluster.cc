@@ -148,13 +148,11 @@ void SimCluster::wipe(NodeId id) {
 std::vector<storage::SegmentKey> SimCluster::sealed_copies(NodeId id) const {
   std::vector<storage::SegmentKey> copies;
   const metadata::ViewPtr view = newest_view();
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) {
-      for (const metadata::SegmentInfo& segment : topic->segments) {
-        const storage::SegmentKey key{topic->id, segment.id};
-        const auto written = disks_.at(id)->exists(file_of(key));
-        if (segment.sealed() && segment.has_replica(id) && written && *written) copies.push_back(key);
-      }
+  for (const auto& [name, topic] : view->partitions()) {
+    for (const metadata::SegmentInfo& segment : topic->segments) {
+      const storage::SegmentKey key{topic->id, segment.id};
+      const auto written = disks_.at(id)->exists(file_of(key));
+      if (segment.sealed() && segment.has_replica(id) && written && *written) copies.push_back(key);
     }
   }
   return copies;
@@ -229,11 +227,9 @@ metadata::ViewPtr SimCluster::newest_view() const {
 
 bool SimCluster::can_spare(NodeId node) const {
   const metadata::ViewPtr view = newest_view();
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) {
-      for (const metadata::SegmentInfo& segment : topic->segments) {
-        if (segment.has_replica(node) && segment.replicas.size() < 2) return false;
-      }
+  for (const auto& [name, topic] : view->partitions()) {
+    for (const metadata::SegmentInfo& segment : topic->segments) {
+      if (segment.has_replica(node) && segment.replicas.size() < 2) return false;
     }
   }
   return true;
@@ -243,16 +239,14 @@ std::string SimCluster::missing_copy() const {
   const metadata::ViewPtr view = newest_view();
   const auto nodes = static_cast<std::size_t>(std::ranges::count_if(
       view->nodes(), [](const auto& node) { return node.second.state == metadata::NodeState::kUp; }));
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) {
-      const std::size_t wanted = std::min<std::size_t>(topic->topic->replicas_wanted, nodes);
-      for (const metadata::SegmentInfo& segment : topic->segments) {
-        if (!segment.sealed() || segment.remote() || segment.replicas.size() >= wanted) continue;
-        std::string holders;
-        for (const NodeId holder : segment.replicas) holders += " " + std::to_string(holder.value());
-        return name + " segment " + std::to_string(segment.id.value()) + " of " + std::to_string(wanted) +
-               " copies is held by:" + holders;
-      }
+  for (const auto& [name, topic] : view->partitions()) {
+    const std::size_t wanted = std::min<std::size_t>(topic->topic->replicas_wanted, nodes);
+    for (const metadata::SegmentInfo& segment : topic->segments) {
+      if (!segment.sealed() || segment.remote() || segment.replicas.size() >= wanted) continue;
+      std::string holders;
+      for (const NodeId holder : segment.replicas) holders += " " + std::to_string(holder.value());
+      return name + " segment " + std::to_string(segment.id.value()) + " of " + std::to_string(wanted) +
+             " copies is held by:" + holders;
     }
   }
   return {};
@@ -260,18 +254,16 @@ std::string SimCluster::missing_copy() const {
 
 std::string SimCluster::uncut_copy() const {
   const metadata::ViewPtr view = newest_view();
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) {
-      for (const metadata::SegmentInfo& segment : topic->segments) {
-        if (!segment.sealed()) continue;
-        for (const NodeId holder : segment.replicas) {
-          const auto node = nodes_.find(holder);
-          const storage::Segment* copy = node != nodes_.end() ? node->second->replica(*topic, segment.id) : nullptr;
-          if (copy == nullptr || copy->end() == segment.end) continue;
-          return "node " + std::to_string(holder.value()) + " has " + name + " segment " +
-                 std::to_string(segment.id.value()) + " up to " + std::to_string(copy->end().value()) +
-                 "; its end is " + std::to_string(segment.end.value());
-        }
+  for (const auto& [name, topic] : view->partitions()) {
+    for (const metadata::SegmentInfo& segment : topic->segments) {
+      if (!segment.sealed()) continue;
+      for (const NodeId holder : segment.replicas) {
+        const auto node = nodes_.find(holder);
+        const storage::Segment* copy = node != nodes_.end() ? node->second->replica(*topic, segment.id) : nullptr;
+        if (copy == nullptr || copy->end() == segment.end) continue;
+        return "node " + std::to_string(holder.value()) + " has " + name + " segment " +
+               std::to_string(segment.id.value()) + " up to " + std::to_string(copy->end().value()) + "; its end is " +
+               std::to_string(segment.end.value());
       }
     }
   }
@@ -281,14 +273,12 @@ std::string SimCluster::uncut_copy() const {
 std::string SimCluster::open_segments() const {
   const metadata::ViewPtr view = newest_view();
   std::string all;
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) {
-      const metadata::SegmentInfo& last = topic->last();
-      all += fmt::format("; {} segment {} of epoch {} is {}, led by {}, seal epoch {}, recoverer {}", name, last.id,
-                         last.epoch, last.state == metadata::SegmentState::kOpen ? "open" : "being sealed", last.leader,
-                         last.seal_epoch, last.recoverer);
-      for (const NodeId id : last.replicas) all += "; " + replica_in_words(*view, *topic, id);
-    }
+  for (const auto& [name, topic] : view->partitions()) {
+    const metadata::SegmentInfo& last = topic->last();
+    all += fmt::format("; {} segment {} of epoch {} is {}, led by {}, seal epoch {}, recoverer {}", name, last.id,
+                       last.epoch, last.state == metadata::SegmentState::kOpen ? "open" : "being sealed", last.leader,
+                       last.seal_epoch, last.recoverer);
+    for (const NodeId id : last.replicas) all += "; " + replica_in_words(*view, *topic, id);
   }
   return all;
 }
@@ -308,19 +298,17 @@ std::string SimCluster::replica_in_words(const metadata::View& view, const metad
 
 std::string SimCluster::surplus_copy() const {
   const metadata::ViewPtr view = newest_view();
-  for (const auto& bucket : view->buckets()) {
-    for (const auto& [name, topic] : bucket.partitions) {
-      for (const auto& [id, node] : nodes_) {
-        const auto copies = node->copies(name, topic->id);
-        for (const storage::SegmentKey& key : copies.value_or(std::vector<storage::SegmentKey>())) {
-          const metadata::SegmentInfo* segment = topic->find(key.segment);
-          const bool surplus = segment != nullptr && segment->sealed() && !segment->has_replica(id);
-          const storage::Segment* open = surplus ? node->replica(*topic, key.segment) : nullptr;
-          const bool empty = open != nullptr && open->end() == open->base();  // looked for, and not there
-          if (surplus && !empty && (segment->evicted || metadata::enough_holders(*view, *topic, *segment))) {
-            return "node " + std::to_string(id.value()) + " still has a copy of " + name + " segment " +
-                   std::to_string(key.segment.value());
-          }
+  for (const auto& [name, topic] : view->partitions()) {
+    for (const auto& [id, node] : nodes_) {
+      const auto copies = node->copies(name, topic->id);
+      for (const storage::SegmentKey& key : copies.value_or(std::vector<storage::SegmentKey>())) {
+        const metadata::SegmentInfo* segment = topic->find(key.segment);
+        const bool surplus = segment != nullptr && segment->sealed() && !segment->has_replica(id);
+        const storage::Segment* open = surplus ? node->replica(*topic, key.segment) : nullptr;
+        const bool empty = open != nullptr && open->end() == open->base();  // looked for, and not there
+        if (surplus && !empty && (segment->evicted || metadata::enough_holders(*view, *topic, *segment))) {
+          return "node " + std::to_string(id.value()) + " still has a copy of " + name + " segment " +
+                 std::to_string(key.segment.value());
         }
       }
     }

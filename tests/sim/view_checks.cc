@@ -56,13 +56,11 @@ std::vector<ViewChecks::Partition> ViewChecks::list_partitions(const metadata::V
                                                                const std::vector<Partition>& before) {
   std::vector<Partition> now;
   now.reserve(view.partition_count());
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, info] : bucket.partitions) {
-      if (now.size() < before.size() && before[now.size()].info == info) {
-        now.push_back(before[now.size()]);
-      } else {
-        now.push_back({info, digest_of_segments(*info), restored_.contains(name), &cursors_[info->id]});
-      }
+  for (const auto& [name, info] : view.partitions()) {
+    if (now.size() < before.size() && before[now.size()].info == info) {
+      now.push_back(before[now.size()]);
+    } else {
+      now.push_back({info, digest_of_segments(*info), restored_.contains(name), &cursors_[info->id]});
     }
   }
   return now;

@@ -58,9 +58,7 @@ using ReportOutcome = std::function<void(const Status&)>;
 
 inline std::vector<metadata::PartitionPtr> all_partitions(const metadata::View& view) {
   std::vector<metadata::PartitionPtr> partitions;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) partitions.push_back(partition);
-  }
+  for (const auto& [name, partition] : view.partitions()) partitions.push_back(partition);
   return partitions;
 }
 

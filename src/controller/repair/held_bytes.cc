@@ -13,9 +13,7 @@ HeldBytes::HeldBytes(const metadata::Nodes& nodes) : nodes_(nodes) {
 }
 
 HeldBytes::HeldBytes(const metadata::View& view) : HeldBytes(view.nodes()) {
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) add(*partition);
-  }
+  for (const auto& [name, partition] : view.partitions()) add(*partition);
 }
 
 void HeldBytes::add(const metadata::PartitionInfo& partition) {

@@ -3,8 +3,6 @@
 namespace walrus::controller {
 
 void SegmentWalk::begin_round(metadata::Version version) {
-  bucket_ = 0;
-  last_partition_.clear();
   version_ = version;
   again_ = false;
 }
@@ -21,17 +19,15 @@ void SegmentWalk::step(const metadata::View& view, std::size_t max_segments, con
                        const std::function<bool()>& busy) {
   if (resting_ && view.version() == version_) return;
   resting_ = false;
-  if (bucket_ == metadata::View::kBuckets) begin_round(view.version());
+  if (last_partition_.empty()) begin_round(view.version());
   std::size_t visited = 0;
-  for (; bucket_ < metadata::View::kBuckets; ++bucket_, last_partition_.clear()) {
-    const auto& partitions = view.bucket(bucket_).partitions;
-    for (auto partition = partitions.upper_bound(last_partition_); partition != partitions.end(); ++partition) {
-      if (visited >= max_segments || (busy && busy())) return;
-      if (!includes_ || includes_(*partition->second)) visit_segments(partition->second, visit);
-      visited += partition->second->segments.local().size();
-      last_partition_ = partition->first;
-    }
+  for (const auto& [name, partition] : view.partitions(last_partition_)) {
+    if (visited >= max_segments || (busy && busy())) return;
+    if (!includes_ || includes_(*partition)) visit_segments(partition, visit);
+    visited += partition->segments.local().size();
+    last_partition_ = name;
   }
+  last_partition_.clear();
   resting_ = !again_;
 }
 

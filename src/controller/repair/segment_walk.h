@@ -40,8 +40,7 @@ class SegmentWalk {
   void visit_segments(const metadata::PartitionPtr& partition, const Visit& visit);
 
   Includes includes_;
-  std::size_t bucket_ = metadata::View::kBuckets;
-  std::string last_partition_;     // the partition visited last in the hash bucket `bucket_`
+  std::string last_partition_;     // the partition visited last; empty between rounds
   metadata::Version version_ = 0;  // of the view that the round began with
   bool again_ = true;              // a visit of this round asked for another one
   bool resting_ = false;

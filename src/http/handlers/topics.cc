@@ -123,15 +123,13 @@ Handled list_topics(Exchange& exchange) {
   if (view->version() == 0) co_return fail(ErrorCode::kRaftNotInitialized);
   const bool sees_all = exchange.viewer().sees(metadata::kAny);
   std::vector<std::tuple<double, std::string_view, const metadata::TopicInfo*>> found;
-  for (const metadata::View::Bucket& bucket : view->buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      if (partition->index != 0 || (!text.empty() && !lower_case(name).contains(text)) ||
-          (!sees_all && !exchange.viewer().sees(name))) {
-        continue;
-      }
-      found.emplace_back(-rank_of(sort, *view, *partition->topic, *figures, exchange.viewer()), name,
-                         partition->topic.get());
+  for (const auto& [name, partition] : view->partitions()) {
+    if (partition->index != 0 || (!text.empty() && !lower_case(name).contains(text)) ||
+        (!sees_all && !exchange.viewer().sees(name))) {
+      continue;
     }
+    found.emplace_back(-rank_of(sort, *view, *partition->topic, *figures, exchange.viewer()), name,
+                       partition->topic.get());
   }
   std::ranges::sort(found);
   Json rows = Json::array();

@@ -90,11 +90,9 @@ Status keep_only(ClusterState& state, const NodeInfo& self) {
     if (id != self.id) WALRUS_TRY(apply(state_change(node, NodeState::kRemoved)));
   }
   const ViewPtr alone = state.view();
-  for (const auto& bucket : alone->buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      WALRUS_TRY(apply(end_can_be_found(*alone, partition->last()) ? begin_seal(*partition, self.id)
-                                                                   : begin_seal_losing_data(*alone, *partition)));
-    }
+  for (const auto& [name, partition] : alone->partitions()) {
+    WALRUS_TRY(apply(end_can_be_found(*alone, partition->last()) ? begin_seal(*partition, self.id)
+                                                                 : begin_seal_losing_data(*alone, *partition)));
   }
   return {};
 }

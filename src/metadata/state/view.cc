@@ -153,6 +153,13 @@ std::vector<const PartitionInfo*> View::all_partitions() const {
 
 std::size_t View::bucket_of(std::string_view name) { return name_hash(name) >> 56; }
 
+View::PartitionIterator::PartitionIterator(const View& view, std::string_view after)
+    : view_(&view),
+      bucket_(after.empty() ? 0 : bucket_of(after)),
+      entry_(view.bucket(bucket_).partitions.upper_bound(after)) {
+  skip_ends();
+}
+
 const Mirrors& View::mirrors() const {
   static const Mirrors none;
   return mirrors_ ? *mirrors_ : none;

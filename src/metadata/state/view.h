@@ -6,6 +6,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
@@ -166,6 +167,32 @@ class View {
     SharedSet<std::pair<std::string, PartitionId>> share_queues;     ///< by group and partition
   };
 
+  /// Walks over pairs of a name and its partition, in an order that all views share.
+  class PartitionIterator {
+   public:
+    PartitionIterator(const View& view, std::string_view after);
+    PartitionIterator begin() const { return *this; }
+    std::default_sentinel_t end() const { return {}; }
+    bool operator==(std::default_sentinel_t) const { return bucket_ == kBuckets; }
+    const auto& operator*() const { return *entry_; }
+    PartitionIterator& operator++() {
+      ++entry_;
+      skip_ends();
+      return *this;
+    }
+
+   private:
+    void skip_ends() {
+      while (entry_ == view_->bucket(bucket_).partitions.end() && ++bucket_ < kBuckets) {
+        entry_ = view_->bucket(bucket_).partitions.begin();
+      }
+    }
+
+    const View* view_;
+    std::size_t bucket_;
+    SharedMap<std::string, PartitionPtr>::Iterator entry_;
+  };
+
   Version version() const { return version_; }
   /// Nil until this node has seen the cluster bootstrapped.
   Uuid cluster_id() const { return cluster_id_; }
@@ -211,6 +238,9 @@ class View {
   auto buckets() const {
     return buckets_ | std::views::transform([](const auto& bucket) -> const Bucket& { return *bucket; });
   }
+  /// All partitions, or those that follow the name `after`. So a scan can resume in a later view, also if the partition
+  /// that it has visited last is gone.
+  PartitionIterator partitions(std::string_view after = {}) const { return {*this, after}; }
   std::size_t partition_count() const { return usage_[Table::kPartitions].entries; }
   /// Ordered by id.
   std::vector<const PartitionInfo*> all_partitions() const;

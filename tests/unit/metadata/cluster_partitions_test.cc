@@ -3,12 +3,15 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <iterator>
 #include <map>
+#include <set>
 
 #include "base/limits.h"
 #include "base/partition_id.h"
 #include "metadata/state/cluster_state.h"
 #include "metadata/state/uuid_bytes.h"
+#include "tests/fakes/fake_metadata.h"
 
 namespace walrus::metadata {
 namespace {
@@ -267,6 +270,32 @@ TEST_F(ClusterPartitions, OfASnapshotBelongTogether) {
   EXPECT_TRUE(broken([](Snapshot& s) { s.mutable_topics(0)->set_partitions(2); }));
   EXPECT_TRUE(broken([](Snapshot& s) { s.mutable_topics(2)->set_head(77); }));
   EXPECT_TRUE(broken([](Snapshot& s) { s.mutable_topics(2)->set_name("logs#02"); }));
+}
+
+TEST(ViewPartitions, AScanResumesAfterAnyNameAlsoOneThatIsGone) {
+  testing_fakes::FakeMetadata cluster;
+  cluster.add_node(NodeId(1));
+  EXPECT_TRUE(cluster.view()->partitions() == std::default_sentinel);
+  for (int i = 0; i < 600; ++i) {
+    Command command;
+    command.mutable_create_topic()->set_name("t" + std::to_string(i));
+    command.mutable_create_topic()->set_replicas(1);
+    ASSERT_TRUE(cluster.apply(command).status);
+  }
+  const auto names_after = [&](std::string_view after) {
+    std::vector<std::string> names;
+    for (const ViewPtr view = cluster.view(); const auto& [name, partition] : view->partitions(after))
+      names.push_back(name);
+    return names;
+  };
+  const std::vector<std::string> all = names_after({});
+  ASSERT_EQ(std::set(all.begin(), all.end()).size(), 600U);
+  for (auto last = all.begin(); last != all.end(); ++last) {
+    Command command;
+    command.mutable_delete_topic()->set_topic_id(cluster.view()->find_partition(*last)->id.value());
+    if (last->ends_with('7')) ASSERT_TRUE(cluster.apply(command).status);
+    ASSERT_EQ(names_after(*last), std::vector(last + 1, all.end()));
+  }
 }
 
 }  // namespace

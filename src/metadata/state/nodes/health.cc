@@ -90,14 +90,12 @@ std::uint64_t count_lacking_replicas(const View& view, NodeId node) {
     return one.stays() && one.degradation != Degradation::kDiskFull && one.degradation != Degradation::kDiskFailing;
   };
   const auto nodes = static_cast<std::size_t>(std::ranges::count_if(std::views::values(view.nodes()), can_hold));
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      for (const SegmentInfo& segment : partition->segments.local()) {
-        if (segment.has_replica(node) && (segment.sealed() || view.original(segment, node))) continue;
-        if (segment.state == SegmentState::kSealing) continue;
-        const std::size_t up = count_replicas_up(view, segment);  // with no replica up there is nothing to copy
-        if (up > 0 && up < std::min<std::size_t>(partition->topic->replicas_wanted, nodes)) ++lacking;
-      }
+  for (const auto& [name, partition] : view.partitions()) {
+    for (const SegmentInfo& segment : partition->segments.local()) {
+      if (segment.has_replica(node) && (segment.sealed() || view.original(segment, node))) continue;
+      if (segment.state == SegmentState::kSealing) continue;
+      const std::size_t up = count_replicas_up(view, segment);  // with no replica up there is nothing to copy
+      if (up > 0 && up < std::min<std::size_t>(partition->topic->replicas_wanted, nodes)) ++lacking;
     }
   }
   return lacking;
@@ -138,9 +136,7 @@ void PartitionHealth::add(const View& view, const PartitionInfo& partition, cons
 
 PartitionHealth judge_topics(const View& view, NodeId self, const std::set<NodeId>& unreachable) {
   PartitionHealth health{.self = self};
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) health.add(view, *partition, unreachable);
-  }
+  for (const auto& [name, partition] : view.partitions()) health.add(view, *partition, unreachable);
   return health;
 }
 

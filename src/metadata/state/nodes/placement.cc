@@ -152,13 +152,11 @@ std::uint64_t thin_without(const View& view, NodeId node) {
   const auto stays = [&](NodeId id) { return id != node && view.stays(id); };
   const auto staying = static_cast<std::size_t>(std::ranges::count_if(std::views::keys(view.nodes()), stays));
   std::uint64_t thin = 0;
-  for (const auto& bucket : view.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
-      const std::size_t wanted = std::min<std::size_t>(partition->topic->replicas_wanted, staying);
-      for (const SegmentInfo& segment : partition->segments.local()) {
-        if (!segment.has_replica(node)) continue;
-        if (static_cast<std::size_t>(std::ranges::count_if(segment.replicas, stays)) < wanted) ++thin;
-      }
+  for (const auto& [name, partition] : view.partitions()) {
+    const std::size_t wanted = std::min<std::size_t>(partition->topic->replicas_wanted, staying);
+    for (const SegmentInfo& segment : partition->segments.local()) {
+      if (!segment.has_replica(node)) continue;
+      if (static_cast<std::size_t>(std::ranges::count_if(segment.replicas, stays)) < wanted) ++thin;
     }
   }
   return thin;
