@@ -49,8 +49,8 @@ Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string&
   WALRUS_ASSIGN(const metadata::ViewPtr view, metadata::read_stored_view(disk, directory + "/raft"));
   const bool all_synced = std::ranges::none_of(found.logs, &storage::LogInspection::unsynced);
   std::vector<std::string> missing;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, partition] : view->bucket(i).partitions) {
+  for (std::size_t i = 0; i < metadata::View::kStripes; ++i) {
+    for (const auto& [name, partition] : view->stripe(i).partitions) {
       for (const metadata::SegmentInfo& segment : partition->segments) {
         const Offset expected = expected_end(*view, *partition, segment, *node, all_synced);
         const Offset end = found.end_of({partition->id, segment.id}, segment.base);

@@ -89,8 +89,8 @@ TopicPage page_of(const Call& call, metadata::ViewPtr view, std::string_view aft
   };
   const bool sees_all = visible(metadata::kAny);
   std::map<std::string_view, metadata::TopicPtr> first;  // one more than `max`, if there are more
-  for (const View::Bucket& bucket : view->buckets()) {
-    for (auto it = bucket.partitions.upper_bound(after); it != bucket.partitions.end(); ++it) {
+  for (const View::Stripe& stripe : view->stripes()) {
+    for (auto it = stripe.partitions.upper_bound(after); it != stripe.partitions.end(); ++it) {
       if (first.size() > max && it->first > first.rbegin()->first) break;
       if (it->second->index != 0 || (!sees_all && !visible(it->first))) continue;
       first.emplace(it->first, it->second->topic);

@@ -174,7 +174,7 @@ Broker::Partition& Broker::partition(std::string_view name) {
   if (it == partitions_.end()) {
     auto fresh =
         std::make_unique<Partition>(PartitionQueues(queue_context(), std::string(name)),
-                                    KnownPartition(metadata_, std::string(name)), metadata::View::bucket_of(name));
+                                    KnownPartition(metadata_, std::string(name)), metadata::View::stripe_of(name));
     it = partitions_.emplace(std::string(name), std::move(fresh)).first;
   }
   last_partition_ = it->second.get();
@@ -325,7 +325,7 @@ void Broker::on_view(const metadata::ViewPtr& before, const metadata::ViewPtr& n
   std::erase_if(active_, [](const Partition* entry) { return entry->queues.empty() && !entry->dirty; });
   std::vector<Partition*> waiting;  // a copy: responses may bring new requests
   std::ranges::copy_if(active_, std::back_inserter(waiting),
-                       [&](const Partition* entry) { return entry->known && change.concerns(entry->bucket); });
+                       [&](const Partition* entry) { return entry->known && change.concerns(entry->stripe); });
   // Sorted by name, not by address: simulations must be deterministic.
   std::ranges::sort(waiting, {}, [](const Partition* entry) -> std::string_view { return entry->queues.partition(); });
   for (Partition* entry : waiting) entry->queues.on_change();

@@ -107,7 +107,7 @@ class Broker {
   struct Partition {
     PartitionQueues queues;
     KnownPartition partition;
-    std::size_t bucket;      // hash bucket, from metadata::View::bucket_of()
+    std::size_t stripe;      // stripe, from metadata::View::stripe_of()
     bool known = false;      // the view had the partition at the last pump()
     bool resolving = false;  // a barrier is in flight, after which the view is checked again
     bool dirty = false;      // in dirty_

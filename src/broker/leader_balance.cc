@@ -83,17 +83,17 @@ LeaderBalance::Moves LeaderBalance::moves(const metadata::View& view, io::TimePo
 }
 
 /// Prefers partitions that can be transferred to one of their replicas: they need no new segment. The last few
-/// partitions are chosen from hash bucket 0 on, so that all shards agree on them.
+/// partitions are chosen from stripe 0 on, so that all shards agree on them.
 void LeaderBalance::choose(const metadata::View& view, std::uint64_t too_many, Moves& moves) {
   const std::size_t wanted = std::min(too_many, kMovedAtATime);
-  const std::size_t first = too_many > kMovedAtATime ? first_bucket_ : 0;
+  const std::size_t first = too_many > kMovedAtATime ? first_stripe_ : 0;
   const auto may_lead = [&](NodeId node) { return std::ranges::count(moves.avoid, node) == 0; };
   std::vector<metadata::PartitionPtr> others;
   for (std::size_t i = 0;
-       i < metadata::View::kBuckets && moves.partitions.size() < wanted && others.size() < kMaxCandidates; ++i) {
-    const std::size_t bucket = (first + i) % metadata::View::kBuckets;
-    if (moves.partitions.empty() && others.empty()) first_bucket_ = bucket;
-    for (const auto& [name, partition] : view.bucket(bucket).partitions) {
+       i < metadata::View::kStripes && moves.partitions.size() < wanted && others.size() < kMaxCandidates; ++i) {
+    const std::size_t stripe = (first + i) % metadata::View::kStripes;
+    if (moves.partitions.empty() && others.empty()) first_stripe_ = stripe;
+    for (const auto& [name, partition] : view.stripe(stripe).partitions) {
       if (partition->last().leader != self_ || !may_move(*partition, cause_->version)) continue;
       (std::ranges::any_of(partition->last().replicas, may_lead) ? moves.partitions : others).push_back(partition);
     }

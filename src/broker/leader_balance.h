@@ -40,7 +40,7 @@ class LeaderBalance {
   void choose(const metadata::View& view, std::uint64_t too_many, Moves& moves);
 
   const NodeId self_;
-  std::size_t first_bucket_ = 0;  // hash bucket where the last choice began; used while many must move
+  std::size_t first_stripe_ = 0;  // stripe where the last choice began; used while many must move
   io::TimePoint next_choice_;     // earliest next choose(), after one that found nothing to move
   bool even_ = false;             // moves() has found nothing to move, and nothing has changed since
   std::optional<Cause> cause_;    // the last event that calls for balancing; kept until the load is even

@@ -38,7 +38,7 @@ void PartitionTails::wait(PartitionId id, const std::string& partition, Isolatio
   Tail& tail = tails_[key];
   if (!tail.watch) {
     tail.watch = std::make_shared<TailWatch>(context_, partition, isolation);
-    tail.bucket = metadata::View::bucket_of(partition);
+    tail.stripe = metadata::View::stripe_of(partition);
     tail.cleanup_at = kFirstCleanupSize;
   }
   const bool is_lowest = tail.waiters.empty() || beyond < tail.lowest_awaited;
@@ -71,7 +71,7 @@ void PartitionTails::retry(Waiter waiter) {
 
 void PartitionTails::on_change(const ViewChange& change) {
   for (auto& [id, tail] : tails_) {
-    if (change.concerns(tail.bucket)) tail.watch->on_change();
+    if (change.concerns(tail.stripe)) tail.watch->on_change();
   }
 }
 

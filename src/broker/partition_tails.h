@@ -51,7 +51,7 @@ class PartitionTails {
  private:
   struct Tail {
     std::shared_ptr<TailWatch> watch;
-    std::size_t bucket = 0;              // hash bucket, from metadata::View::bucket_of()
+    std::size_t stripe = 0;              // stripe, from metadata::View::stripe_of()
     Offset lowest_awaited;               // the lowest offset that any waiter waits for
     std::optional<Watermarks> end = {};  // as last known; cleared when it moves
     std::vector<Waiter> waiters = {};

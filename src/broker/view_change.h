@@ -22,7 +22,7 @@ class ViewChange {
 
   /// A partition or a producer has changed.
   bool partitions() const { return partitions_; }
-  /// A partition is new, or its topic has changed. Unlike the cheap checks, this walks the changed hash buckets.
+  /// A partition is new, or its topic has changed. Unlike the cheap checks, this walks the changed stripes.
   bool topics() const {
     bool changed = false;
     metadata::each_changed_partition(&before_, now_, [&](const auto* earlier, const auto& partition) {
@@ -30,7 +30,7 @@ class ViewChange {
     });
     return changed;
   }
-  /// A topic wants another number of replicas. This walks the changed hash buckets, too.
+  /// A topic wants another number of replicas. This walks the changed stripes, too.
   bool replicas() const {
     bool changed = false;
     metadata::each_changed_partition(&before_, now_, [&](const auto* earlier, const auto& partition) {
@@ -41,9 +41,9 @@ class ViewChange {
   bool nodes() const { return nodes_; }
   bool deletions() const { return deletions_; }
   bool partitions_or_nodes() const { return partitions_ || nodes_; }
-  /// Whether a partition of this hash bucket (View::bucket_of) may have another leader, or one that can be reached now.
-  bool concerns(std::size_t bucket) const {
-    return nodes_ || (partitions_ && &now_.bucket(bucket) != &before_.bucket(bucket));
+  /// Whether a partition of this stripe (View::stripe_of) may have another leader, or one that can be reached now.
+  bool concerns(std::size_t stripe) const {
+    return nodes_ || (partitions_ && &now_.stripe(stripe) != &before_.stripe(stripe));
   }
 
  private:

@@ -402,9 +402,9 @@ void Coordinator::change(const std::string& group, Plan plan, Done done) {
   });
 }
 
-void Coordinator::list(std::size_t bucket, std::vector<GroupSummary>& groups) {
+void Coordinator::list(std::size_t stripe, std::vector<GroupSummary>& groups) {
   const metadata::ViewPtr view = metadata_.view();
-  for (const auto& [name, known] : view->bucket(bucket).consumer_groups) {
+  for (const auto& [name, known] : view->stripe(stripe).consumer_groups) {
     if (!owns_(name) || metadata::coordinator_of(*view, name) != self_) continue;
     const auto add = [&](const Membership& members) {
       groups.push_back({name, members.protocol_type(), members.state_name(), name_of(members.type())});
@@ -455,8 +455,8 @@ void Coordinator::sweep() {
   const std::size_t step = sweep_steps_++ % kSweepSteps;
   if (step + 1 == kSweepSteps) unload_idle(kIdleTime);
   const metadata::ViewPtr view = metadata_.view();
-  for (std::size_t bucket = step; bucket < metadata::View::kBuckets; bucket += kSweepSteps) {
-    for (const auto& [name, group] : view->bucket(bucket).consumer_groups) {
+  for (std::size_t stripe = step; stripe < metadata::View::kStripes; stripe += kSweepSteps) {
+    for (const auto& [name, group] : view->stripe(stripe).consumer_groups) {
       const bool forgotten = group->members > 0 && owns_(name) && !groups_.contains(name);
       if (forgotten && check_coordinator(name) == GroupError::kNone) open_and_run(name, [](Group*, GroupError) {});
     }

@@ -82,8 +82,8 @@ class Coordinator {
   /// Like read(), but with the members, which are valid during the callback. Null: an error, or no such group.
   using InspectDone = std::move_only_function<void(GroupError, const Membership*, const metadata::ViewPtr&)>;
   void inspect(const std::string& group, InspectDone done, bool confirmed = false);
-  /// Adds the groups of this shard that this node coordinates, from one hash bucket of the view.
-  void list(std::size_t bucket, std::vector<GroupSummary>& groups);
+  /// Adds the groups of this shard that this node coordinates, from one stripe of the view.
+  void list(std::size_t stripe, std::vector<GroupSummary>& groups);
   /// Describes a classic group. A group of another type is reported as not existing.
   void describe(const std::string& group, std::move_only_function<void(GroupError, GroupDescription)> done);
 

@@ -32,9 +32,9 @@ inline io::Flow<std::size_t> scan_in_steps(io::Loop& loop, std::size_t count,
 
 /// Visits each partition of `view` once. `visit` may read its local segments (SegmentList::local()).
 inline io::Flow<> scan_partitions(io::Loop& loop, ViewPtr view, std::function<void(const PartitionInfo&)> visit) {
-  co_await scan_in_steps(loop, View::kBuckets, [&](std::size_t bucket) {
+  co_await scan_in_steps(loop, View::kStripes, [&](std::size_t stripe) {
     std::size_t segments = 0;
-    for (const auto& [name, partition] : view->bucket(bucket).partitions) {
+    for (const auto& [name, partition] : view->stripe(stripe).partitions) {
       visit(*partition);
       segments += partition->segments.local().size();
     }

@@ -185,15 +185,15 @@ void LedPartitions::add_kafka_group(Sums& sums, const metadata::View& view, cons
   }
 }
 
-std::size_t LedPartitions::add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket) {
-  std::size_t entries = bucket.partitions.size();
-  for (const auto& [id, of_partition] : bucket.groups) {
+std::size_t LedPartitions::add_stripe(Sums& sums, const metadata::View& view, const metadata::View::Stripe& stripe) {
+  std::size_t entries = stripe.partitions.size();
+  for (const auto& [id, of_partition] : stripe.groups) {
     if (std::ranges::all_of(*of_partition, is_untouched_cursor)) continue;
     entries += of_partition->size();
     const metadata::PartitionPtr partition = view.find_partition(id);
     if (partition && add_text_groups(sums.text_groups, view, *of_partition, *partition)) sums.with_groups.insert(id);
   }
-  for (const auto& [name, partition] : bucket.partitions) {
+  for (const auto& [name, partition] : stripe.partitions) {
     if (partition->last().leader != self_) continue;
     ++sums.figures.partitions;
     const broker::OpenSegment* const open = open_segment(*partition);
@@ -205,7 +205,7 @@ std::size_t LedPartitions::add_bucket(Sums& sums, const metadata::View& view, co
     topic.set_bytes(topic.bytes() + bytes);
     topic.set_records(topic.records() + (end_of(*partition) - partition->start()));
   }
-  for (const auto& [name, group] : bucket.consumer_groups) {
+  for (const auto& [name, group] : stripe.consumer_groups) {
     entries += 1 + group->positions.size() + group->topics->size();
     add_kafka_group(sums, view, name, *group);
   }
@@ -221,7 +221,7 @@ io::Flow<LedPartitions::Figures> LedPartitions::measure(io::Loop& loop, metadata
   aged_ = 0;
   Sums sums;
   const std::size_t entries = co_await metadata::scan_in_steps(
-      loop, metadata::View::kBuckets, [&](std::size_t i) { return add_bucket(sums, *view, view->bucket(i)); });
+      loop, metadata::View::kStripes, [&](std::size_t i) { return add_stripe(sums, *view, view->stripe(i)); });
   sums.figures.entries = entries;
   GroupRows& rows = sums.text_groups;
   std::erase_if(dead_letters_, [&](const auto& entry) { return !rows.contains(entry.first); });

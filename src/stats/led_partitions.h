@@ -87,8 +87,8 @@ class LedPartitions {
     std::unordered_map<PartitionId, LedOfTopic> led;  // of topics in which a group lacks offsets
   };
 
-  /// Adds one hash bucket of the view to `sums`. Returns how many entries it has read.
-  std::size_t add_bucket(Sums& sums, const metadata::View& view, const metadata::View::Bucket& bucket);
+  /// Adds one stripe of the view to `sums`. Returns how many entries it has read.
+  std::size_t add_stripe(Sums& sums, const metadata::View& view, const metadata::View::Stripe& stripe);
   void add_kafka_group(Sums& sums, const metadata::View& view, const std::string& name,
                        const metadata::ConsumerGroup& group);
   void add_partitions_without_offset(const LedOfTopic& led, const metadata::ConsumerGroup& group, GroupInTopic& to);

@@ -37,13 +37,13 @@ void add_name(const std::string& name, metadata::Version last_use, std::vector<m
 
 }  // namespace
 
-std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, std::size_t bucket,
+std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, std::size_t stripe,
                                                    const PassedTime& time, const metadata::RetentionTimes& retention) {
   using std::chrono::milliseconds;
   const auto is_older = [&](metadata::Version index, milliseconds age) {
     return std::cmp_greater(time.ms_since(index), age.count());
   };
-  const auto& groups = view.bucket(bucket).consumer_groups;
+  const auto& groups = view.stripe(stripe).consumer_groups;
   std::vector<metadata::Command> commands;
   for (const auto& [name, group] : groups) {
     if (group->members > 0 || !group->pending.empty() || group->type == metadata::GroupType::kShare) continue;
@@ -61,7 +61,7 @@ std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, s
   for (const auto& [name, group] : groups) {
     if (group->type == metadata::GroupType::kShare) consider(name, group->changed);
   }
-  for (const auto& [name, configured] : view.bucket(bucket).group_configs) {
+  for (const auto& [name, configured] : view.stripe(stripe).group_configs) {
     if (!groups.contains(name)) consider(name, configured->changed);
   }
   return commands;

@@ -12,8 +12,8 @@
 
 namespace walrus::controller {
 
-/// Plans for the groups in one hash bucket of the view. Many groups share a command.
-std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, std::size_t bucket,
+/// Plans for the groups in one stripe of the view. Many groups share a command.
+std::vector<metadata::Command> plan_expired_groups(const metadata::View& view, std::size_t stripe,
                                                    const PassedTime& time, const metadata::RetentionTimes& retention);
 
 }  // namespace walrus::controller

@@ -32,10 +32,10 @@ std::vector<metadata::Command> plan_timeouts(const metadata::View& view, const P
   return commands;
 }
 
-std::vector<metadata::Command> plan_expired_ids(const metadata::View& view, std::size_t bucket, const PassedTime& time,
+std::vector<metadata::Command> plan_expired_ids(const metadata::View& view, std::size_t stripe, const PassedTime& time,
                                                 std::chrono::milliseconds life) {
   std::vector<metadata::Command> commands;
-  for (const auto& [name, id] : view.transactions().ids.bucket(bucket)) {
+  for (const auto& [name, id] : view.transactions().ids.stripe(stripe)) {
     if (!id->unfinished.empty() || std::cmp_less_equal(time.ms_since(id->changed), life.count())) continue;
     add_change(*id, commands).mutable_expire()->set_changed(id->changed);
   }

@@ -14,8 +14,8 @@ namespace walrus::controller {
 
 /// Commands that abort the transactions that have timed out.
 std::vector<metadata::Command> plan_timeouts(const metadata::View& view, const PassedTime& time);
-/// Commands that forget the transactional ids in one hash bucket that have been idle for longer than `life`.
-std::vector<metadata::Command> plan_expired_ids(const metadata::View& view, std::size_t bucket, const PassedTime& time,
+/// Commands that forget the transactional ids in one stripe that have been idle for longer than `life`.
+std::vector<metadata::Command> plan_expired_ids(const metadata::View& view, std::size_t stripe, const PassedTime& time,
                                                 std::chrono::milliseconds life);
 
 }  // namespace walrus::controller

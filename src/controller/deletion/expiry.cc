@@ -37,17 +37,17 @@ void log_expired_groups(const metadata::View& view, const metadata::Command& com
 
 io::Flow<> expire_abandoned(io::Loop& loop, metadata::MetadataClient& metadata, const PassedTime& time,
                             metadata::RetentionTimes retention) {
-  constexpr std::size_t kGroupBuckets = metadata::View::kBuckets;
+  constexpr std::size_t kGroupStripes = metadata::View::kStripes;
   std::size_t entries = 0;
-  for (std::size_t i = 0, paused_at = 0; i < kGroupBuckets + metadata::TransactionalIds::kBuckets; ++i) {
+  for (std::size_t i = 0, paused_at = 0; i < kGroupStripes + metadata::TransactionalIds::kStripes; ++i) {
     const metadata::ViewPtr view = metadata.view();
     std::vector<metadata::Command> commands;
-    if (i < kGroupBuckets) {
+    if (i < kGroupStripes) {
       commands = plan_expired_groups(*view, i, time, retention);
-      entries += view->bucket(i).consumer_groups.size() + view->bucket(i).group_configs.size();
+      entries += view->stripe(i).consumer_groups.size() + view->stripe(i).group_configs.size();
     } else {
-      commands = plan_expired_ids(*view, i - kGroupBuckets, time, retention.transactional_ids);
-      entries += view->transactions().ids.bucket(i - kGroupBuckets).size();
+      commands = plan_expired_ids(*view, i - kGroupStripes, time, retention.transactional_ids);
+      entries += view->transactions().ids.stripe(i - kGroupStripes).size();
     }
     for (metadata::Command& command : commands) {
       log_expired_groups(*view, command);

@@ -1,4 +1,4 @@
-// One round of expiry over all groups and transactional ids, at the Raft leader. It takes one hash bucket of a table at
+// One round of expiry over all groups and transactional ids, at the Raft leader. It takes one stripe of a table at
 // a time, and waits for each command. Node loop only.
 #pragma once
 

@@ -86,10 +86,10 @@ io::Flow<> Repair::rebalance(metadata::ViewPtr view) {
 
 void Repair::move_replica_here(const metadata::View& view, const HeldBytes& held) {
   const std::uint64_t free = options_.free_bytes ? options_.free_bytes() : UINT64_MAX;
-  // Starts at a random hash bucket, so that a segment which cannot be copied does not keep all others from moving.
-  const std::size_t first = shard_.loop.random() % metadata::View::kBuckets;
-  for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
-    for (const auto& [name, partition] : view.bucket((first + i) % metadata::View::kBuckets).partitions) {
+  // Starts at a random stripe, so that a segment which cannot be copied does not keep all others from moving.
+  const std::size_t first = shard_.loop.random() % metadata::View::kStripes;
+  for (std::size_t i = 0; i < metadata::View::kStripes; ++i) {
+    for (const auto& [name, partition] : view.stripe((first + i) % metadata::View::kStripes).partitions) {
       if (!shard_.owns(name)) continue;
       const auto local = partition->segments.local();
       const auto found = std::ranges::find_if(local, [&](const auto& each) {

@@ -62,9 +62,9 @@ io::Flow<> Scrubber::run_round(io::Task done) {
 /// Partitions and segments may come and go meanwhile.
 io::Flow<> Scrubber::check_replicas(Pass pass) {
   std::size_t visited = 0;
-  for (std::size_t bucket = 0; bucket < metadata::View::kBuckets; ++bucket) {
+  for (std::size_t stripe = 0; stripe < metadata::View::kStripes; ++stripe) {
     std::vector<PartitionId> partitions;
-    for (const auto view = shard_.metadata.view(); const auto& [name, partition] : view->bucket(bucket).partitions) {
+    for (const auto view = shard_.metadata.view(); const auto& [name, partition] : view->stripe(stripe).partitions) {
       if (shard_.owns(name)) partitions.push_back(partition->id);
     }
     for (const PartitionId id : partitions) {

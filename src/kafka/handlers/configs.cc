@@ -275,8 +275,8 @@ void handle_list_config_resources(const Context& context, const Caller& caller,
   if (types.contains(kTopic)) {
     each_topic(*view, [&](const metadata::TopicPtr& topic) { response.resources.push_back({topic->name, kTopic}); });
   }
-  for (std::size_t i = 0; types.contains(kGroup) && i < metadata::View::kBuckets; ++i) {
-    for (const auto& [group, configs] : view->bucket(i).group_configs) response.resources.push_back({group, kGroup});
+  for (std::size_t i = 0; types.contains(kGroup) && i < metadata::View::kStripes; ++i) {
+    for (const auto& [group, configs] : view->stripe(i).group_configs) response.resources.push_back({group, kGroup});
   }
   for (const NodeId node : std::views::keys(view->nodes())) {
     if (!types.contains(kNode) || !find_live_broker(context, caller, *view, node)) continue;

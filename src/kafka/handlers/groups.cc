@@ -116,7 +116,7 @@ io::Flow<> await_sync(const Context& context, std::string group, consumer_groups
       .assignment = {result.assignment}, .protocol_type = result.protocol_type, .protocol = result.protocol});
 }
 
-/// The groups of one shard that this node coordinates, from every `step`th hash bucket of the view, beginning with
+/// The groups of one shard that this node coordinates, from every `step`th stripe of the view, beginning with
 /// `first`.
 io::Flow<std::vector<consumer_groups::GroupSummary>> list_some_groups(const Context& context, std::size_t shard,
                                                                       std::size_t first, std::size_t step) {
@@ -124,8 +124,9 @@ io::Flow<std::vector<consumer_groups::GroupSummary>> list_some_groups(const Cont
   co_return co_await context.coordinators.call<Groups>(
       context.loop, shard, [first, step](Coordinator& coordinator, auto done) {
         Groups listed;
-        for (std::size_t bucket = first; bucket < metadata::View::kBuckets; bucket += step)
-          coordinator.list(bucket, listed);
+        for (std::size_t stripe = first; stripe < metadata::View::kStripes; stripe += step) {
+          coordinator.list(stripe, listed);
+        }
         done(std::move(listed));
       });
 }
@@ -263,7 +264,7 @@ io::Flow<> handle_list_groups(const Context& context, const Caller& caller, cons
                               Responder responder) {
   constexpr std::size_t kGroupsPerStep = 1'000;
   const std::size_t groups = context.metadata.view()->counted_usage()[metadata::Table::kConsumerGroups].entries;
-  const std::size_t slices = std::min(1 + groups / kGroupsPerStep, metadata::View::kBuckets);
+  const std::size_t slices = std::min(1 + groups / kGroupsPerStep, metadata::View::kStripes);
   const WordFilter states(request.states);
   const WordFilter types(request.types);
   ListGroupsResponse response;
@@ -278,8 +279,9 @@ io::Flow<> handle_list_groups(const Context& context, const Caller& caller, cons
   const auto list = [&](std::size_t i) {
     return io::then(list_some_groups(context, i / slices, i % slices, slices), add);
   };
-  if (co_await for_each_item(context, caller, slices * context.coordinators.shards.size(), Concurrency::kScans, list))
+  if (co_await for_each_item(context, caller, slices * context.coordinators.shards.size(), Concurrency::kScans, list)) {
     responder.send(response);
+  }
 }
 
 io::Flow<> handle_describe_groups(const Context& context, const Caller& caller, const DescribeGroupsRequest& request,
@@ -298,8 +300,9 @@ io::Flow<> handle_delete_groups(const Context& context, const Caller& caller, co
   DeleteGroupsResponse response;
   for (const std::string_view name : request.groups) response.groups.push_back({.name = std::string(name)});
   const auto remove = [&](std::size_t i) { return delete_group(context, caller, response.groups[i]); };
-  if (co_await for_each_item(context, caller, request.groups.size(), Concurrency::kChanges, remove))
+  if (co_await for_each_item(context, caller, request.groups.size(), Concurrency::kChanges, remove)) {
     responder.send(response);
+  }
 }
 
 }  // namespace walrus::kafka

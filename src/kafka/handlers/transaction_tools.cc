@@ -185,14 +185,14 @@ io::Flow<> handle_list_transactions(const Context& context, const Caller& caller
   }
   const auto list = [&](std::size_t i) {
     const metadata::ViewPtr view = context.metadata.view();
-    for (const auto& [name, id] : view->transactions().ids.bucket(i)) {
+    for (const auto& [name, id] : view->transactions().ids.stripe(i)) {
       if (transaction_coordinator(*view, *id->name) != context.self) continue;
       if (!caller.may(Operation::kDescribe, Resource::kTransactionalId, *id->name) || !filter.passes(*id)) continue;
       response.transactions.push_back(
           {*id->name, static_cast<std::int64_t>(id->producer.id.value()), std::string(id->state_name())});
     }
   };
-  if (co_await for_each_item(context, caller, metadata::TransactionalIds::kBuckets, Concurrency::kChanges, list))
+  if (co_await for_each_item(context, caller, metadata::TransactionalIds::kStripes, Concurrency::kChanges, list))
     responder.send(response);
 }
 

@@ -42,8 +42,8 @@ std::unexpected<Error> beyond_repair(const std::string& cause) {
 /// After a gap, commits and aborts would be taken for those of other transactions, and cleaned segments for leftovers.
 bool needs_every_entry(const View& view) {
   bool has_transactions = false;
-  for (std::size_t i = 0; i < TransactionalIds::kBuckets; ++i) {
-    has_transactions |= !view.transactions().ids.bucket(i).empty();
+  for (std::size_t i = 0; i < TransactionalIds::kStripes; ++i) {
+    has_transactions |= !view.transactions().ids.stripe(i).empty();
   }
   return has_transactions || view.has_compacted_topics();
 }

@@ -228,11 +228,11 @@ std::string ClusterState::broken_since(const View& sound) const {
     }
   });
   if (broken.empty()) broken = broken_transactions(draft_);
-  for (std::size_t i = 0; i < View::kBuckets; ++i) {
-    const auto& groups = draft_.bucket(i).consumer_groups;
-    if (&draft_.bucket(i) == &sound.bucket(i)) continue;
+  for (std::size_t i = 0; i < View::kStripes; ++i) {
+    const auto& groups = draft_.stripe(i).consumer_groups;
+    if (&draft_.stripe(i) == &sound.stripe(i)) continue;
     for (const auto& [name, group] : groups) {
-      const bool changed = group != sound.bucket(i).consumer_groups.get(name);
+      const bool changed = group != sound.stripe(i).consumer_groups.get(name);
       if (broken.empty() && changed) broken = broken_consumer_group(draft_, name, *group);
     }
   }

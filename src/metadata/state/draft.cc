@@ -32,13 +32,13 @@ void Draft::count_partition(const PartitionInfo* before, const PartitionInfo* af
 void Draft::put_partition(PartitionPtr partition) {
   const PartitionPtr before = std::exchange(ids_for_writing(partition->id).partitions[partition->id], partition);
   count_partition(before.get(), partition.get());
-  bucket_for_writing(partition->name).partitions[partition->name] = std::move(partition);
+  stripe_for_writing(partition->name).partitions[partition->name] = std::move(partition);
 }
 
 void Draft::erase_partition(const PartitionInfo& partition) {
   count_partition(&partition, nullptr);
   ids_for_writing(partition.id).partitions.erase(partition.id);
-  bucket_for_writing(partition.name).partitions.erase(partition.name);
+  stripe_for_writing(partition.name).partitions.erase(partition.name);
 }
 
 }  // namespace walrus::metadata

@@ -36,8 +36,8 @@ class Draft : public View {
   void put_partition(PartitionPtr partition);
   /// REQUIRES: it has no cursors.
   void erase_partition(const PartitionInfo& partition);
-  Bucket& bucket_for_writing(std::string_view name) { return for_writing(buckets_[bucket_of(name)]); }
-  Ids& ids_for_writing(auto id) { return for_writing(ids_[bucket_of(id)]); }
+  Stripe& stripe_for_writing(std::string_view name) { return for_writing(stripes_[stripe_of(name)]); }
+  Ids& ids_for_writing(auto id) { return for_writing(ids_[stripe_of(id)]); }
   std::map<NodeId, NodeInfo>& nodes_for_writing() { return for_writing(nodes_); }
   std::map<PartitionId, DeletedPartition>& deleted_for_writing() { return for_writing(deleted_); }
   SegmentsLed& segments_led_for_writing() { return for_writing(segments_led_); }

@@ -155,17 +155,17 @@ raft::SnapshotSteps write_snapshot(std::shared_ptr<const Draft> state) {
     to.set_budget_since(from.budget_since());
   }));
   tables.push_back(
-      in_parts(View::kBuckets, [&from](std::size_t i, Snapshot& to) { write_consumer_groups(from.bucket(i), to); }));
+      in_parts(View::kStripes, [&from](std::size_t i, Snapshot& to) { write_consumer_groups(from.stripe(i), to); }));
   tables.push_back(at_once([&from](Snapshot& to) {
     if (from.access()) write_access(*from.access(), *to.mutable_access());
   }));
-  tables.push_back(in_parts(TransactionalIds::kBuckets, std::bind_front(write_transactional_ids, std::cref(from))));
-  tables.push_back(in_parts(TransactionalIds::kBuckets, std::bind_front(write_aborts, std::cref(from))));
+  tables.push_back(in_parts(TransactionalIds::kStripes, std::bind_front(write_transactional_ids, std::cref(from))));
+  tables.push_back(in_parts(TransactionalIds::kStripes, std::bind_front(write_aborts, std::cref(from))));
   tables.push_back(at_once([&from](Snapshot& to) {
     if (from.backup().state.ByteSizeLong() > 0) *to.mutable_backup() = from.backup().state;
   }));
   tables.push_back(
-      in_parts(View::kBuckets, [&from](std::size_t i, Snapshot& to) { write_group_configs(from.bucket(i), to); }));
+      in_parts(View::kStripes, [&from](std::size_t i, Snapshot& to) { write_group_configs(from.stripe(i), to); }));
   tables.push_back(write_mirrors(from));
   tables.push_back(write_promotions(from));
   return [state = std::move(state), tables = std::move(tables)](std::string& out) mutable {

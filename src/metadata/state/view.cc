@@ -67,7 +67,7 @@ const SegmentInfo* PartitionInfo::holding(Offset offset) const {
 View::View()
     : nodes_(std::make_shared<const std::map<NodeId, NodeInfo>>()),
       deleted_(std::make_shared<const std::map<PartitionId, DeletedPartition>>()) {
-  buckets_.fill(std::make_shared<const Bucket>());
+  stripes_.fill(std::make_shared<const Stripe>());
   ids_.fill(std::make_shared<const Ids>());
 }
 
@@ -86,10 +86,10 @@ std::uint32_t View::common_level() const {
 }
 
 PartitionPtr View::find_partition(std::string_view name) const {
-  return buckets_[bucket_of(name)]->partitions.get(name);
+  return stripes_[stripe_of(name)]->partitions.get(name);
 }
 
-PartitionPtr View::find_partition(PartitionId id) const { return ids_[bucket_of(id)]->partitions.get(id); }
+PartitionPtr View::find_partition(PartitionId id) const { return ids_[stripe_of(id)]->partitions.get(id); }
 
 PartitionPtr View::find_partition(const TopicInfo& topic, std::uint32_t index) const {
   if (index >= topic.partitions) return nullptr;
@@ -106,16 +106,16 @@ TopicPtr View::find_topic(PartitionId id) const {
   return first && first->index == 0 ? first->topic : nullptr;
 }
 
-ProducerPtr View::find_producer(std::string_view name) const { return buckets_[bucket_of(name)]->producers.get(name); }
+ProducerPtr View::find_producer(std::string_view name) const { return stripes_[stripe_of(name)]->producers.get(name); }
 
-ProducerPtr View::find_producer(ProducerId id) const { return ids_[bucket_of(id)]->producers.get(id); }
+ProducerPtr View::find_producer(ProducerId id) const { return ids_[stripe_of(id)]->producers.get(id); }
 
 Offset View::shared_cursor(const PartitionInfo& partition) const { return groups(partition)->get(kSharedGroup).offset; }
 
 std::shared_ptr<const Groups> View::groups(const PartitionInfo& partition) const {
   static const auto none = std::make_shared<const Groups>();
-  const Bucket& bucket = *buckets_[bucket_of(partition.name)];
-  const auto* const found = bucket.groups.find(partition.id);
+  const Stripe& stripe = *stripes_[stripe_of(partition.name)];
+  const auto* const found = stripe.groups.find(partition.id);
   return found != nullptr ? *found : none;
 }
 
@@ -151,12 +151,12 @@ std::vector<const PartitionInfo*> View::all_partitions() const {
   return partitions;
 }
 
-std::size_t View::bucket_of(std::string_view name) { return name_hash(name) >> 56; }
+std::size_t View::stripe_of(std::string_view name) { return name_hash(name) >> 56; }
 
 View::PartitionIterator::PartitionIterator(const View& view, std::string_view after)
     : view_(&view),
-      bucket_(after.empty() ? 0 : bucket_of(after)),
-      entry_(view.bucket(bucket_).partitions.upper_bound(after)) {
+      stripe_(after.empty() ? 0 : stripe_of(after)),
+      entry_(view.stripe(stripe_).partitions.upper_bound(after)) {
   skip_ends();
 }
 

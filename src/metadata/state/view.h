@@ -155,14 +155,15 @@ class View {
   /// The view of a node that has not heard from a Raft leader yet: version 0, empty.
   static std::shared_ptr<const View> empty();
 
-  static constexpr std::size_t kBuckets = 256;
-  struct Bucket {
+  /// The large tables are divided into stripes by the hash of their keys. A change copies only its own stripe.
+  static constexpr std::size_t kStripes = 256;
+  struct Stripe {
     SharedMap<std::string, PartitionPtr> partitions;
     SharedMap<PartitionId, std::shared_ptr<const Groups>> groups;
     SharedMap<std::string, ProducerPtr> producers;
     SharedMap<std::string, std::shared_ptr<const ConsumerGroup>> consumer_groups;  ///< of Kafka clients
     SharedMap<std::string, std::shared_ptr<const ConfiguredGroup>> group_configs;
-    // Indexes, in the hash bucket of the group's name.
+    // Indexes, in the stripe of the group's name.
     SharedSet<std::pair<PartitionId, std::string>> groups_by_topic;  ///< see ConsumerGroup::topics
     SharedSet<std::pair<std::string, PartitionId>> share_queues;     ///< by group and partition
   };
@@ -173,7 +174,7 @@ class View {
     PartitionIterator(const View& view, std::string_view after);
     PartitionIterator begin() const { return *this; }
     std::default_sentinel_t end() const { return {}; }
-    bool operator==(std::default_sentinel_t) const { return bucket_ == kBuckets; }
+    bool operator==(std::default_sentinel_t) const { return stripe_ == kStripes; }
     const auto& operator*() const { return *entry_; }
     PartitionIterator& operator++() {
       ++entry_;
@@ -183,13 +184,13 @@ class View {
 
    private:
     void skip_ends() {
-      while (entry_ == view_->bucket(bucket_).partitions.end() && ++bucket_ < kBuckets) {
-        entry_ = view_->bucket(bucket_).partitions.begin();
+      while (entry_ == view_->stripe(stripe_).partitions.end() && ++stripe_ < kStripes) {
+        entry_ = view_->stripe(stripe_).partitions.begin();
       }
     }
 
     const View* view_;
-    std::size_t bucket_;
+    std::size_t stripe_;
     SharedMap<std::string, PartitionPtr>::Iterator entry_;
   };
 
@@ -234,9 +235,9 @@ class View {
   const Mirrors& mirrors() const;
   /// The number of sealed segments whose records neither a node nor the S3 bucket has any more.
   std::uint64_t lost_segments() const { return lost_segments_; }
-  const Bucket& bucket(std::size_t i) const { return *buckets_[i]; }
-  auto buckets() const {
-    return buckets_ | std::views::transform([](const auto& bucket) -> const Bucket& { return *bucket; });
+  const Stripe& stripe(std::size_t i) const { return *stripes_[i]; }
+  auto stripes() const {
+    return stripes_ | std::views::transform([](const auto& stripe) -> const Stripe& { return *stripe; });
   }
   /// All partitions, or those that follow the name `after`. So a scan can resume in a later view, also if the partition
   /// that it has visited last is gone.
@@ -256,20 +257,20 @@ class View {
   /// True when no partition and no producer differs between the two views. Positions of groups do not count.
   bool same_partitions(const View& other) const { return ids_ == other.ids_; }
 
-  static std::size_t bucket_of(std::string_view name);
+  static std::size_t stripe_of(std::string_view name);
 
  private:
-  friend class Draft;  // copies on write: an unchanged hash bucket is shared with the view before
+  friend class Draft;  // copies on write: an unchanged stripe is shared with the view before
   struct Ids {
     SharedMap<PartitionId, PartitionPtr> partitions;
     SharedMap<ProducerId, ProducerPtr> producers;
   };
   View();
   /// Partitions that were created together have ids that differ only in the partition's index.
-  static std::size_t bucket_of(PartitionId id) {
-    return (created_at(id) + (id.value() >> kCreationIndexBits)) % kBuckets;
+  static std::size_t stripe_of(PartitionId id) {
+    return (created_at(id) + (id.value() >> kCreationIndexBits)) % kStripes;
   }
-  static std::size_t bucket_of(ProducerId id) { return id.value() % kBuckets; }
+  static std::size_t stripe_of(ProducerId id) { return id.value() % kStripes; }
   Version version_ = 0;
   Uuid cluster_id_;
   std::uint32_t level_ = 1;
@@ -285,8 +286,8 @@ class View {
   std::shared_ptr<const Mirrors> mirrors_;  // null before the first mirror
   std::shared_ptr<const Access> access_;
   std::shared_ptr<const Transactions> transactions_;             // null before the first transaction
-  std::array<std::shared_ptr<const Bucket>, kBuckets> buckets_;  // by the name of a partition, producer or group
-  std::array<std::shared_ptr<const Ids>, kBuckets> ids_;         // partitions and producers by id
+  std::array<std::shared_ptr<const Stripe>, kStripes> stripes_;  // by the name of a partition, producer or group
+  std::array<std::shared_ptr<const Ids>, kStripes> ids_;         // partitions and producers by id
 };
 
 using ViewPtr = std::shared_ptr<const View>;

@@ -47,7 +47,7 @@ TEST(GroupConfigs, OutliveASnapshotAndOverrideOnlyQueuesOfTheShareGroup) {
   set.clear_configs();
   EXPECT_EQ(set_group_configs(draft, set).error().code, ErrorCode::kConflict);
   metadata::Snapshot snapshot;
-  for (const auto& bucket : draft.buckets()) write_group_configs(bucket, snapshot);
+  for (const auto& stripe : draft.stripes()) write_group_configs(stripe, snapshot);
   metadata::Draft restored(5);
   ASSERT_TRUE(restore_group_configs(restored, snapshot));
   EXPECT_EQ(effective_settings(restored, "jobs", "g", metadata::share_queue_settings()).dead_topic, "dead");

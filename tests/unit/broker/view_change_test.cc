@@ -30,7 +30,7 @@ class ViewChangeTest : public testing::Test {
   /// Buckets whose topics have to look at the new view.
   std::size_t concerned() const {
     const ViewChange change(*before_, *now_);
-    return static_cast<std::size_t>(std::ranges::count_if(std::views::iota(std::size_t{0}, metadata::View::kBuckets),
+    return static_cast<std::size_t>(std::ranges::count_if(std::views::iota(std::size_t{0}, metadata::View::kStripes),
                                                           [&](std::size_t i) { return change.concerns(i); }));
   }
 
@@ -58,7 +58,7 @@ TEST_F(ViewChangeTest, ATopicConcernsItsBucketAlone) {
   create("other");
   const ViewChange change(*before_, *now_);
   EXPECT_TRUE(change.partitions());
-  EXPECT_TRUE(change.concerns(metadata::View::bucket_of("other")));
+  EXPECT_TRUE(change.concerns(metadata::View::stripe_of("other")));
   EXPECT_EQ(concerned(), 1u);
 }
 
@@ -69,7 +69,7 @@ TEST_F(ViewChangeTest, ANodeConcernsAllTopics) {
   command.mutable_set_node_state()->set_state(static_cast<std::uint32_t>(metadata::NodeState::kDown));
   apply(command);
   EXPECT_FALSE(ViewChange(*before_, *now_).partitions());
-  EXPECT_EQ(concerned(), metadata::View::kBuckets);
+  EXPECT_EQ(concerned(), metadata::View::kStripes);
 }
 
 }  // namespace

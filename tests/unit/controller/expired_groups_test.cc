@@ -30,7 +30,7 @@ class ExpiredGroups : public testing::Test {
   }
   std::vector<metadata::Command> plan() {
     std::vector<metadata::Command> commands;
-    for (std::size_t i = 0; i < metadata::View::kBuckets; ++i) {
+    for (std::size_t i = 0; i < metadata::View::kStripes; ++i) {
       std::ranges::move(plan_expired_groups(*cluster_.view(), i, time_, retention_), std::back_inserter(commands));
     }
     return commands;
@@ -139,7 +139,7 @@ TEST_F(ExpiredGroupsAfterAnUpgrade, ShareGroupsGetTheirWholeTimeFromThen) {
 TEST_F(ExpiredGroups, TransactionalIdsGoWhenIdleAndTransactionsWhenTimedOut) {
   ASSERT_TRUE(cluster_.init("idle") && cluster_.init("open") && cluster_.commit("billing", "logs", "open"));
   const auto expire_ids = [&] {
-    for (std::size_t i = 0; i < metadata::TransactionalIds::kBuckets; ++i) {
+    for (std::size_t i = 0; i < metadata::TransactionalIds::kStripes; ++i) {
       for (const auto& command : plan_expired_ids(*cluster_.view(), i, time_, days(1))) cluster_.apply(command);
     }
     return entries(metadata::Table::kTransactionalIds);

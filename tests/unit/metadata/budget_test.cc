@@ -106,10 +106,10 @@ TEST_F(Budget, UsageAndIndexesAreTheSameAfterARestore) {
     const ViewPtr view = cluster_.view();
     ASSERT_TRUE(usage_of(*restored.view()) == usage()) << "after " << i << " changes";
     ASSERT_TRUE(std::ranges::equal(view->transactions().unfinished, restored.view()->transactions().unfinished));
-    for (std::size_t bucket = 0; bucket < View::kBuckets; ++bucket) {
-      const View::Bucket& other = restored.view()->bucket(bucket);
-      ASSERT_TRUE(std::ranges::equal(view->bucket(bucket).groups_by_topic, other.groups_by_topic));
-      ASSERT_TRUE(std::ranges::equal(view->bucket(bucket).share_queues, other.share_queues));
+    for (std::size_t stripe = 0; stripe < View::kStripes; ++stripe) {
+      const View::Stripe& other = restored.view()->stripe(stripe);
+      ASSERT_TRUE(std::ranges::equal(view->stripe(stripe).groups_by_topic, other.groups_by_topic));
+      ASSERT_TRUE(std::ranges::equal(view->stripe(stripe).share_queues, other.share_queues));
     }
   }
 }

@@ -80,8 +80,8 @@ class ClusterPartitions : public testing::Test {
   PartitionPtr topic(const std::string& name) { return state.view()->find_partition(name); }
   std::map<NodeId, int> leaders() {
     std::map<NodeId, int> count;
-    for (std::size_t i = 0; i < View::kBuckets; ++i) {
-      for (const auto& [name, log] : state.view()->bucket(i).partitions) ++count[log->last().leader];
+    for (std::size_t i = 0; i < View::kStripes; ++i) {
+      for (const auto& [name, log] : state.view()->stripe(i).partitions) ++count[log->last().leader];
     }
     return count;
   }

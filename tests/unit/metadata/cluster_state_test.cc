@@ -347,7 +347,7 @@ TEST(ClusterState, AViewDoesNotChangeAndSharesWhatStayedTheSame) {
   EXPECT_EQ(after->find_partition("t7")->segments.size(), 2u);
   EXPECT_EQ(after->find_partition(before->find_partition("t7")->id), after->find_partition("t7"));
   std::size_t changed = 0;
-  for (std::size_t i = 0; i < View::kBuckets; ++i) changed += &before->bucket(i) != &after->bucket(i);
+  for (std::size_t i = 0; i < View::kStripes; ++i) changed += &before->stripe(i) != &after->stripe(i);
   EXPECT_EQ(changed, 1u);
   EXPECT_EQ(after->topic_count(), 100u);
 }

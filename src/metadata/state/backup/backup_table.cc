@@ -39,8 +39,8 @@ Status report_node_bucket(Draft& draft, const NodeBucket& report) {
 /// Segments that a node holds are uploaded again. The other segments stay in their old timeline until they are copied.
 void forget_held_uploads(Draft& draft) {
   std::vector<PartitionPtr> partitions;
-  for (const View::Bucket& bucket : draft.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) partitions.push_back(partition);
+  for (const View::Stripe& stripe : draft.stripes()) {
+    for (const auto& [name, partition] : stripe.partitions) partitions.push_back(partition);
   }
   for (const PartitionPtr& before : partitions) {
     auto partition = std::make_shared<PartitionInfo>(*before);

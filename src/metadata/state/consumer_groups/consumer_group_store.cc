@@ -70,12 +70,12 @@ Status restore_positions(const std::string& group, const PositionMessages& from,
 }
 
 void index_topics(const std::string& name, const std::vector<PartitionId>& before,
-                  const std::vector<PartitionId>& after, View::Bucket& bucket) {
+                  const std::vector<PartitionId>& after, View::Stripe& stripe) {
   for (const PartitionId topic : before) {
-    if (!std::ranges::binary_search(after, topic)) bucket.groups_by_topic.erase({topic, name});
+    if (!std::ranges::binary_search(after, topic)) stripe.groups_by_topic.erase({topic, name});
   }
   for (const PartitionId topic : after) {
-    if (!std::ranges::binary_search(before, topic)) bucket.groups_by_topic[{topic, name}];
+    if (!std::ranges::binary_search(before, topic)) stripe.groups_by_topic[{topic, name}];
   }
 }
 
@@ -97,12 +97,12 @@ void put_consumer_group(Draft& draft, const std::string& name, ConsumerGroupPtr 
     draft.count(Table::kConsumerGroups, {}, cost_of(name, *after));
     draft.count(Table::kOffsets, {}, cost_of_offsets(*after));
   }
-  View::Bucket& bucket = draft.bucket_for_writing(name);
+  View::Stripe& stripe = draft.stripe_for_writing(name);
   const auto& old_topics = before ? before->topics : no_topics();
   const auto& new_topics = after ? after->topics : no_topics();
-  if (old_topics != new_topics) index_topics(name, *old_topics, *new_topics, bucket);
-  if (after == nullptr) return bucket.consumer_groups.erase(name);
-  bucket.consumer_groups[name] = std::move(after);
+  if (old_topics != new_topics) index_topics(name, *old_topics, *new_topics, stripe);
+  if (after == nullptr) return stripe.consumer_groups.erase(name);
+  stripe.consumer_groups[name] = std::move(after);
 }
 
 void add_topic_of(const View& view, PartitionId partition, ConsumerGroup& group) {
@@ -145,8 +145,8 @@ void add_piece(const MembersPiece& piece, std::size_t budget, ConsumerGroup& gro
   group.stored = std::make_shared<const StoredMembers>(std::move(stored));
 }
 
-void write_consumer_groups(const View::Bucket& bucket, Snapshot& to) {
-  for (const auto& [name, group] : bucket.consumer_groups) {
+void write_consumer_groups(const View::Stripe& stripe, Snapshot& to) {
+  for (const auto& [name, group] : stripe.consumer_groups) {
     Snapshot::ConsumerGroup& written = *to.add_consumer_groups();
     written.set_name(name);
     written.set_epoch(group->epoch.value());
@@ -215,14 +215,14 @@ std::string broken_consumer_group(const Draft& draft, const std::string& name, c
 std::string broken_consumer_group_sums(const Draft& draft) {
   std::size_t weight = 0;
   std::size_t stored_bytes = 0;
-  for (const View::Bucket& bucket : draft.buckets()) {
+  for (const View::Stripe& stripe : draft.stripes()) {
     std::size_t topics = 0;
-    for (const auto& [name, group] : bucket.consumer_groups) {
+    for (const auto& [name, group] : stripe.consumer_groups) {
       weight += group->weight();
       stored_bytes += group->stored_bytes();
       topics += group->topics->size();
     }
-    if (topics != bucket.groups_by_topic.size()) return "the index of consumer groups by topic is wrong";
+    if (topics != stripe.groups_by_topic.size()) return "the index of consumer groups by topic is wrong";
   }
   if (weight != draft.consumer_weight) return "the positions of consumer groups are counted wrongly";
   if (stored_bytes != draft.stored_members_bytes) return "the members of consumer groups are counted wrongly";

@@ -23,7 +23,7 @@ Result<GroupType> group_type_from(std::uint32_t number);
 /// `budget`: the bytes that the group's stored members may occupy.
 void add_piece(const MembersPiece& piece, std::size_t budget, ConsumerGroup& group);
 
-void write_consumer_groups(const View::Bucket& bucket, Snapshot& to);
+void write_consumer_groups(const View::Stripe& stripe, Snapshot& to);
 /// REQUIRES: the topics are restored.
 Status restore_consumer_groups(Draft& draft, const Snapshot& from);
 /// The first broken invariant of the group; empty when all hold.

@@ -92,13 +92,13 @@ bool ConsumerGroup::is_pending(PartitionId partition) const {
 }
 
 ConsumerGroupPtr find_consumer_group(const View& view, std::string_view name) {
-  return view.bucket(View::bucket_of(name)).consumer_groups.get(name);
+  return view.stripe(View::stripe_of(name)).consumer_groups.get(name);
 }
 
 std::vector<std::string> groups_in_topic(const View& view, PartitionId topic) {
   std::vector<std::string> names;
-  for (const View::Bucket& bucket : view.buckets()) {
-    const auto& index = bucket.groups_by_topic;
+  for (const View::Stripe& stripe : view.stripes()) {
+    const auto& index = stripe.groups_by_topic;
     for (auto at = index.lower_bound(std::pair(topic, std::string())); at != index.end(); ++at) {
       if (at->first.first != topic) break;
       names.push_back(at->first.second);

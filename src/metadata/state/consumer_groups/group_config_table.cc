@@ -23,7 +23,7 @@ GroupConfigs group_configs_in(const ConfigList& list) {
 
 /// Empty configs are removed.
 void put_group_configs(Draft& draft, const std::string& group, ConfiguredGroup after) {
-  auto& groups = draft.bucket_for_writing(group).group_configs;
+  auto& groups = draft.stripe_for_writing(group).group_configs;
   const auto before = groups.get(group);
   draft.count(Table::kGroupConfigs, before ? cost_of(group, *before) : TableUse(),
               after.configs.empty() ? TableUse() : cost_of(group, after));
@@ -85,8 +85,8 @@ void renew_group_configs(Draft& draft, const std::string& group) {
 
 void erase_group_configs(Draft& draft, const std::string& group) { put_group_configs(draft, group, {}); }
 
-void write_group_configs(const View::Bucket& bucket, Snapshot& to) {
-  for (const auto& [group, configured] : bucket.group_configs) {
+void write_group_configs(const View::Stripe& stripe, Snapshot& to) {
+  for (const auto& [group, configured] : stripe.group_configs) {
     SetGroupConfigs& written = *to.add_group_configs();
     written.set_group(group);
     *written.mutable_configs() = to_config_list(configured->configs);

@@ -14,7 +14,7 @@ Status set_group_configs(Draft& draft, const SetGroupConfigs& command);
 void renew_group_configs(Draft& draft, const std::string& group);
 void erase_group_configs(Draft& draft, const std::string& group);
 
-void write_group_configs(const View::Bucket& bucket, Snapshot& to);
+void write_group_configs(const View::Stripe& stripe, Snapshot& to);
 Status restore_group_configs(Draft& draft, const Snapshot& from);
 
 ConfigList to_config_list(const GroupConfigs& configs);

@@ -20,7 +20,7 @@ GroupTiming timing_in(const GroupConfigs& configs, std::string_view session_conf
 
 const ConfiguredGroup& configured_group(const View& view, std::string_view group) {
   static const ConfiguredGroup none;
-  const auto* const found = view.bucket(View::bucket_of(group)).group_configs.find(group);
+  const auto* const found = view.stripe(View::stripe_of(group)).group_configs.find(group);
   return found == nullptr ? none : **found;
 }
 
@@ -75,7 +75,7 @@ bool has_share_queue(const View& view, const PartitionInfo& partition, std::stri
 
 std::vector<PartitionPtr> share_partitions(const View& view, std::string_view group) {
   std::vector<PartitionPtr> partitions;
-  const auto& index = view.bucket(View::bucket_of(group)).share_queues;
+  const auto& index = view.stripe(View::stripe_of(group)).share_queues;
   for (auto at = index.lower_bound(std::pair(std::string(group), PartitionId())); at != index.end(); ++at) {
     if (at->first.first != group) break;
     partitions.push_back(view.find_partition(at->first.second));

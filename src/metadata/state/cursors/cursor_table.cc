@@ -31,7 +31,7 @@ void advance_to_start(GroupInfo& group, Offset start) {
 }
 
 Groups& groups_for_writing(Draft& draft, const PartitionInfo& partition) {
-  return draft.for_writing(draft.bucket_for_writing(partition.name).groups, partition.id);
+  return draft.for_writing(draft.stripe_for_writing(partition.name).groups, partition.id);
 }
 
 /// Keeps the usage and the index of share queues in step. Either state may be null.
@@ -41,7 +41,7 @@ void account(Draft& draft, const PartitionInfo& partition, const std::string& na
               after != nullptr ? cost_of(name, *after) : TableUse());
   const bool is_shared = after != nullptr && after->of_share_group();
   if (is_shared == (before != nullptr && before->of_share_group())) return;
-  auto& index = draft.bucket_for_writing(name).share_queues;
+  auto& index = draft.stripe_for_writing(name).share_queues;
   std::size_t& count = groups_for_writing(draft, partition).of_share_groups;
   if (is_shared) {
     index[{name, partition.id}];
@@ -162,7 +162,7 @@ void erase_cursor(Draft& draft, const PartitionInfo& partition, const std::strin
 void forget_cursors(Draft& draft, const PartitionInfo& partition) {
   const Groups groups = *draft.groups(partition);
   for (const auto& [name, group] : groups) account(draft, partition, name, &group, nullptr);
-  draft.bucket_for_writing(partition.name).groups.erase(partition.id);
+  draft.stripe_for_writing(partition.name).groups.erase(partition.id);
 }
 
 std::optional<Offset> cursor_past(const Draft& draft, const PartitionInfo& partition, Offset end) {

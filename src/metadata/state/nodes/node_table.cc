@@ -91,8 +91,8 @@ Status check_dispensable(const Draft& draft, NodeId node) {
   }
   std::uint64_t needed = 0;
   std::string first;
-  for (const View::Bucket& bucket : draft.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
+  for (const View::Stripe& stripe : draft.stripes()) {
+    for (const auto& [name, partition] : stripe.partitions) {
       for (const SegmentInfo& segment : partition->segments.local()) {
         if (!needs(draft, segment, node)) continue;
         // The smallest name, so that the result does not depend on hash order.

@@ -200,8 +200,8 @@ bool must_hand_over(const View& view, const PartitionInfo& partition) {
 
 bool leads_what_others_can(const View& view, NodeId node) {
   if (count_led(view.segments_led(), node) == 0) return false;
-  for (std::size_t i = View::kBuckets; i-- > 0;) {  // a node hands over the last hash buckets last
-    for (const auto& [name, partition] : view.bucket(i).partitions) {
+  for (std::size_t i = View::kStripes; i-- > 0;) {  // a node hands over the last stripes last
+    for (const auto& [name, partition] : view.stripe(i).partitions) {
       const bool leads = partition->last().leader == node && partition->last().state == SegmentState::kOpen;
       if (leads && must_hand_over(view, *partition)) return true;
     }

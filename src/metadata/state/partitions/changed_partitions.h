@@ -1,4 +1,4 @@
-// Finds the partitions that differ between two views. Hash buckets that the views share are skipped. Pure; any thread.
+// Finds the partitions that differ between two views. Stripes that the views share are skipped. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -13,10 +13,10 @@ template <class Visit>
 void each_changed_partition(const View* before, const View& now, Visit&& visit) {
   const View& old = before != nullptr ? *before : *View::empty();
   if (now.same_partitions(old)) return;
-  for (std::size_t i = 0; i < View::kBuckets; ++i) {
-    if (&old.bucket(i) == &now.bucket(i)) continue;
-    now.bucket(i).partitions.each_changed(
-        old.bucket(i).partitions, [&](const PartitionPtr* earlier, const PartitionPtr& partition) {
+  for (std::size_t i = 0; i < View::kStripes; ++i) {
+    if (&old.stripe(i) == &now.stripe(i)) continue;
+    now.stripe(i).partitions.each_changed(
+        old.stripe(i).partitions, [&](const PartitionPtr* earlier, const PartitionPtr& partition) {
           visit(earlier != nullptr && (*earlier)->id == partition->id ? earlier->get() : nullptr, *partition);
         });
   }

@@ -105,8 +105,8 @@ void remove_from_holders(Draft& draft, NodeId node) {
     return partition.cleaning->staged() != nullptr && concerned(*partition.cleaning->staged());
   };
   std::vector<PartitionPtr> partitions;
-  for (const View::Bucket& bucket : draft.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
+  for (const View::Stripe& stripe : draft.stripes()) {
+    for (const auto& [name, partition] : stripe.partitions) {
       if (holds_staged(*partition) || std::ranges::any_of(partition->segments.local(), concerned)) {
         partitions.push_back(partition);
       }

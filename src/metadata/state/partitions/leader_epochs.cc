@@ -48,8 +48,8 @@ void record_truncation(PartitionInfo& partition) {
 
 void begin_recording_truncations(Draft& draft) {
   std::vector<PartitionPtr> rolled;
-  for (const View::Bucket& bucket : draft.buckets()) {
-    for (const auto& [name, partition] : bucket.partitions) {
+  for (const View::Stripe& stripe : draft.stripes()) {
+    for (const auto& [name, partition] : stripe.partitions) {
       if (partition->last().id != SegmentId(0)) rolled.push_back(partition);
     }
   }

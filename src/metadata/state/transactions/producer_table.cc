@@ -15,14 +15,14 @@ void put_producer(Draft& draft, ProducerPtr producer) {
   draft.count(Table::kProducers, {}, cost_of(*producer));
   draft.producers_by_age[producer->registered] = producer;
   draft.ids_for_writing(producer->id).producers[producer->id] = producer;
-  draft.bucket_for_writing(producer->name).producers[producer->name] = std::move(producer);
+  draft.stripe_for_writing(producer->name).producers[producer->name] = std::move(producer);
 }
 
 void drop_producer(Draft& draft, const ProducerInfo& producer) {
   draft.count(Table::kProducers, cost_of(producer), {});
   draft.producers_by_age.erase(producer.registered);
   draft.ids_for_writing(producer.id).producers.erase(producer.id);
-  draft.bucket_for_writing(producer.name).producers.erase(producer.name);
+  draft.stripe_for_writing(producer.name).producers.erase(producer.name);
 }
 
 }  // namespace

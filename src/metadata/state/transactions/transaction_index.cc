@@ -11,15 +11,15 @@ namespace walrus::metadata {
 namespace {
 
 template <class Key, class Item>
-Item& item_for_writing(Draft& draft, BucketedMap<Key, Item>& table, Key key) {
-  auto& bucket = draft.for_writing(table.buckets[BucketedMap<Key, Item>::bucket_of(key)]);
-  if (bucket.find(key) == nullptr) ++table.size;
-  return draft.for_writing(bucket, key);
+Item& item_for_writing(Draft& draft, StripedMap<Key, Item>& table, Key key) {
+  auto& stripe = draft.for_writing(table.stripes[StripedMap<Key, Item>::stripe_of(key)]);
+  if (stripe.find(key) == nullptr) ++table.size;
+  return draft.for_writing(stripe, key);
 }
 
 template <class Key, class Item>
-void erase_item(Draft& draft, BucketedMap<Key, Item>& table, Key key) {
-  draft.for_writing(table.buckets[BucketedMap<Key, Item>::bucket_of(key)]).erase(key);
+void erase_item(Draft& draft, StripedMap<Key, Item>& table, Key key) {
+  draft.for_writing(table.stripes[StripedMap<Key, Item>::stripe_of(key)]).erase(key);
   --table.size;
 }
 
@@ -204,14 +204,14 @@ void cut_aborts(Draft& draft, PartitionId partition, Offset end) {
   for (AbortEntry& entry : aborts) entry.marker = std::min(entry.marker, Offset(end.value() - 1));
 }
 
-void write_transactional_ids(const Draft& draft, std::size_t bucket, Snapshot& to) {
-  for (const auto& [name, id] : draft.transactions().ids.bucket(bucket)) {
+void write_transactional_ids(const Draft& draft, std::size_t stripe, Snapshot& to) {
+  for (const auto& [name, id] : draft.transactions().ids.stripe(stripe)) {
     write_id(draft, *id, *to.add_transactional_ids());
   }
 }
 
-void write_aborts(const Draft& draft, std::size_t bucket, Snapshot& to) {
-  for (const auto& [partition, transactions] : draft.transactions().partitions.bucket(bucket)) {
+void write_aborts(const Draft& draft, std::size_t stripe, Snapshot& to) {
+  for (const auto& [partition, transactions] : draft.transactions().partitions.stripe(stripe)) {
     const PartitionTransactions& from = *transactions;
     Snapshot::PartitionAborts& written = *to.add_aborts();
     written.set_partition(from.partition.value());

@@ -35,9 +35,9 @@ void forget_old_aborts(Draft& draft, const PartitionInfo& partition);
 /// The records from `end` on are lost, and new ones get their offsets: no aborted range may cover those.
 void cut_aborts(Draft& draft, PartitionId partition, Offset end);
 
-/// Each function writes one hash bucket of its table.
-void write_transactional_ids(const Draft& draft, std::size_t bucket, Snapshot& to);
-void write_aborts(const Draft& draft, std::size_t bucket, Snapshot& to);
+/// Each function writes one stripe of its table.
+void write_transactional_ids(const Draft& draft, std::size_t stripe, Snapshot& to);
+void write_aborts(const Draft& draft, std::size_t stripe, Snapshot& to);
 /// REQUIRES: the topics are restored.
 Status restore_transactions(Draft& draft, const Snapshot& from);
 /// The first broken invariant; empty when all hold.

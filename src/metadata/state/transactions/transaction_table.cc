@@ -74,7 +74,7 @@ class TransactionChange {
     return {};
   }
 
-  /// At the limit that applies below kBudgetLevel, forgets the longest idle id in the new id's hash bucket.
+  /// At the limit that applies below kBudgetLevel, forgets the longest idle id in the new id's stripe.
   Status make_space_for_id() {
     const std::string& name = named_.transactional_id();
     if (name.empty() || name.size() > limits::kMaxTransactionalIdBytes) return fail(ErrorCode::kInvalidArgument);
@@ -83,7 +83,7 @@ class TransactionChange {
     if (ids.size < kFormerMaxTransactionalIds) return {};
     const auto rank = [](const auto& id) { return std::pair(!id->unfinished.empty(), id->changed); };
     std::shared_ptr<const TransactionalId> oldest;
-    for (const auto& [key, id] : ids.bucket(TransactionalIds::bucket_of(name))) {
+    for (const auto& [key, id] : ids.stripe(TransactionalIds::stripe_of(name))) {
       if (!oldest || rank(id) < rank(oldest)) oldest = id;
     }
     if (!oldest || !oldest->unfinished.empty()) {

@@ -123,43 +123,43 @@ struct PartitionTransactions {
 };
 using PartitionTransactionsPtr = std::shared_ptr<const PartitionTransactions>;
 
-/// A SharedMap split into hash buckets, so that a copy is cheap at any size. The hash buckets are fixed for all
+/// A SharedMap split into stripes, so that a copy is cheap at any size. The stripes are fixed for all
 /// versions: they decide the order in a snapshot, and, below kBudgetLevel, which transactional id is forgotten at the
 /// limit.
 template <class Key, class Item>
-struct BucketedMap {
-  static constexpr std::size_t kBuckets = 127;
-  using Bucket = SharedMap<Key, std::shared_ptr<const Item>>;
+struct StripedMap {
+  static constexpr std::size_t kStripes = 127;
+  using Stripe = SharedMap<Key, std::shared_ptr<const Item>>;
 
-  std::array<std::shared_ptr<const Bucket>, kBuckets> buckets;  ///< null: empty
+  std::array<std::shared_ptr<const Stripe>, kStripes> stripes;  ///< null: empty
   std::size_t size = 0;
 
-  static std::size_t bucket_of(std::string_view name) { return name_hash(name) % kBuckets; }
-  static std::size_t bucket_of(PartitionId id) { return id.value() % kBuckets; }
-  const Bucket& bucket(std::size_t i) const {
-    static const Bucket empty;
-    return buckets[i] ? *buckets[i] : empty;
+  static std::size_t stripe_of(std::string_view name) { return name_hash(name) % kStripes; }
+  static std::size_t stripe_of(PartitionId id) { return id.value() % kStripes; }
+  const Stripe& stripe(std::size_t i) const {
+    static const Stripe empty;
+    return stripes[i] ? *stripes[i] : empty;
   }
   /// Null when there is none.
-  std::shared_ptr<const Item> find(Key key) const { return bucket(bucket_of(key)).get(key); }
+  std::shared_ptr<const Item> find(Key key) const { return stripe(stripe_of(key)).get(key); }
   void each(auto visit) const { each_changed({}, visit); }
   /// Visits the items that `before` lacks or has in another state.
-  void each_changed(const BucketedMap& before, auto visit) const {
-    for (std::size_t i = 0; i < kBuckets; ++i) {
-      if (buckets[i] == before.buckets[i]) continue;
-      bucket(i).each_changed(before.bucket(i), [&](const auto*, const auto& item) { visit(*item); });
+  void each_changed(const StripedMap& before, auto visit) const {
+    for (std::size_t i = 0; i < kStripes; ++i) {
+      if (stripes[i] == before.stripes[i]) continue;
+      stripe(i).each_changed(before.stripe(i), [&](const auto*, const auto& item) { visit(*item); });
     }
   }
 };
 
 /// A key points into the name of its item.
-using TransactionalIds = BucketedMap<std::string_view, TransactionalId>;
+using TransactionalIds = StripedMap<std::string_view, TransactionalId>;
 
 struct Transactions {
   TransactionalIds ids;
-  SharedSet<std::string> unfinished;                           ///< the ids that have an unfinished transaction
-  BucketedMap<PartitionId, PartitionTransactions> partitions;  ///< all that have ever been in a transaction
-  std::size_t entries = 0;                                     ///< partitions and groups of all unfinished transactions
+  SharedSet<std::string> unfinished;                          ///< the ids that have an unfinished transaction
+  StripedMap<PartitionId, PartitionTransactions> partitions;  ///< all that have ever been in a transaction
+  std::size_t entries = 0;                                    ///< partitions and groups of all unfinished transactions
 
   /// Visits the ids that have an unfinished transaction, by name.
   void each_unfinished(auto visit) const {
