@@ -28,8 +28,9 @@ std::string payload_of_command(std::string_view command);
 /// The reverse of payload_of_command(); kCorrupt when the length is not possible.
 Result<std::string_view> command_of_payload(std::string_view payload);
 
-/// Numbers as in libraft: a standby is a non-voting member that gets the log; a spare neither votes nor gets it.
-enum class MemberRole : std::uint8_t { kStandby = 0, kVoter = 1, kSpare = 2 };
+/// Numbers as in libraft: an observer, which it calls a standby, gets the log and has no vote; a spare neither votes
+/// nor gets it.
+enum class MemberRole : std::uint8_t { kObserver = 0, kVoter = 1, kSpare = 2 };
 
 struct Member {
   RaftId raft_id;

@@ -34,7 +34,7 @@ using Type = Message::Type;
 static_assert(static_cast<int>(EntryType::kCommand) == RAFT_COMMAND);
 static_assert(static_cast<int>(EntryType::kBarrier) == RAFT_BARRIER);
 static_assert(static_cast<int>(EntryType::kChange) == RAFT_CHANGE);
-static_assert(static_cast<int>(MemberRole::kStandby) == RAFT_STANDBY);
+static_assert(static_cast<int>(MemberRole::kObserver) == RAFT_STANDBY);
 static_assert(static_cast<int>(MemberRole::kVoter) == RAFT_VOTER);
 static_assert(static_cast<int>(MemberRole::kSpare) == RAFT_SPARE);
 static_assert(static_cast<int>(Type::kAppendEntries) == RAFT_APPEND_ENTRIES);

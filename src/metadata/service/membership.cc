@@ -53,7 +53,7 @@ std::optional<MembershipStep> addition(const raft::Members& members, const std::
     };
     if (node.state == NodeState::kRemoved || std::ranges::any_of(members, same)) continue;
     MembershipStep step{Kind::kChange, members};
-    step.members.push_back({node.raft_id, id, node.peer_address, raft::MemberRole::kStandby});
+    step.members.push_back({node.raft_id, id, node.peer_address, raft::MemberRole::kObserver});
     return step;
   }
   return std::nullopt;
@@ -102,7 +102,7 @@ std::optional<MembershipStep> demotion(const raft::Members& members, const Nodes
   for (const NodeId voter : in_fullest_racks(nodes, voters)) {
     if (count_in_rack(nodes, voters, voter) < count_in_rack(nodes, voters, *waiting) + 2) break;
     if (std::ranges::find(members, voter, &raft::Member::node_id)->raft_id == leader) continue;
-    MembershipStep step = with_role(members, voter, raft::MemberRole::kStandby);
+    MembershipStep step = with_role(members, voter, raft::MemberRole::kObserver);
     if (has_quorum(step.members, leader, caught_up)) return step;
   }
   return std::nullopt;

@@ -257,7 +257,7 @@ TEST_F(ClusterSegments, NoneOpensOnFewerNodesThanAMajorityOfItsCopies) {
 TEST_F(ClusterSegments, MembersMayChangeTwiceBeforeAnybodyLooks) {
   raft::Members members;
   for (std::uint64_t node = 1; node <= 5; ++node) {
-    members.push_back({RaftId(100 + node), NodeId(node), "", raft::MemberRole::kStandby});
+    members.push_back({RaftId(100 + node), NodeId(node), "", raft::MemberRole::kObserver});
   }
   state_.set_members(members);
   (void)state_.view();

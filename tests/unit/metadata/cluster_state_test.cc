@@ -355,7 +355,7 @@ TEST(ClusterState, AViewDoesNotChangeAndSharesWhatStayedTheSame) {
 TEST(ClusterState, MembersAndVotersAreShownInTheView) {
   Cluster cluster(3);
   cluster.state.set_members({{RaftId(1001), NodeId(1), "", raft::MemberRole::kVoter},
-                             {RaftId(1002), NodeId(2), "", raft::MemberRole::kStandby},
+                             {RaftId(1002), NodeId(2), "", raft::MemberRole::kObserver},
                              {RaftId(1003), NodeId(3), "", raft::MemberRole::kVoter}});
   const ViewPtr view = cluster.state.view();
   EXPECT_TRUE(view->find_node(NodeId(1))->voter);

@@ -28,7 +28,7 @@ std::map<NodeId, NodeInfo> table(const std::vector<NodeInfo>& nodes) {
   return all;
 }
 raft::Member voter(std::uint64_t id) { return {RaftId(100 + id), NodeId(id), "", raft::MemberRole::kVoter}; }
-raft::Member standby(std::uint64_t id) { return {RaftId(100 + id), NodeId(id), "", raft::MemberRole::kStandby}; }
+raft::Member standby(std::uint64_t id) { return {RaftId(100 + id), NodeId(id), "", raft::MemberRole::kObserver}; }
 bool always(RaftId) { return true; }
 bool never(RaftId) { return false; }
 
@@ -56,7 +56,7 @@ TEST(Membership, ANewNodeBecomesAStandbyFirstAndAVoterOnceItHasCaughtUp) {
   const auto first = next_membership_step({voter(1)}, nodes, RaftId(101), never);
   ASSERT_EQ(first.kind, Kind::kChange);
   ASSERT_EQ(first.members.size(), 2u);
-  EXPECT_EQ(first.members[1].role, raft::MemberRole::kStandby);
+  EXPECT_EQ(first.members[1].role, raft::MemberRole::kObserver);
   EXPECT_EQ(first.members[1].address, "h:2");
   EXPECT_EQ(next_membership_step(first.members, nodes, RaftId(101), never).kind, Kind::kNothing);
   const auto second = next_membership_step(first.members, nodes, RaftId(101), always);

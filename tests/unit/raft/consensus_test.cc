@@ -181,7 +181,7 @@ TEST(Consensus, AMembershipEntryAfterOthersInOneMessageIsUndoneWhenItIsOutvoted)
   HandFed fed(group);
   const Members before = fed.node.member->members();
   Members after = before;
-  after.push_back({RaftId(1009), NodeId(9), "127.0.0.1:9", MemberRole::kStandby});
+  after.push_back({RaftId(1009), NodeId(9), "127.0.0.1:9", MemberRole::kObserver});
 
   fed.append(1, 1, {fed.command("a"), fed.change(after), fed.command("b")}, 1);
   EXPECT_EQ(fed.node.member->last_index(), 4u);
@@ -198,7 +198,7 @@ TEST(Consensus, AMembershipEntryAfterOthersInOneMessageIsKnownToBeCommitted) {
   group.start_voters(3);
   HandFed fed(group);
   Members after = fed.node.member->members();
-  after.push_back({RaftId(1009), NodeId(9), "127.0.0.1:9", MemberRole::kStandby});
+  after.push_back({RaftId(1009), NodeId(9), "127.0.0.1:9", MemberRole::kObserver});
   fed.append(1, 1, {fed.command("a"), fed.change(after), fed.command("b")}, 4);
   ASSERT_EQ(fed.node.machine.last, 4u);
   // A later change is outvoted: what is left must be the committed one, not the one before it.
@@ -218,7 +218,7 @@ TEST(Consensus, AMembershipEntryShowsThatTheLastOneIsCommittedAlsoWhenItsLeaderD
     HandFed fed(group);
     const Members before = fed.node.member->members();
     Members after = before;
-    after.push_back({RaftId(1009), NodeId(9), "127.0.0.1:9", MemberRole::kStandby});
+    after.push_back({RaftId(1009), NodeId(9), "127.0.0.1:9", MemberRole::kObserver});
     fed.append(1, 1, {fed.change(after)}, 1);
     fed.append(2, fed.term, {fed.change(before)}, known);
     EXPECT_EQ(fed.node.member->members(), before);
@@ -242,7 +242,7 @@ TEST(Consensus, MembersOfWhomOneIsNamedTwiceAreRefusedAndTheLeaderGoesOn) {
   ASSERT_NE(group.propose_and_wait(), 0u);
   GroupNode* leader = group.await_leader();
   Members members = leader->member->members();
-  members.push_back({RaftId(1009), members[2].node_id, members[2].address, MemberRole::kStandby});  // another disk
+  members.push_back({RaftId(1009), members[2].node_id, members[2].address, MemberRole::kObserver});  // another disk
   const Status status = leader->member->change_members(members);
   ASSERT_FALSE(status);
   EXPECT_EQ(status.error().code, ErrorCode::kInvalidArgument);
@@ -399,7 +399,7 @@ TEST(Consensus, VotesAsWellBeforeItKnowsThatItMay) {
     GroupNode& promoted = group.start_joiner(3);
     GroupNode* leader = group.leader();
     Members members = leader->member->members();
-    members.push_back({promoted.raft_id, promoted.id, "127.0.0.1:1", MemberRole::kStandby});
+    members.push_back({promoted.raft_id, promoted.id, "127.0.0.1:1", MemberRole::kObserver});
     ASSERT_TRUE(leader->member->change_members(members));
     ASSERT_TRUE(group.run_until([&] { return group.converged() && leader->member->can_change_members(); }));
     // The promotion is committed by the two others, and the leader is lost before the third hears of it.
@@ -407,7 +407,7 @@ TEST(Consensus, VotesAsWellBeforeItKnowsThatItMay) {
     members.back().role = MemberRole::kVoter;
     ASSERT_TRUE(leader->member->change_members(members));
     ASSERT_TRUE(group.run_until([&] { return leader->member->can_change_members(); }));
-    ASSERT_EQ(find_member(promoted.member->members(), promoted.raft_id)->role, MemberRole::kStandby);
+    ASSERT_EQ(find_member(promoted.member->members(), promoted.raft_id)->role, MemberRole::kObserver);
     leader->crash(io::CrashModel::kLoseUnsynced);
     group.heal();
     EXPECT_GT(group.propose_and_wait(), 0u) << group.describe();

@@ -161,7 +161,7 @@ bool toward(RaftGroup& group, const std::set<std::uint64_t>& wanted) {
     const RaftId raft_id(1000 + id);
     const Member* member = find_member(members, raft_id);
     if (member == nullptr) {
-      members.push_back({raft_id, NodeId(id), "127.0.0.1:1", MemberRole::kStandby});
+      members.push_back({raft_id, NodeId(id), "127.0.0.1:1", MemberRole::kObserver});
       EXPECT_TRUE(leader->member->change_members(members));
       return false;
     }

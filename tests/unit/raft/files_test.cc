@@ -28,7 +28,7 @@ class RaftFilesTest : public testing::Test {
 };
 
 const Members kMembers = {{RaftId(71), NodeId(1), "127.0.0.1:6000", MemberRole::kVoter},
-                          {RaftId(72), NodeId(2), "[::1]:6001", MemberRole::kStandby}};
+                          {RaftId(72), NodeId(2), "[::1]:6001", MemberRole::kObserver}};
 const Snapshot kSnapshot{.index = 9, .term = 4, .members_index = 7, .members = kMembers, .data = "state"};
 
 TEST_F(RaftFilesTest, ADirectoryThatWasNeverUsedHasNeitherVoteNorSnapshot) {
