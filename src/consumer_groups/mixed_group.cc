@@ -55,7 +55,7 @@ Result<AssignedGroup> to_consumer_group(const GroupMembers& classic, const metad
   const std::int32_t generation = classic.generation();
   AssignedGroup group{.epoch = std::max(generation, 1), .assignment_epoch = std::max(generation, 1)};
   std::set<TopicPartition> taken;
-  std::vector<std::pair<AssignedMember*, TopicPartitions>> claims;
+  std::vector<std::pair<AssignedMember*, TopicPartitions>> owned_by_member;
   for (const auto& [id, from] : classic.members()) {
     auto subscription = subscription_in(from.protocols);
     const auto assignment = parse_assignment(from.assignment);
@@ -82,10 +82,10 @@ Result<AssignedGroup> to_consumer_group(const GroupMembers& classic, const metad
     }
     member.target = member.assignment();
     for (const std::string& name : member.subscription.topics) group.topics[name] = {};  // new targets will be computed
-    claims.emplace_back(&member, by_topic_id(subscription->owned, view));
+    owned_by_member.emplace_back(&member, by_topic_id(subscription->owned, view));
   }
   // Between the two rounds of a cooperative rebalance, members still own partitions that are assigned to nobody.
-  for (const auto& [member, owned] : claims) {
+  for (const auto& [member, owned] : owned_by_member) {
     for (const TopicPartition& partition : owned) {
       if (taken.insert(partition).second) member->revoking[partition] = generation;
     }

@@ -307,7 +307,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
     std::vector<io::Done> callbacks;
 
     void add(const std::shared_ptr<LocalSegment>& segment) {
-      if (segment->claim_notify()) segments.push_back(segment);
+      if (segment->mark_notice_due()) segments.push_back(segment);
     }
     void clear() {
       segments.clear();
@@ -323,7 +323,7 @@ class LocalShardStore final : public ShardStore, private WalListener {
   }
 
   static void send(Notices& notices, const Status& status) {
-    for (const auto& segment : notices.segments) segment->notify_claimed();
+    for (const auto& segment : notices.segments) segment->deliver_notice();
     for (io::Done& callback : notices.callbacks) callback(status);
   }
 

@@ -10,10 +10,10 @@
 namespace walrus::storage {
 namespace {
 
-constexpr std::uint64_t kClaimBytes = 8 * limits::kMiB;
-constexpr std::uint64_t kClaimInodes = 1'024;
-/// Shards may claim disk space at the same moment, so each takes at most this fraction of what is left.
-constexpr std::uint64_t kClaimShares = limits::kMaxShards;
+constexpr std::uint64_t kAllotmentBytes = 8 * limits::kMiB;
+constexpr std::uint64_t kAllotmentInodes = 1'024;
+/// Shards may be allotted disk space at the same moment, so each takes at most this fraction of what is left.
+constexpr std::uint64_t kAllotmentShares = limits::kMaxShards;
 
 std::uint64_t without(std::uint64_t all, std::uint64_t part) { return all - std::min(all, part); }
 
@@ -65,8 +65,8 @@ Space Volume::kept_from(SpaceUse use, std::uint64_t volume_bytes) const {
 Space Volume::available_in(const io::DiskSpace& space, SpaceUse use) const {
   if (use == SpaceUse::kRecords && refusing_shards_ > 0) return {};
   const Space kept = kept_from(use, space.size_bytes);
-  return {without(space.free_bytes, claimed_bytes_ + kept.bytes),
-          without(space.free_inodes, claimed_inodes_ + kept.inodes)};
+  return {without(space.free_bytes, allotted_bytes_ + kept.bytes),
+          without(space.free_inodes, allotted_inodes_ + kept.inodes)};
 }
 
 Result<Space> Volume::left_after(Space needed, SpaceUse use) const {
@@ -79,7 +79,7 @@ Result<Space> Volume::left_after(Space needed, SpaceUse use) const {
     lack = "the file system refuses writes, as at a quota";
   } else if (available.bytes >= needed.bytes) {
     lack = fmt::format("{} inodes are free, and the last {} are kept in reserve", space.free_inodes,
-                       kept.inodes + claimed_inodes_ + needed.inodes);
+                       kept.inodes + allotted_inodes_ + needed.inodes);
   } else {
     lack = fmt::format("the last {} MiB are kept for a restart{}", kept.bytes / limits::kMiB,
                        keeps_space_ && use == SpaceUse::kRecords ? " and for compaction" : "");
@@ -88,25 +88,26 @@ Result<Space> Volume::left_after(Space needed, SpaceUse use) const {
   return fail(ErrorCode::kDiskFull, fmt::format("{}: {}; trim or delete a topic, or add space", *directory, lack));
 }
 
-void SpaceClaim::settle(Space owes) {
+void SpaceAllotment::settle(Space owes) {
   if (!volume_) return;
-  volume_->claimed_bytes_ += owes.bytes - claimed_.bytes;
-  volume_->claimed_inodes_ += owes.inodes - claimed_.inodes;
+  volume_->allotted_bytes_ += owes.bytes - claimed_.bytes;
+  volume_->allotted_inodes_ += owes.inodes - claimed_.inodes;
   claimed_ = owes;
   left_ = {};
 }
 
-Status SpaceClaim::renew(Space owes, Space needed, SpaceUse use) {
+Status SpaceAllotment::renew(Space owes, Space needed, SpaceUse use) {
   if (!volume_) {
     left_ = {UINT64_MAX, UINT64_MAX};
     return {};
   }
   settle(owes);
   WALRUS_ASSIGN(const Space left, volume_->left_after(needed, use));
-  // Only records claim space in advance: writers would use up what another use had claimed from the reserve.
+  // Only records get space in advance: writers would use up what another use had been allotted from the reserve.
   Space more;
   if (use == SpaceUse::kRecords) {
-    more = {std::min(kClaimBytes, left.bytes / kClaimShares), std::min(kClaimInodes, left.inodes / kClaimShares)};
+    more = {std::min(kAllotmentBytes, left.bytes / kAllotmentShares),
+            std::min(kAllotmentInodes, left.inodes / kAllotmentShares)};
   }
   settle({owes.bytes + needed.bytes + more.bytes, owes.inodes + needed.inodes + more.inodes});
   left_ = more;

@@ -1,7 +1,7 @@
 // Keeps the shards of one node or store from filling their volume to the last byte or inode (docs/internals/adr/0023).
 //
 // A record is acknowledged once the write-ahead log has it, and needs as much space again for its segment file. A start
-// writes all such records out before it does anything else. So a shard claims (sets aside) that disk space before it
+// writes all such records out before it does anything else. So a shard allots that disk space to itself before it
 // accepts a record.
 //
 // A reserve stays free for work that must go on when writers are refused. Each use of space has its own limit:
@@ -53,13 +53,13 @@ class Volume {
   io::DiskSpace space() const { return measure().space; }
   /// The free bytes at which writers are refused.
   std::uint64_t reserve() const { return kept_from(SpaceUse::kRecords, space().size_bytes).bytes; }
-  /// The free space that no shard has claimed, minus the part of the reserve that `use` must leave.
+  /// The free space that no shard has been allotted, minus the part of the reserve that `use` must leave.
   Space available(SpaceUse use = SpaceUse::kRecords) const { return available_in(space(), use); }
   /// The space that stays available after taking `needed`; or kDiskFull, with the directory and what is lacking.
   Result<Space> left_after(Space needed, SpaceUse use = SpaceUse::kRecords) const;
 
  private:
-  friend class SpaceClaim;
+  friend class SpaceAllotment;
 
   struct Measured {
     io::DiskSpace space;
@@ -73,20 +73,20 @@ class Volume {
   const std::vector<std::string> directories_;
   std::atomic<std::uint64_t> reserve_;
   std::atomic<std::uint64_t> raft_bytes_ = 0;  // Raft's share of the reserve; 0 in an embedded store
-  std::atomic<std::uint64_t> claimed_bytes_ = 0;
-  std::atomic<std::uint64_t> claimed_inodes_ = 0;
+  std::atomic<std::uint64_t> allotted_bytes_ = 0;
+  std::atomic<std::uint64_t> allotted_inodes_ = 0;
   std::atomic<int> refusing_shards_ = 0;
   std::atomic<bool> keeps_space_ = false;
 };
 
-/// The disk space that one shard has claimed on the volume. It claims some megabytes at a time, so that few appends
-/// have to query the file system. Loop thread only.
-class SpaceClaim {
+/// The disk space that one shard has been allotted on the volume. It takes some megabytes at a time, so that few
+/// appends have to query the file system. Loop thread only.
+class SpaceAllotment {
  public:
   /// Without a volume every request for space succeeds.
-  explicit SpaceClaim(std::shared_ptr<Volume> volume) : volume_(std::move(volume)) {}
+  explicit SpaceAllotment(std::shared_ptr<Volume> volume) : volume_(std::move(volume)) {}
 
-  /// Uses a part of the space that is claimed already; false when too little is left.
+  /// Uses a part of the space that is allotted already; false when too little is left.
   bool take(Space needed) {
     if (!left_.covers(needed)) return false;
     left_ = {left_.bytes - needed.bytes, left_.inodes - needed.inodes};
@@ -95,7 +95,7 @@ class SpaceClaim {
   /// Claims the space that the shard `owes` to earlier records, plus `needed`, plus some for later appends. kDiskFull
   /// when `needed` does not fit.
   Status renew(Space owes, Space needed, SpaceUse use = SpaceUse::kRecords);
-  /// Releases all claimed space except what the shard `owes` to earlier records.
+  /// Releases all allotted space except what the shard `owes` to earlier records.
   void settle(Space owes);
 
  private:

@@ -133,8 +133,8 @@ Status ClusterState::apply(Version index, const Command& command) {
       return change_mirror(draft_, index, command.change_mirror());
     case Command::kBeginCleaning:
       return begin_cleaning(draft_, index, command.begin_cleaning());
-    case Command::kClaimCleaning:
-      return claim_cleaning(draft_, command.claim_cleaning());
+    case Command::kTakeOverCleaning:
+      return take_over_cleaning(draft_, command.take_over_cleaning());
     case Command::kStageCleaned:
       return stage_cleaned(draft_, command.stage_cleaned());
     case Command::kSwapCleaned:

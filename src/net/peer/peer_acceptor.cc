@@ -179,48 +179,51 @@ void PeerAcceptor::greet(AcceptedSocket accepted) {
       done->close();
       return;
     }
-    auto claim = read_hello(*hello);
-    const Status verdict = claim ? judge(*claim) : fail(claim.error());
+    auto introduction = read_hello(*hello);
+    const Status verdict = introduction ? judge(*introduction) : fail(introduction.error());
     if (!verdict && verdict.error().code == ErrorCode::kIdentityRefused) {
       log::warn("refused node {} from {}: {}", hello->node_id(), done->remote(), verdict.error().detail);
     }
     const bool replied = done->reply(make_hello_reply(self_, verdict));
     if (verdict && replied) {
-      welcome(done->release(), std::move(*claim));
+      welcome(done->release(), std::move(*introduction));
     } else {
       done->close();
     }
   });
 }
 
-Status PeerAcceptor::judge(const PeerClaim& claim) {
-  if (self_.cluster_id.is_nil() && !claim.guest() && options_.on_member_calls) options_.on_member_calls(claim.identity);
-  WALRUS_TRY(check_claim(self_, claim));
+Status PeerAcceptor::judge(const PeerIntroduction& introduction) {
+  if (self_.cluster_id.is_nil() && !introduction.guest() && options_.on_member_calls) {
+    options_.on_member_calls(introduction.identity);
+  }
+  WALRUS_TRY(check_introduction(self_, introduction));
   Status known;
   if (options_.identity_check) {
-    known = options_.identity_check(claim.identity.node_id, claim.identity.disk_id, claim.identity.metadata_level);
+    known = options_.identity_check(introduction.identity.node_id, introduction.identity.disk_id,
+                                    introduction.identity.metadata_level);
   }
   // A guest (a node that has not joined yet) may ask to replace a disk that was lost.
-  const bool may_ask = claim.guest() && !known && known.error().code == ErrorCode::kUnavailable;
+  const bool may_ask = introduction.guest() && !known && known.error().code == ErrorCode::kUnavailable;
   if (!known && !may_ask) return known;
-  return live_->admit(claim.identity.node_id, claim.identity.boot_id, loop_.now());
+  return live_->admit(introduction.identity.node_id, introduction.identity.boot_id, loop_.now());
 }
 
-void PeerAcceptor::welcome(AcceptedSocket socket, PeerClaim claim) {
-  PeerTransport& transport = transport_of(claim.channel);
+void PeerAcceptor::welcome(AcceptedSocket socket, PeerIntroduction introduction) {
+  PeerTransport& transport = transport_of(introduction.channel);
   std::move_only_function<void()> closed = [] {};
-  if (!claim.guest()) {
-    const NodeId node = claim.identity.node_id;
-    const Uuid boot_id = claim.identity.boot_id;
+  if (!introduction.guest()) {
+    const NodeId node = introduction.identity.node_id;
+    const Uuid boot_id = introduction.identity.boot_id;
     live_->opened(node, boot_id);
     closed = [&loop = loop_, live = live_, node, boot_id] {
       loop.post([live, node, boot_id] { live->closed(node, boot_id); });
     };
   }
-  transport.loop().post(
-      [&transport, socket = std::move(socket), claim = std::move(claim), closed = std::move(closed)]() mutable {
-        transport.adopt(std::move(socket), std::move(claim), std::move(closed));
-      });
+  transport.loop().post([&transport, socket = std::move(socket), introduction = std::move(introduction),
+                         closed = std::move(closed)]() mutable {
+    transport.adopt(std::move(socket), std::move(introduction), std::move(closed));
+  });
 }
 
 PeerTransport& PeerAcceptor::transport_of(std::uint32_t channel) {

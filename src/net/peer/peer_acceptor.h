@@ -72,8 +72,8 @@ class PeerAcceptor {
   class Handshake;
 
   void greet(AcceptedSocket accepted);
-  Status judge(const PeerClaim& claim);
-  void welcome(AcceptedSocket socket, PeerClaim claim);
+  Status judge(const PeerIntroduction& introduction);
+  void welcome(AcceptedSocket socket, PeerIntroduction introduction);
   PeerTransport& transport_of(std::uint32_t channel);
 
   io::AsioLoop& loop_;

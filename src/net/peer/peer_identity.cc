@@ -36,43 +36,44 @@ peer::Hello make_hello(const PeerIdentity& self, NodeId expected_node, std::uint
   return hello;
 }
 
-Result<PeerClaim> read_hello(const peer::Hello& hello) {
+Result<PeerIntroduction> read_hello(const peer::Hello& hello) {
   if (hello.format_version() < kOldestPeerFormatVersion) {
     return fail(ErrorCode::kUnsupported,
                 fmt::format("format version {} of {}: version {} is the oldest that this node speaks",
                             hello.format_version(), hello.software(), kOldestPeerFormatVersion));
   }
-  PeerClaim claim{.identity = {.cluster_id = uuid_of_field(hello.cluster_id()),
-                               .node_id = NodeId(hello.node_id()),
-                               .disk_id = uuid_of_field(hello.disk_id()),
-                               .boot_id = uuid_of_field(hello.boot_id()),
-                               .peer_address = hello.peer_address(),
-                               .metadata_level = std::max(1U, hello.metadata_level())},
-                  .expected_node = NodeId(hello.expected_node()),
-                  .channel = hello.channel()};
-  if (claim.identity.node_id == NodeId() || claim.identity.disk_id.is_nil() || claim.identity.boot_id.is_nil()) {
+  PeerIntroduction introduction{.identity = {.cluster_id = uuid_of_field(hello.cluster_id()),
+                                             .node_id = NodeId(hello.node_id()),
+                                             .disk_id = uuid_of_field(hello.disk_id()),
+                                             .boot_id = uuid_of_field(hello.boot_id()),
+                                             .peer_address = hello.peer_address(),
+                                             .metadata_level = std::max(1U, hello.metadata_level())},
+                                .expected_node = NodeId(hello.expected_node()),
+                                .channel = hello.channel()};
+  if (introduction.identity.node_id == NodeId() || introduction.identity.disk_id.is_nil() ||
+      introduction.identity.boot_id.is_nil()) {
     return fail(ErrorCode::kInvalidArgument, "hello without a node id, a disk id or a boot id");
   }
-  return claim;
+  return introduction;
 }
 
-Status check_claim(const PeerIdentity& self, const PeerClaim& claim) {
-  const PeerIdentity& caller = claim.identity;
+Status check_introduction(const PeerIdentity& self, const PeerIntroduction& introduction) {
+  const PeerIdentity& caller = introduction.identity;
   if (caller.boot_id == self.boot_id) {
     // A node that waits to join may call its own address; the reply then says that it is waiting.
-    return claim.guest() ? Status{} : fail(ErrorCode::kConflict, kReachedItself);
+    return introduction.guest() ? Status{} : fail(ErrorCode::kConflict, kReachedItself);
   }
   if (!caller.cluster_id.is_nil() && !self.cluster_id.is_nil() && caller.cluster_id != self.cluster_id) {
     return fail(ErrorCode::kIdentityRefused,
                 fmt::format("node {} belongs to cluster {}, node {} at this address to cluster {}", caller.node_id,
                             caller.cluster_id, self.node_id, self.cluster_id));
   }
-  if (self.cluster_id.is_nil() && !claim.guest()) {
+  if (self.cluster_id.is_nil() && !introduction.guest()) {
     return fail(ErrorCode::kUnavailable, fmt::format("node {} is not part of a cluster yet", self.node_id));
   }
-  if (claim.expected_node != NodeId() && claim.expected_node != self.node_id) {
+  if (introduction.expected_node != NodeId() && introduction.expected_node != self.node_id) {
     return fail(ErrorCode::kConflict, fmt::format("node {} was expected at this address, but it is node {}",
-                                                  claim.expected_node, self.node_id));
+                                                  introduction.expected_node, self.node_id));
   }
   if (caller.node_id == self.node_id) {
     return fail(ErrorCode::kIdentityRefused,

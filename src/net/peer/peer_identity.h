@@ -1,4 +1,4 @@
-// The identity that a node claims in its hello, and the checks of it (docs/internals/peer-protocol.md). Pure.
+// The identity that a node states in its hello, and the checks of it (docs/internals/peer-protocol.md). Pure.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct PeerIdentity {
 };
 
 /// A hello with well-formed fields.
-struct PeerClaim {
+struct PeerIntroduction {
   PeerIdentity identity;
   NodeId expected_node;  ///< the node that the caller wants to reach; 0 for a guest
   std::uint32_t channel = 0;
@@ -41,11 +41,11 @@ struct PeerClaim {
 using IdentityCheck = std::function<Status(NodeId node, const Uuid& disk_id, std::uint32_t metadata_level)>;
 
 peer::Hello make_hello(const PeerIdentity& self, NodeId expected_node, std::uint32_t channel);
-Result<PeerClaim> read_hello(const peer::Hello& hello);
+Result<PeerIntroduction> read_hello(const peer::Hello& hello);
 
 /// The called node's check of a hello. kIdentityRefused: the caller's own identity is at fault. kConflict: the caller
 /// has reached another node than it wanted. kUnavailable: try again later.
-Status check_claim(const PeerIdentity& self, const PeerClaim& claim);
+Status check_introduction(const PeerIdentity& self, const PeerIntroduction& introduction);
 
 peer::HelloReply make_hello_reply(const PeerIdentity& self, const Status& verdict);
 

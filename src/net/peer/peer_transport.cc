@@ -13,7 +13,7 @@ namespace walrus::net {
 using protocol::PeerFrameKind;
 
 struct PeerTransport::Inbound {
-  PeerClaim claim;
+  PeerIntroduction introduction;
   std::shared_ptr<PeerConnection> connection;
   std::move_only_function<void()> closed;
 };
@@ -88,7 +88,7 @@ void PeerTransport::set_address(NodeId node, const std::string& host_port) {
 void PeerTransport::forget(NodeId node) {
   std::erase_if(inbound_, [&](const std::shared_ptr<Inbound>& inbound) {
     // A guest with this node id may be the node's replacement, which has another disk and asks to join.
-    if (inbound->claim.guest() || inbound->claim.identity.node_id != node) return false;
+    if (inbound->introduction.guest() || inbound->introduction.identity.node_id != node) return false;
     inbound->connection->close();
     context_.loop.post([inbound] { inbound->closed(); });
     return true;
@@ -141,13 +141,14 @@ bool PeerTransport::connected(NodeId node) const {
 
 // From other nodes.
 
-void PeerTransport::adopt(AcceptedSocket socket, PeerClaim claim, std::move_only_function<void()> closed) {
+void PeerTransport::adopt(AcceptedSocket socket, PeerIntroduction introduction,
+                          std::move_only_function<void()> closed) {
   if (stopped_) {
     closed();
     return;
   }
   auto inbound = std::make_shared<Inbound>();
-  inbound->claim = std::move(claim);
+  inbound->introduction = std::move(introduction);
   inbound->closed = std::move(closed);
   inbound->connection = std::make_shared<PeerConnection>(
       context_.loop, std::make_shared<Socket>(std::move(socket), context_.loop.context()), context_.connection);
@@ -163,7 +164,7 @@ void PeerTransport::adopt(AcceptedSocket socket, PeerClaim claim, std::move_only
                                   [this, weak](const Error& why) {
                                     const auto self = weak.lock();
                                     if (!self) return;
-                                    log::debug("connection of node {} ended: {}", self->claim.identity.node_id,
+                                    log::debug("connection of node {} ended: {}", self->introduction.identity.node_id,
                                                why.detail);
                                     inbound_.erase(self);
                                     self->closed();
@@ -183,12 +184,12 @@ void PeerTransport::on_message(const std::shared_ptr<Inbound>& inbound, PeerFram
     }
     message.caller = inbound;
   }
-  if (inbound->claim.guest() && message.type != peer::JOIN) {
+  if (inbound->introduction.guest() && message.type != peer::JOIN) {
     if (reply) reply(fail(ErrorCode::kIdentityRefused, "a node must join before it may ask for anything else"));
     return;
   }
   if (handler_) {
-    handler_(inbound->claim.identity.node_id, std::move(message), std::move(reply));
+    handler_(inbound->introduction.identity.node_id, std::move(message), std::move(reply));
   } else if (reply) {
     reply(fail(ErrorCode::kUnavailable, "the node is starting"));
   }

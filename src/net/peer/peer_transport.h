@@ -61,7 +61,7 @@ class PeerTransport final : public io::Transport {
   void set_cluster_id(const Uuid& cluster_id);
 
   /// Takes over a connection whose hello was accepted. `closed` runs on this loop when it ends.
-  void adopt(AcceptedSocket socket, PeerClaim claim, std::move_only_function<void()> closed);
+  void adopt(AcceptedSocket socket, PeerIntroduction introduction, std::move_only_function<void()> closed);
 
   /// Replies to other nodes that were queued when mark_replies() was called last are still on their way.
   bool replying() const;

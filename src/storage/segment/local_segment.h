@@ -85,8 +85,8 @@ class LocalSegment final : public Segment, public std::enable_shared_from_this<L
   void poison(Error error);
   void notify();
   /// True for the first WAL entry of a write that concerns the segment, so that the watcher runs once for all of them.
-  bool claim_notify() { return watcher_.claim(); }
-  void notify_claimed() {
+  bool mark_notice_due() { return watcher_.mark_due(); }
+  void deliver_notice() {
     watcher_.taken();
     notify();
   }

@@ -108,7 +108,7 @@ class SegmentFlusher {
 
   const std::shared_ptr<SegmentContext> context_;
   const WalWriter& wal_;
-  SpaceClaim space_;
+  SpaceAllotment space_;
   NeededLogFiles log_files_;
   std::deque<SegmentPtr> to_write_;
   std::deque<SegmentPtr> to_sync_;

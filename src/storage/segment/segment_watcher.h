@@ -32,14 +32,14 @@ class SegmentWatcher {
   }
 
   /// Several events may share one run of the callback. True for the first event since taken().
-  bool claim() { return !std::exchange(claimed_, true); }
-  void taken() { claimed_ = false; }
+  bool mark_due() { return !std::exchange(is_due_, true); }
+  void taken() { is_due_ = false; }
 
  private:
   Callback changed_;
   std::optional<Callback> next_;  // set while the current callback runs
   bool running_ = false;
-  bool claimed_ = false;
+  bool is_due_ = false;
 };
 
 }  // namespace walrus::storage

@@ -17,14 +17,14 @@ class Planner {
     plan_.next_file = std::max<std::uint64_t>(survey.checkpoint.first_file, 1);
     plan_.next_group = std::max<std::uint64_t>(survey.checkpoint.first_group, 1);
     for (const auto& [header, file_index, position] : survey.groups) {
-      claimed_ = std::max(claimed_, header.durable);
+      stated_durable_ = std::max(stated_durable_, header.durable);
       expected_ = std::max(expected_, header.first_live_group);
       plan_.next_file = std::max(plan_.next_file, header.file + 1);
       plan_.next_group = std::max(plan_.next_group, header.group + 1);
       if ((header.flags & kFlagRestart) != 0) voids_.push_back({header.void_from, header.group});
     }
     if (survey.witness) {
-      claimed_ = std::max(claimed_, survey.witness->durable_group);
+      stated_durable_ = std::max(stated_durable_, survey.witness->durable_group);
       plan_.next_group = std::max(plan_.next_group, survey.witness->durable_group + 1);
       for (const Witness::File& file : survey.witness->files) {
         plan_.next_file = std::max(plan_.next_file, file.number + 1);
@@ -68,13 +68,13 @@ class Planner {
     const GroupHeader& header = location.header;
     if (header.group < expected_) return;
     if (header.group > expected_) {
-      if (claimed_ < expected_) {
+      if (stated_durable_ < expected_) {
         ended_ = true;
         plan_.torn_bytes += header.size();
         return;
       }
-      report(expected_, std::min(claimed_, header.group - 1));
-      if (claimed_ < header.group - 1) {
+      report(expected_, std::min(stated_durable_, header.group - 1));
+      if (stated_durable_ < header.group - 1) {
         ended_ = true;
         plan_.torn_bytes += header.size();
         return;
@@ -88,7 +88,7 @@ class Planner {
   }
 
   void check_end() {
-    if (claimed_ >= std::max<std::uint64_t>(expected_, 1)) return report(expected_, claimed_);
+    if (stated_durable_ >= std::max<std::uint64_t>(expected_, 1)) return report(expected_, stated_durable_);
     const GroupLocation* last = plan_.replay.empty() ? nullptr : &plan_.replay.back();
     for (const Survey::Hole& hole : survey_.holes) {
       if (last != nullptr && hole.file < last->header.file) continue;
@@ -124,8 +124,8 @@ class Planner {
   const Survey& survey_;
   Plan plan_;
   std::vector<Void> voids_;
-  std::uint64_t expected_ = 1;  // number of the next group of the WAL
-  std::uint64_t claimed_ = 0;   // the highest group that the witness or a surviving group says was durable
+  std::uint64_t expected_ = 1;        // number of the next group of the WAL
+  std::uint64_t stated_durable_ = 0;  // the highest group that the witness or a surviving group says was durable
   std::uint32_t last_crc_ = 0;
   bool chained_ = false;  // last_crc_ is that of group expected_ - 1, or of the one before a restart
   bool ended_ = false;    // at a torn write

@@ -159,15 +159,15 @@ TEST_F(UpgradedPasses, InputsAreReplacedOnlyOnceAMajorityHoldsTheResult) {
   EXPECT_FALSE(topic()->has_dropped(kFirstCleanedId) || topic()->has_dropped(cleaning().next_id));
 }
 
-TEST_F(UpgradedPasses, AClaimGivesUpWhatTheCleanerWroteBeforeItsRestart) {
+TEST_F(UpgradedPasses, ATakeoverGivesUpWhatTheCleanerWroteBeforeItsRestart) {
   ASSERT_TRUE(plan());
   const Command late = staging(0, 1);
   ASSERT_TRUE(execute(late));
-  Command claim;
-  addressed(claim.mutable_claim_cleaning());
-  ASSERT_TRUE(execute(claim));
+  Command takeover;
+  addressed(takeover.mutable_take_over_cleaning());
+  ASSERT_TRUE(execute(takeover));
   EXPECT_TRUE(topic()->has_dropped(kFirstCleanedId));
-  EXPECT_FALSE(execute(claim) || execute(late) || swap());
+  EXPECT_FALSE(execute(takeover) || execute(late) || swap());
 }
 
 TEST_F(UpgradedPasses, APassEndsWhenItsOptionsInputsOrHoldersChange) {

@@ -8,16 +8,18 @@
 namespace walrus::net {
 namespace {
 
-PeerClaim claim(const PeerIdentity& caller, std::uint64_t expected) {
+PeerIntroduction introduction(const PeerIdentity& caller, std::uint64_t expected) {
   return read_hello(make_hello(caller, NodeId(expected), 0)).value();
 }
 
-ErrorCode refusal(const PeerIdentity& self, const PeerClaim& of) { return check_claim(self, of).error().code; }
+ErrorCode refusal(const PeerIdentity& self, const PeerIntroduction& of) {
+  return check_introduction(self, of).error().code;
+}
 
 TEST(PeerIdentity, AHelloComesBackAsItWasSent) {
   PeerIdentity caller = identity(7);
   caller.metadata_level = 5;
-  const PeerClaim read = read_hello(make_hello(caller, NodeId(9), 3)).value();
+  const PeerIntroduction read = read_hello(make_hello(caller, NodeId(9), 3)).value();
   EXPECT_EQ(read.identity.cluster_id, kCluster);
   EXPECT_EQ(read.identity.node_id, NodeId(7));
   EXPECT_EQ(read.identity.disk_id, identity(7).disk_id);
@@ -27,7 +29,7 @@ TEST(PeerIdentity, AHelloComesBackAsItWasSent) {
   EXPECT_EQ(read.expected_node, NodeId(9));
   EXPECT_EQ(read.channel, 3u);
   EXPECT_FALSE(read.guest());
-  EXPECT_TRUE(claim(identity(7, Uuid()), 0).guest());
+  EXPECT_TRUE(introduction(identity(7, Uuid()), 0).guest());
 }
 
 TEST(PeerIdentity, AHelloWithoutIdsOrOfAnUnknownFormatIsNotRead) {
@@ -51,23 +53,23 @@ TEST(PeerIdentity, AHelloWithoutAMetadataLevelHasTheFirst) {
 }
 
 TEST(PeerIdentity, AMemberOfTheSameClusterIsWelcome) {
-  EXPECT_TRUE(check_claim(identity(1), claim(identity(2), 1)));
-  EXPECT_TRUE(check_claim(identity(1), claim(identity(2, Uuid()), 0)));
+  EXPECT_TRUE(check_introduction(identity(1), introduction(identity(2), 1)));
+  EXPECT_TRUE(check_introduction(identity(1), introduction(identity(2, Uuid()), 0)));
 }
 
 TEST(PeerIdentity, AForeignClusterAWrongNodeAndADuplicateIdAreRefused) {
   const PeerIdentity self = identity(1);
-  EXPECT_EQ(refusal(self, claim(identity(2, Uuid(9, 9)), 1)), ErrorCode::kIdentityRefused);
-  EXPECT_EQ(refusal(self, claim(identity(2), 3)), ErrorCode::kConflict);
+  EXPECT_EQ(refusal(self, introduction(identity(2, Uuid(9, 9)), 1)), ErrorCode::kIdentityRefused);
+  EXPECT_EQ(refusal(self, introduction(identity(2), 3)), ErrorCode::kConflict);
   PeerIdentity twin = self;
   twin.boot_id = Uuid(9, 9);
-  EXPECT_EQ(refusal(self, claim(twin, 0)), ErrorCode::kIdentityRefused);
-  EXPECT_NE(check_claim(self, claim(twin, 0)).error().detail.find("copied"), std::string::npos);
-  EXPECT_EQ(refusal(self, claim(self, 0)), ErrorCode::kConflict);  // itself
-  EXPECT_EQ(refusal(identity(1, Uuid()), claim(identity(2), 1)), ErrorCode::kUnavailable);
+  EXPECT_EQ(refusal(self, introduction(twin, 0)), ErrorCode::kIdentityRefused);
+  EXPECT_NE(check_introduction(self, introduction(twin, 0)).error().detail.find("copied"), std::string::npos);
+  EXPECT_EQ(refusal(self, introduction(self, 0)), ErrorCode::kConflict);  // itself
+  EXPECT_EQ(refusal(identity(1, Uuid()), introduction(identity(2), 1)), ErrorCode::kUnavailable);
   PeerIdentity same_id = identity(1, Uuid());
   same_id.boot_id = Uuid(9, 9);
-  EXPECT_EQ(refusal(identity(1, Uuid()), claim(same_id, 0)), ErrorCode::kIdentityRefused);
+  EXPECT_EQ(refusal(identity(1, Uuid()), introduction(same_id, 0)), ErrorCode::kIdentityRefused);
 }
 
 TEST(PeerIdentity, AReplyFromAnotherClusterOrNodeIsNotAccepted) {

@@ -100,7 +100,7 @@ Status begin_cleaning(Draft& draft, Version index, const BeginCleaning& command)
   return {};
 }
 
-Status claim_cleaning(Draft& draft, const ClaimCleaning& command) {
+Status take_over_cleaning(Draft& draft, const TakeOverCleaning& command) {
   WALRUS_ASSIGN(auto partition, partition_in_pass(draft, command));
   use_next_id(cleaning_for_writing(*partition));
   draft.put_partition(std::move(partition));

@@ -9,7 +9,7 @@
 namespace walrus::metadata {
 
 Status begin_cleaning(Draft& draft, Version index, const BeginCleaning& command);
-Status claim_cleaning(Draft& draft, const ClaimCleaning& command);
+Status take_over_cleaning(Draft& draft, const TakeOverCleaning& command);
 Status stage_cleaned(Draft& draft, const StageCleaned& command);
 Status swap_cleaned(Draft& draft, const SwapCleaned& command);
 Status end_cleaning(Draft& draft, Version index, const EndCleaning& command);
