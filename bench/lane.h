@@ -41,9 +41,10 @@ class Lane {
   void greet(const Codec& codec) { out_ += codec.greeting(number_); }
   void queue(const Codec& codec, const PendingRequest& request);
   void send();
-  /// Reads once. Afterwards call take_answer() until it returns false, and repeat both while holds_input() is true.
+  /// Reads once. Afterwards call take_answer() until it returns false, and repeat both while has_buffered_input() is
+  /// true.
   void receive();
-  bool holds_input() const { return !broken() && stream_->holds_input(); }
+  bool has_buffered_input() const { return !broken() && stream_->has_buffered_input(); }
   /// The next answer and its request. An invalid reply breaks the lane.
   bool take_answer(const Codec& codec, Answer& answer, PendingRequest& request);
 

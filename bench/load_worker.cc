@@ -151,7 +151,7 @@ void LoadWorker::serve(std::size_t index, std::uint32_t events) {
         count(answer, request, now);
         if (!open_loop() && !lane.broken() && may_issue(now)) issue(index, now);
       }
-    } while (lane.holds_input());
+    } while (lane.has_buffered_input());
   }
   send(index);
 }

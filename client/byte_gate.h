@@ -20,7 +20,7 @@ class ByteGate {
     space_freed_.wait(lock, [&] { return turn == admitted_ && fits(bytes); });
     ++admitted_;
     overtaken_bytes_ = 0;
-    held_ += bytes;
+    admitted_bytes_ += bytes;
     if (admitted_ != arrived_) space_freed_.notify_all();
   }
 
@@ -33,25 +33,25 @@ class ByteGate {
       if (overtaken_bytes_ + bytes > limit_) return false;
       overtaken_bytes_ += bytes;
     }
-    held_ += bytes;
+    admitted_bytes_ += bytes;
     return true;
   }
 
   void leave(std::size_t bytes) {
     {
       const std::scoped_lock lock(mutex_);
-      held_ -= bytes;
+      admitted_bytes_ -= bytes;
     }
     space_freed_.notify_all();
   }
 
  private:
-  bool fits(std::size_t bytes) const { return held_ == 0 || held_ + bytes <= limit_; }
+  bool fits(std::size_t bytes) const { return admitted_bytes_ == 0 || admitted_bytes_ + bytes <= limit_; }
 
   const std::size_t limit_;
   std::mutex mutex_;
   std::condition_variable space_freed_;
-  std::size_t held_ = 0;
+  std::size_t admitted_bytes_ = 0;
   std::uint64_t arrived_ = 0;
   std::uint64_t admitted_ = 0;
   std::size_t overtaken_bytes_ = 0;  // bytes that overtook waiting threads since the last of them was admitted

@@ -44,7 +44,7 @@ class Stream {
   /// Bytes that send() did not report as sent, though some of them may have been.
   std::size_t committed_bytes() const { return tls_ ? tls_->committed_bytes() : 0; }
   /// There is something to receive, even if poll() does not say so.
-  bool holds_input() const { return tls_ && tls_->holds_input(); }
+  bool has_buffered_input() const { return tls_ && tls_->has_buffered_input(); }
   /// The server has closed the connection, or sent what nobody asked for.
   bool has_gone() const;
   /// Makes the kernel drop undelivered bytes when the socket is closed.

@@ -247,7 +247,7 @@ void Connection::Wire::wait(std::span<const int> also) {
     const auto left_ms = std::chrono::ceil<std::chrono::milliseconds>(left).count();
     timeout = static_cast<int>(std::clamp<std::int64_t>(left_ms, 0, 1'000'000'000));
   }
-  if (stream_ && stream_->holds_input()) return;
+  if (stream_ && stream_->has_buffered_input()) return;
   if (::poll(waiting.data(), waiting.size(), timeout) != 0 || !owed) return;
   const auto seconds = std::chrono::duration<double>(max_silence).count();
   break_off(ErrorKind::kOutcomeUnknown, fmt::format("no answer within {:g} s", seconds));

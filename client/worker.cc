@@ -34,7 +34,7 @@ class Working {
     });
     extend_leases();
     recheck_last_attempt();
-    return loop_.run([this] { return held_.empty() && calls_ == 0; });
+    return loop_.run([this] { return leased_.empty() && calls_ == 0; });
   }
 
  private:
@@ -45,12 +45,12 @@ class Working {
   };
 
   void lease_more() {
-    if (loop_.ending() || held_.size() > options_.threads) return;
+    if (loop_.ending() || leased_.size() > options_.threads) return;
     if (last_attempts_.empty()) {
       for (const std::string& partition : std::exchange(idle_partitions_, {})) {
         lease(partition, {.max_records = options_.threads, .wait = loop_.server_wait(), .busy = true});
       }
-    } else if (held_.empty() && calls_ == 0) {
+    } else if (leased_.empty() && calls_ == 0) {
       const auto& [partition, is_next] = *last_attempts_.begin();
       lease(partition, {.busy = !is_next});
     }
@@ -111,7 +111,7 @@ class Working {
     const std::scoped_lock lock(mutex_);
     for (const Record& record : *records) {
       // A new leader may lease out a record that is still being processed here.
-      const bool is_new = held_.insert_or_assign({partition, record.offset}, record.tries).second;
+      const bool is_new = leased_.insert_or_assign({partition, record.offset}, record.tries).second;
       if (is_new) jobs_.push_back({partition, {records, &record}});
     }
     more_jobs_.notify_all();
@@ -139,14 +139,14 @@ class Working {
     loop_.call([this, key] { return client_.ack(key.first, options_.group, {&key.second, 1}); },
                [this, key](const Result<void>& acknowledged) {
                  if (!acknowledged) loop_.fail(acknowledged.error());
-                 held_.erase(key);
+                 leased_.erase(key);
                  lease_more();
                });
   }
 
   /// Sends a NACK. If that fails the lease expires, with the same effect.
   void release(const Key& key) {
-    const Record lease{.offset = key.second, .tries = held_.extract(key).mapped()};
+    const Record lease{.offset = key.second, .tries = leased_.extract(key).mapped()};
     ++calls_;
     loop_.call([this, key, lease] { return client_.nack(key.first, options_.group, lease); },
                [this](const Result<void>&) {
@@ -156,7 +156,7 @@ class Working {
   }
 
   void extend_leases() {
-    for (const auto& [key, attempts] : held_) {
+    for (const auto& [key, attempts] : leased_) {
       client_.extend(key.first, options_.group, {.offset = key.second, .tries = attempts}, options_.visible);
     }
     loop_.post([this] { extend_leases(); }, std::max(options_.visible / 3, std::chrono::milliseconds(10)));
@@ -167,7 +167,7 @@ class Working {
   const Worker::Handler& handle_;
   RunLoop loop_;
   std::vector<std::string> idle_partitions_;  // partitions without a LEASE in flight
-  std::map<Key, std::uint32_t> held_;         // the attempt number of each lease, until its ACK completes
+  std::map<Key, std::uint32_t> leased_;       // the attempt number of each lease, until its ACK completes
   std::size_t calls_ = 0;                     // LEASEs and NACKs in flight
   // Partitions for which all other leasing pauses. True: the next record is at its last attempt. False: it may be.
   std::map<std::string, bool> last_attempts_;

@@ -42,7 +42,7 @@ inline constexpr auto kLingerTimeout = 2s;
 inline constexpr auto kGoodbyeTime = 100ms;  ///< at a clean stop: from the last outcome to closing connections
 inline constexpr auto kDrainTimeout = 5s;    ///< how long a clean stop waits for requests in flight
 /// How long a request waits for a reachable leader, so that its error comes within 5 s.
-inline constexpr auto kHeldRequestTimeout = 4500ms;
+inline constexpr auto kLeaderWaitTimeout = 4500ms;
 
 // Reading without GET.
 inline constexpr std::uint32_t kReadBytes = 1 * kMiB;        ///< default of bytes=
@@ -51,7 +51,7 @@ inline constexpr std::uint32_t kMaxReadRecords = 1'000'000;  ///< max and defaul
 inline constexpr auto kMaxReadWait = 300s;                   ///< the longest wait=
 inline constexpr std::size_t kWaitingReadBytes = 4 * kKiB;   ///< counted for each request that waits for records
 inline constexpr auto kGroupReadTurn = 1s;  ///< a waiting group read polls the leader for this long, then asks again
-inline constexpr auto kWatchHold = 30s;     ///< how long a WATCH request waits at the leader for new records
+inline constexpr auto kMaxWatchWait = 30s;  ///< how long a WATCH request waits at the leader for new records
 inline constexpr std::uint64_t kMaxOffset = (1ull << 63) - 1;  ///< the largest that a record batch can hold
 /// Bytes read at a time for a group; also the max size of one reply to a group read.
 inline constexpr std::size_t kGroupReadBytes = 256 * kKiB;

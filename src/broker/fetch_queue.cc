@@ -14,7 +14,7 @@ namespace walrus::broker {
 using protocol::Position;
 
 FetchQueue::FetchQueue(const QueueContext& context, std::string partition)
-    : context_(context), partition_(std::move(partition)), held_(context.loop, [this] { on_change(); }) {}
+    : context_(context), partition_(std::move(partition)), delayed_(context.loop, [this] { on_change(); }) {}
 
 void FetchQueue::add(FetchRequest request) {
   const protocol::FetchArguments arguments = request.arguments;
@@ -27,7 +27,7 @@ FetchQueue::Fetch FetchQueue::fetch_of(const Range& range, Requests requests) co
   return {.position = {.kind = Position::Kind::kOffset, .value = range.first.value()},
           .bounds = range.second,
           .requests = std::move(requests),
-          .deadline = context_.loop.now() + limits::kHeldRequestTimeout};
+          .deadline = context_.loop.now() + limits::kLeaderWaitTimeout};
 }
 
 void FetchQueue::pump() {
@@ -43,7 +43,7 @@ void FetchQueue::start(Fetch fetch) {
     auto on_resolved = [self = shared_from_this(), fetch = std::move(fetch)](const Result<Offset>& offset) mutable {
       --self->in_flight_;
       if (!offset && may_retry(Retry::kIdempotentRequest, offset.error().code))
-        return self->hold(std::move(fetch), offset.error());
+        return self->delay(std::move(fetch), offset.error());
       if (!offset) return finish(std::move(fetch.requests), fail(offset.error()));
       fetch.position = {.kind = Position::Kind::kOffset, .value = offset->value()};
       self->start(std::move(fetch));
@@ -73,9 +73,9 @@ void FetchQueue::on_read(Fetch fetch, Result<leader::TailRead> read) {
       read = fail(batches.error());
     }
   }
-  if (!read && may_retry(Retry::kReadOfRecords, read.error().code)) return hold(std::move(fetch), read.error());
+  if (!read && may_retry(Retry::kReadOfRecords, read.error().code)) return delay(std::move(fetch), read.error());
   if (!read) return finish(std::move(fetch.requests), fail(read.error()));
-  held_.retry_sooner();
+  delayed_.retry_sooner();
   const Offset from(fetch.position.value);
   if (!read->batches.empty()) return finish(std::move(fetch.requests), Fetched{.from = from, .read = *std::move(read)});
   if (from > read->end) {
@@ -89,14 +89,14 @@ void FetchQueue::on_read(Fetch fetch, Result<leader::TailRead> read) {
   finish(std::move(expired), Fetched{.from = from, .read = *std::move(read)});
 }
 
-void FetchQueue::hold(Fetch fetch, const Error& error) {
+void FetchQueue::delay(Fetch fetch, const Error& error) {
   if (ended()) return finish(std::move(fetch.requests), fail(*ended()));
   if (context_.loop.now() >= fetch.deadline) {
     return finish(std::move(fetch.requests),
                   fail(ErrorCode::kTimedOut, "no node that has the records answers: " + error.message()));
   }
-  held_.add(std::move(fetch));
-  held_.retry_later();
+  delayed_.add(std::move(fetch));
+  delayed_.retry_later();
 }
 
 void FetchQueue::wait(const Range& range, Requests requests) {
@@ -146,13 +146,13 @@ void FetchQueue::finish(Requests requests, const Result<Fetched>& result) {
 
 void FetchQueue::on_change() {
   const auto self = shared_from_this();
-  for (Fetch& fetch : held_.take_all()) start(std::move(fetch));
+  for (Fetch& fetch : delayed_.take_all()) start(std::move(fetch));
 }
 
 void FetchQueue::drop_unsent(const Error& error) {
   set_ended(error);
   for (Fetch& fetch : std::exchange(fresh_, {})) finish(std::move(fetch.requests), fail(error));
-  for (Fetch& fetch : held_.take_all()) finish(std::move(fetch.requests), fail(error));
+  for (Fetch& fetch : delayed_.take_all()) finish(std::move(fetch.requests), fail(error));
   for (auto& [range, waiting] : std::exchange(waiting_, {})) finish(std::move(waiting.requests), fail(error));
 }
 

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "broker/held_requests.h"
+#include "broker/delayed_requests.h"
 #include "broker/partition_queue.h"
 #include "broker/partition_reader.h"
 
@@ -30,7 +30,7 @@ class FetchQueue : public PartitionQueue, public std::enable_shared_from_this<Fe
   void pump() override;
   void on_change() override;
   void drop_unsent(const Error& error) override;
-  bool empty() const override { return fresh_.empty() && held_.empty() && waiting_.empty() && in_flight_ == 0; }
+  bool empty() const override { return fresh_.empty() && delayed_.empty() && waiting_.empty() && in_flight_ == 0; }
 
  private:
   using Requests = std::multimap<io::TimePoint, FetchRequest>;  // by the end of their wait
@@ -50,7 +50,7 @@ class FetchQueue : public PartitionQueue, public std::enable_shared_from_this<Fe
   Fetch fetch_of(const Range& range, Requests requests) const;
   void start(Fetch fetch);
   void on_read(Fetch fetch, Result<leader::TailRead> read);
-  void hold(Fetch fetch, const Error& error);
+  void delay(Fetch fetch, const Error& error);
   void wait(const Range& range, Requests requests);
   void on_waited(const Range& range, Result<PartitionReader::Part> part);
   /// Removes and returns the requests whose wait has timed out.
@@ -60,7 +60,7 @@ class FetchQueue : public PartitionQueue, public std::enable_shared_from_this<Fe
   QueueContext context_;
   const std::string partition_;
   std::vector<Fetch> fresh_;  // not started
-  HeldRequests<Fetch> held_;
+  DelayedRequests<Fetch> delayed_;
   std::map<Range, Waiting> waiting_;
   std::size_t in_flight_ = 0;
 };

@@ -19,7 +19,7 @@ GetQueue::GetQueue(const QueueContext& context, std::string partition, Scope sco
       waiters_(context.loop, [this] { on_change(); }) {}
 
 void GetQueue::add(Waiter waiter) {
-  waiters_.add({std::move(waiter), context_.loop.turn_time() + limits::kHeldRequestTimeout});
+  waiters_.add({std::move(waiter), context_.loop.turn_time() + limits::kLeaderWaitTimeout});
 }
 
 void GetQueue::pump() {
@@ -37,11 +37,11 @@ void GetQueue::pump() {
 
 void GetQueue::spread(const metadata::PartitionInfo& partition) {
   if (!partition_0_) partition_0_ = std::make_shared<GetQueue>(context_, partition.name, Scope::kPartition);
-  for (HeldWaiter& held : waiters_.take_all()) {
+  for (DelayedWaiter& delayed : waiters_.take_all()) {
     const PartitionWalk::Options options{.partitions = partition.topic->partitions,
                                          .first = turn_++ % partition.topic->partitions,
                                          .queue_of_0 = partition_0_};
-    std::make_shared<PartitionWalk>(context_, partition.name, options, std::move(held.waiter))->try_next_partition();
+    std::make_shared<PartitionWalk>(context_, partition.name, options, std::move(delayed.waiter))->try_next_partition();
   }
 }
 
@@ -86,11 +86,11 @@ void GetQueue::deliver(const cursors::Taken& taken, std::uint32_t requested) {
   }
 }
 
-void GetQueue::refuse(const std::vector<HeldWaiter>& held, const Error& error) {
-  for (std::size_t i = 0; i < held.size(); ++i) {
-    const Waiter& waiter = held[i].waiter;
+void GetQueue::refuse(const std::vector<DelayedWaiter>& delayed, const Error& error) {
+  for (std::size_t i = 0; i < delayed.size(); ++i) {
+    const Waiter& waiter = delayed[i].waiter;
     waiter.sink->on_taken(waiter.ticket, fail(error));
-    if (i + 1 == held.size() || held[i + 1].waiter.sink != waiter.sink) waiter.sink->flush();
+    if (i + 1 == delayed.size() || delayed[i + 1].waiter.sink != waiter.sink) waiter.sink->flush();
   }
 }
 
@@ -103,13 +103,13 @@ void GetQueue::on_change() {
 /// Clients that have disconnected must not consume records. Only requests that have waited for some time are dropped: a
 /// client that half-closes its connection may just have no more requests.
 void GetQueue::drop_closing() {
-  const io::TimePoint latest_deadline = context_.loop.now() + limits::kHeldRequestTimeout - limits::kGroupReadTurn;
+  const io::TimePoint latest_deadline = context_.loop.now() + limits::kLeaderWaitTimeout - limits::kGroupReadTurn;
   const RecordSink* last = nullptr;
   bool closing = false;
-  const std::vector<HeldWaiter> dropped = waiters_.take_if([&](const HeldWaiter& held) {
-    if (held.deadline > latest_deadline) return false;
-    if (last != held.waiter.sink.get()) {
-      last = held.waiter.sink.get();
+  const std::vector<DelayedWaiter> dropped = waiters_.take_if([&](const DelayedWaiter& delayed) {
+    if (delayed.deadline > latest_deadline) return false;
+    if (last != delayed.waiter.sink.get()) {
+      last = delayed.waiter.sink.get();
       closing = last->ending();
     }
     return closing;

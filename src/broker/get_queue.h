@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "broker/held_requests.h"
+#include "broker/delayed_requests.h"
 #include "broker/known_partition.h"
 #include "broker/partition_queue.h"
 
@@ -27,12 +27,12 @@ class GetQueue : public PartitionQueue, public std::enable_shared_from_this<GetQ
   void add_and_pump(Waiter waiter);
 
  private:
-  struct HeldWaiter {
+  struct DelayedWaiter {
     Waiter waiter;
     io::TimePoint deadline;
   };
 
-  static void refuse(const std::vector<HeldWaiter>& held, const Error& error);
+  static void refuse(const std::vector<DelayedWaiter>& delayed, const Error& error);
   void on_taken(std::uint32_t requested, Result<cursors::Taken> taken);
   void deliver(const cursors::Taken& taken, std::uint32_t requested);
   void drop_closing();
@@ -42,7 +42,7 @@ class GetQueue : public PartitionQueue, public std::enable_shared_from_this<GetQ
   const Scope scope_;
   KnownPartition partition_;
   TrafficCounter traffic_;
-  HeldRequests<HeldWaiter> waiters_;  // the waiters of the TAKE in flight come first
+  DelayedRequests<DelayedWaiter> waiters_;  // the waiters of the TAKE in flight come first
   bool taking_ = false;
   std::shared_ptr<GetQueue> partition_0_;  // if this queue serves a topic with several partitions
   std::uint32_t turn_ = 0;                 // the partition that is tried first

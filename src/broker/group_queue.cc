@@ -26,7 +26,7 @@ std::uint64_t count_of(const std::vector<protocol::OffsetSpan>& spans) {
 }  // namespace
 
 GroupQueue::GroupQueue(const QueueContext& context, std::string partition)
-    : context_(context), partition_(std::move(partition)), held_(context.loop, [this] { on_change(); }) {}
+    : context_(context), partition_(std::move(partition)), delayed_(context.loop, [this] { on_change(); }) {}
 
 void GroupQueue::add(GroupRequest request) {
   const io::TimePoint wait_until = context_.loop.now() + request.call.wait;
@@ -35,7 +35,7 @@ void GroupQueue::add(GroupRequest request) {
                .requester = std::move(request.requester),
                .number = next_number_++,
                .wait_until = wait_until,
-               .deadline = wait_until + limits::kHeldRequestTimeout};
+               .deadline = wait_until + limits::kLeaderWaitTimeout};
   next.waiters.push_back(std::move(request.done));
   std::deque<Pending>& backlog = backlogs_[next.call.group].requests;
   if (backlog.empty() || !join(backlog.back(), next)) backlog.push_back(std::move(next));
@@ -125,7 +125,7 @@ void GroupQueue::resolve(const std::string& group, const metadata::PartitionInfo
                      seek->call.offset = *offset;
                      insert(here.requests, std::move(*seek));
                    } else if (may_retry(Retry::kIdempotentRequest, offset.error().code)) {
-                     self->hold(std::move(*seek));
+                     self->delay(std::move(*seek));
                    } else {
                      finish(*seek, fail(offset.error()));
                    }
@@ -166,14 +166,14 @@ void GroupQueue::on_response(Pending request, Result<cursors::GroupResponse> res
     return send_all_later(group);
   }
   if (response) {
-    held_.retry_sooner();
+    delayed_.retry_sooner();
     return finish(request, response);
   }
   const ErrorCode code = response.error().code;
   const bool unknown = code == ErrorCode::kOutcomeUnknown;
   if (may_retry(request.call.idempotent() ? Retry::kIdempotentRequest : Retry::kAnyRequest, code)) {
     request.in_doubt |= unknown;
-    return hold(std::move(request));
+    return delay(std::move(request));
   }
   if (request.joined.empty() || unknown) return finish(request, fail(response.error()));
   split(std::move(request));
@@ -183,22 +183,22 @@ void GroupQueue::finish(const Pending& request, const Result<cursors::GroupRespo
   for (const Done& done : request.waiters) done(result);
 }
 
-void GroupQueue::hold(Pending request) {
+void GroupQueue::delay(Pending request) {
   if (context_.loop.now() >= request.deadline) return drop(request, no_leader_in_time());
-  backlogs_[request.call.group].held = true;
-  held_.add(std::move(request));
+  backlogs_[request.call.group].delayed = true;
+  delayed_.add(std::move(request));
   if (ended()) return drop_unsent(*ended());
-  held_.retry_later();
+  delayed_.retry_later();
 }
 
 void GroupQueue::on_change() {
   const auto self = shared_from_this();
-  for (Pending& request : held_.take_all()) {
+  for (Pending& request : delayed_.take_all()) {
     std::deque<Pending>& backlog = backlogs_[request.call.group].requests;
     insert(backlog, std::move(request));
   }
   for (auto& [group, backlog] : backlogs_) {
-    backlog.held = false;
+    backlog.delayed = false;
     for (Pending& request : backlog.requests) {  // after a wait, send() checks that the client is connected
       if (reads(request.call)) {
         request.call.reader = request.requester;
@@ -210,9 +210,9 @@ void GroupQueue::on_change() {
 
 void GroupQueue::drop_unsent(const Error& error) {
   set_ended(error);
-  const std::vector<Pending> held = held_.take_all();
+  const std::vector<Pending> delayed = delayed_.take_all();
   const auto backlogs = std::exchange(backlogs_, {});
-  for (const Pending& request : held) drop(request, error);
+  for (const Pending& request : delayed) drop(request, error);
   for (const auto& [group, backlog] : backlogs) {
     for (const Pending& request : backlog.requests) drop(request, error);
   }

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/held_requests.h"
+#include "broker/delayed_requests.h"
 #include "broker/partition_queue.h"
 
 namespace walrus::broker {
@@ -48,8 +48,8 @@ class GroupQueue : public PartitionQueue, public std::enable_shared_from_this<Gr
   struct Backlog {
     std::deque<Pending> requests;
     bool resolving = false;  // the offset of a SEEK is being looked up
-    bool held = false;       // a request is in held_, and goes first
-    bool blocked() const { return resolving || held; }
+    bool delayed = false;    // a request is in delayed_, and goes first
+    bool blocked() const { return resolving || delayed; }
   };
 
   static bool join(Pending& last, Pending& next);
@@ -62,13 +62,13 @@ class GroupQueue : public PartitionQueue, public std::enable_shared_from_this<Gr
   void on_response(Pending request, Result<cursors::GroupResponse> response);
   static void finish(const Pending& request, const Result<cursors::GroupResponse>& result);
   static void drop(const Pending& request, const Error& error);
-  void hold(Pending request);
+  void delay(Pending request);
   std::chrono::milliseconds left_to_wait(const Pending& request) const;
 
   QueueContext context_;
   const std::string partition_;
   std::map<std::string, Backlog, std::less<>> backlogs_;  // by group; blocked, or with requests
-  HeldRequests<Pending> held_;
+  DelayedRequests<Pending> delayed_;
   std::uint64_t next_number_ = 0;
   std::size_t in_flight_ = 0;
 };

@@ -16,7 +16,7 @@ io::Flow<Result<T>> query_leader(const QueueContext& context, std::string partit
     return io::completion<Result<T>>([&](auto done) { (context.leader.*query)(current, std::move(done)); });
   };
   WALRUS_CO_TRY(co_await await_partition(context, partition));  // the error of its barrier is not about a leader
-  auto result = co_await ask_leader<T>(context, partition, Retry::kIdempotentRequest, limits::kHeldRequestTimeout, ask);
+  auto result = co_await ask_leader<T>(context, partition, Retry::kIdempotentRequest, limits::kLeaderWaitTimeout, ask);
   if (!result && may_retry(Retry::kIdempotentRequest, result.error().code)) co_return fail(no_leader_in_time());
   co_return result;
 }

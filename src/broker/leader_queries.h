@@ -1,4 +1,4 @@
-// STATE and FENCE. Both wait for a leader for up to limits::kHeldRequestTimeout. Loop thread of the partition's shard
+// STATE and FENCE. Both wait for a leader for up to limits::kLeaderWaitTimeout. Loop thread of the partition's shard
 // only.
 #pragma once
 

@@ -10,14 +10,14 @@ namespace {
 
 void resolve_time(const QueueContext& context, const metadata::PartitionInfo& partition, std::size_t segment,
                   std::int64_t timestamp_ms, storage::OffsetDone done) {
-  const auto may_hold = [timestamp_ms](const metadata::SegmentInfo& info) {
+  const auto may_contain = [timestamp_ms](const metadata::SegmentInfo& info) {
     return info.latest_ms <= 0 || info.latest_ms >= timestamp_ms;
   };
   for (;; ++segment) {
     segment = partition.segments.skip_older(segment, timestamp_ms);
     const metadata::SegmentInfo& info = partition.segments[segment];
     if (!info.sealed()) break;
-    if (info.end == info.base || info.lost() || !may_hold(info)) continue;
+    if (info.end == info.base || info.lost() || !may_contain(info)) continue;
     auto on_found = [context, partition, segment, timestamp_ms, end = info.end,
                      done = std::move(done)](const Result<Offset>& found) mutable {
       const bool elsewhere = found && *found == end && segment + 1 < partition.segments.size();

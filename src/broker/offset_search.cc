@@ -23,7 +23,8 @@ constexpr std::size_t kScanBytes = limits::kMiB;
 constexpr auto kSearchTimeout = std::chrono::seconds(1);
 
 Found found_at(const metadata::PartitionInfo& partition, Offset offset, std::int64_t timestamp_ms = -1) {
-  return {.offset = offset, .timestamp_ms = timestamp_ms, .epoch = partition.leader_epoch(*partition.holding(offset))};
+  return {
+      .offset = offset, .timestamp_ms = timestamp_ms, .epoch = partition.leader_epoch(*partition.segment_at(offset))};
 }
 
 io::Flow<Result<Offset>> offset_of(const QueueContext& context, const metadata::PartitionInfo& partition,

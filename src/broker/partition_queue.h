@@ -1,8 +1,8 @@
-// What the queues of a partition have in common: each holds the requests of one kind that this node's clients sent,
+// What the queues of a partition have in common: each keeps the requests of one kind that this node's clients sent,
 // until the partition's leader has responded. Loop thread only.
 //
-// A request that was certainly not executed is held (held_requests.h) and retried: when the view changes and, in case
-// it does not, after a short pause. After limits::kHeldRequestTimeout its client gets kTimedOut.
+// A request that was certainly not executed is delayed (delayed_requests.h) and retried: when the view changes and, in
+// case it does not, after a short pause. After limits::kLeaderWaitTimeout its client gets kTimedOut.
 #pragma once
 
 #include <optional>
@@ -39,12 +39,12 @@ class PartitionQueue {
   virtual ~PartitionQueue() = default;
   /// Sends what can be sent.
   virtual void pump() = 0;
-  /// The view has changed: retries the held requests now.
+  /// The view has changed: retries the delayed requests now.
   virtual void on_change() = 0;
   /// Fails everything that is not in flight with `error`.
   virtual void drop_unsent(const Error& error) = 0;
-  /// Like drop_unsent(), but permanent: requests in flight get `error` too, instead of being held for a retry. Nothing
-  /// may be added afterwards, and the queue lives until nothing is in flight.
+  /// Like drop_unsent(), but permanent: requests in flight get `error` too, instead of being delayed for a retry.
+  /// Nothing may be added afterwards, and the queue lives until nothing is in flight.
   void end(const Error& error) {
     ended_ = error;
     drop_unsent(error);
@@ -53,7 +53,7 @@ class PartitionQueue {
   virtual bool empty() const = 0;
 
  protected:
-  /// The error that requests get instead of being held; none before end().
+  /// The error that requests get instead of being delayed; none before end().
   const std::optional<Error>& ended() const { return ended_; }
   /// For a queue whose drop_unsent() is permanent.
   void set_ended(const Error& error) { ended_ = error; }

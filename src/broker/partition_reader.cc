@@ -93,7 +93,7 @@ void PartitionReader::read(std::vector<PartitionRead> requests, const Bounds& bo
   read->parts.assign(requests.size(), fail(ErrorCode::kNotLeader, "no node that has the records answers"));
   const io::TimePoint now = loop_.now();
   read->wait_until = now + (stopped_ ? io::Duration(0) : std::min<io::Duration>(bounds.max_wait, limits::kMaxReadWait));
-  read->give_up_at = std::max(read->wait_until, now + limits::kHeldRequestTimeout);
+  read->give_up_at = std::max(read->wait_until, now + limits::kLeaderWaitTimeout);
   read->min_bytes = bounds.min_bytes;
   read->reader = std::move(reader);
   read->done = std::move(done);

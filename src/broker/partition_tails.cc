@@ -52,7 +52,7 @@ void PartitionTails::wait(PartitionId id, const std::string& partition, Isolatio
     remove_expired(tail.waiters);
     tail.cleanup_at = std::max(kFirstCleanupSize, 2 * tail.waiters.size());
   }
-  if (!drop_unused_.armed()) drop_unused_ = context_.loop.after(limits::kWatchHold, [this] { drop_unused(); });
+  if (!drop_unused_.armed()) drop_unused_ = context_.loop.after(limits::kMaxWatchWait, [this] { drop_unused(); });
 }
 
 void PartitionTails::on_moved(Key key) {
@@ -78,7 +78,7 @@ void PartitionTails::on_change(const ViewChange& change) {
 void PartitionTails::drop_unused() {
   for (auto& [id, tail] : tails_) remove_expired(tail.waiters);
   std::erase_if(tails_, [](const auto& entry) { return entry.second.waiters.empty(); });
-  if (!tails_.empty()) drop_unused_ = context_.loop.after(limits::kWatchHold, [this] { drop_unused(); });
+  if (!tails_.empty()) drop_unused_ = context_.loop.after(limits::kMaxWatchWait, [this] { drop_unused(); });
 }
 
 }  // namespace walrus::broker

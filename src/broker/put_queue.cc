@@ -14,7 +14,7 @@ namespace walrus::broker {
 namespace {
 /// Max batches in flight to a remote leader; more would only make each one smaller.
 constexpr std::size_t kRemoteBatchesInFlight = 4;
-constexpr auto kHeldCheckInterval = std::chrono::milliseconds(250);
+constexpr auto kDelayedCheckInterval = std::chrono::milliseconds(250);
 
 }  // namespace
 
@@ -52,7 +52,7 @@ void PutQueue::add(FinishedBatch finished) {
 
 PutBatchPtr PutQueue::fresh_batch() {
   PutBatchPtr batch = context_.put_batches.take();
-  batch->deadline = context_.loop.turn_time() + limits::kHeldRequestTimeout;
+  batch->deadline = context_.loop.turn_time() + limits::kLeaderWaitTimeout;
   return batch;
 }
 
@@ -128,7 +128,7 @@ void PutQueue::follow_options(const metadata::PartitionInfo& partition) {
 /// Clients of a throttled partition may time out, close the connection and send the same records over another one.
 /// Their old batches are dropped: they would use up the limit, and memory.
 void PutQueue::drop_abandoned() {
-  for (const PutBatchPtr& batch : ready_.take_if([](const PutBatchPtr& held) { return held->abandoned(); })) {
+  for (const PutBatchPtr& batch : ready_.take_if([](const PutBatchPtr& delayed) { return delayed->abandoned(); })) {
     if (batch->done) give_up(*batch, {ErrorCode::kUnavailable, "its client is gone"});
   }
   check_abandoned_at_ = std::max(kFirstAbandonedCheck, 2 * ready_.size());
@@ -146,7 +146,7 @@ void PutQueue::send(const metadata::PartitionInfo& partition, PutBatchPtr batch)
   throttle_.charge(batch->sent_bytes);
   // So far the batch has waited for the throttle, not for a leader: the deadline starts again.
   if (!std::exchange(batch->sent, true) && throttle_.has_limit()) {
-    batch->deadline = std::max(batch->deadline, context_.loop.turn_time() + limits::kHeldRequestTimeout);
+    batch->deadline = std::max(batch->deadline, context_.loop.turn_time() + limits::kLeaderWaitTimeout);
   }
   const leader::StreamPosition position = next_;
   ++next_.sequence;
@@ -156,7 +156,7 @@ void PutQueue::send(const metadata::PartitionInfo& partition, PutBatchPtr batch)
     if (!context_.leader.local(partition)) {
       batch->sent_to = {partition.id, partition.last().leader, partition.last().epoch, position};
     }
-    watch_held();
+    watch_delayed();
   }
   const PutBatch& sent = *batch;
   context_.leader.append(partition, sent.bytes, sent.conditions, position,
@@ -209,13 +209,13 @@ void PutQueue::ask_for_outcome(PutBatchPtr batch) {
                                   });
 }
 
-void PutQueue::watch_held() {
-  if (held_check_.armed()) return;
-  held_check_ = context_.loop.after(kHeldCheckInterval, [this] {
+void PutQueue::watch_delayed() {
+  if (delayed_check_.armed()) return;
+  delayed_check_ = context_.loop.after(kDelayedCheckInterval, [this] {
     if (awaiting_outcome_ == 0) return;
     if (open_batch_) close_open_batch();
     drop_expired();
-    watch_held();
+    watch_delayed();
   });
 }
 
@@ -266,7 +266,7 @@ void PutQueue::send_refused_again() {
 void PutQueue::drop_expired() {
   if (waits_for_throttle_or_wal()) return;
   const io::TimePoint now = context_.loop.now();
-  if (now < stored_at_ + limits::kHeldRequestTimeout) return;
+  if (now < stored_at_ + limits::kLeaderWaitTimeout) return;
   std::set<ProducerId> unordered;
   const auto expire = [&](PutBatch& batch) {
     give_up(batch, no_leader_in_time());

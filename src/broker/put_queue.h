@@ -20,7 +20,7 @@
 #include <string>
 #include <vector>
 
-#include "broker/held_requests.h"
+#include "broker/delayed_requests.h"
 #include "broker/known_partition.h"
 #include "broker/partition_queue.h"
 #include "broker/put_batch.h"
@@ -54,7 +54,7 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   void on_response(PutBatchPtr batch, Result<Offset> first);
   void ask_for_outcome(PutBatchPtr batch);
   /// While a batch waits for its outcome, makes the batches behind it time out as usual.
-  void watch_held();
+  void watch_delayed();
   void send_refused_again();
   void drop_expired();
   void follow_options(const metadata::PartitionInfo& partition);
@@ -69,12 +69,12 @@ class PutQueue : public PartitionQueue, public std::enable_shared_from_this<PutQ
   TrafficCounter traffic_;
   std::uint64_t segment_entries_;  // no batch has more records
   storage::BatchBuilder open_;
-  PutBatchPtr open_batch_;            // for the records in open_; null while there are none
-  HeldRequests<PutBatchPtr> ready_;   // complete, in order, not sent or to be sent again
-  std::vector<PutBatchPtr> refused_;  // certainly not executed; sent again before ready_
+  PutBatchPtr open_batch_;              // for the records in open_; null while there are none
+  DelayedRequests<PutBatchPtr> ready_;  // complete, in order, not sent or to be sent again
+  std::vector<PutBatchPtr> refused_;    // certainly not executed; sent again before ready_
   std::size_t in_flight_ = 0;
   std::size_t awaiting_outcome_ = 0;  // batches in flight that have an outcome_wait
-  io::Timer held_check_;
+  io::Timer delayed_check_;
   std::uint32_t min_insync_ = 1;
   leader::StreamPosition next_;  // of the next batch to send
   Epoch epoch_;                  // of the leader that the stream goes to

@@ -25,7 +25,7 @@ leader::TailReadDone adding_aborted(sealed::SealedReader& reader, PartitionId pa
 /// `marks` may reach past the segment.
 void read_sealed_up_to(sealed::SealedReader& reader, const metadata::PartitionInfo& partition, Offset from,
                        std::size_t bytes, Isolation isolation, Watermarks marks, leader::TailReadDone done) {
-  const metadata::SegmentInfo& segment = *partition.holding(from);
+  const metadata::SegmentInfo& segment = *partition.segment_at(from);
   marks.high = segment.end;
   marks.last_stable = std::min(marks.last_stable, segment.end);
   const Offset end = marks.readable_end(isolation);
@@ -42,7 +42,7 @@ void read_as_listed(const QueueContext& context, const metadata::PartitionInfo& 
                     std::size_t bytes, Isolation isolation, leader::TailReadDone done) {
   const bool committed = isolation == Isolation::kReadCommitted;
   if (committed) done = adding_aborted(context.reader, partition.id, std::move(done));
-  if (!partition.holding(from)->sealed()) {
+  if (!partition.segment_at(from)->sealed()) {
     return context.leader.read(partition, from, bytes, isolation, std::move(done));
   }
   const Offset stable_base = context.metadata.view()->stable_base(partition);
@@ -69,7 +69,7 @@ void read_partition(const QueueContext& context, const metadata::PartitionInfo& 
       [context, partition, from, bytes, isolation, done = std::move(done)](const Status& renewed) mutable {
         if (!renewed) return done(fail(renewed.error()));
         const metadata::PartitionPtr now = context.metadata.view()->find_partition(partition.id);
-        if (!now || now->has_dropped(partition.holding(from)->id)) {
+        if (!now || now->has_dropped(partition.segment_at(from)->id)) {
           return done(fail(ErrorCode::kUnavailable, "the segment was cleaned or deleted meanwhile"));
         }
         read_as_listed(context, partition, from, bytes, isolation, std::move(done));

@@ -165,7 +165,7 @@ void ShardRead::read(std::uint32_t index, const metadata::PartitionPtr& partitio
 void ShardRead::on_read(std::uint32_t index, const metadata::PartitionInfo& partition, Offset from,
                         Result<leader::TailRead>& read) {
   const PartitionFetch::Added added =
-      partitions_[index].add(read, partition, *partition.holding(from), bounds_.isolation, part_of(index));
+      partitions_[index].add(read, partition, *partition.segment_at(from), bounds_.isolation, part_of(index));
   bytes_read_ += added.bytes;
   if (added.has_more) to_poll_.push_front(index);
 }
@@ -196,7 +196,7 @@ void ShardRead::end_pass() {
 bool ShardRead::poll_cold(std::uint32_t index, const metadata::View& view, const metadata::PartitionPtr& partition) {
   PartitionFetch& fetch = partitions_[index];
   if (!bounds_.skips_cold && bytes_read_ == 0) return false;
-  const metadata::SegmentInfo& segment = *partition->holding(fetch.from);
+  const metadata::SegmentInfo& segment = *partition->segment_at(fetch.from);
   if (!context().reader.is_cold(segment)) return false;
   if (sealed::ColdSource* const bucket = context().reader.cold_source()) {
     fetch.downloading = bucket->must_wait(segment, fetch.from, [weak = weak_from_this(), index] {

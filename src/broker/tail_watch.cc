@@ -33,7 +33,7 @@ void TailWatch::send_query() {
   in_flight_ = true;
   query_epoch_ = partition->last().epoch;
   query_beyond_ = beyond_;
-  context_.leader.await_end(*partition, isolation_, beyond_, limits::kWatchHold,
+  context_.leader.await_end(*partition, isolation_, beyond_, limits::kMaxWatchWait,
                             [weak = weak_from_this(), query = ++query_](const Result<Watermarks>& marks) {
                               if (const auto self = weak.lock()) self->on_response(query, marks);
                             });

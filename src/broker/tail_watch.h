@@ -1,6 +1,6 @@
 // Tells the readers that wait at the end of a partition when it has more records. The leader of the open segment, here
 // or on another node, is sent one query (WATCH) for all readers of this node; it responds when the readable end
-// moves, or after limits::kWatchHold, and is then asked again. Nothing is asked while no reader waits.
+// moves, or after limits::kMaxWatchWait, and is then asked again. Nothing is asked while no reader waits.
 //
 // Failure: when a leader is lost the next one is asked, after a change of the view or a pause. Loop thread only.
 #pragma once

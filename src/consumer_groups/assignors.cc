@@ -28,11 +28,11 @@ class Pool {
   void add(const SubscribedTopic& topic, const Assignments& before) {
     std::vector<bool> kept(topic.partitions);
     for (const std::size_t member : topic.subscribers) {
-      std::vector<TopicPartition>& held = held_[member];
+      std::vector<TopicPartition>& assigned = assigned_[member];
       for (const TopicPartition& partition : partitions_in(before[member], topic.id)) {
         if (partition.index >= topic.partitions || kept[partition.index]) continue;
         kept[partition.index] = true;
-        held.push_back(partition);
+        assigned.push_back(partition);
         ++loads_[member];
       }
     }
@@ -44,7 +44,7 @@ class Pool {
   void assign_free() {
     // A member gives away its last partitions. Sorting by index first spreads these over all its topics.
     const auto index_first = [](const TopicPartition& one) { return std::pair(one.index, one.topic); };
-    for (auto& [member, held] : held_) std::ranges::sort(held, {}, index_first);
+    for (auto& [member, assigned] : assigned_) std::ranges::sort(assigned, {}, index_first);
     rank_members();
     for (const TopicPartition& partition : std::exchange(free_, {})) give_to_lightest(partition);
   }
@@ -56,34 +56,34 @@ class Pool {
       const auto [load, member] = *by_load_.rbegin();
       if (load < by_load_.begin()->first + 2) return moved;
       by_load_.erase({load, member});
-      std::vector<TopicPartition>& held = held_[member];
-      if (held.empty()) continue;
-      give_to_lightest(held.back());
-      held.pop_back();
+      std::vector<TopicPartition>& assigned = assigned_[member];
+      if (assigned.empty()) continue;
+      give_to_lightest(assigned.back());
+      assigned.pop_back();
       by_load_.emplace(--loads_[member], member);
       moved = true;
     }
   }
 
   void add_to(Assignments& assignments) const {
-    for (const auto& [member, held] : held_) {
-      assignments[member].insert(assignments[member].end(), held.begin(), held.end());
+    for (const auto& [member, assigned] : assigned_) {
+      assignments[member].insert(assignments[member].end(), assigned.begin(), assigned.end());
     }
   }
 
  private:
   void rank_members() {
     by_load_.clear();
-    for (const auto& [member, held] : held_) by_load_.emplace(loads_[member], member);
+    for (const auto& [member, assigned] : assigned_) by_load_.emplace(loads_[member], member);
   }
   void give_to_lightest(TopicPartition partition) {
     const std::size_t member = by_load_.extract(by_load_.begin()).value().second;
-    held_[member].push_back(partition);
+    assigned_[member].push_back(partition);
     by_load_.emplace(++loads_[member], member);
   }
 
   std::vector<std::size_t>& loads_;
-  std::map<std::size_t, std::vector<TopicPartition>> held_;  // by subscriber
+  std::map<std::size_t, std::vector<TopicPartition>> assigned_;  // by subscriber
   std::vector<TopicPartition> free_;
   std::set<std::pair<std::size_t, std::size_t>> by_load_;  // load and member
 };

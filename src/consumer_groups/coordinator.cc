@@ -22,7 +22,7 @@ constexpr auto kIdleTimeWhenFull = 1s;
 constexpr const char* kNoMemoryForMembers =
     "this client has its share of the coordinator's memory for groups: close members, or subscribe to less";
 
-struct HeldResponse {
+struct DelayedResponse {
   std::uint64_t revision;  // of the members that must be recorded first
   Membership::PendingResponse send;
 };
@@ -41,7 +41,7 @@ struct Coordinator::Group {
   std::optional<std::uint64_t> recorded;           // revision of the members stored in the metadata
   bool recorded_too_early = false;                 // at a metadata level that stores no members
   bool recording = false;
-  std::vector<HeldResponse> responses;
+  std::vector<DelayedResponse> responses;
   io::TimePoint used;
   io::Timer timer;
   io::TimePoint timer_at;
@@ -167,7 +167,7 @@ void Coordinator::unload(const std::string& name) {
   const std::unique_ptr<Group> group = std::move(found->second);
   groups_.erase(found);
   group->members.fail_waiting(GroupError::kNotCoordinator);
-  for (HeldResponse& response : group->responses) response.send(GroupError::kNotCoordinator);
+  for (DelayedResponse& response : group->responses) response.send(GroupError::kNotCoordinator);
   for (Membership::PendingResponse& send : group->members.take_responses()) send(GroupError::kNotCoordinator);
   for (Work& work : group->waiting) work(nullptr, GroupError::kNotCoordinator);
 }
@@ -181,13 +181,13 @@ void Coordinator::flush_responses(Group& group) {
   }
   set_timer(group);
   // A response waits only for its own revision: a large group may always have a later change that is not recorded.
-  const auto held =
+  const auto first_waiting =
       std::ranges::find_if(group.responses, [&](const auto& one) { return one.revision > group.recorded; });
-  std::vector<HeldResponse> ready(std::move_iterator(group.responses.begin()), std::move_iterator{held});
-  group.responses.erase(group.responses.begin(), held);
+  std::vector<DelayedResponse> ready(std::move_iterator(group.responses.begin()), std::move_iterator{first_waiting});
+  group.responses.erase(group.responses.begin(), first_waiting);
   const bool can_store_now = group.recorded_too_early && metadata_.view()->level() >= metadata::kStoredMembersLevel;
   if (!group.recording && (group.recorded != group.members.revision() || can_store_now)) record(group);
-  for (HeldResponse& response : ready) response.send(GroupError::kNone);
+  for (DelayedResponse& response : ready) response.send(GroupError::kNone);
 }
 
 void Coordinator::record(Group& group) {
@@ -213,7 +213,7 @@ void Coordinator::record(Group& group) {
       return flush_responses(recorded);
     }
     // The members retry, which records the group again.
-    for (HeldResponse& response : std::exchange(recorded.responses, {})) response.send(error);
+    for (DelayedResponse& response : std::exchange(recorded.responses, {})) response.send(error);
   };
   const bool stores = !group.recorded_too_early && group.members.size() > 0;
   const std::string members = stores ? group.members.to_message().SerializeAsString() : std::string();

@@ -3,18 +3,18 @@
 namespace walrus::consumer_groups {
 namespace {
 
-std::size_t held_by(const auto& held, const auto& holder) {
-  const auto found = held.find(holder);
-  return found == held.end() ? 0 : found->second;
+std::size_t charged_to(const auto& charges, const auto& payer) {
+  const auto found = charges.find(payer);
+  return found == charges.end() ? 0 : found->second;
 }
 
 }  // namespace
 
 void GroupBudget::Charge::resize(std::size_t bytes) {
   if (bytes == bytes_) return;
-  const auto update = [&](auto& held, const auto& key) {
-    held[key] += bytes - bytes_;
-    if (held[key] == 0) held.erase(key);
+  const auto update = [&](auto& charges, const auto& key) {
+    charges[key] += bytes - bytes_;
+    if (charges[key] == 0) charges.erase(key);
   };
   update(budget_.by_source_, sender_.source);
   update(budget_.by_connection_, sender_.connection);
@@ -30,12 +30,13 @@ void GroupBudget::Charge::transfer_to(const Sender& sender) {
 }
 
 bool GroupBudget::is_own_excess(const Sender& sender, std::size_t growth, const Charge* group) const {
-  const bool holds_group = group != nullptr && group->sender_.connection == sender.connection;
-  return fits_without(held_by(by_connection_, sender.connection) - (holds_group ? group->bytes_ : 0), sender, growth);
+  const bool has_group = group != nullptr && group->sender_.connection == sender.connection;
+  return fits_without(charged_to(by_connection_, sender.connection) - (has_group ? group->bytes_ : 0), sender, growth);
 }
 
 bool GroupBudget::fits_without(std::size_t forgiven, const Sender& sender, std::size_t growth) const {
-  const std::size_t counted = total_ + held_by(by_source_, sender.source) + held_by(by_connection_, sender.connection);
+  const std::size_t counted =
+      total_ + charged_to(by_source_, sender.source) + charged_to(by_connection_, sender.connection);
   return counted - forgiven + 3 * growth <= kCapacity + (growth <= kSmallGrowth ? kReserve : 0);
 }
 

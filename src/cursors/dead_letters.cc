@@ -19,7 +19,7 @@ constexpr auto kRetryMoveDelay = std::chrono::seconds(1);
 constexpr std::size_t kMaxMovedAtOnce = 16;  // each may be a record of the largest size
 // A queue logs at most one line of each kind in these times.
 constexpr auto kDropLineInterval = std::chrono::seconds(10);
-constexpr auto kHoldLineInterval = std::chrono::minutes(1);
+constexpr auto kPostponedLineInterval = std::chrono::minutes(1);
 constexpr std::size_t kMaxLoggedOffsets = 20;
 }  // namespace
 
@@ -35,7 +35,7 @@ void DeadLetters::move_all() {
   // Starts after the record that was started last, so that a record that cannot be moved does not block the others.
   std::ranges::rotate(dead, std::ranges::upper_bound(dead, last_started_, {}, &Letter::offset));
   if (const Status allowed = dead.empty() ? Status() : check_allowed(); !allowed) {
-    hold(allowed.error());
+    postpone(allowed.error());
     dead.clear();
   }
   for (const Letter& letter : dead) {
@@ -102,7 +102,7 @@ void DeadLetters::finish(Offset record, std::uint64_t generation, const Status& 
   if (group_.record().generation() != generation) return retry_later(record);
   if (appended) return on_done(record, false);
   moving_.erase(record);
-  hold(appended.error());
+  postpone(appended.error());
 }
 
 void DeadLetters::on_done(Offset record, bool dropped) {
@@ -121,11 +121,11 @@ void DeadLetters::retry_later(Offset record) {
   group_.context().call_at(group_.context().loop.now() + kRetryMoveDelay);
 }
 
-void DeadLetters::hold(const Error& cause) {
+void DeadLetters::postpone(const Error& cause) {
   const io::TimePoint now = group_.context().loop.now();
   group_.context().call_at(now + kRetryMoveDelay);
-  if (now < next_hold_line_) return;
-  next_hold_line_ = now + kHoldLineInterval;
+  if (now < next_postponed_line_) return;
+  next_postponed_line_ = now + kPostponedLineInterval;
   log::warn("{} keeps dead letters that it cannot move to {}, and tries again: {}", describe_queue(),
             queue_.settings().dead_topic, cause.message());
 }

@@ -43,7 +43,7 @@ class DeadLetters {
   void on_done(Offset record, bool dropped);
   void retry_later(Offset record);
   /// Logs why dead letters stay in the queue, and tries again later.
-  void hold(const Error& cause);
+  void postpone(const Error& cause);
   void log_dropped();
   /// For the log.
   std::string describe_queue() const;
@@ -55,7 +55,7 @@ class DeadLetters {
   std::uint64_t dropped_ = 0;            // dropped records that are not logged yet
   std::vector<Offset> dropped_offsets_;  // the offsets of the first of those records
   io::TimePoint next_drop_line_;
-  io::TimePoint next_hold_line_;
+  io::TimePoint next_postponed_line_;
 };
 
 }  // namespace walrus::cursors

@@ -116,7 +116,7 @@ Status apply_acknowledgements(WorkQueue& queue, const ShareArguments& share, std
   using enum Acknowledgement::Type;
   const Offset start = queue.offset();
   for (const Acknowledgement& one : share.acknowledgements) {
-    if (queue.holds(share.holder.member, std::max(one.first, start), one.last + 1)) continue;
+    if (queue.is_leased_to(share.holder.member, std::max(one.first, start), one.last + 1)) continue;
     return fail(ErrorCode::kConflict,
                 fmt::format("the member does not have all records from {} to {} on lease", one.first, one.last));
   }

@@ -220,7 +220,7 @@ void WorkQueue::reject(Offset offset) {
   }
 }
 
-bool WorkQueue::holds(std::uint64_t member, Offset begin, Offset end) const {
+bool WorkQueue::is_leased_to(std::uint64_t member, Offset begin, Offset end) const {
   for (auto lease = leases_.find(begin); begin < end; begin += 1, ++lease) {
     if (lease == leases_.end() || lease->first != begin || lease->second.holder.member != member) return false;
   }
@@ -228,12 +228,12 @@ bool WorkQueue::holds(std::uint64_t member, Offset begin, Offset end) const {
 }
 
 bool WorkQueue::release(metadata::LeaseHolder holder, std::int64_t due_ms) {
-  std::vector<Offset> held;
+  std::vector<Offset> leased;
   for (const auto& [offset, lease] : leases_) {
-    if (holder.session == 0 ? lease.holder.member == holder.member : lease.holder == holder) held.push_back(offset);
+    if (holder.session == 0 ? lease.holder.member == holder.member : lease.holder == holder) leased.push_back(offset);
   }
-  for (const Offset offset : held) nack(offset, 0, due_ms);
-  return !held.empty();
+  for (const Offset offset : leased) nack(offset, 0, due_ms);
+  return !leased.empty();
 }
 
 bool WorkQueue::expire(std::int64_t now_ms) {

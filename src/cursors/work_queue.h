@@ -72,7 +72,7 @@ class WorkQueue {
   /// Makes a record that is on lease a dead letter.
   void reject(Offset offset);
   /// The member has all records from `begin` up to `end` on lease.
-  bool holds(std::uint64_t member, Offset begin, Offset end) const;
+  bool is_leased_to(std::uint64_t member, Offset begin, Offset end) const;
   /// Turns the holder's leases into failures; with session 0, the leases of all sessions of its member. True if there
   /// were any.
   bool release(metadata::LeaseHolder holder, std::int64_t due_ms);

@@ -66,7 +66,7 @@ io::Flow<Status> TopicLog::sync_wal() {
 io::Flow<> TopicLog::roll_full_segment() {
   if (!usable() || !must_roll()) co_return;  // another change was faster
   if (const Status rolled = co_await roll(); !rolled) {
-    fail_held(rolled.error());
+    fail_delayed(rolled.error());
   } else {
     start_retention([](const Status&) {});
   }
@@ -136,7 +136,7 @@ io::Flow<> TopicLog::trim_before(Offset before, io::Done done) {
                                    .open_base = last_segment().base,
                                    .open_end = open.end(),
                                    .logged_end = open.logged_end(),
-                                   .appending = !held_.empty()},
+                                   .appending = !delayed_.empty()},
                                   before);
   done(can_move_start(plan.last) ? co_await execute(plan) : Status());
 }
@@ -213,7 +213,7 @@ io::Flow<> TopicLog::apply_retention(io::Done done) {
 /// Only retention by time ends the open segment: a limit by bytes or records may need all that the segment has.
 bool TopicLog::open_segment_expired() const {
   const Segment& open = segments_.back();
-  return open.stored->end() != open.base && is_expired(age_ms(open), retention_) && held_.empty();
+  return open.stored->end() != open.base && is_expired(age_ms(open), retention_) && delayed_.empty();
 }
 
 Offset TopicLog::retained_from() const {
@@ -269,7 +269,7 @@ io::Flow<> TopicLog::remove_topic(io::Done done) {
   clock_.cancel();
   const Error gone{ErrorCode::kTopicNotFound, {}};
   for (InFlight& batch : std::exchange(in_flight_, {})) context_.finished(*batch.batch, fail(gone));
-  fail_held(gone);
+  fail_delayed(gone);
   if (last_segment().stored != nullptr) last_segment().stored->watch({});
   for (Segment& segment : segments_) {
     delete_files(segment);

@@ -119,7 +119,7 @@ void TopicLog::take(StagedBatchPtr batch) {
     context_.release(batch);
     return context_.finished(*batch, fail(ErrorCode::kUnavailable, "a batch before this one has failed"));
   }
-  held_.push_back(std::move(batch));
+  delayed_.push_back(std::move(batch));
   pump();
 }
 
@@ -130,16 +130,16 @@ bool TopicLog::must_roll() const {
 }
 
 void TopicLog::pump() {
-  if (held_.empty() || awaiting_slot_ || roll_is_due()) return;
-  if (const Status status = usable(); !status) return fail_held(status.error());
+  if (delayed_.empty() || awaiting_slot_ || roll_is_due()) return;
+  if (const Status status = usable(); !status) return fail_delayed(status.error());
   if (must_roll()) return add_change({.flow = roll_full_segment(), .rolls = true});
-  append_held();
+  append_delayed();
 }
 
-void TopicLog::append_held() {
+void TopicLog::append_delayed() {
   Segment& last = last_segment();
-  while (!held_.empty() && !must_roll()) {
-    StagedBatch& staged = *held_.front();
+  while (!delayed_.empty() && !must_roll()) {
+    StagedBatch& staged = *delayed_.front();
     // The batch is already encoded if the WAL's queue was full at the last attempt.
     if (staged.finished.empty()) {
       WALRUS_ASSERT(staged.base == last.stored->end());
@@ -156,12 +156,12 @@ void TopicLog::append_held() {
       });
       return;
     }
-    if (!appended) return fail_held(appended.error());
+    if (!appended) return fail_delayed(appended.error());
     staged.finished = {};
     last.newest_ms = context_.loop.wall_ms();
     last.newest_at = context_.loop.turn_time();
-    StagedBatchPtr batch = std::move(held_.front());
-    held_.pop_front();
+    StagedBatchPtr batch = std::move(delayed_.front());
+    delayed_.pop_front();
     context_.release(batch);
     if (batch->awaited) {
       in_flight_.push_back({last.stored->end(), std::move(batch)});
@@ -170,12 +170,12 @@ void TopicLog::append_held() {
     }
   }
   if (retention_.time_ms > 0 && !clock_.armed()) watch_clock();
-  if (!held_.empty()) return pump();
+  if (!delayed_.empty()) return pump();
   run_when_appended();
 }
 
 void TopicLog::when_appended(io::Task task) {
-  if (held_.empty() || all_readable()) return task();
+  if (delayed_.empty() || all_readable()) return task();
   when_appended_.push_back(std::move(task));
 }
 
@@ -197,12 +197,12 @@ void TopicLog::on_changed() {
   if (changing_.in_flight() && all_durable()) can_proceed_.send();
 }
 
-void TopicLog::fail_held(const Error& error) {
+void TopicLog::fail_delayed(const Error& error) {
   ++generation_;
   const storage::Segment* open = last_segment().stored;
   const Offset end = open == nullptr ? last_segment().base : open->status() ? open->end() : safe_end();
   context_.staging.fail_topic(staging, next_after(end), end, error);
-  for (StagedBatchPtr& batch : std::exchange(held_, {})) {
+  for (StagedBatchPtr& batch : std::exchange(delayed_, {})) {
     context_.release(batch);
     context_.finished(*batch, fail(error));
   }
@@ -212,11 +212,11 @@ void TopicLog::fail_held(const Error& error) {
 /// The open segment has failed: it keeps its durable records and accepts no more.
 void TopicLog::fail_all(const Error& error) {
   const Offset end = safe_end();
-  if (in_flight_.empty() && held_.empty() && last_segment().stored->end() == end) return;
+  if (in_flight_.empty() && delayed_.empty() && last_segment().stored->end() == end) return;
   ++generation_;
   context_.staging.fail_topic(staging, next_after(end), last_segment().stored->end(), error);
   for (InFlight& batch : std::exchange(in_flight_, {})) context_.finished(*batch.batch, fail(error));
-  for (StagedBatchPtr& batch : std::exchange(held_, {})) {
+  for (StagedBatchPtr& batch : std::exchange(delayed_, {})) {
     context_.release(batch);
     context_.finished(*batch, fail(error));
   }

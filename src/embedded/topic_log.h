@@ -143,9 +143,9 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
 
   void pump();
   bool must_roll() const;
-  void append_held();
+  void append_delayed();
   void on_changed();
-  void fail_held(const Error& error);
+  void fail_delayed(const Error& error);
   void fail_all(const Error& error);
   void run_when_appended();
 
@@ -185,7 +185,7 @@ class TopicLog : public std::enable_shared_from_this<TopicLog> {
   Offset start_;
   catalog::Retention retention_;
   std::vector<Segment> segments_;  // never empty once open; the last one is appended to
-  std::deque<StagedBatchPtr> held_;
+  std::deque<StagedBatchPtr> delayed_;
   std::deque<InFlight> in_flight_;
   std::optional<Error> unusable_;  // set if the topic's end is unknown: nothing can be appended
   bool awaiting_slot_ = false;

@@ -311,7 +311,7 @@ void ShareRequest::add_acquired(const Key& key, const metadata::PartitionInfo& p
     session_->deliveries().add({key, range.first, range.last}, context_.loop.now(),
                                std::chrono::milliseconds(result.lease_ms), result.last_attempt);
   }
-  const metadata::SegmentInfo* const segment = partition.holding(result.first);  // one read stays in one segment
+  const metadata::SegmentInfo* const segment = partition.segment_at(result.first);  // one read stays in one segment
   part.records.batches = broker::sent_batches(
       {.batches = result.batches,
        .epochs =

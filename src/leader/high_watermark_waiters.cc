@@ -5,11 +5,12 @@
 
 namespace walrus::leader {
 
-void HighWatermarkWaiters::add(Isolation isolation, Offset beyond, io::Duration hold, const Watermarks& now,
+void HighWatermarkWaiters::add(Isolation isolation, Offset beyond, io::Duration max_wait, const Watermarks& now,
                                WatermarksDone done) {
   now_ = now;
-  if (now.readable_end(isolation) > beyond || hold <= io::Duration(0)) return done(now);
-  waiting_.push_back({.isolation = isolation, .beyond = beyond, .until = loop_.now() + hold, .done = std::move(done)});
+  if (now.readable_end(isolation) > beyond || max_wait <= io::Duration(0)) return done(now);
+  waiting_.push_back(
+      {.isolation = isolation, .beyond = beyond, .until = loop_.now() + max_wait, .done = std::move(done)});
   arm();
 }
 

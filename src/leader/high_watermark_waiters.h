@@ -21,8 +21,8 @@ class HighWatermarkWaiters {
  public:
   explicit HighWatermarkWaiters(io::Loop& loop) : loop_(loop) {}
 
-  /// `done` runs once the readable end is past `beyond`, or after the timeout `hold`.
-  void add(Isolation isolation, Offset beyond, io::Duration hold, const Watermarks& now, WatermarksDone done);
+  /// `done` runs once the readable end is past `beyond`, or after `max_wait`.
+  void add(Isolation isolation, Offset beyond, io::Duration max_wait, const Watermarks& now, WatermarksDone done);
   void moved(const Watermarks& now);
   void end(const Error& error);
   bool empty() const { return waiting_.empty(); }

@@ -140,10 +140,10 @@ void LeaderClient::append(const metadata::PartitionInfo& partition, const std::s
     // lose them.
     const bool keep = batch.use_count() > 1 || conditions.conditional() || conditions.outcome_wait > io::Duration(0);
     // A leader that ends within append() runs `done` at once, which may free or reuse `batch`.
-    const std::shared_ptr<std::string> held = batch;  // NOLINT(performance-unnecessary-copy-initialization)
-    std::string bytes = keep ? *held : std::move(*held);
+    const std::shared_ptr<std::string> shared = batch;  // NOLINT(performance-unnecessary-copy-initialization)
+    std::string bytes = keep ? *shared : std::move(*shared);
     const Status appended = (*leader)->append(bytes, conditions, done);
-    if (!keep) *held = std::move(bytes);  // unchanged after an error, else empty memory to reuse
+    if (!keep) *shared = std::move(bytes);  // unchanged after an error, else empty memory to reuse
     if (!appended) done(fail(appended.error()));
     return;
   }
@@ -241,18 +241,18 @@ void LeaderClient::read(const metadata::PartitionInfo& partition, Offset from, s
 }
 
 void LeaderClient::await_end(const metadata::PartitionInfo& partition, Isolation isolation, Offset beyond,
-                             io::Duration hold, WatermarksDone done) {
+                             io::Duration max_wait, WatermarksDone done) {
   ask<peer::Watch>(
       partition, peer::WATCH, std::move(done),
       [&](PartitionLeader& leader, WatermarksDone moved) {
-        leader.reads().await_end(isolation, beyond, hold, std::move(moved));
+        leader.reads().await_end(isolation, beyond, max_wait, std::move(moved));
       },
       [&](peer::Watch& request) {
         request.set_beyond(beyond.value());
         request.set_read_committed(isolation == Isolation::kReadCommitted);
-        request.set_hold_ms(static_cast<std::uint32_t>(hold / std::chrono::milliseconds(1)));
+        request.set_max_wait_ms(static_cast<std::uint32_t>(max_wait / std::chrono::milliseconds(1)));
       },
-      watermarks_from, hold + limits::kCallTimeout);
+      watermarks_from, max_wait + limits::kCallTimeout);
 }
 
 void LeaderClient::group(const metadata::PartitionInfo& partition, cursors::GroupCall call, cursors::GroupDone done) {

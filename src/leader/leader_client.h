@@ -61,7 +61,7 @@ class LeaderClient {
   void state(const metadata::PartitionInfo& partition, StateDone done);  ///< with this node's view
   void read(const metadata::PartitionInfo& partition, Offset from, std::size_t max_bytes, Isolation isolation,
             TailReadDone done);
-  void await_end(const metadata::PartitionInfo& partition, Isolation isolation, Offset beyond, io::Duration hold,
+  void await_end(const metadata::PartitionInfo& partition, Isolation isolation, Offset beyond, io::Duration max_wait,
                  WatermarksDone done);
   void find_end(const metadata::PartitionInfo& partition, Isolation isolation, storage::OffsetDone done);
   void group(const metadata::PartitionInfo& partition, cursors::GroupCall call, cursors::GroupDone done);

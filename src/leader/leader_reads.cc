@@ -157,10 +157,10 @@ void LeaderReads::read_up_to_end(Offset from, std::size_t max_bytes, Isolation i
                 });
 }
 
-void LeaderReads::await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done) {
+void LeaderReads::await_end(Isolation isolation, Offset beyond, io::Duration max_wait, WatermarksDone done) {
   if (owner_.sealing_or_retired()) return done(fail(ErrorCode::kNotLeader));
   if (Status served = serves(isolation); !served) return done(fail(served.error()));
-  waiters_.add(isolation, beyond, hold, watermarks(), std::move(done));
+  waiters_.add(isolation, beyond, max_wait, watermarks(), std::move(done));
 }
 
 void LeaderReads::find_end(Isolation isolation, storage::OffsetDone done) {
@@ -198,7 +198,7 @@ void LeaderReads::read_anywhere(Offset from, storage::BatchesDone on_plain) {
   };
   if (from >= leader_.base()) return leader_.read(from, limits::kGroupReadBytes, std::move(done));
   const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(owner_.partition());
-  const metadata::SegmentInfo* segment = partition ? partition->holding(from) : nullptr;
+  const metadata::SegmentInfo* segment = partition ? partition->segment_at(from) : nullptr;
   if (segment == nullptr || !segment->sealed()) {
     return done(fail(ErrorCode::kUnavailable, "the segment at the cursor is not known here yet"));
   }

@@ -47,9 +47,9 @@ class LeaderReads {
   void group(cursors::GroupCall call, cursors::GroupDone done);
   /// Batches of the open segment from `from` up to the readable end. Only an empty result needs confirmation.
   void read(Offset from, std::size_t max_bytes, Isolation isolation, TailReadDone done);
-  /// `done` runs once the readable end is past `beyond`, or after `hold`, without confirmation. kNotLeader if the
+  /// `done` runs once the readable end is past `beyond`, or after `max_wait`, without confirmation. kNotLeader if the
   /// leader ends before.
-  void await_end(Isolation isolation, Offset beyond, io::Duration hold, WatermarksDone done);
+  void await_end(Isolation isolation, Offset beyond, io::Duration max_wait, WatermarksDone done);
   /// The readable end. The last stable offset is past every commit that was acknowledged before the call.
   void find_end(Isolation isolation, storage::OffsetDone done);
   /// The first committed record of the open segment that is not older than `timestamp_ms`, or the high watermark.

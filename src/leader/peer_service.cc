@@ -130,8 +130,9 @@ void PeerService::execute(NodeId from, const io::Message& message, io::Reply rep
       });
     case peer::WATCH:
       return ask_leader<peer::Watch>(message, reply, [&](PartitionLeader& leader, const peer::Watch& request) {
-        const auto hold = std::min<io::Duration>(std::chrono::milliseconds(request.hold_ms()), limits::kWatchHold);
-        leader.reads().await_end(isolation_of(request), Offset(request.beyond()), hold,
+        const auto max_wait =
+            std::min<io::Duration>(std::chrono::milliseconds(request.max_wait_ms()), limits::kMaxWatchWait);
+        leader.reads().await_end(isolation_of(request), Offset(request.beyond()), max_wait,
                                  replying<Watermarks>(std::move(reply), watermarks_message));
       });
     case peer::GROUP:

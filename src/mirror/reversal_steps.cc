@@ -98,7 +98,7 @@ class ReversalStep {
   /// Measures the segment that contains `cut`, from the batch with the cut to its end. Retention needs the size of the
   /// batches that remain.
   io::Flow<Result<SegmentRest>> measure_rest(const metadata::PartitionInfo& partition, Offset cut) {
-    const Offset end = partition.holding(cut)->end;
+    const Offset end = partition.segment_at(cut)->end;
     SegmentRest rest{.first = cut};
     for (Offset next = cut; next < end;) {
       WALRUS_CO_ASSIGN(const storage::Batches batches, co_await read_batches(partition, next, limits::kMiB));

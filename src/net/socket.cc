@@ -152,7 +152,7 @@ void Socket::acknowledge_now() { set_option(descriptor_, IPPROTO_TCP, TCP_QUICKA
 
 bool Socket::has_unread_bytes() const {
   Error ignored;
-  return (tls_ && tls_->holds_input()) || socket_.available(ignored) > 0;
+  return (tls_ && tls_->has_buffered_input()) || socket_.available(ignored) > 0;
 }
 
 std::string Socket::other_address() const {

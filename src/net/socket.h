@@ -88,7 +88,7 @@ class Socket {
       awaiting_readable_ = false;
       resume();
     };
-    if (tls_ && tls_->holds_input()) {
+    if (tls_ && tls_->has_buffered_input()) {
       boost::asio::post(socket_.get_executor(), [ready = std::move(ready)]() mutable { ready({}); });
     } else {
       socket_.async_wait(boost::asio::socket_base::wait_read, std::move(ready));

@@ -83,7 +83,7 @@ void ProducerHistory::read_next() {
   auto on_read = [self = shared_from_this()](Result<storage::Batches> batches) {
     self->on_batches(std::move(batches));
   };
-  const metadata::SegmentInfo* segment = partition_->holding(next_);
+  const metadata::SegmentInfo* segment = partition_->segment_at(next_);
   WALRUS_ASSERT(segment != nullptr, "the window has only segments that exist");
   if (segment->sealed()) return reader_.read_sealed(*partition_, *segment, next_, kReadBytes, std::move(on_read));
   read_open_(next_, std::move(on_read));
@@ -104,7 +104,7 @@ void ProducerHistory::on_batches(Result<storage::Batches> batches) {
 
 /// Damage in all replicas of a sealed segment is permanent, so the window begins after it, as after a lost segment.
 Status ProducerHistory::skip_damaged(const Error& error) {
-  const metadata::SegmentInfo* segment = partition_->holding(next_);
+  const metadata::SegmentInfo* segment = partition_->segment_at(next_);
   if (error.code != ErrorCode::kCorrupt || !segment->sealed()) return fail(error);
   TransactionRanges transactions = std::move(table_.transactions());
   table_ = ProducerTable(partition_->after(*segment).opened().value());

@@ -46,7 +46,7 @@ FollowerLink::FollowerLink(io::Loop& loop, io::Transport& transport, storage::Se
       delay_(kFirstDelay, kMaxLinkDelay) {}
 
 void FollowerLink::open() {
-  if (mode_ != Mode::kHeld) return;
+  if (mode_ != Mode::kNotOpened) return;
   mode_ = Mode::kStreaming;
   pump();
 }

@@ -72,7 +72,7 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   void restart_stream();
 
   enum class Mode {
-    kHeld,  // before open()
+    kNotOpened,  // before open()
     kStreaming,
     kDraining,  // after a failure: nothing is sent until all responses have come
     kWaiting,   // pauses before asking for the follower's end
@@ -85,7 +85,7 @@ class FollowerLink : public std::enable_shared_from_this<FollowerLink> {
   storage::Segment& segment_;
   const LinkOptions options_;
   Events events_;
-  Mode mode_ = Mode::kHeld;
+  Mode mode_ = Mode::kNotOpened;
   Offset next_;                  // first record not sent
   std::uint64_t next_hash_ = 0;  // hash of the content before next_
   Offset durable_end_;

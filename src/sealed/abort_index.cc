@@ -17,7 +17,7 @@ constexpr std::size_t kMaxStoredEntries = 1'024;   // in one marker
 constexpr std::size_t kMaxCachedEntries = 65'536;  // 2 MiB
 
 std::tuple<PartitionId, SegmentId, Offset> key_of_marker(const metadata::PartitionInfo& partition, Offset marker) {
-  const metadata::SegmentInfo* const segment = partition.holding(marker);
+  const metadata::SegmentInfo* const segment = partition.segment_at(marker);
   return {partition.id, segment != nullptr ? segment->id : SegmentId(), marker};
 }
 

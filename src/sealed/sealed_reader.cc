@@ -186,7 +186,7 @@ void SealedReader::empty_aborted(PartitionId partition, Result<storage::Batches>
 }
 
 void SealedReader::read_batch(const metadata::PartitionInfo& partition, Offset offset, storage::BatchesDone done) {
-  const metadata::SegmentInfo& segment = *partition.holding(offset);
+  const metadata::SegmentInfo& segment = *partition.segment_at(offset);
   if (segment.sealed() || segment.leader != self_) {
     return ask_sources(partition, segment, ReadRequest{.from = offset, .max_bytes = 1}, std::move(done));
   }

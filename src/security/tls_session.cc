@@ -150,7 +150,7 @@ TlsSession::Start TlsSession::judge_start(std::string_view start) {
 
 bool TlsSession::established() const { return SSL_is_init_finished(tls_) == 1; }
 
-bool TlsSession::holds_input() const {
+bool TlsSession::has_buffered_input() const {
   // OpenSSL counts half a record as pending, too.
   return broken_ || (!awaits_bytes_ && SSL_has_pending(tls_) == 1) ||
          (SSL_get_shutdown(tls_) & SSL_RECEIVED_SHUTDOWN) != 0;

@@ -61,7 +61,7 @@ class TlsSession {
 
   std::size_t committed_bytes() const { return committed_; }
   /// read() has data or an end to report, although the socket may not be readable.
-  bool holds_input() const;
+  bool has_buffered_input() const;
   /// Tells the other side that nothing more comes. Does not wait.
   void finish();
 

@@ -29,7 +29,7 @@ Result<std::string> parse_field(std::istringstream& lines, const std::string& na
 
 /// Whether a node's directory contains data, which it must not before it has an identity.
 /// `topics` may be an empty volume that was mounted there for a new node.
-Result<bool> holds_data(io::Disk& disk, const std::string& directory) {
+Result<bool> has_data(io::Disk& disk, const std::string& directory) {
   WALRUS_ASSIGN(const auto names, disk.list(directory));
   if (std::ranges::any_of(names,
                           [](const std::string& name) { return name == "raft" || name.starts_with("shard_"); })) {
@@ -97,7 +97,7 @@ Status store_identity(io::Disk& disk, const std::string& directory, const Identi
 
 Result<Identity> open_identity(io::Disk& disk, const std::string& directory, NodeId node_id,
                                const Uuid& fresh_disk_id) {
-  WALRUS_ASSIGN(const bool is_used, holds_data(disk, directory));
+  WALRUS_ASSIGN(const bool is_used, has_data(disk, directory));
   if (is_used && !storage::check_small_file(disk, {storage::layout::identity(directory)})) {
     WALRUS_ASSIGN(const std::string damage, storage::mend_identity(disk, directory));
     if (!damage.empty()) log::error("{}; it is written anew from its second copy", damage);

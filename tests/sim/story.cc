@@ -179,10 +179,10 @@ void Story::delete_topic(PartitionId topic, NodeId except) {
 
 SegmentId Story::trim(NodeId except) {
   // A worker may have abandoned a lease, which outlives rolls.
-  until([&] { return topic()->holding(Offset(groups_.done_before()))->id != topic()->segments.front().id; },
+  until([&] { return topic()->segment_at(Offset(groups_.done_before()))->id != topic()->segments.front().id; },
         "the groups have read the first segment");
   const metadata::PartitionPtr now = topic();
-  const metadata::SegmentInfo kept = *now->holding(Offset(groups_.done_before()));
+  const metadata::SegmentInfo kept = *now->segment_at(Offset(groups_.done_before()));
   if (const Status known = workload_.expect_trim(kTopic, kept.base); !known) fail(known.error().message());
   metadata::Command command;
   command.mutable_trim_topic()->set_topic_id(now->id.value());

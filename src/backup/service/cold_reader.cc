@@ -93,7 +93,7 @@ void ColdReader::read_ahead(PartitionId id, const Loaded& finished) {
   const metadata::PartitionPtr partition = context_.metadata.view()->find_partition(id);
   Offset next = finished.end;
   for (std::size_t left = window; partition && left > 0; --left) {
-    const metadata::SegmentInfo* const segment = partition->holding(next);
+    const metadata::SegmentInfo* const segment = partition->segment_at(next);
     if (segment == nullptr || !segment->remote()) return;
     const auto extent = Extent::index_of(*segment->upload);
     if (!indexes_.prefetch(extent)) return;

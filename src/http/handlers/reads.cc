@@ -29,7 +29,7 @@ constexpr std::uint64_t kPageRecords = 100;
 constexpr std::size_t kRecordJsonBytes = 80;  // besides key, value and headers
 constexpr auto kTailRetryPause = std::chrono::milliseconds(250);
 
-bool holds_text(std::string_view bytes, std::string_view text) {
+bool contains_text(std::string_view bytes, std::string_view text) {
   return ::memmem(bytes.data(), bytes.size(), text.data(), text.size()) != nullptr;
 }
 
@@ -79,8 +79,8 @@ struct ReadOptions {
   bool accepts(const storage::RecordView& record) const {
     if (key && record.key != *key) return false;
     const auto occurs = [&](std::string_view text) {
-      return holds_text(record.value, text) || holds_text(record.key.value_or(""), text) ||
-             holds_text(record.raw_headers, text);
+      return contains_text(record.value, text) || contains_text(record.key.value_or(""), text) ||
+             contains_text(record.raw_headers, text);
     };
     if (!texts.empty() && std::ranges::none_of(texts, occurs)) return false;
     return std::ranges::all_of(headers, [&](std::string_view wanted) {

@@ -43,7 +43,7 @@ void fill_tiered_offset(const metadata::View& view, const metadata::PartitionInf
   if (which == ListOffsetsRequest::kEarliestPendingUpload) offset = earliest_pending_upload_offset(view, partition);
   if (!offset) return;
   partition_response.offset = number(*offset);
-  partition_response.leader_epoch = number(partition.leader_epoch(*partition.holding(*offset)));
+  partition_response.leader_epoch = number(partition.leader_epoch(*partition.segment_at(*offset)));
 }
 
 /// For an epoch that has not begun, the response gets no end offset.

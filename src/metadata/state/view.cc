@@ -56,7 +56,7 @@ Offset PartitionInfo::readable_start() const {
   return std::max(first->base, first_kept);  // always found: the last segment is not sealed
 }
 
-const SegmentInfo* PartitionInfo::holding(Offset offset) const {
+const SegmentInfo* PartitionInfo::segment_at(Offset offset) const {
   // The last segment whose base is at or before the offset. An empty segment shares its base with the next one, and the
   // search finds that next segment: only it can contain the record.
   const auto after = std::upper_bound(segments.begin(), segments.end(), offset,

@@ -118,7 +118,7 @@ struct PartitionInfo {
   const SegmentInfo& after(const SegmentInfo& sealed) const;
   /// The segment that contains `offset`; the last segment for every offset from its base on. Null when the offset's
   /// segment was trimmed.
-  const SegmentInfo* holding(Offset offset) const;
+  const SegmentInfo* segment_at(Offset offset) const;
 };
 
 using PartitionPtr = std::shared_ptr<const PartitionInfo>;

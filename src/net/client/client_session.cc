@@ -89,9 +89,10 @@ void ClientSession::end() {
 // Reading.
 
 bool ClientSession::within_limits(bool reads) const {
-  const std::size_t held = held_bytes();
-  if (responses_.size() >= limits::kMaxPipelinedRequests || held >= limits::kMaxPipelinedBytes) return false;
-  return held < limits::kFairClientBytes || !(group_.exhausted() || (reads && group_.response_budget().exhausted()));
+  const std::size_t buffered = buffered_bytes();
+  if (responses_.size() >= limits::kMaxPipelinedRequests || buffered >= limits::kMaxPipelinedBytes) return false;
+  return buffered < limits::kFairClientBytes ||
+         !(group_.exhausted() || (reads && group_.response_budget().exhausted()));
 }
 
 bool ClientSession::wants_input() const {
@@ -162,17 +163,17 @@ void ClientSession::on_read_error(const Socket::Error& error) {
 void ClientSession::take_fresh(std::string_view fresh) {
   // Only the rest of a partial frame is copied to input_; the frames after it are parsed in place.
   while (!input_.empty() && !fresh.empty() && !blocked_ && open()) {
-    const std::size_t size = std::min(protocol_->missing(held_input()), fresh.size());
+    const std::size_t size = std::min(protocol_->missing(buffered_input()), fresh.size());
     input_.append(fresh.substr(0, size));
     fresh.remove_prefix(size);
-    take_held();
+    take_buffered();
   }
   if (input_.empty() && open()) take_requests(fresh);
   if (open()) input_.append(fresh);
 }
 
-void ClientSession::take_held() {
-  std::string_view input = held_input();
+void ClientSession::take_buffered() {
+  std::string_view input = buffered_input();
   const std::size_t before = input.size();
   take_requests(input);
   input_.drop(before - input.size());
@@ -230,7 +231,7 @@ void ClientSession::turn() {
     last_read_ = group_.sweep_number();
     large_frame_.restart_clock();
     large_frame_.release_if_done();  // before the next request, which may wait for minutes
-    take_held();
+    take_buffered();
     protocol_->begin_taken();
   }
   end_turn();
@@ -271,9 +272,9 @@ void ClientSession::end_turn() {
 }
 
 void ClientSession::report_memory() {
-  const std::size_t held = held_bytes();
-  group_.change_held(std::exchange(reported_held_, held), held);
-  const std::size_t unsent = output_.held_bytes() + responses_.kept_bytes();
+  const std::size_t buffered = buffered_bytes();
+  group_.change_buffered(std::exchange(reported_buffered_, buffered), buffered);
+  const std::size_t unsent = output_.buffered_bytes() + responses_.kept_bytes();
   group_.response_budget().change_unsent(std::exchange(reported_unsent_, unsent), unsent);
 }
 
@@ -287,7 +288,7 @@ void ClientSession::drain() {
   if (closed()) return;
   protocol_->begin_taken();
   phase_ = Phase::kEnding;
-  linger_at_end_ = held_bytes() > 0 || socket_.has_unread_bytes() || socket_.unacknowledged() > 0;
+  linger_at_end_ = buffered_bytes() > 0 || socket_.has_unread_bytes() || socket_.unacknowledged() > 0;
   end_turn();
 }
 
@@ -311,7 +312,7 @@ void ClientSession::close() {
   large_frame_.release();
   group_.response_budget().change_unsent(std::exchange(reported_unsent_, 0), 0);
   response_reservation_.release();
-  group_.change_held(std::exchange(reported_held_, 0), 0);
+  group_.change_buffered(std::exchange(reported_buffered_, 0), 0);
   group_.remove(*this);
 }
 

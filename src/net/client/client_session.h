@@ -89,10 +89,10 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   /// Limits the bytes written by each system call; see Socket::write().
   void set_max_write_bytes(std::size_t bytes) { max_write_bytes_ = bytes; }
   /// Bytes that were read and that the protocol has not consumed: a partial frame, or frames that must wait.
-  std::string_view held_input() const { return input_.view(); }
+  std::string_view buffered_input() const { return input_.view(); }
   void reserve_input(std::size_t bytes) { input_.reserve(bytes); }
   /// Bytes in memory for this client, plus those that its pending requests may need.
-  std::size_t held_bytes() const { return responses_.held_bytes() + input_.view().size() + output_.size(); }
+  std::size_t buffered_bytes() const { return responses_.buffered_bytes() + input_.view().size() + output_.size(); }
   /// Whether the connection may have one more request in flight. `reads`: its pending requests have large responses.
   bool may_accept_request(bool reads) const { return (responses_.empty() && output_.empty()) || within_limits(reads); }
   /// Has turn() called at the end of this turn of the loop, to write output or to resume blocked input.
@@ -144,7 +144,7 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   /// Reads into the group's buffer; false when the socket is drained or has ended.
   bool receive();
   void take_fresh(std::string_view fresh);
-  void take_held();
+  void take_buffered();
   /// Lets the protocol consume requests from the front of `input`.
   void take_requests(std::string_view& input);
   bool mid_frame() const { return !input_.empty() || protocol_->skipping(); }
@@ -190,13 +190,13 @@ class ClientSession final : public std::enable_shared_from_this<ClientSession> {
   bool scheduled_ = false;  // in the group's list for the next turn
   bool used_ = false;       // the session was active since the last sweep
   bool owes_outcomes_ = false;
-  const std::uint64_t accepted_;     // sweep in which the connection came
-  std::uint64_t last_read_;          // sweep of the last byte read
-  std::uint64_t last_write_;         // sweep in which the client last read from a full socket, or lingering began
-  int unacknowledged_ = 0;           // bytes in the socket, at the last sweep or stop check
-  int checks_without_progress_ = 0;  // stop checks since the client last read something
-  std::size_t reported_held_ = 0;    // last reported to the group
-  std::size_t reported_unsent_ = 0;  // last reported to the group's ResponseBudget
+  const std::uint64_t accepted_;       // sweep in which the connection came
+  std::uint64_t last_read_;            // sweep of the last byte read
+  std::uint64_t last_write_;           // sweep in which the client last read from a full socket, or lingering began
+  int unacknowledged_ = 0;             // bytes in the socket, at the last sweep or stop check
+  int checks_without_progress_ = 0;    // stop checks since the client last read something
+  std::size_t reported_buffered_ = 0;  // last reported to the group
+  std::size_t reported_unsent_ = 0;    // last reported to the group's ResponseBudget
 };
 
 }  // namespace walrus::net

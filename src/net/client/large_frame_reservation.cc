@@ -53,7 +53,7 @@ void LargeFrameReservation::restart_clock() { since_ = group_.sweep_number(); }
 void LargeFrameReservation::release_if_done() {
   if (bytes_ == 0) return;
   // Regardless of other pending responses: other sessions may be waiting for the budget.
-  const bool done = taken_ ? !slot_ : session_.responses().empty() && session_.held_input().empty();
+  const bool done = taken_ ? !slot_ : session_.responses().empty() && session_.buffered_input().empty();
   if (done) release();
 }
 
@@ -64,7 +64,7 @@ void LargeFrameReservation::release() {
 bool LargeFrameReservation::overdue() const {
   if (bytes_ == 0 || taken_ || !group_.large_frames().has_waiters()) return false;
   const auto limit = group_.options().partial_frame_timeout +
-                     std::chrono::milliseconds(1000 * session_.held_input().size() / limits::kSlowestLargeFrame);
+                     std::chrono::milliseconds(1000 * session_.buffered_input().size() / limits::kSlowestLargeFrame);
   return group_.sweep_number() - since_ > group_.sweeps_in(limit);
 }
 

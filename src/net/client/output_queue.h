@@ -32,7 +32,7 @@ class OutputQueue {
   /// Bytes not dropped yet.
   std::size_t size() const { return text_.size() - text_dropped_ + shared_bytes_; }
   /// Like size(), but partly sent shared bytes count in full: they are still in memory.
-  std::size_t held_bytes() const { return size() + front_sent_; }
+  std::size_t buffered_bytes() const { return size() + front_sent_; }
   /// The next bytes to send, in order: at most kMaxPieces runs of bytes, valid until the queue changes.
   std::span<const std::string_view> pieces();
   /// The first `count` bytes were sent.

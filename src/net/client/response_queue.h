@@ -55,7 +55,7 @@ class ResponseQueue {
   /// Requests that are neither completed nor parked.
   std::size_t in_flight() const { return in_flight_; }
   /// The charges of pending requests, plus kept_bytes().
-  std::size_t held_bytes() const { return charged_bytes_ + kept_bytes_; }
+  std::size_t buffered_bytes() const { return charged_bytes_ + kept_bytes_; }
   /// Bytes of the responses that wait for earlier ones.
   std::size_t kept_bytes() const { return kept_bytes_; }
 

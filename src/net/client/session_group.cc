@@ -75,9 +75,9 @@ void SessionGroup::remove(ClientSession& session) {
   finish_stop();
 }
 
-void SessionGroup::change_held(std::size_t before, std::size_t now) {
-  WALRUS_ASSERT(held_bytes_ >= before);
-  held_bytes_ = held_bytes_ - before + now;
+void SessionGroup::change_buffered(std::size_t before, std::size_t now) {
+  WALRUS_ASSERT(buffered_bytes_ >= before);
+  buffered_bytes_ = buffered_bytes_ - before + now;
 }
 
 void SessionGroup::on_access_change() {

@@ -96,7 +96,7 @@ class SessionGroup {
 
   std::size_t sessions() const { return sessions_.size(); }
   /// Bytes in memory for all sessions together, plus those that their pending requests may need.
-  std::size_t held_bytes() const { return held_bytes_; }
+  std::size_t buffered_bytes() const { return buffered_bytes_; }
   /// Memory that the sessions have allocated for buffers, used or not.
   std::size_t buffer_bytes() const;
   bool stopping() const { return static_cast<bool>(stopped_); }
@@ -111,14 +111,14 @@ class SessionGroup {
   /// turn() is called at the end of this turn of the loop.
   void schedule(std::shared_ptr<ClientSession> session);
   void remove(ClientSession& session);
-  void change_held(std::size_t before, std::size_t now);
+  void change_buffered(std::size_t before, std::size_t now);
   ByteBudget& large_frames() { return large_frames_; }
   ResponseBudget& response_budget() { return response_budget_; }
   /// As ResponseBudget::wait().
   void wait_for_response_budget(std::size_t bytes, std::function<bool()> granted);
   /// Calls ResponseReservation::on_client_caught_up() when the client has read its responses, or the budget is idle.
   void wait_until_read(std::weak_ptr<ClientSession> session);
-  bool exhausted() const { return held_bytes_ >= options_.max_client_bytes; }
+  bool exhausted() const { return buffered_bytes_ >= options_.max_client_bytes; }
   /// Number of the current sweep; the coarse clock of the deadlines.
   std::uint64_t sweep_number() const { return sweep_number_; }
   Counters& counters() const { return *options_.counters; }
@@ -143,7 +143,7 @@ class SessionGroup {
   std::vector<std::shared_ptr<ClientSession>> sessions_;
   std::vector<std::shared_ptr<ClientSession>> scheduled_;
   std::vector<std::shared_ptr<ClientSession>> running_;  // what run_scheduled() works on; kept for its memory
-  std::size_t held_bytes_ = 0;
+  std::size_t buffered_bytes_ = 0;
   std::uint64_t sweep_number_ = 0;
   bool sweeping_ = false;
   std::deque<std::weak_ptr<ClientSession>> slow_readers_;  // clients that must read before they get more responses

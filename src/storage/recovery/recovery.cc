@@ -161,10 +161,10 @@ Status WalRecovery::replay_wal(const wal::Survey& survey, const wal::Plan& plan)
   if (lost_groups) {
     WALRUS_TRY(mark_others_suspect());
     promises_.lose_records();
-    const auto holds_promises = [](const wal::GroupLocation& location) {
+    const auto has_promises = [](const wal::GroupLocation& location) {
       return (location.header.flags & wal::kFlagPromises) != 0;
     };
-    if (promises_.any() || std::ranges::any_of(survey.groups, holds_promises)) promises_.lose();
+    if (promises_.any() || std::ranges::any_of(survey.groups, has_promises)) promises_.lose();
   }
   return {};
 }

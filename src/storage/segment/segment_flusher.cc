@@ -115,9 +115,9 @@ void SegmentFlusher::write_run(const SegmentPtr& segment, std::uint64_t end) {
   want_sync(segment);
 }
 
-void SegmentFlusher::no_longer_held(std::uint64_t bytes) {
+void SegmentFlusher::no_longer_deferred(std::uint64_t bytes) {
   const bool was_behind = behind();
-  held_bytes_ -= bytes;
+  deferred_bytes_ -= bytes;
   if (was_behind && !behind() && caught_up_) caught_up_();
 }
 
@@ -159,7 +159,7 @@ void SegmentFlusher::enqueue_sync(const SegmentPtr& segment) {
 /// A WAL write waits for all I/O that was issued before it. So few segment flushes run at a time, as long as they keep
 /// up and nobody waits for them.
 std::size_t SegmentFlusher::flushes_at_once() const {
-  const bool awaited = held_bytes_ > 0 || !when_flushed_.empty() || context_->files.at_limit();
+  const bool awaited = deferred_bytes_ > 0 || !when_flushed_.empty() || context_->files.at_limit();
   const bool lags = unwritten_bytes_ > 2 * context_->options.max_unwritten_bytes ||
                     wal_.first_open_file() - log_files_.first() > log_files_.worth_keeping() + 1;
   const bool bulk = wal_.in_flight_bytes() >= kBulkBytes || waiting_.size() >= kManyWaitingSegments;
@@ -306,7 +306,7 @@ void SegmentFlusher::release_wal_of(const SegmentPtr& segment) {
 
 Space SegmentFlusher::owed_space() const {
   const std::uint64_t blocks = unwritten_bytes_ > 0 ? waiting_.size() * kSegmentBlocksBytes : 0;
-  return {.bytes = 2 * (wal_.in_flight_bytes() + held_bytes_) + unwritten_bytes_ + blocks,
+  return {.bytes = 2 * (wal_.in_flight_bytes() + deferred_bytes_) + unwritten_bytes_ + blocks,
           .inodes = owed_files_ * kSegmentInodes};
 }
 
@@ -325,7 +325,7 @@ Status SegmentFlusher::admit(LocalSegment& segment, std::uint64_t bytes, SpaceUs
     segment.flush_state().owes_file = true;
     ++owed_files_;
   }
-  if (unwritten_bytes_ + held_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
+  if (unwritten_bytes_ + deferred_bytes_ <= context_->options.max_unwritten_stalled_bytes) return {};
   if (no_space_) return walrus::fail(*no_space_);
   return walrus::fail(ErrorCode::kOverloaded, "too much data waits to be written to segment files");
 }

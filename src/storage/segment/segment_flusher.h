@@ -61,8 +61,8 @@ class SegmentFlusher {
   /// Whether a new run would be written without a long wait.
   bool takes_runs() const { return !no_space_ && to_write_.size() + to_sync_.size() <= limits::kWalBypassMaxFlushes; }
   /// Batches that WalBypass holds back count towards the limit of unwritten bytes.
-  void on_held(std::uint64_t bytes) { held_bytes_ += bytes; }
-  void no_longer_held(std::uint64_t bytes);
+  void on_deferred(std::uint64_t bytes) { deferred_bytes_ += bytes; }
+  void no_longer_deferred(std::uint64_t bytes);
   /// `progress` runs each time a write or sync was queued or has ended.
   void on_progress(io::Task progress) { progress_ = std::move(progress); }
 
@@ -74,7 +74,7 @@ class SegmentFlusher {
   /// True while more than half of max_unwritten_stalled_bytes waits for segment files; callers should then wait too.
   /// False when the disk is full, so that callers get the error from admit().
   bool behind() const {
-    return !no_space_ && unwritten_bytes_ + held_bytes_ > context_->options.max_unwritten_stalled_bytes / 2;
+    return !no_space_ && unwritten_bytes_ + deferred_bytes_ > context_->options.max_unwritten_stalled_bytes / 2;
   }
   /// `caught_up` runs each time behind() becomes false.
   void on_caught_up(io::Task caught_up) { caught_up_ = std::move(caught_up); }
@@ -118,7 +118,7 @@ class SegmentFlusher {
   std::size_t writing_ = 0;        // writes in flight
   std::size_t syncing_ = 0;        // syncs in flight
   std::uint64_t unwritten_bytes_ = 0;
-  std::uint64_t held_bytes_ = 0;
+  std::uint64_t deferred_bytes_ = 0;
   std::uint64_t owed_files_ = 0;  // segments with FlushState::owes_file
   io::Task caught_up_;
   io::Task progress_;

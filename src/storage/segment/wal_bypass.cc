@@ -15,15 +15,15 @@ WalBypass::WalBypass(std::shared_ptr<SegmentContext> context, WalWriter& wal, Se
 
 Status WalBypass::append(WalEntry entry) {
   WALRUS_TRY(wal_.admit(entry));
-  const bool may_hold = entry.kind == wal::EntryKind::kBatch && entry.sync.always() && !entry.vital;
-  if (!may_hold) fall_back(entry.key);
-  if (!may_hold || !(held_.contains(entry.key) || begins_run(entry))) {
+  const bool may_defer = entry.kind == wal::EntryKind::kBatch && entry.sync.always() && !entry.vital;
+  if (!may_defer) fall_back(entry.key);
+  if (!may_defer || !(deferred_.contains(entry.key) || begins_run(entry))) {
     wal_.append(std::move(entry));
     return {};
   }
-  Held& held = held_[entry.key];
-  flusher_.on_held(entry.batch.size());
-  held.batches.push_back(std::move(entry));
+  Deferred& deferred = deferred_[entry.key];
+  flusher_.on_deferred(entry.batch.size());
+  deferred.batches.push_back(std::move(entry));
   wake();
   return {};
 }
@@ -39,50 +39,52 @@ bool WalBypass::begins_run(const WalEntry& batch) const {
 
 void WalBypass::on_reference(LocalSegment& segment, std::uint64_t file) {
   segment.flush_state().reference_file = file;
-  if (const auto held = held_.find(segment.key()); held != held_.end()) held->second.awaits_reference = false;
+  if (const auto deferred = deferred_.find(segment.key()); deferred != deferred_.end()) {
+    deferred->second.awaits_reference = false;
+  }
   wake();
 }
 
 void WalBypass::wake() {
-  if (held_.empty() || std::exchange(wake_posted_, true)) return;
+  if (deferred_.empty() || std::exchange(wake_posted_, true)) return;
   context_->loop.post(guard_.wrap([this] {
     wake_posted_ = false;
-    for (auto held = held_.begin(); held != held_.end();) {
-      advance(held->second);
-      held = held->second.batches.empty() ? held_.erase(held) : std::next(held);
+    for (auto deferred = deferred_.begin(); deferred != deferred_.end();) {
+      advance(deferred->second);
+      deferred = deferred->second.batches.empty() ? deferred_.erase(deferred) : std::next(deferred);
     }
   }));
 }
 
-void WalBypass::advance(Held& held) {
-  const auto segment = held.batches.front().segment;
-  if (!segment->status()) return fall_back(held);
-  while (held.batches.front().end_position() <= segment->synced().position) {
+void WalBypass::advance(Deferred& deferred) {
+  const auto segment = deferred.batches.front().segment;
+  if (!segment->status()) return fall_back(deferred);
+  while (deferred.batches.front().end_position() <= segment->synced().position) {
     // The error is reported when the WAL tries to release the batches.
-    if (!segment->sync_name()) return fall_back(held);
-    WalEntry reference = take_first(held);
+    if (!segment->sync_name()) return fall_back(deferred);
+    WalEntry reference = take_first(deferred);
     reference.kind = wal::EntryKind::kReference;
     reference.position = reference.end_position();
     reference.batch = {};
     wal_.append(std::move(reference));
-    if (held.batches.empty()) return;
+    if (deferred.batches.empty()) return;
   }
-  if (!flusher_.takes_runs()) return fall_back(held);
-  if (held.batches.front().position < segment->flush_state().run_end) return;  // its run is being written
-  if (held.bytes() < context_->options.wal_bypass_bytes) return fall_back(held);
-  start_run(held);
+  if (!flusher_.takes_runs()) return fall_back(deferred);
+  if (deferred.batches.front().position < segment->flush_state().run_end) return;  // its run is being written
+  if (deferred.bytes() < context_->options.wal_bypass_bytes) return fall_back(deferred);
+  start_run(deferred);
 }
 
-void WalBypass::start_run(Held& held) {
-  const WalEntry& first = held.batches.front();
+void WalBypass::start_run(Deferred& deferred) {
+  const WalEntry& first = deferred.batches.front();
   const std::uint64_t file = first.segment->flush_state().reference_file;
   if (file == 0 || file < wal_.first_open_file()) {
-    if (std::exchange(held.awaits_reference, true)) return;
+    if (std::exchange(deferred.awaits_reference, true)) return;
     return wal_.append(
         {first.segment, wal::EntryKind::kReference, first.key, first.base, first.position, SharedBytes()});
   }
   const auto after =
-      std::ranges::lower_bound(held.batches, first.position + limits::kWalBypassRunBytes, {}, &WalEntry::position);
+      std::ranges::lower_bound(deferred.batches, first.position + limits::kWalBypassRunBytes, {}, &WalEntry::position);
   flusher_.write_run(first.segment, std::prev(after)->end_position());
 }
 
@@ -93,25 +95,25 @@ void WalBypass::exclude(SegmentKey key) {
 }
 
 void WalBypass::fall_back_all() {
-  for (auto& [key, held] : std::exchange(held_, {})) fall_back(held);
+  for (auto& [key, deferred] : std::exchange(deferred_, {})) fall_back(deferred);
 }
 
 void WalBypass::fall_back(SegmentKey key) {
-  if (auto held = held_.extract(key)) fall_back(held.mapped());
+  if (auto deferred = deferred_.extract(key)) fall_back(deferred.mapped());
 }
 
 /// The batches of a segment that has failed or was removed can never become durable, and are dropped.
-void WalBypass::fall_back(Held& held) {
-  while (!held.batches.empty()) {
-    WalEntry batch = take_first(held);
+void WalBypass::fall_back(Deferred& deferred) {
+  while (!deferred.batches.empty()) {
+    WalEntry batch = take_first(deferred);
     if (batch.segment->status() && !batch.segment->flush_state().forgotten) wal_.append(std::move(batch));
   }
 }
 
-WalEntry WalBypass::take_first(Held& held) {
-  WalEntry batch = std::move(held.batches.front());
-  held.batches.pop_front();
-  flusher_.no_longer_held(batch.batch.size());
+WalEntry WalBypass::take_first(Deferred& deferred) {
+  WalEntry batch = std::move(deferred.batches.front());
+  deferred.batches.pop_front();
+  flusher_.no_longer_deferred(batch.batch.size());
   return batch;
 }
 

@@ -46,7 +46,7 @@ class WalBypass {
 
  private:
   /// The batches of one segment that the WAL has no entry for yet.
-  struct Held {
+  struct Deferred {
     std::deque<WalEntry> batches;
     bool awaits_reference = false;  ///< the reference of step 1 is not durable yet
 
@@ -54,16 +54,16 @@ class WalBypass {
   };
 
   bool begins_run(const WalEntry& batch) const;
-  void advance(Held& held);
-  void start_run(Held& held);
-  void fall_back(Held& held);
+  void advance(Deferred& deferred);
+  void start_run(Deferred& deferred);
+  void fall_back(Deferred& deferred);
   void fall_back(SegmentKey key);
-  WalEntry take_first(Held& held);
+  WalEntry take_first(Deferred& deferred);
 
   const std::shared_ptr<SegmentContext> context_;
   WalWriter& wal_;
   SegmentFlusher& flusher_;
-  std::map<SegmentKey, Held> held_;  // none is empty; SegmentFlusher::admit() bounds their bytes
+  std::map<SegmentKey, Deferred> deferred_;  // none is empty; SegmentFlusher::admit() bounds their bytes
   std::map<PartitionId, SegmentId> highest_excluded_;
   bool enabled_ = false;
   bool wake_posted_ = false;

@@ -69,7 +69,7 @@ io::Flow<Status> check_live_wal(io::Loop& loop, io::Disk& disk, WalWriter& wal, 
     if (!is_fault_of_file(checked.error())) co_return checked;
     wal.replace_files();
     const io::TimePoint deadline = loop.now() + std::chrono::minutes(1);
-    while (wal.holds_file(files.back().number) && loop.now() < deadline) {
+    while (wal.has_file(files.back().number) && loop.now() < deadline) {
       co_await io::delay(loop, std::chrono::milliseconds(20));
     }
     co_return checked;

@@ -128,7 +128,7 @@ void WalFiles::replace_all() {
   work();
 }
 
-bool WalFiles::holds(std::uint64_t number) const {
+bool WalFiles::contains(std::uint64_t number) const {
   const auto is_it = [number](const SlotPtr& slot) { return slot && slot->number == number; };
   return is_it(current_) || std::ranges::any_of(live_, is_it) || std::ranges::any_of(retired_, is_it);
 }

@@ -81,7 +81,7 @@ class WalFiles {
     std::uint64_t end = 0;  ///< of the groups that take() has placed
   };
   /// Whether a recovery might still replay the file with this number.
-  bool holds(std::uint64_t number) const;
+  bool contains(std::uint64_t number) const;
   /// The live files, by number. Omits files that a failed write has left with a hole, and files that are being
   /// replaced.
   std::vector<LiveFile> live_files() const;

@@ -120,7 +120,7 @@ class WalWriter {
 
   /// As WalFiles::live_files(), up to the groups that are in flight.
   std::vector<WalFiles::LiveFile> written_files() const;
-  bool holds_file(std::uint64_t number) const { return files_.holds(number); }
+  bool has_file(std::uint64_t number) const { return files_.contains(number); }
   /// Continues in new files. The old ones are deleted once their segments are synced, which is done soon.
   void replace_files();
   /// Blocking. Writes the checkpoint and the witness anew.

@@ -173,7 +173,7 @@ TEST_F(BrokerTest, GivesUpOnAnUnreachableLeaderWithASureNo) {
   put(2, "logs", "x");
   get(2, "logs");
   submit(2, Verb::kState, "logs");
-  world_.run_for(limits::kHeldRequestTimeout + 1s);
+  world_.run_for(limits::kLeaderWaitTimeout + 1s);
   ASSERT_EQ(replies().size(), 3u);
   for (const std::string& reply : replies()) EXPECT_TRUE(reply.starts_with("ERR timed out: not carried out")) << reply;
 }

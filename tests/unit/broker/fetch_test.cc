@@ -204,7 +204,7 @@ TEST_F(FetchTest, ThatWaitsInVainIsAnsweredWithNothing) {
 TEST_F(FetchTest, WaitsLongerThanOneQuestionIsHeld) {
   create("logs");
   const auto slot = fetch(2, "logs", {.from = {Kind::kLatest}, .wait_ms = 120'000});
-  world_.run_for(limits::kWatchHold * 2 + 1s);
+  world_.run_for(limits::kMaxWatchWait * 2 + 1s);
   EXPECT_EQ(reply(slot), "(none)");
   put(2, "logs", "late");
   settle();

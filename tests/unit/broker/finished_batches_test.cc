@@ -103,7 +103,7 @@ TEST_F(FinishedBatches, GetTypedErrors) {
   const std::uint64_t held = send(other, 1);
   settle();
   EXPECT_EQ(reply(held), "(none)");
-  world_.run_for(limits::kHeldRequestTimeout + 1s);
+  world_.run_for(limits::kLeaderWaitTimeout + 1s);
   EXPECT_EQ(reply(held), error_text(ErrorCode::kTimedOut));
   node(other).broker.stop(1s, [](const Status&) {});
   EXPECT_EQ(reply(send(other, 1)), error_text(ErrorCode::kShuttingDown));

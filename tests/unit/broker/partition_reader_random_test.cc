@@ -147,7 +147,7 @@ class RandomReads {
   /// A quorum of the replicas has synced the records up to `end`.
   bool committed(std::size_t log, Offset end) {
     const metadata::PartitionPtr topic = cluster_.view()->find_partition(name(log));
-    const metadata::SegmentInfo& segment = *topic->holding(Offset(end.value() - 1));
+    const metadata::SegmentInfo& segment = *topic->segment_at(Offset(end.value() - 1));
     std::size_t synced = 0;
     for (const NodeId node : segment.replicas) {
       const std::uint32_t shard = directories_[node.value() - 1].shard_of(name(log));
@@ -188,7 +188,7 @@ class RandomReads {
         EXPECT_EQ(different.size(), written_[log]) << name(log);
       }
     }
-    world_.run_for(2 * limits::kWatchHold + 2s);
+    world_.run_for(2 * limits::kMaxWatchWait + 2s);
     for (const auto& shard : shards_) {
       EXPECT_EQ(shard->reader.partitions_in_flight(), 0u);
       EXPECT_EQ(shard->broker.tails().size(), 0u);

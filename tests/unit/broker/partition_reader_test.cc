@@ -288,7 +288,7 @@ TEST_F(PartitionReaderTest, NothingIsLeftOfReadersThatHaveGone) {
   client_ = std::make_shared<Client>();
   world_.run_for(2s);
   EXPECT_EQ(reader(1).partitions_in_flight(), 0u);
-  world_.run_for(2 * limits::kWatchHold);
+  world_.run_for(2 * limits::kMaxWatchWait);
   EXPECT_EQ(node(1).broker.tails().size(), 0u);
   EXPECT_TRUE(parts->empty());
 }

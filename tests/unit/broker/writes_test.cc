@@ -167,7 +167,7 @@ TEST_F(Writes, WhatIsHeldForABoundOutlastsAChangeOfTheMetadata) {
   put(1, "logs", std::string(12'000, 'x'));
   settle();
   put(1, "logs", "held for twelve seconds");
-  world_.run_for(limits::kHeldRequestTimeout + 1s);
+  world_.run_for(limits::kLeaderWaitTimeout + 1s);
   create("another");
   settle();
   EXPECT_EQ(replies(), Replies{"OK"});
@@ -184,7 +184,7 @@ TEST_F(Writes, ABoundDoesNotHoldWritesForALeaderThatIsAway) {
     put(3 - leader, "logs", std::string(2'000, 'x'));
     settle();
   }
-  world_.run_for(limits::kHeldRequestTimeout + 1s);
+  world_.run_for(limits::kLeaderWaitTimeout + 1s);
   EXPECT_EQ(replies().size(), 3U);
   for (const std::string& reply : replies()) EXPECT_TRUE(reply.starts_with("ERR timed out")) << reply;
 }

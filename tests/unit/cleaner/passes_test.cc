@@ -153,8 +153,8 @@ TEST_F(UpgradedPasses, InputsAreReplacedOnlyOnceAMajorityHoldsTheResult) {
   EXPECT_FALSE(end(Offset(20))) << "nothing is clean yet";
   EXPECT_FALSE(topic()->has_dropped(SegmentId(0)) || topic()->has_dropped(kFirstCleanedId));
   ASSERT_TRUE(copy() && swap());
-  EXPECT_EQ(topic()->holding(Offset(3))->id, kFirstCleanedId);
-  EXPECT_EQ(topic()->holding(Offset(3))->number(), SegmentId(1));
+  EXPECT_EQ(topic()->segment_at(Offset(3))->id, kFirstCleanedId);
+  EXPECT_EQ(topic()->segment_at(Offset(3))->number(), SegmentId(1));
   EXPECT_TRUE(topic()->has_dropped(SegmentId(1)));
   EXPECT_FALSE(topic()->has_dropped(kFirstCleanedId) || topic()->has_dropped(cleaning().next_id));
 }
@@ -295,7 +295,7 @@ TEST_F(UpgradedPasses, AnyOrderOfSwapsAndTrimsLeavesAListInWhichAllIsFound) {
     const PartitionPtr now = topic();
     for (const SegmentInfo& segment : before->segments) ASSERT_EQ(now->has_dropped(segment.id), !now->find(segment.id));
     for (const SegmentInfo& segment : now->segments) {
-      ASSERT_TRUE(now->find(segment.id) == &segment && now->holding(segment.base) == &segment);
+      ASSERT_TRUE(now->find(segment.id) == &segment && now->segment_at(segment.base) == &segment);
       ASSERT_TRUE(!segment.sealed() || now->after(segment).base == segment.end);
     }
   }

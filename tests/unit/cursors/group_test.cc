@@ -498,7 +498,7 @@ TEST_F(GroupTest, ACommitThatMayHaveCountedIsNotCalledUndoneWhenItsTimeIsOver) {
   const auto slot = commit(2, "g", 4);
   while (stored("g").offset != Offset(4)) world_.run_for(1ms);
   network_.cut(NodeId(1));
-  world_.run_for(limits::kHeldRequestTimeout + 1s);
+  world_.run_for(limits::kLeaderWaitTimeout + 1s);
   EXPECT_TRUE(reply(slot).starts_with("ERR outcome unknown")) << reply(slot);
 }
 

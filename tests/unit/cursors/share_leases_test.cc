@@ -150,10 +150,10 @@ TEST_F(ShareLeases, HaveOneHolderAndExactCountsAcrossHandovers) {
     const auto chosen = std::next(open.begin(), static_cast<long>(random() % open.size()));
     auto& [offset, record] = *chosen;
     const auto type = std::array{kAccept, kRelease, kRenew}[random() % 3];
-    const bool holds = record.member == member && record.until_ms > now_ms_;
-    ASSERT_EQ(acknowledge(member, offset, offset, type), holds);
-    if (holds) record.until_ms = type == kRenew ? now_ms_ + 100 : 0;
-    if (holds && type == kAccept) open.erase(chosen);
+    const bool is_leased_to = record.member == member && record.until_ms > now_ms_;
+    ASSERT_EQ(acknowledge(member, offset, offset, type), is_leased_to);
+    if (is_leased_to) record.until_ms = type == kRenew ? now_ms_ + 100 : 0;
+    if (is_leased_to && type == kAccept) open.erase(chosen);
   }
   EXPECT_TRUE(acquire(1, 1).empty());
   EXPECT_EQ(queue_.offset(), end_);

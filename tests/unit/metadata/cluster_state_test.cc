@@ -369,11 +369,11 @@ TEST(PartitionInfo, FindsTheSegmentThatHoldsAnOffset) {
   ASSERT_TRUE(cluster.apply(create_topic("a")));
   for (const std::uint64_t end : {10, 10, 25}) ASSERT_TRUE(cluster.apply(seal_and_open(*cluster.topic("a"), end)));
   const PartitionPtr topic = cluster.topic("a");
-  EXPECT_EQ(topic->holding(Offset(0))->id, SegmentId(0));
-  EXPECT_EQ(topic->holding(Offset(9))->id, SegmentId(0));
-  EXPECT_EQ(topic->holding(Offset(10))->id, SegmentId(2));  // segment 1 is empty
-  EXPECT_EQ(topic->holding(Offset(24))->id, SegmentId(2));
-  EXPECT_EQ(topic->holding(Offset(1'000'000))->id, SegmentId(3));
+  EXPECT_EQ(topic->segment_at(Offset(0))->id, SegmentId(0));
+  EXPECT_EQ(topic->segment_at(Offset(9))->id, SegmentId(0));
+  EXPECT_EQ(topic->segment_at(Offset(10))->id, SegmentId(2));  // segment 1 is empty
+  EXPECT_EQ(topic->segment_at(Offset(24))->id, SegmentId(2));
+  EXPECT_EQ(topic->segment_at(Offset(1'000'000))->id, SegmentId(3));
   EXPECT_EQ(topic->find(SegmentId(1))->base, Offset(10));
   EXPECT_EQ(topic->find(SegmentId(4)), nullptr);
 }

@@ -151,7 +151,7 @@ TEST_F(ClusterTopics, ATrimTakesWholeSealedSegmentsAndNeverMoreThanAsked) {
   ASSERT_TRUE(trim(29));
   EXPECT_THAT(kept(), ElementsAre(2, 3));
   EXPECT_EQ(topic()->start(), Offset(20));
-  EXPECT_EQ(topic()->holding(Offset(19)), nullptr);
+  EXPECT_EQ(topic()->segment_at(Offset(19)), nullptr);
   ASSERT_TRUE(trim(10));  // less than before: nothing comes back
   EXPECT_THAT(kept(), ElementsAre(2, 3));
   ASSERT_TRUE(trim(1'000'000));

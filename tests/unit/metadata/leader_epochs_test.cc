@@ -43,7 +43,7 @@ class LeaderEpochs : public SegmentsFixture {
   }
   Result<Offset> end_of(std::uint64_t epoch) { return epoch_end(*state_.view(), *topic(), SegmentId(epoch)); }
   std::uint64_t epoch_at(std::uint64_t offset) {
-    return topic()->leader_epoch(*topic()->holding(Offset(offset))).value();
+    return topic()->leader_epoch(*topic()->segment_at(Offset(offset))).value();
   }
 };
 

@@ -45,9 +45,9 @@ TEST(OutputQueue, CountsSharedBytesAsHeldUntilTheLastOfThemIsSent) {
   queue.text() += "behind";
   queue.drop(9'999);
   EXPECT_EQ(queue.size(), 7u);
-  EXPECT_EQ(queue.held_bytes(), 10'006u);
+  EXPECT_EQ(queue.buffered_bytes(), 10'006u);
   queue.drop(1);
-  EXPECT_EQ(queue.held_bytes(), 6u);
+  EXPECT_EQ(queue.buffered_bytes(), 6u);
 }
 
 TEST(OutputQueue, KeepsNothingOfWhatWasSentWhileItIsNeverEmpty) {

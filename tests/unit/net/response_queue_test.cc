@@ -35,12 +35,12 @@ TEST(ResponseQueue, SendsALongBodyFromWhereItLiesAndCopiesAShortOne) {
   queue.open(10);
   const std::vector<SharedBytes> body = {SharedBytes(std::string(10'000, 'l')), SharedBytes(std::string("short"))};
   queue.complete(1, {{}, "head\n", body}, output);
-  EXPECT_EQ(queue.held_bytes(), 10 + 5 + 10'005u);
+  EXPECT_EQ(queue.buffered_bytes(), 10 + 5 + 10'005u);
   queue.complete(0, {.head = "OK"}, output);
   EXPECT_EQ(text_of(output), "OK" + std::string("head\n" + std::string(10'000, 'l') + "short"));
   ASSERT_EQ(output.pieces().size(), 3u);
   EXPECT_EQ(output.pieces()[1].data(), body[0].data());
-  EXPECT_EQ(queue.held_bytes(), 0u);
+  EXPECT_EQ(queue.buffered_bytes(), 0u);
 }
 
 TEST(ResponseQueue, HoldsTheChargesOfTheUnansweredAndTheBytesOfAnswersKept) {
@@ -48,11 +48,11 @@ TEST(ResponseQueue, HoldsTheChargesOfTheUnansweredAndTheBytesOfAnswersKept) {
   OutputQueue output;
   queue.open(100);
   queue.open(1000);
-  EXPECT_EQ(queue.held_bytes(), 1100u);
+  EXPECT_EQ(queue.buffered_bytes(), 1100u);
   queue.complete(1, {{}, "four"}, output);
-  EXPECT_EQ(queue.held_bytes(), 104u);
+  EXPECT_EQ(queue.buffered_bytes(), 104u);
   queue.complete(0, {.head = "OK"}, output);
-  EXPECT_EQ(queue.held_bytes(), 0u);
+  EXPECT_EQ(queue.buffered_bytes(), 0u);
 }
 
 TEST(ResponseQueue, ParkedRequestsAreNotUnderWay) {
@@ -62,13 +62,13 @@ TEST(ResponseQueue, ParkedRequestsAreNotUnderWay) {
   queue.open(1000);
   for (int i = 0; i < 2; ++i) queue.park(1, 10);
   EXPECT_EQ(queue.in_flight(), 1u);
-  EXPECT_EQ(queue.held_bytes(), 110u);
+  EXPECT_EQ(queue.buffered_bytes(), 110u);
   queue.complete(1, {{}, "four"}, output);
   EXPECT_EQ(queue.in_flight(), 1u);
   EXPECT_EQ(queue.kept_bytes(), 4u);
   queue.complete(0, {.head = "OK"}, output);
   EXPECT_EQ(queue.in_flight(), 0u);
-  EXPECT_EQ(queue.held_bytes(), 0u);
+  EXPECT_EQ(queue.buffered_bytes(), 0u);
 }
 
 TEST(ResponseQueue, GivesTheOrderOfRequestsForAnyOrderOfAnswers) {
@@ -94,7 +94,7 @@ TEST(ResponseQueue, GivesTheOrderOfRequestsForAnyOrderOfAnswers) {
   for (const auto slot : open) queue.complete(slot, {{}, std::to_string(slot)}, output);
   EXPECT_EQ(text_of(output), expected);
   EXPECT_TRUE(queue.empty());
-  EXPECT_EQ(queue.held_bytes(), 0u);
+  EXPECT_EQ(queue.buffered_bytes(), 0u);
 }
 
 TEST(ResponseQueueDeathTest, AssertsThatASlotIsAnsweredOnce) {

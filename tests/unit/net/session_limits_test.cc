@@ -80,7 +80,7 @@ TEST(SessionLimits, UnansweredRequestsStopTheReadingAndCostBoundedMemory) {
   send_until_stuck(client, requests);
   ASSERT_TRUE(server.wait_until([](auto& s) { return s.sink().payload_bytes >= limits::kMaxPipelinedBytes / 2; }));
   EXPECT_LE(server.run([](auto& s) { return s.sink().payload_bytes; }), limits::kMaxPipelinedBytes);
-  EXPECT_LE(server.run([](auto& s) { return s.group().held_bytes(); }),
+  EXPECT_LE(server.run([](auto& s) { return s.group().buffered_bytes(); }),
             limits::kMaxPipelinedBytes + limits::kClientReadBytes + limits::kMaxFrameBytes);
   EXPECT_EQ(RawClient(server.port()).ask("nonsense"), "ERR unknown command");
   // All of it goes on once the answers come.
@@ -112,7 +112,7 @@ TEST(SessionLimits, AReaderThatNeverReadsCostsBoundedMemory) {
   std::string requests;
   for (int i = 0; i < 1000; ++i) requests += frame("GET t");
   send_until_stuck(client, requests);
-  EXPECT_LE(server.run([](auto& s) { return s.group().held_bytes(); }),
+  EXPECT_LE(server.run([](auto& s) { return s.group().buffered_bytes(); }),
             limits::kMaxPipelinedBytes + limits::kClientReadBytes + limits::kMaxFrameBytes);
   EXPECT_EQ(RawClient(server.port()).ask("REGISTER a"), "OK");
   // It can still change its mind.
@@ -127,7 +127,7 @@ TEST(SessionLimits, AReaderThatNeverReadsIsClosedInTheEnd) {
   for (int i = 0; i < 1000; ++i) requests += frame("GET t");
   send_until_stuck(client, requests);
   EXPECT_TRUE(server.wait_until([](auto& s) { return s.open_connections() == 0; }));
-  EXPECT_EQ(server.run([](auto& s) { return s.group().held_bytes(); }), 0u);
+  EXPECT_EQ(server.run([](auto& s) { return s.group().buffered_bytes(); }), 0u);
 }
 
 TEST(SessionLimits, AReaderWhoIsSlowIsServedAsLongAsHeReads) {

@@ -350,7 +350,7 @@ TEST_F(Fences, HaveAnUnknownOutcomeOnceTheTokenIsRaised) {
   network_.cut(NodeId(leader()));
   const std::string unknown = "ERR outcome unknown: ";
   EXPECT_EQ(fence(other, 7), "no answer");
-  world_.run_for(limits::kHeldRequestTimeout);
+  world_.run_for(limits::kLeaderWaitTimeout);
   EXPECT_EQ(cluster_.view()->find_partition("logs")->token, 7u);
   EXPECT_TRUE(replies().back().starts_with(unknown)) << replies().back();
   EXPECT_EQ(fence(other, 8), "no answer");

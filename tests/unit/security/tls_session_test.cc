@@ -235,7 +235,7 @@ TEST_F(TlsRecordsByHand, HalfARecordIsNoInput) {
   for (const char byte : record.substr(0, record.size() - 1)) {
     send({&byte, 1});
     EXPECT_EQ(read(), "");
-    EXPECT_FALSE(server_->holds_input()) << "its loop would spin";
+    EXPECT_FALSE(server_->has_buffered_input()) << "its loop would spin";
   }
   send(record.substr(record.size() - 1));
   EXPECT_EQ(read(), "request");

@@ -107,7 +107,7 @@ TEST(LargeFrames, OfOneConnectionDoNotHoldRoomWhileTheyWaitForMore) {
     ASSERT_TRUE(client.ask("HELLO max_frame=2000000").starts_with("OK"));
     ASSERT_TRUE(client.send(first + second.substr(0, kBegun)));
   }
-  ASSERT_TRUE(server.wait_until([](auto& s) { return s.group().held_bytes() >= 2 * (900'000 + kBegun); }));
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.group().buffered_bytes() >= 2 * (900'000 + kBegun); }));
   server.run([](auto& s) {
     s.sink().hold = false;
     for (const auto& request : std::exchange(s.sink().held, {})) {
@@ -163,7 +163,7 @@ TEST(LargeFrames, HoldNoRoomBehindAReadThatWaits) {
   ASSERT_TRUE(server.wait_until([](auto& s) { return s.sink().held.size() == 1; }));
   server.run([](auto& s) { s.sink().held.front().sink->park(s.sink().held.front().slot); });
   follower.send_without_waiting(frame(kLargePut));
-  ASSERT_TRUE(server.wait_until([](auto& s) { return s.group().held_bytes() > limits::kWaitingReadBytes; }));
+  ASSERT_TRUE(server.wait_until([](auto& s) { return s.group().buffered_bytes() > limits::kWaitingReadBytes; }));
 
   server.run([](auto& s) { s.sink().hold = false; });
   RawClient writer(server.port());

@@ -30,7 +30,7 @@ PartitionPtr partition_at(const Draft& draft, const TopicInfo& topic, int index)
 /// the source does not have. A pass that has failed, or that a change of options has ended, leaves no trace of how far
 /// it has read.
 bool may_be_cleaned_past(const PartitionInfo& partition, Offset cut) {
-  const SegmentInfo* const segment = partition.holding(cut);
+  const SegmentInfo* const segment = partition.segment_at(cut);
   if (partition.segments.cleaned().empty() || segment == nullptr || !segment->sealed()) return false;
   const Cleaning& cleaning = *partition.cleaning;
   return segment->cleaned() || cleaning.clean_end > cut || (cleaning.pass && cleaning.pass->dirty_end > cut) ||
@@ -182,7 +182,7 @@ Result<std::map<int, SegmentInfo>> plan_truncations(const Draft& draft, Version 
     if (!has_extra_records(plan)) continue;
     WALRUS_TRY(check_sealed_end(*partition, reversal, plan));
     const Offset cut(plan.cut());
-    if (!plan.copied_anew() && (cut <= partition->start() || partition->holding(cut)->cleaned())) {
+    if (!plan.copied_anew() && (cut <= partition->start() || partition->segment_at(cut)->cleaned())) {
       return fail(ErrorCode::kRefused, fmt::format("partition {} was trimmed or compacted past its cut", i));
     }
     const Offset end(plan.copied_anew() ? plan.source_start() : plan.cut());

@@ -1,5 +1,5 @@
-// Requests that a queue holds until the partition's leader accepts them: oldest first, each with a deadline, and one
-// retry timer. A request is held while the partition has no reachable leader: during a roll, a recovery, a node's
+// Requests that a queue delays until the partition's leader accepts them: oldest first, each with a deadline, and one
+// retry timer. A request is delayed while the partition has no reachable leader: during a roll, a recovery, a node's
 // start.
 //
 // A queue that sends in order pauses as a whole: while it is paused() it sends nothing. Loop thread only.
@@ -19,10 +19,10 @@ namespace walrus::broker {
 
 /// `Request`, or what it points to, has a member `deadline`.
 template <class Request>
-class HeldRequests {
+class DelayedRequests {
  public:
   /// `retry` runs some time after retry_later().
-  HeldRequests(io::Loop& loop, std::function<void()> retry) : retry_(loop, std::move(retry)) {}
+  DelayedRequests(io::Loop& loop, std::function<void()> retry) : retry_(loop, std::move(retry)) {}
 
   bool empty() const { return requests_.empty(); }
   std::size_t size() const { return requests_.size(); }
@@ -49,14 +49,15 @@ class HeldRequests {
   std::vector<Request> take_all() { return take_until(requests_.end()); }
   /// Removes and returns the oldest requests, up to the first whose deadline has not come.
   std::vector<Request> take_expired(io::TimePoint now) {
-    return take_until(std::ranges::find_if(requests_, [now](const Request& held) { return deadline_of(held) > now; }));
+    return take_until(
+        std::ranges::find_if(requests_, [now](const Request& delayed) { return deadline_of(delayed) > now; }));
   }
   template <class Predicate>
   std::vector<Request> take_if(Predicate predicate) {
     std::vector<Request> taken;
-    std::erase_if(requests_, [&](Request& held) {
-      const bool take = predicate(std::as_const(held));
-      if (take) taken.push_back(std::move(held));
+    std::erase_if(requests_, [&](Request& delayed) {
+      const bool take = predicate(std::as_const(delayed));
+      if (take) taken.push_back(std::move(delayed));
       return take;
     });
     return taken;
