@@ -133,6 +133,7 @@ io::Flow<Status> expect_all_uploads(const Context& context, io::TimePoint deadli
   UnseenUploads unseen =
       co_await context.bucket.compute([view = context.metadata.view()] { return UnseenUploads(view, std::nullopt); });
   if (unseen.lacks_forgotten()) co_return fail(ErrorCode::kConflict, "objects were missing, and are uploaded again");
+  // NOLINTNEXTLINE(cppcoreguidelines-avoid-capturing-lambda-coroutines): this flow awaits every call of it
   const auto visit = [&](std::string folder, std::vector<std::string> keys) -> io::Flow<Status> {
     if (context.loop.now() >= deadline) {
       co_return fail(ErrorCode::kTimedOut, "its objects are not all listed yet; ask again, with a longer wait");
