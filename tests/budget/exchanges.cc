@@ -40,11 +40,7 @@ std::uint64_t fetched_records(std::string_view text) {
 /// `min_bytes`: of the response, for each partition.
 template <class Response>
 Exchange kafka_exchange(std::int16_t key, std::int16_t version, const auto& request, std::size_t min_bytes) {
-  std::string frame(14, '\0');  // length, key, version, correlation id, and an empty client id
-  frame += kafka::write_message(request, version, false);
-  store_big(frame.data(), static_cast<std::uint32_t>(frame.size() - 4));
-  store_big(frame.data() + 4, static_cast<std::uint16_t>(key));
-  store_big(frame.data() + 6, static_cast<std::uint16_t>(version));
+  const std::string frame = kafka_frame(key, version, kafka::write_message(request, version, false));
   const std::size_t partitions = request.topics.front().partitions.size();
   return {.request = frame, .count = [=](std::string_view bytes) -> std::uint64_t {
             WALRUS_ASSERT(bytes.size() > partitions * min_bytes, "a record for each partition");
@@ -73,6 +69,15 @@ Exchange kafka_exchange(Verb verb, const std::string& topic, std::uint32_t parti
 
 }  // namespace
 
+std::string kafka_frame(std::int16_t key, std::int16_t version, std::string_view body) {
+  std::string frame(14, '\0');  // length, key, version, correlation id, and an empty client id
+  frame += body;
+  store_big(frame.data(), static_cast<std::uint32_t>(frame.size() - 4));
+  store_big(frame.data() + 4, static_cast<std::uint16_t>(key));
+  store_big(frame.data() + 6, static_cast<std::uint16_t>(version));
+  return frame;
+}
+
 std::vector<Exchange> exchanges(const Workload& workload, Verb verb) {
   const std::string payload(kPayloadBytes, 'x');
   std::vector<Exchange> all;
@@ -93,6 +98,8 @@ std::vector<Exchange> exchanges(const Workload& workload, Verb verb) {
       case Verb::kConsume:
         all.push_back(kafka_exchange(verb, topic, workload.partitions));
         break;
+      default:
+        WALRUS_ASSERT(false, "ConsumerScript makes the other requests");
     }
   }
   return all;

@@ -45,6 +45,11 @@ void LockstepClients::fill(Connection& connection) {
   }
 }
 
+void LockstepClients::set_exchanges(std::vector<Exchange> exchanges) {
+  exchanges_ = std::move(exchanges);
+  for (Connection& connection : connections_) fill(connection);
+}
+
 void LockstepClients::send() {
   for (Connection& connection : connections_) {
     if (exchanges_.size() > 1) fill(connection);

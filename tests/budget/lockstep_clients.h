@@ -28,6 +28,8 @@ class LockstepClients {
   LockstepClients(const LockstepClients&) = delete;
   LockstepClients& operator=(const LockstepClients&) = delete;
 
+  /// For the next send(). REQUIRES: everything sent is answered.
+  void set_exchanges(std::vector<Exchange> exchanges);
   void send();
   /// Reads what there is; true when everything sent is answered.
   bool receive();
@@ -49,7 +51,7 @@ class LockstepClients {
   std::vector<Connection> connections_;
   const Protocol protocol_;
   const std::size_t depth_;
-  const std::vector<Exchange> exchanges_;
+  std::vector<Exchange> exchanges_;
   std::size_t next_exchange_ = 0;
   std::uint64_t done_ = 0;
   std::string buffer_;

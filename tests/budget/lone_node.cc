@@ -29,6 +29,7 @@ using boost::asio::ip::tcp;
 
 namespace {
 const NodeId kSelf(1);
+constexpr const char* kKafkaAddress = "127.0.0.1:9092";
 /// Small enough for a run to use several files of the log, so that their turn-over is in the count.
 constexpr std::uint64_t kWalFileBytes = 8 * limits::kMiB;
 }  // namespace
@@ -88,7 +89,9 @@ struct LoneNode::FrontEnds {
   broker::BatchWriter writer{shard.loop, directory};
   kafka::SlowLane slow_lane{shard.loop};
   producers::KafkaProducerIds producer_ids{shard.metadata};
-  consumer_groups::CoordinatorDirectory coordinators = {};
+  consumer_groups::Coordinator coordinator{shard.loop, shard.metadata, shard.transport, kSelf,
+                                           [](std::string_view) { return true; }};
+  consumer_groups::CoordinatorDirectory coordinators{{{.loop = &shard.loop, .service = &coordinator}}};
   kafka::PartitionStates partition_states = {};
   kafka::Context context{.loop = shard.loop,
                          .metadata = shard.metadata,
@@ -100,7 +103,7 @@ struct LoneNode::FrontEnds {
                          .coordinators = coordinators,
                          .partition_states = partition_states,
                          .self = kSelf,
-                         .options = {}};
+                         .options = {.address = kKafkaAddress, .initial_rebalance_delay = {}}};
   kafka::RequestHandler handler = [this](const auto& caller, const auto& header, auto body, auto done, auto wait) {
     kafka::handle_request(context, caller, header, body, std::move(done), std::move(wait));
   };
@@ -115,7 +118,15 @@ struct LoneNode::FrontEnds {
 LoneNode::LoneNode(std::size_t shards, std::size_t topics, std::uint32_t partitions,
                    const std::filesystem::path& directory) {
   cluster_.add_node(kSelf);
-  if (partitions > 1) cluster_.raise_level();
+  if (partitions > 1) {
+    cluster_.raise_level();
+    metadata::Command command;
+    metadata::SetListener& listener = *command.mutable_set_listener();
+    listener.set_node_id(kSelf.value());
+    listener.set_disk_id(metadata::uuid_bytes(cluster_.view()->nodes().at(kSelf).disk_id));
+    listener.set_kafka_address(kKafkaAddress);
+    WALRUS_ASSERT(cluster_.apply(command).status.has_value());
+  }
   for (std::size_t i = 0; i < topics; ++i) {
     metadata::Command command;
     command.mutable_create_topic()->set_name("t" + std::to_string(i));

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "tests/budget/consumer_script.h"
 #include "tests/budget/counting.h"
 #include "tests/budget/exchanges.h"
 #include "tests/budget/lockstep_clients.h"
@@ -36,6 +37,27 @@ Workload wide(const std::string& name, Verb verb, std::size_t shards) {
           .system_calls = false};
 }
 
+/// One consumer of a topic with 12 partitions.
+Workload of_consumer(const std::string& name, Verb verb) {
+  return {.name = name, .partitions = 12, .verb = verb, .system_calls = false};
+}
+
+/// A consumer's requests other than Fetch, each after the response to the one before.
+Counted serve_consumer(LoneNode& node, const Workload& workload, std::uint64_t turns) {
+  const auto uncounted = [&node] { node.serve(); };
+  LockstepClients writer(node, Protocol::kKafka, 1, 1, exchanges(workload, Verb::kProduce));
+  ConsumerScript script(workload);
+  LockstepClients consumer(node, Protocol::kKafka, 1, 1, {script.next()});
+  const auto turn = [&](const std::function<void()>& serve_once) {
+    run(writer, 1, uncounted);
+    run(consumer, 1, serve_once);
+    consumer.set_exchanges({script.next()});
+  };
+  for (std::uint64_t i = 0; i < ConsumerScript::kSetUpRequests + turns; ++i) turn(uncounted);
+  for (std::uint64_t i = 0; i < turns; ++i) turn([&] { counted(uncounted); });
+  return {.requests = turns, .allocations = allocations()};
+}
+
 }  // namespace
 
 const std::vector<Workload>& workloads() {
@@ -53,6 +75,11 @@ const std::vector<Workload>& workloads() {
       wide("consume", Verb::kConsume, 1),
       wide("consume", Verb::kConsume, 4),
       wide("consume", Verb::kConsume, 8),
+      of_consumer("metadata", Verb::kMetadata),
+      of_consumer("list-offsets", Verb::kListOffsets),
+      of_consumer("offset-commit", Verb::kOffsetCommit),
+      of_consumer("heartbeat", Verb::kHeartbeat),
+      of_consumer("share-fetch", Verb::kShareFetch),
   };
   return all;
 }
@@ -64,6 +91,7 @@ const Workload* find_workload(const std::string& name) {
 
 Counted serve(const Workload& workload, std::uint64_t turns, const std::filesystem::path& directory) {
   LoneNode node(workload.shards, workload.topics, workload.partitions, directory);
+  if (workload.verb >= Verb::kMetadata) return serve_consumer(node, workload, turns);
   const auto uncounted = [&node] { node.serve(); };
   const bool of_kafka = workload.verb >= Verb::kProduce;
   const Protocol protocol = of_kafka ? Protocol::kKafka : Protocol::kText;

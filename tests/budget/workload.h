@@ -9,8 +9,19 @@
 
 namespace walrus::budget {
 
-/// The last two are Kafka's Produce and Fetch. From kFetch on, what is counted is by record.
-enum class Verb : std::uint8_t { kPut, kGet, kFetch, kProduce, kConsume };
+/// Those from kProduce on are Kafka's; kConsume is its Fetch. kFetch, kProduce and kConsume are counted by record.
+enum class Verb : std::uint8_t {
+  kPut,
+  kGet,
+  kFetch,
+  kProduce,
+  kConsume,
+  kMetadata,
+  kListOffsets,
+  kOffsetCommit,
+  kHeartbeat,
+  kShareFetch,
+};
 
 struct Workload {
   std::string name;
