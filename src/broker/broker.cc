@@ -234,10 +234,8 @@ void Broker::state(std::string_view name, ResultDone<leader::PartitionState> don
 }
 
 void Broker::find_offset(OffsetQuery query, PartitionReader::FoundDone done) {
-  if (const Status room = leader_queries_.has_room(); !room) {
-    return done(fail(ErrorCode::kNotLeader, room.error().message()));
-  }
-  leader_queries_.start(search_offset(tails_.context(), std::move(query)), std::move(done));
+  if (!searches_.has_room()) return done(fail(ErrorCode::kNotLeader, "too many searches are in flight"));
+  searches_.start(search_offset(tails_.context(), std::move(query)), std::move(done));
 }
 
 void Broker::register_producer(std::string_view name, const ProducerStamp& after, ResultDone<ProducerStamp> done) {

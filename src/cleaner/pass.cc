@@ -70,9 +70,9 @@ io::Flow<> Pass::run() {
 }
 
 io::Flow<Status> Pass::clean() {
-  metadata::Command takeover;
-  address(*takeover.mutable_take_over_cleaning());
-  WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(takeover)));
+  metadata::Command command;
+  address(*command.mutable_take_over_cleaning());
+  WALRUS_CO_TRY(co_await metadata::await_proposal(context_.metadata, std::move(command)));
   next_id_ = SegmentId(next_id_.value() + 1);
   WALRUS_CO_TRY(co_await map_keys());
   for (std::size_t position = 0; partition_->segments[position].base < filter_->mapped_end();) {
