@@ -153,13 +153,6 @@ std::vector<const PartitionInfo*> View::all_partitions() const {
 
 std::size_t View::stripe_of(std::string_view name) { return name_hash(name) >> 56; }
 
-View::PartitionIterator::PartitionIterator(const View& view, std::string_view after)
-    : view_(&view),
-      stripe_(after.empty() ? 0 : stripe_of(after)),
-      entry_(view.stripe(stripe_).partitions.upper_bound(after)) {
-  skip_ends();
-}
-
 const Mirrors& View::mirrors() const {
   static const Mirrors none;
   return mirrors_ ? *mirrors_ : none;

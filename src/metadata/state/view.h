@@ -6,12 +6,12 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
-#include <iterator>
 #include <map>
 #include <memory>
 #include <optional>
 #include <ranges>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,6 +24,7 @@
 #include "base/producer.h"
 #include "metadata/state/cursors/cursors.h"
 #include "metadata/state/nodes/degradation.h"
+#include "metadata/state/partition_iterator.h"
 #include "metadata/state/partitions/cleaning.h"
 #include "metadata/state/partitions/segments.h"
 #include "metadata/state/partitions/topics.h"
@@ -168,32 +169,6 @@ class View {
     SharedSet<std::pair<std::string, PartitionId>> share_queues;     ///< by group and partition
   };
 
-  /// Walks over pairs of a name and its partition, in an order that all views share.
-  class PartitionIterator {
-   public:
-    PartitionIterator(const View& view, std::string_view after);
-    PartitionIterator begin() const { return *this; }
-    std::default_sentinel_t end() const { return {}; }
-    bool operator==(std::default_sentinel_t) const { return stripe_ == kStripes; }
-    const auto& operator*() const { return *entry_; }
-    PartitionIterator& operator++() {
-      ++entry_;
-      skip_ends();
-      return *this;
-    }
-
-   private:
-    void skip_ends() {
-      while (entry_ == view_->stripe(stripe_).partitions.end() && ++stripe_ < kStripes) {
-        entry_ = view_->stripe(stripe_).partitions.begin();
-      }
-    }
-
-    const View* view_;
-    std::size_t stripe_;
-    SharedMap<std::string, PartitionPtr>::Iterator entry_;
-  };
-
   Version version() const { return version_; }
   /// Nil until this node has seen the cluster bootstrapped.
   Uuid cluster_id() const { return cluster_id_; }
@@ -241,7 +216,9 @@ class View {
   }
   /// All partitions, or those that follow the name `after`. So a scan can resume in a later view, also if the partition
   /// that it has visited last is gone.
-  PartitionIterator partitions(std::string_view after = {}) const { return {*this, after}; }
+  PartitionIterator<Stripe> partitions(std::string_view after = {}) const {
+    return {std::span(stripes_).subspan(after.empty() ? 0 : stripe_of(after)), after};
+  }
   std::size_t partition_count() const { return usage_[Table::kPartitions].entries; }
   /// Ordered by id.
   std::vector<const PartitionInfo*> all_partitions() const;
