@@ -7,8 +7,7 @@
 
 #include "base/assert.h"
 #include "base/log.h"
-#include "leader/replica_identity.h"
-#include "leader/resume_facts.h"
+#include "leader/resume_segment.h"
 #include "metadata/state/mirrors/mirrors.h"
 #include "metadata/state/partitions/known_end.h"
 #include "peer.pb.h"
@@ -20,16 +19,6 @@ namespace {
 
 constexpr auto kIdleAfter = std::chrono::seconds(1);
 
-/// How long ago a resumed segment got its first record, by the wall clock and that record's time; 0 and -1 mean that
-/// its writer did not know it. If a clock was wrong, or the writer copies old records, the segment is rolled too early
-/// or too late, once; no record is lost.
-io::Duration age_of(const storage::Segment& segment, const io::Loop& loop) {
-  const bool known = segment.times() && segment.times()->first_ms > 0;
-  const std::int64_t age_ms = known ? loop.wall_ms() - segment.times()->first_ms : 0;
-  constexpr std::int64_t kMaxAgeMs = std::chrono::milliseconds(std::chrono::years(1)).count();
-  return std::chrono::milliseconds(std::clamp<std::int64_t>(age_ms, 0, kMaxAgeMs));
-}
-
 }  // namespace
 
 Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderContext& context,
@@ -40,39 +29,14 @@ Result<std::shared_ptr<PartitionLeader>> PartitionLeader::open(const LeaderConte
   // `partition` may be from an earlier view. The leader gets all changes after the current one.
   const metadata::PartitionPtr now = context.metadata.view()->find_partition(partition.id);
   if (!now || now->last().epoch != last.epoch || now->last().state != last.state) return fail(ErrorCode::kNotLeader);
-  if (!may_act_as_replica(*context.metadata.view(), &last, context.options)) {
-    return fail(ErrorCode::kNotLeader, "the disk of the segment's leader was replaced");
-  }
-  const auto opened = context.store.open_segment({partition.id, last.id}, last.base);
-  ResumeFacts facts = resume_facts(context, partition, opened);
-  facts.from_before = from_before;
-  const auto seal = [&](SealRequests::Recoverer recoverer, std::string_view why) {
-    return context.seals.ask(partition.id, last.epoch, recoverer, why);
-  };
-  switch (decide_resume(facts)) {
-    case Resume::kFail:
-      return fail(opened.error());
-    case Resume::kSealElsewhere: {
-      const std::string why = (opened ? (*opened)->status().error() : opened.error()).message();
-      const bool waits = !context.backoff->allows_end(partition.id, last.epoch, false);
-      const bool requested = waits || seal(SealRequests::Recoverer::kAnother, why);
-      return fail(ErrorCode::kUnavailable,
-                  (requested ? "another replica is to go on: " : "no other replica is up: ") + why);
-    }
-    case Resume::kSealHere:
-      seal(SealRequests::Recoverer::kSelf,
-           facts.promised || facts.replicated ? "its leader was restarted" : "unsynced records may be lost");
-      return fail(ErrorCode::kNotLeader, "the segment is sealed first");
-    case Resume::kReadOnly: {
-      std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, **opened));
-      leader->report_missing_records();
-      return leader;
-    }
-    case Resume::kLead:
-      break;
+  WALRUS_ASSIGN(const ResumedSegment resumed, resume_segment(context, partition, from_before));
+  if (resumed.read_only) {
+    std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, *resumed.segment));
+    leader->report_missing_records();
+    return leader;
   }
   if (last.transferred()) context.stop_following({partition.id, last.id});
-  std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, **opened));
+  std::shared_ptr<PartitionLeader> leader(new PartitionLeader(context, partition, *resumed.segment));
   leader->follow(*now);
   leader->followers_full_ = !leader->placement_.check_follower_space();
   leader->leader_.watch([raw = leader.get()] { raw->on_progress(); });
