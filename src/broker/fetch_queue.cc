@@ -42,8 +42,9 @@ void FetchQueue::start(Fetch fetch) {
     ++in_flight_;
     auto on_resolved = [self = shared_from_this(), fetch = std::move(fetch)](const Result<Offset>& offset) mutable {
       --self->in_flight_;
-      if (!offset && may_retry(Retry::kIdempotentRequest, offset.error().code))
+      if (!offset && may_retry(Retry::kIdempotentRequest, offset.error().code)) {
         return self->delay(std::move(fetch), offset.error());
+      }
       if (!offset) return finish(std::move(fetch.requests), fail(offset.error()));
       fetch.position = {.kind = Position::Kind::kOffset, .value = offset->value()};
       self->start(std::move(fetch));

@@ -140,16 +140,18 @@ io::Flow<> handle_write_txn_markers(const Context& context, const Caller& caller
   const auto write = [&](std::size_t i) {
     return write_marker(context, caller, request.markers[i], response.markers[i]);
   };
-  if (co_await for_each_item(context, caller, request.markers.size(), Concurrency::kChanges, write))
+  if (co_await for_each_item(context, caller, request.markers.size(), Concurrency::kChanges, write)) {
     responder.send(response);
+  }
 }
 
 io::Flow<> handle_describe_producers(const Context& context, const Caller& caller,
                                      const DescribeProducersRequest& request, Responder responder) {
   auto response = outline_response<DescribeProducersResponse>(request);
   const auto describe = std::bind_front(describe_producers, std::cref(context), std::cref(caller));
-  if (co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, describe))
+  if (co_await for_each_partition(context, caller, request, response, Concurrency::kLookups, describe)) {
     responder.send(response);
+  }
 }
 
 io::Flow<> handle_describe_transactions(const Context& context, const Caller& caller,
@@ -162,8 +164,9 @@ io::Flow<> handle_describe_transactions(const Context& context, const Caller& ca
     if (!caught_up) return refuse(transaction, KafkaError::kCoordinatorNotAvailable, {});
     describe_transaction(caller, *context.metadata.view(), transaction);
   };
-  if (co_await for_each_item(context, caller, request.transactional_ids.size(), Concurrency::kChanges, describe))
+  if (co_await for_each_item(context, caller, request.transactional_ids.size(), Concurrency::kChanges, describe)) {
     responder.send(response);
+  }
 }
 
 io::Flow<> handle_list_transactions(const Context& context, const Caller& caller,
@@ -192,8 +195,9 @@ io::Flow<> handle_list_transactions(const Context& context, const Caller& caller
           {*id->name, static_cast<std::int64_t>(id->producer.id.value()), std::string(id->state_name())});
     }
   };
-  if (co_await for_each_item(context, caller, metadata::TransactionalIds::kStripes, Concurrency::kChanges, list))
+  if (co_await for_each_item(context, caller, metadata::TransactionalIds::kStripes, Concurrency::kChanges, list)) {
     responder.send(response);
+  }
 }
 
 }  // namespace walrus::kafka
