@@ -142,6 +142,9 @@ class ReversalTest(MirrorCase, VersionsCase):
         self.part_again(extra=5)
         self.assertEqual(self.reverse("--topics", "t")["partitions"][0]["cut"], 90)
         self.assertEqual([self.commit_in_epoch("g", 95, epoch) for epoch in (before, after)], [10, 90])
+        self.mirror("promote", "t")
+        self.kafka(self.target).call(DeleteRecords([("t", [(0, 90)])], 30_000))
+        self.assertEqual(self.commit_in_epoch("g", 95, after), 90)
 
     def test_offsets_in_an_open_transaction_are_lowered_to_the_cut(self):
         self.start_parted_sites(common=100, extra=30)

@@ -193,7 +193,7 @@ std::optional<Offset> cut_before(const View& view, const PartitionInfo& partitio
     const std::optional<Offset> cut = cut_in(record->reversal(), partition, position.offset);
     if (cut && std::max(*cut, partition.start()) >= intact_end) lowest = std::min(*cut, lowest.value_or(*cut));
   }
-  return lowest;
+  return lowest.transform([&](Offset cut) { return std::min(std::max(cut, partition.start()), position.offset); });
 }
 
 void lower_to_cut(const View& view, const PartitionInfo& partition, ConsumerPosition& position) {
