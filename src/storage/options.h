@@ -64,9 +64,6 @@ struct EngineOptions {
   std::function<void(const Error&)> on_write_error = [](const Error&) {};
   /// Runs deep inside the store when a segment's file is damaged, missing or unreadable. It must not call the store.
   std::function<void(SegmentKey)> on_read_error = [](SegmentKey) {};
-
-  /// A planted bug for the tests that must find it: a batch counts as durable when its write is issued.
-  bool test_only_ack_before_sync = false;
 };
 
 }  // namespace walrus::storage

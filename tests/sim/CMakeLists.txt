@@ -37,7 +37,8 @@ list(APPEND planted_sources ${planted_transactions} ${PROJECT_SOURCE_DIR}/src/me
   ${PROJECT_SOURCE_DIR}/src/kafka/handlers/offsets.cc)
 file(GLOB planted_recovery CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/raft/*.cc ${PROJECT_SOURCE_DIR}/src/node/*.cc
   ${PROJECT_SOURCE_DIR}/src/leader/*.cc)
-list(APPEND planted_sources ${planted_recovery})
+file(GLOB_RECURSE planted_storage CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/storage/*.cc)
+list(APPEND planted_sources ${planted_recovery} ${planted_storage})
 add_executable(walrus-sim-planted EXCLUDE_FROM_ALL main.cc hunt.cc sim_cluster.cc sim_node.cc ${planted_sources})
 add_dependencies(walrus-sim-planted walrus_commit)
 target_compile_definitions(walrus-sim-planted PRIVATE WALRUS_PLANTED_BUGS)

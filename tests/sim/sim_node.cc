@@ -5,7 +5,6 @@
 
 #include "base/assert.h"
 #include "base/limits.h"
-#include "base/planted_bug.h"
 #include "storage/layout.h"
 #include "storage/record_batch.h"
 #include "tests/sim/newer_version.h"
@@ -65,7 +64,6 @@ node::Options SimNode::node_options() const {
                         .cleaned_segment_bytes = 6 * limits::kKiB};
   options.kafka.address = kafka_address_of(options_.id);
   if (options_.id.value() % 2 == 1) options.engine.wal_bypass_bytes = 100;  // so that runs cover both ways to write
-  options.engine.test_only_ack_before_sync = planted(PlantedBug::kAckBeforeSync);
   return options;
 }
 

@@ -12,6 +12,7 @@
 #include "base/code_probe.h"
 #include "base/limits.h"
 #include "base/log.h"
+#include "base/planted_bug.h"
 #include "storage/layout.h"
 #include "storage/wal/wal_reader.h"
 
@@ -260,7 +261,7 @@ void WalWriter::issue(const WalGroupPtr& group, const WalFiles::Location& locati
   window_.add(group);
   write(group);
   witness_.on_placed(location);
-  if (options_.test_only_ack_before_sync) listener_.on_durable(group->entries, group->header.file);
+  if (planted(PlantedBug::kAckBeforeSync)) listener_.on_durable(group->entries, group->header.file);
 }
 
 void WalWriter::write(const WalGroupPtr& group) {
@@ -343,7 +344,7 @@ void WalWriter::deliver(const WalGroupPtr& group) {
     idle_.watch_quiet();
     witness_.on_written(header.group);
   }
-  if (!options_.test_only_ack_before_sync) listener_.on_durable(group->entries, header.file);
+  if (!planted(PlantedBug::kAckBeforeSync)) listener_.on_durable(group->entries, header.file);
   window_.reuse(group);
 }
 
@@ -357,8 +358,8 @@ void WalWriter::fail_from_front() {
 
   std::vector<WalEntry> failed;
   for (const WalGroupPtr& group : window_.abandon_all()) {
-    // With test_only_ack_before_sync the listener was already told that the entries are durable.
-    if (!options_.test_only_ack_before_sync) std::ranges::move(group->entries, std::back_inserter(failed));
+    // With the planted bug the listener was already told that the entries are durable.
+    if (!planted(PlantedBug::kAckBeforeSync)) std::ranges::move(group->entries, std::back_inserter(failed));
     group->entries.clear();
   }
   pending_.move_all_to(failed);

@@ -92,18 +92,17 @@ class Enumeration {
 
  private:
   void record(Recording& recording) {
-    storage::EngineOptions engine = small_files();
     const TempDir root;
     PowerCutScript script(options_.seed, recording, expected_);
     for (const unsigned shards : {2u, 3u, 1u}) {
-      auto store = open(options_of(root.path(), shards),
-                        std::make_unique<RecordingDisk>(recording, root.path().string()), engine);
+      auto disk = std::make_unique<RecordingDisk>(recording, root.path().string());
+      // The planted bug begins once there are topics, so that it loses records, too.
+      if (options_.planted_ack_before_sync && shards != 2) disk->acknowledge_early();
+      auto store = open(options_of(root.path(), shards), std::move(disk), small_files());
       if (!store) {
         result_.errors.push_back(store.error().message());
         return;
       }
-      // A planted bug begins once there are topics, so that it loses records, too.
-      engine.test_only_ack_before_sync = options_.planted_ack_before_sync;
       script.run(*store, shards == 2 ? options_.steps : options_.steps / 2);
       if (const auto closed = store->close(); !closed) result_.errors.push_back(closed.error().message());
     }

@@ -19,10 +19,10 @@ namespace walrus::test {
 
 struct PowerCutOptions {
   std::uint64_t seed = 1;
-  std::size_t steps = 100;         ///< steps of each of the two threads; half as many after each reopening
-  std::uint64_t every = 1;         ///< check each nth change only
-  std::uint64_t nested_every = 0;  ///< for each nth image, also cut at each change of its opening; 0: never
-  bool planted_ack_before_sync = false;
+  std::size_t steps = 100;               ///< steps of each of the two threads; half as many after each reopening
+  std::uint64_t every = 1;               ///< check each nth change only
+  std::uint64_t nested_every = 0;        ///< for each nth image, also cut at each change of its opening; 0: never
+  bool planted_ack_before_sync = false;  ///< see RecordingDisk::acknowledge_early()
 };
 
 struct PowerCutResult {

@@ -9,13 +9,15 @@ using Kind = DiskEvent::Kind;
 
 class RecordingFile final : public io::File {
  public:
-  RecordingFile(Recording& recording, std::uint64_t number, std::string path, bool direct_sync,
+  RecordingFile(Recording& recording, std::uint64_t number, std::string path, bool direct_sync, bool acknowledges_early,
                 std::unique_ptr<io::File> file)
       : recording_(recording),
         number_(number),
         path_(std::move(path)),
         direct_sync_(direct_sync),
+        acknowledges_early_(acknowledges_early),
         file_(std::move(file)) {}
+  ~RecordingFile() override { add_end(Kind::kWriteDone, unfinished_write_); }
 
   Result<std::size_t> read(std::uint64_t position, char* into, std::size_t size) override {
     return file_->read(position, into, size);
@@ -75,8 +77,13 @@ class RecordingFile final : public io::File {
     return operation;
   }
   Status ended(Kind kind, std::uint64_t operation, Status status) {
-    if (status) recording_.add({.kind = kind, .file = number_, .operation = operation, .path = path_});
+    if (!status) return status;
+    const bool is_late = acknowledges_early_ && direct_sync_ && kind == Kind::kWriteDone;
+    add_end(kind, is_late ? std::exchange(unfinished_write_, operation) : operation);
     return status;
+  }
+  void add_end(Kind kind, std::uint64_t operation) {
+    if (operation != 0) recording_.add({.kind = kind, .file = number_, .operation = operation, .path = path_});
   }
   io::Done recorded(Kind kind, std::uint64_t operation, io::Done done) {
     return [this, kind, operation, done = std::move(done)](Status status) mutable {
@@ -88,7 +95,9 @@ class RecordingFile final : public io::File {
   const std::uint64_t number_;
   const std::string path_;
   const bool direct_sync_;
+  const bool acknowledges_early_;
   const std::unique_ptr<io::File> file_;
+  std::uint64_t unfinished_write_ = 0;  // acknowledged, but not yet durable; 0: none
 };
 
 }  // namespace
@@ -113,7 +122,8 @@ Result<std::unique_ptr<io::File>> RecordingDisk::open(const std::string& path, i
   WALRUS_ASSIGN(auto file,
                 recorded(path, {.kind = Kind::kOpen, .file = number}, [&] { return disk_.open(path, options, loop); }));
   if (!is_below_root(path)) return file;
-  return std::make_unique<RecordingFile>(recording_, number, below_root(path), options.direct_sync, std::move(file));
+  return std::make_unique<RecordingFile>(recording_, number, below_root(path), options.direct_sync, acknowledges_early_,
+                                         std::move(file));
 }
 
 Status RecordingDisk::make_directories(const std::string& path) {

@@ -16,6 +16,10 @@ class RecordingDisk final : public io::Disk {
   /// Records changes below `root` only, with paths relative to it.
   RecordingDisk(Recording& recording, std::string root) : recording_(recording), root_(std::move(root)) {}
 
+  /// Plants a bug in files that are opened later: a direct write is reported as done, but is durable only when the
+  /// next one is done, or when its file is closed.
+  void acknowledge_early() { acknowledges_early_ = true; }
+
   Result<std::unique_ptr<io::File>> open(const std::string& path, io::OpenOptions options, io::Loop* loop) override;
   Status make_directories(const std::string& path) override;
   Status rename(const std::string& from, const std::string& to) override;
@@ -36,6 +40,7 @@ class RecordingDisk final : public io::Disk {
   Recording& recording_;
   const std::string root_;
   io::PosixDisk disk_;
+  bool acknowledges_early_ = false;
 };
 
 }  // namespace walrus::test

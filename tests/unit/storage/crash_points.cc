@@ -85,9 +85,7 @@ std::string check_image(io::SimWorld& world, io::SimDisk& disk, const Model& mod
 class Enumeration {
  public:
   explicit Enumeration(const CrashPointOptions& options)
-      : options_(options), store_(options.seed, options.engine), random_(options.seed) {
-    store_.engine.test_only_ack_before_sync = options.engine.test_only_ack_before_sync;
-  }
+      : options_(options), store_(options.seed, options.engine), random_(options.seed) {}
 
   CrashPointResult run() {
     store_.disk->set_hook([this](const io::SimDisk::Event& event) { on_change(event); });
@@ -127,6 +125,7 @@ class Enumeration {
         expected.appended.push_back(value);
       }
       EXPECT_TRUE(append(segment, values));
+      if (options_.planted_ack_before_sync) expected.acknowledged = expected.appended.size();
     }
   }
 
@@ -220,9 +219,7 @@ class Enumeration {
       (void)recover(*image, kNode);
       image->set_hook({});
     }
-    EngineOptions engine = options_.engine;
-    engine.test_only_ack_before_sync = false;
-    const std::string wrong = check_image(world, *image, model_, engine);
+    const std::string wrong = check_image(world, *image, model_, options_.engine);
     if (wrong.empty()) return;
     result_.violations.push_back(fmt::format("seed {}, change {} (operation {} on {} at {}), model {}: {}",
                                              options_.seed, changes_, static_cast<int>(event.operation), event.path,

@@ -23,6 +23,8 @@ struct CrashPointOptions {
   bool cuts = true;                ///< the script truncates segments
   std::uint64_t every = 1;         ///< look at each nth change only
   std::uint64_t nested_every = 0;  ///< and, for each nth image, crash recovery itself at each of its changes; 0: never
+  /// A bug that must be found: the script acknowledges a batch when it has appended it.
+  bool planted_ack_before_sync = false;
 };
 
 struct CrashPointResult {

@@ -61,9 +61,7 @@ bool run(std::uint64_t seed, std::uint64_t least_points, std::uint64_t nested_ev
 }
 
 bool planted_bug_is_found(std::uint64_t seed) {
-  CrashPointOptions options{.seed = seed};
-  options.engine.test_only_ack_before_sync = true;
-  const bool found = !enumerate_crash_points(options).violations.empty();
+  const bool found = !enumerate_crash_points({.seed = seed, .planted_ack_before_sync = true}).violations.empty();
   fmt::print("planted bug (acknowledged before the sync): {}\n", found ? "found" : "NOT FOUND");
   return found;
 }

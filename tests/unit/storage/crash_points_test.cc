@@ -40,9 +40,7 @@ TEST(CrashPoints, OneWriteInFlightAtATime) {
 }
 
 TEST(CrashPoints, AnAckBeforeTheSyncIsFound) {
-  CrashPointOptions options{.seed = 1};
-  options.engine.test_only_ack_before_sync = true;
-  const auto result = enumerate_crash_points(options);
+  const auto result = enumerate_crash_points({.seed = 1, .planted_ack_before_sync = true});
   EXPECT_FALSE(result.violations.empty()) << "the planted bug was not found in " << result.images << " images";
 }
 
