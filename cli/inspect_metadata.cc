@@ -49,22 +49,20 @@ Result<std::vector<std::string>> find_missing(io::Disk& disk, const std::string&
   WALRUS_ASSIGN(const metadata::ViewPtr view, metadata::read_stored_view(disk, directory + "/raft"));
   const bool all_synced = std::ranges::none_of(found.logs, &storage::LogInspection::unsynced);
   std::vector<std::string> missing;
-  for (std::size_t i = 0; i < metadata::View::kStripes; ++i) {
-    for (const auto& [name, partition] : view->stripe(i).partitions) {
-      for (const metadata::SegmentInfo& segment : partition->segments) {
-        const Offset expected = expected_end(*view, *partition, segment, *node, all_synced);
-        const Offset end = found.end_of({partition->id, segment.id}, segment.base);
-        const bool is_final =
-            segment.sealed() && segment.has_replica(*node) && !found.logged_ends.contains({partition->id, segment.id});
-        if (is_final && differs_from_sealed(found, {partition->id, segment.id}, segment)) {
-          missing.push_back(fmt::format("topic {} (id {}) segment {}: the content differs from the sealed one", name,
-                                        partition->id, segment.id));
-        }
-        if (end >= expected) continue;
-        missing.push_back(
-            fmt::format("topic {} (id {}) segment {}: offsets {} to {} are missing, the copy here ends at {}", name,
-                        partition->id, segment.id, end, expected.value() - 1, end));
+  for (const auto& [name, partition] : view->partitions()) {
+    for (const metadata::SegmentInfo& segment : partition->segments) {
+      const Offset expected = expected_end(*view, *partition, segment, *node, all_synced);
+      const Offset end = found.end_of({partition->id, segment.id}, segment.base);
+      const bool is_final =
+          segment.sealed() && segment.has_replica(*node) && !found.logged_ends.contains({partition->id, segment.id});
+      if (is_final && differs_from_sealed(found, {partition->id, segment.id}, segment)) {
+        missing.push_back(fmt::format("topic {} (id {}) segment {}: the content differs from the sealed one", name,
+                                      partition->id, segment.id));
       }
+      if (end >= expected) continue;
+      missing.push_back(
+          fmt::format("topic {} (id {}) segment {}: offsets {} to {} are missing, the copy here ends at {}", name,
+                      partition->id, segment.id, end, expected.value() - 1, end));
     }
   }
   return missing;

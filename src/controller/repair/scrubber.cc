@@ -61,20 +61,20 @@ io::Flow<> Scrubber::run_round(io::Task done) {
 
 /// Partitions and segments may come and go meanwhile.
 io::Flow<> Scrubber::check_replicas(Pass pass) {
-  std::size_t visited = 0;
-  for (std::size_t stripe = 0; stripe < metadata::View::kStripes; ++stripe) {
-    std::vector<PartitionId> partitions;
-    for (const auto view = shard_.metadata.view(); const auto& [name, partition] : view->stripe(stripe).partitions) {
-      if (shard_.owns(name)) partitions.push_back(partition->id);
+  const auto own_partition_after = [this](std::string_view last) -> metadata::PartitionPtr {
+    for (const auto view = shard_.metadata.view(); const auto& [name, partition] : view->partitions(last)) {
+      if (shard_.owns(name)) return partition;
     }
-    for (const PartitionId id : partitions) {
-      if (++visited % kPartitionsPerTurn == 0) co_await io::delay(shard_.loop, metadata::kScanPause);
-      const auto keys = held_replicas(*shard_.metadata.view(), id, options_.self, shard_.store);
-      for (const storage::SegmentKey key : keys) {
-        if (pass == Pass::kThoseThatFailToOpen && !fails_to_open(key)) continue;
-        for (bool checked = co_await check(key); !checked; checked = co_await check(key)) {
-          co_await io::delay(shard_.loop, kScrubRetryDelay);
-        }
+    return nullptr;
+  };
+  std::size_t visited = 0;
+  for (auto partition = own_partition_after({}); partition; partition = own_partition_after(partition->name)) {
+    if (++visited % kPartitionsPerTurn == 0) co_await io::delay(shard_.loop, metadata::kScanPause);
+    const auto keys = held_replicas(*shard_.metadata.view(), partition->id, options_.self, shard_.store);
+    for (const storage::SegmentKey key : keys) {
+      if (pass == Pass::kThoseThatFailToOpen && !fails_to_open(key)) continue;
+      for (bool checked = co_await check(key); !checked; checked = co_await check(key)) {
+        co_await io::delay(shard_.loop, kScrubRetryDelay);
       }
     }
   }
